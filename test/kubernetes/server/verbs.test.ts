@@ -144,7 +144,7 @@ const deletions: readonly DeletionRow[] = [
     name: 'a pod that runs nowhere',
     plural: 'pods',
     object: { metadata: {}, spec: { terminationGracePeriodSeconds: 30 } },
-    becomes: 'remove'
+    becomes: { metadata: { deletionTimestamp: at(0), deletionGracePeriodSeconds: 0 } }
   },
   {
     name: 'longer is not granted, nor another policy',

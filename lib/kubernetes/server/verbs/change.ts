@@ -37,16 +37,20 @@ export interface Changed {
   readonly removed: boolean
 }
 
-/** Undefined: there is no such object. `decide` may wait: what it decided on is compared when it is written. */
+/**
+ * Undefined: there is no such object. `decide` may wait: what it decided on is compared when it is written. `latest`: a state that the
+ * caller has just written, and that the cache may not have yet.
+ */
 export function* change(
   serving: Serving,
   call: Call,
   dryRun: boolean,
-  decide: (found: Found) => Flow<Decision>
+  decide: (found: Found) => Flow<Decision>,
+  latest?: Entry
 ): Flow<Changed | undefined> {
   const { resource, shelf } = call
   const key = keyOf(resource, call.target.namespace, call.target.name)
-  let entry = shelf.get(key)
+  let entry = latest ?? shelf.get(key)
   let confirmed = false
   for (let round = 1; round <= roundsMax; round++) {
     if (entry === undefined && !confirmed) {

@@ -1,7 +1,8 @@
 // DeletionRules: what a deletion makes of an object: preconditions, grace, finalizers, what becomes of dependents. Pure.
 //
 // The rules are upstream's (registry/rest BeforeDelete, generic/registry Store.Delete, core/namespace/storage): an object with grace or
-// finalizers left is only marked; who removes the last finalizer, or deletes it with a grace of 0, makes it go.
+// finalizers left is only marked; who removes the last finalizer, or deletes it with a grace of 0, makes it go. An object of a kind that
+// knows grace is always marked before it goes, even if it gets none: controllers look for `deletionTimestamp` in what they watch.
 
 import type { Ending } from '../../kinds/index.js'
 import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } from '../../object/index.js'
@@ -23,10 +24,14 @@ export function decideDeletion(resource: Resource, options: DeleteOptions, objec
   const grace = graceOf(resource, options.gracePeriodSeconds, object, nowMs)
   if (grace === 'pending') return { kind: 'keep' } // Nor can finalizers be changed by then.
   setFinalizers(resource, object, options)
-  if ((meta.finalizers ?? []).length === 0 && (grace === 'none' || grace === 0)) return { kind: 'remove', shown: object }
+  if ((meta.finalizers ?? []).length === 0 && grace === 'none') return { kind: 'remove', shown: object }
   if (grace === 'none') mark(object, nowMs)
   return { kind: 'store', object }
 }
+
+/** It is marked, and waits for nothing: the deletion that marked it goes on to remove it. */
+export const isDue = ({ metadata }: ApiObject): boolean =>
+  metadata.deletionGracePeriodSeconds === 0 && (metadata.finalizers ?? []).length === 0
 
 function checkPreconditions({ groupResource, kind }: Resource, options: DeleteOptions, object: ApiObject, revision: number): void {
   const { uid, resourceVersion } = options.preconditions ?? {}

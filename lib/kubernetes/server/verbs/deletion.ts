@@ -1,13 +1,13 @@
 // Deletion: DELETE of one object and of collections.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type DeleteOptions, errors } from '../../object/index.js'
+import { type ApiObject, type DeleteOptions, errors } from '../../object/index.js'
 import { admitWhole } from '../admission/admission.js'
 import { Presentation, statusReply } from '../request/presentation.js'
 import type { Call, Reply, Serving } from '../serving.js'
-import { type Changed, change } from './change.js'
+import { type Changed, change, type Decision, type Found } from './change.js'
 import { deleteOptionsOf } from './delete-options.js'
-import { decideDeletion } from './deletion-rules.js'
+import { decideDeletion, isDue } from './deletion-rules.js'
 import { listOptionsOf } from './list-options.js'
 import { readPage } from './page.js'
 import { listPresentation, listReply } from './reading.js'
@@ -44,12 +44,28 @@ export function* removeCollection(serving: Serving, call: Call): Flow<Reply> {
   return listReply(serving, shown, page)
 }
 
-/** Undefined: there is no such object. */
-const removeOne = (serving: Serving, call: Call, options: DeleteOptions): Flow<Changed | undefined> =>
-  change(serving, call, isDryRun(options), function* (found) {
-    yield* admitWhole(serving, { operation: 'DELETE', call, object: undefined, old: found.object, dryRun: found.dryRun, options })
+/** Undefined: there is no such object. A pod without grace takes two writes, and admission is asked before each, as upstream. */
+function* removeOne(serving: Serving, call: Call, options: DeleteOptions): Flow<Changed | undefined> {
+  const admit = ({ object: old, dryRun }: Found): Flow<void> =>
+    admitWhole(serving, { operation: 'DELETE', call, object: undefined, old, dryRun, options })
+  let due: ApiObject | undefined
+  const marked = yield* change(serving, call, isDryRun(options), function* (found) {
+    yield* admit(found)
     const decision = decideDeletion(call.resource, options, found.object, found.revision, serving.ctx.clusterMs)
+    due = decision.kind === 'store' && isDue(decision.object) ? decision.object : undefined
     return decision.kind === 'remove' ? yield* removal(serving, call, decision.shown, found) : decision
   })
+  if (marked === undefined || due === undefined) return marked
+  const gone: Changed = { entry: marked.entry, removed: true }
+  if (isDryRun(options)) return gone
+  const { uid } = due.metadata
+  function* finish(found: Found): Flow<Decision> {
+    if (found.object.metadata.uid !== uid) return { kind: 'keep' } // Somebody else removed it, and made another of its name.
+    yield* admit(found)
+    return yield* removal(serving, call, found.object, found)
+  }
+  const finished = yield* change(serving, call, false, finish, marked.entry)
+  return finished?.removed === true ? finished : gone
+}
 
 const isDryRun = ({ dryRun = [] }: DeleteOptions): boolean => dryRun.length > 0
