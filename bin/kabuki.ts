@@ -21,7 +21,7 @@ import {
 } from './arguments.js'
 import type { CommandOptions } from './commands/call.js'
 import { helpLayout, pointToHelp } from './help.js'
-import { fail, forgiveReaders, usageFault } from './output.js'
+import { fail, forgiveReaders, usageFault, writeError } from './output.js'
 import { define as defineUp } from './program/up.js'
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
@@ -32,7 +32,7 @@ const isCalled = (command: string): boolean => process.argv.includes(command)
 const program = new Command('kabuki')
   .description('A whole Kubernetes, played by actors: start it, drive it with kubectl, break any part of it on purpose.')
   .version(version)
-  .configureOutput({ outputError: (text, write) => write(usageFault(text)) })
+  .configureOutput({ outputError: text => writeError(usageFault(text)) })
   .enablePositionalOptions()
   .configureHelp(helpLayout)
   .addHelpText(

@@ -1,18 +1,24 @@
 // Output: what commands print, and how they fail. Nobody has to read it to its end: `kabuki up | head -3` closes the pipe, and the cluster goes on.
+//
+// All text leaves through `write` or `writeError`, so that nothing a user wrote can command the terminal of another.
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { folded } from '../lib/runtime/cli/index.js'
+import { printable } from '../lib/runtime/std/index.js'
 
 const widthDefault = 80 // Some terminals have none.
 const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO: the terminal is gone.
+
+export const write = (text: string): void => void process.stdout.write(printable(text))
+export const writeError = (text: string, written?: () => void): void => void process.stderr.write(printable(text), written)
 
 /** To be called once, before anything is printed. */
 export function forgiveReaders(): void {
   process.stderr.on('error', () => undefined)
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (unread.includes(error.code ?? '')) return
-    process.stderr.write(`kabuki: the output cannot be written (${error.code})\n`)
+    writeError(`kabuki: the output cannot be written (${error.code})\n`)
     process.exitCode = 1
   })
 }
@@ -23,8 +29,8 @@ export const asStarted = (text: string): string =>
 
 /** Why a command failed, on stderr. A terminal gets lines that fit; through a pipe it is one, to be searched. */
 export function fail(error: unknown, told?: () => void): void {
-  const text = asStarted(`kabuki: ${failureText(error)}`)
-  process.stderr.write(`${process.stderr.isTTY ? folded(text, process.stderr.columns || widthDefault) : text}\n`, told)
+  const text = printable(asStarted(`kabuki: ${failureText(error)}`))
+  writeError(`${process.stderr.isTTY ? folded(text, process.stderr.columns || widthDefault) : text}\n`, told)
 }
 
 /** What is wrong with the words of a command line. */

@@ -1,6 +1,8 @@
 // Progress: what a long command says of itself on stderr: one line, written over, on a terminal; plain lines now and then elsewhere.
 
 import { fitted } from '../lib/runtime/cli/index.js'
+import { printableLine } from '../lib/runtime/std/index.js'
+import { writeError } from './output.js'
 
 const everyMs = 10_000
 const widthDefault = 80
@@ -12,12 +14,12 @@ export class Progress {
   tell(text: string): void {
     if (process.stderr.isTTY) {
       // A line that wraps cannot be written over. The last column stays free: some terminals wrap at it.
-      process.stderr.write(`\r\x1b[K${fitted(text, (process.stderr.columns || widthDefault) - 1)}`)
+      process.stderr.write(`\r\x1b[K${fitted(printableLine(text), (process.stderr.columns || widthDefault) - 1)}`)
       return
     }
     if (performance.now() - this.#toldMs < everyMs) return
     this.#toldMs = performance.now()
-    process.stderr.write(`${text}\n`)
+    writeError(`${text}\n`)
   }
 
   end(): void {

@@ -2,7 +2,7 @@
 
 import { kabukiCommand, located } from '../../lib/runtime/cli/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
-import { asStarted } from '../output.js'
+import { asStarted, write } from '../output.js'
 
 export interface CommandOptions {
   readonly dataDir: string
@@ -23,6 +23,4 @@ export async function call<R>({ dataDir }: CommandOptions, method: string, param
 }
 
 export const print = (options: CommandOptions, data: unknown, text: string): void =>
-  void process.stdout.write(
-    options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${asStarted(located(text, options.dataDir))}\n`
-  )
+  write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${asStarted(located(text, options.dataDir))}\n`)

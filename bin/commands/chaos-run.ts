@@ -11,6 +11,7 @@ import { Round } from '../chaos/round.js'
 import { Tally } from '../chaos/tally.js'
 import { findTarget, statusOf, type Target } from '../chaos/target.js'
 import { Interruption } from '../interruption.js'
+import { write, writeError } from '../output.js'
 import { Progress } from '../progress.js'
 import { writeTrace } from '../search/trace-file.js'
 import type { CommandOptions } from './call.js'
@@ -34,12 +35,12 @@ const lookEveryMs = 500
 export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   const seed = options.seed ?? Math.floor(Math.random() * 2 ** 32)
   const { signal } = new Interruption() // The first heals and leaves.
-  const say = (text: string): void => void process.stderr.write(`${text}\n`)
+  const say = (text: string): void => writeError(`${text}\n`)
   const target = await findTarget(options.dataDir, seed, say, signal)
   try {
     const run = new Run(options, seed, target, signal)
     await run.all()
-    process.stdout.write(options.output === 'json' ? `${JSON.stringify(run.result(), null, 2)}\n` : run.summary())
+    write(options.output === 'json' ? `${JSON.stringify(run.result(), null, 2)}\n` : run.summary())
     if (run.violations.length > 0) process.exitCode = 1
   } finally {
     await target.stop()
@@ -123,15 +124,15 @@ class Run {
     if (asked === undefined && this.violations.length === 0) return
     const directory = path.resolve(asked ?? path.join(dataDir, 'chaos'))
     mkdirSync(directory, { recursive: true })
-    const write = (name: string, text: string): void => {
+    const keep = (name: string, text: string): void => {
       const file = path.join(directory, name)
       writeFileSync(file, text)
       this.#files.push(file)
     }
     const about = `kabuki chaos run, seed ${seed}`
-    write(`seed-${seed}.jsonl`, [...encodeApiHistory(history, { about, quiet: isQuiet }), ''].join('\n'))
+    keep(`seed-${seed}.jsonl`, [...encodeApiHistory(history, { about, quiet: isQuiet }), ''].join('\n'))
     if (this.violations.length === 0) return
-    write(`seed-${seed}.html`, violationPage({ title: about, violations: this.violations, history }))
+    keep(`seed-${seed}.html`, violationPage({ title: about, violations: this.violations, history }))
     const trace = path.join(directory, `seed-${seed}.trace`)
     writeTrace(trace, about, historyRecords(history, this.violations))
     this.#files.push(trace)

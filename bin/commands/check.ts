@@ -2,6 +2,7 @@
 
 import { createReadStream, existsSync, writeFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import { Readable } from 'node:stream'
 import {
   checkHistory,
   type Decoded,
@@ -20,7 +21,8 @@ import {
   storeQuestion,
   violationPage
 } from '../../lib/proof/check/index.js'
-import { fail, failureText } from '../output.js'
+import { encodingOf } from '../../lib/runtime/std/index.js'
+import { fail, failureText, write } from '../output.js'
 import { writeTrace } from '../search/trace-file.js'
 
 export interface CheckOptions {
@@ -42,7 +44,7 @@ export async function check(file: string, options: CheckOptions): Promise<void> 
   }
   const verdict = checkHistory(decoded)
   const shrunk = verdict.verdict === 'violated' ? shrink(decoded, verdict) : undefined
-  process.stdout.write(options.output === 'json' ? json(decoded, verdict, shrunk) : text(decoded, verdict, shrunk))
+  write(options.output === 'json' ? json(decoded, verdict, shrunk) : text(decoded, verdict, shrunk))
   if (options.html !== undefined) {
     const { violations, unknown } = verdict
     writeFileSync(options.html, violationPage({ title: titleOf(file, decoded), violations, unknown, history: decoded.history }))
@@ -55,7 +57,7 @@ async function read(file: string): Promise<Decoded | string> {
   if (file !== '-' && !existsSync(file)) return 'there is no such file'
   const decoder = new HistoryDecoder()
   try {
-    const input = file === '-' ? process.stdin : createReadStream(file)
+    const input = Readable.from(textOf(file === '-' ? process.stdin : createReadStream(file)))
     for await (const line of createInterface({ input, crlfDelay: Number.POSITIVE_INFINITY })) {
       const wrong = decoder.take(line)
       if (wrong !== undefined) return wrong
@@ -64,6 +66,16 @@ async function read(file: string): Promise<Decoded | string> {
     return failureText(error)
   }
   return decoder.finish()
+}
+
+/** As an editor or a shell saved it, but piece by piece: a history may be longer than a string can be. */
+async function* textOf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  for await (const piece of pieces) {
+    decoder ??= new TextDecoder(encodingOf(piece))
+    yield decoder.decode(piece, { stream: true })
+  }
+  yield decoder?.decode() ?? ''
 }
 
 /** Undefined: of what clients of an API saw a part says little, and its violations name what contradicts each other. */

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { answerControl, type ChaosParams, Client, Cluster, type KubernetesObject } from '../../lib/kubernetes/cluster/index.js'
 import { Interruption } from '../interruption.js'
-import { asStarted } from '../output.js'
+import { asStarted, write } from '../output.js'
 
 const labels = { app: 'nginx' }
 const deployment = {
@@ -35,7 +35,7 @@ const service = {
 }
 const nodeGraceMs = 5_000
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`)
+const say = (text: string): void => write(`${text}\n`)
 
 export async function demo(): Promise<void> {
   const startedMs = performance.now()

@@ -5,6 +5,7 @@ import { readLink } from '../../lib/page/playground/index.js'
 import { freePort } from '../../lib/runtime/host/index.js'
 import { openBrowser } from '../browser.js'
 import { Interruption } from '../interruption.js'
+import { write } from '../output.js'
 import { pageFolder, serveFolder, traceName, writeFolder } from '../page-folder.js'
 
 export interface PlaygroundOptions {
@@ -21,8 +22,7 @@ export async function playground(shown: string | undefined, options: PlaygroundO
   const trace = link === undefined ? shown : undefined
   const place = placeOf(trace, link, options.seed)
   const folder = pageFolder(trace)
-  const tell = (data: object, text: string): void =>
-    void process.stdout.write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
+  const tell = (data: object, text: string): void => write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
   if (options.out !== undefined) {
     writeFolder(folder, options.out)
     const directory = path.resolve(options.out)

@@ -7,6 +7,7 @@ import { commandOf, isFailing, isWorkload, type RunOptions, type WorkloadName, w
 import { formatDuration } from '../../lib/runtime/cli/index.js'
 import { SeedPool } from '../../lib/runtime/host/seed-pool.js'
 import { seedPoolUrl, seedsUrlOf } from '../modules.js'
+import { write } from '../output.js'
 import { Progress } from '../progress.js'
 import { writeFailure } from '../search/failure-files.js'
 import { Here } from '../search/here.js'
@@ -73,7 +74,7 @@ export async function sim(options: SimOptions): Promise<void> {
     if (trace !== undefined) closeTrace(trace, found)
     const told = await tellAll(inPool, options, found, progress)
     progress.end()
-    process.stdout.write(options.output === 'json' ? jsonOf(found, told) : summary(found, told))
+    write(options.output === 'json' ? jsonOf(found, told) : summary(found, told))
     if (options.record !== undefined) record(options.record, found, told, Date.now())
     if (!isSound(found)) process.exitCode = 1
   } finally {

@@ -5,6 +5,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStops } from '../../lib/kubernetes/cluster/index.js'
 import { type ClusterStatus, changesBetween, fitted, renderOverview } from '../../lib/runtime/cli/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
+import { printable } from '../../lib/runtime/std/index.js'
+import { write } from '../output.js'
 import { type CommandOptions, call } from './call.js'
 
 /** Who shows it. */
@@ -46,7 +48,7 @@ async function statusNow({ dataDir }: CommandOptions): Promise<ClusterStatus | u
   }
 }
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`)
+const say = (text: string): void => write(`${text}\n`)
 
 function asJson(): Teller {
   let isFirst = true
@@ -103,5 +105,5 @@ function screenOf(status: ClusterStatus, kept: readonly string[], columns: numbe
   const overview = renderOverview(status, columns).split('\n')
   const news = kept.length === 0 ? ['nothing has happened since'] : kept.toReversed()
   const room = Math.max(3, rows - overview.length - 2)
-  return [...overview, '', ...news.slice(0, room)].map(line => fitted(line, columns)).slice(0, rows)
+  return [...overview, '', ...news.slice(0, room)].map(line => fitted(printable(line), columns)).slice(0, rows)
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { MembersParams, Replaced, ReplaceParams } from '../../lib/kubernetes/cluster/index.js'
 import { located, table } from '../../lib/runtime/cli/index.js'
 import type { Replacement, StoreMembers, StoreReplacement } from '../../lib/store/member/index.js'
+import { writeError } from '../output.js'
 import { type CommandOptions, call, print } from './call.js'
 
 export interface ReplaceOptions extends CommandOptions {
@@ -46,7 +47,7 @@ export async function replaceStoreMembers(options: ReplaceOptions): Promise<void
       wellMs = nowMs
       if (outcome.step === 'replaced') return show(outcome, options)
       const text = progressOf(outcome)
-      if (text !== told && options.output !== 'json') process.stderr.write(`  ${text}\n`)
+      if (text !== told && options.output !== 'json') writeError(`  ${text}\n`)
       told = text
     } else {
       const text = `${outcome.code}: ${outcome.detail}${hints[outcome.code] ?? ''}`

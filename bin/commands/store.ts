@@ -28,6 +28,7 @@ import {
   SnapshotReader,
   stateOfStopped
 } from '../../lib/store/member/index.js'
+import { writeError } from '../output.js'
 import { type CommandOptions, call, print } from './call.js'
 import { addressesOf, keysOf } from './store-state.js'
 
@@ -88,7 +89,7 @@ export async function restoreStore(file: string, options: RestoreOptions): Promi
 const factsOf = ({ header, mvcc }: SnapshotContent) => ({ clusterId: header.clusterId, revision: mvcc.revision, keys: keysOf(mvcc) })
 
 /** To standard error: standard output is the result. */
-const progress = ({ output }: CommandOptions, text: string): void => void (output === 'json' || process.stderr.write(`  ${text}\n`))
+const progress = ({ output }: CommandOptions, text: string): void => void (output === 'json' || writeError(`  ${text}\n`))
 
 function isRunning({ dataDir }: CommandOptions): Promise<boolean> {
   return callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, pingTimeoutMs).then(

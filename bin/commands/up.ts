@@ -4,6 +4,7 @@ import * as path from 'node:path'
 import { Cluster } from '../../lib/kubernetes/cluster/index.js'
 import { runGuest } from '../guest.js'
 import { Interruption } from '../interruption.js'
+import { write, writeError } from '../output.js'
 import { etcdAccessOf, summary, type Where } from '../where.js'
 import { print } from './call.js'
 import { detach } from './detach.js'
@@ -14,7 +15,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   if (options.detach === true) return detach(options)
   const startedMs = performance.now()
   const quiet = options.output === 'json' || program.length > 0
-  const progress = (step: string): void => void (quiet || process.stdout.write(`  ${step}\n`))
+  const progress = (step: string): void => void (quiet || write(`  ${step}\n`))
   const { signal } = new Interruption()
   const cluster = await Cluster.start({ ...(await clusterOptionsOf(options)), onProgress: progress, signal })
   await cluster.ready(progress).catch(async error => {
@@ -39,7 +40,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
 /** Until it ends; its exit code is ours. */
 async function attend(cluster: Cluster, [program = '', ...args]: readonly string[]): Promise<void> {
   const code = await runGuest(program, args, cluster.kubeconfig).catch((error: NodeJS.ErrnoException) => {
-    process.stderr.write(`kabuki: ${program} did not start: ${error.code === 'ENOENT' ? 'there is no such program' : error.message}\n`)
+    writeError(`kabuki: ${program} did not start: ${error.code === 'ENOENT' ? 'there is no such program' : error.message}\n`)
     return 127
   })
   await cluster.stop()

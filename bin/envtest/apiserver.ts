@@ -5,6 +5,7 @@
 import { get } from 'node:http'
 import * as path from 'node:path'
 import { Cluster, type ClusterOptions } from '../../lib/kubernetes/cluster/index.js'
+import { write, writeError } from '../output.js'
 import { settingsOf } from '../settings/settings.js'
 import { tokensOf } from '../token-file.js'
 import { apiserverForms, clusterOptionsOf, gateChoiceOf } from './apiserver-flags.js'
@@ -16,10 +17,10 @@ const etcdTimeoutMs = 5_000
 
 async function main(words: readonly string[]): Promise<void> {
   const flags = parseFlags(apiserverForms, words)
-  if (last(flags, 'help') === 'true') return void process.stdout.write(usage('kube-apiserver', apiserverForms))
+  if (last(flags, 'help') === 'true') return write(usage('kube-apiserver', apiserverForms))
   endWithParent()
   endWhenTold()
-  const say = (text: string): void => void process.stderr.write(`kube-apiserver (kabuki): ${text}\n`)
+  const say = (text: string): void => writeError(`kube-apiserver (kabuki): ${text}\n`)
   const settings = await settingsOf(Object.fromEntries(flags.values)) // First: a wrong flag is told, and not a file that is missing as well.
   const options = clusterOptionsOf(flags, process.env)
   const listedTokens = await tokensOf(last(flags, 'token-auth-file'))
@@ -54,7 +55,7 @@ export const run = (words: readonly string[]): Promise<never> =>
   main(words).then(
     () => process.exit(),
     error => {
-      process.stderr.write(`kube-apiserver (kabuki): ${error instanceof Error ? error.message : error}\n`)
+      writeError(`kube-apiserver (kabuki): ${error instanceof Error ? error.message : error}\n`)
       process.exit(1)
     }
   )

@@ -6,6 +6,7 @@
 
 import { createServer, type Socket } from 'node:net'
 import * as path from 'node:path'
+import { write, writeError } from '../output.js'
 import { type FlagForms, last, parseFlags, usage } from './flags.js'
 import { endWhenTold, endWithParent } from './parent.js'
 
@@ -47,7 +48,7 @@ const headCharsMax = 64 << 10
 
 function main(words: readonly string[]): void {
   const flags = parseFlags(forms, words)
-  if (last(flags, 'help') === 'true') return void process.stdout.write(usage('etcd', forms))
+  if (last(flags, 'help') === 'true') return write(usage('etcd', forms))
   const dataDir = path.resolve(last(flags, 'data-dir') ?? 'default.etcd')
   const answers: Readonly<Record<string, object>> = {
     '/health': { health: 'true', reason: '' },
@@ -83,7 +84,7 @@ function serve(socket: Socket, answers: Readonly<Record<string, object>>): void 
 }
 
 function fail(error: Error): void {
-  process.stderr.write(`etcd (kabuki): ${error.message}\n`)
+  writeError(`etcd (kabuki): ${error.message}\n`)
   process.exit(1)
 }
 

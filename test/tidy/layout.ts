@@ -142,6 +142,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   // Runs in browsers, which have promises and clocks, and nothing of Node.
   'lib/page/web': {
     imports: [
+      'lib/runtime/std',
       'lib/runtime/trace',
       'lib/proof/chaos',
       'lib/page/chronicle',

@@ -5,6 +5,7 @@ import { render } from 'preact'
 import { App } from './app.js'
 import { openTrace } from './file-source.js'
 import { openers, openTraceBeside } from './openers.js'
+import { showAsText } from './plain-text.js'
 import { Play } from './play.js'
 import type { Source } from './source.js'
 import { Welcome } from './welcome.js'
@@ -55,6 +56,7 @@ addEventListener('drop', event => {
   if (file !== undefined) void openFile(file)
 })
 
+showAsText()
 const root = document.querySelector('#page') as HTMLElement
 root.replaceChildren()
 render(<Page />, root)

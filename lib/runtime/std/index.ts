@@ -22,6 +22,7 @@ export {
   splitHostPort
 } from './ip.js'
 export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from './packed.js'
+export { printable, printableLine } from './printable.js'
 export { forkSeed, integerBelow, type Random, seededRandom } from './random.js'
-export { savedText, textIn } from './saved-text.js'
+export { encodingOf, savedText, textIn } from './saved-text.js'
 export { Sha256 } from './sha256.js'

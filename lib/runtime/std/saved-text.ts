@@ -12,9 +12,12 @@ export function textIn(encoding: string, bytes: Uint8Array): string {
   }
 }
 
+/** By the first two bytes of a text. */
+export const encodingOf = ([first, second]: Uint8Array): string =>
+  first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+
 /** Without its byte-order mark. Throws an Error that names the first line that cannot be read. */
 export function savedText(bytes: Uint8Array): string {
-  const [first, second] = bytes
-  const text = textIn(first === 0xff && second === 0xfe ? 'utf-16le' : first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8', bytes)
+  const text = textIn(encodingOf(bytes), bytes)
   return text.startsWith('\ufeff') ? text.slice(1) : text
 }

@@ -7,7 +7,7 @@ import t from 'tap'
 
 const command = new URL('../../../bundle/kabuki.js', import.meta.url).pathname
 const histories = new URL('../../../../test/proof/check/histories/', import.meta.url).pathname
-const check = (args: readonly string[], input = '') =>
+const check = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
 
 const isLong = process.env.KABUKI_LONG !== undefined
@@ -47,6 +47,17 @@ t.test('bad input', async t => {
     t.equal(status, 2)
     t.match(stderr, says)
     t.equal(stdout, '')
+  }
+})
+
+t.test('as Windows saves it; and what it holds is printed as text', async t => {
+  const text = readFileSync(path.join(histories, 'register-new-old-inversion.jsonl'), 'utf8')
+  const hostile = text.replaceAll('"client":"', '"client":"\\u001b[2J\\u009b\\u202e').replaceAll('\n', '\r\n')
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    const { status, stdout } = check(['-'], Buffer.from(`\ufeff${hostile}`, encoding))
+    t.equal(status, 1, encoding)
+    t.ok(stdout.includes('\\u001b[2J\\u009b\\u202e'), stdout)
+    t.match(stdout, /^[\n -~]+$/)
   }
 })
 

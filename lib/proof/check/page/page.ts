@@ -2,6 +2,7 @@
 //
 // Guarantee: the page needs nothing but itself, no script, and no text of a history is ever taken for markup.
 
+import { printable } from '../../../runtime/std/index.js'
 import { timeOf } from '../excerpt.js'
 import { pageStyle } from './style.js'
 import {
@@ -124,4 +125,4 @@ const classOf = ({ came, isMarked }: Pick<Bar, 'came' | 'isMarked'>): string =>
   `${came === 'in doubt' ? 'doubt' : came}${isMarked ? ' marked' : ''}`
 
 const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' }
-const escaped = (text: string): string => text.replace(/[&<>"']/g, character => entities[character] as string)
+const escaped = (text: string): string => printable(text).replace(/[&<>"']/g, character => entities[character] as string)
