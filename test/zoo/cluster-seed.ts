@@ -4,4 +4,5 @@ import { runSeed as run } from '../../bin/cluster-seed.js'
 import type { ClusterRunPlan } from '../../lib/proof/chaos/index.js'
 import type { Finding } from './habitats.js'
 
-export const runSeed = (seed: number, plan: Partial<ClusterRunPlan>): Finding => run(seed, { workload: 'kubernetes', options: { plan } })
+export const runSeed = (seed: number, plan: Partial<ClusterRunPlan>): Finding =>
+  run(seed, { workload: 'kubernetes', options: { plan: { defines: false, ...plan } } })

@@ -452,6 +452,21 @@ export const habitats = {
     },
     what: 'one apiserver, and many users who change, delete and create what they share'
   },
+  definitions: {
+    runner: 'cluster',
+    overrides: {
+      shape: { ...small, stores: 1, apiservers: 1 },
+      holds: false,
+      defines: true,
+      stranded: 0,
+      forMs: 20_000,
+      calmMs: 1000,
+      recoveryMs: 20_000,
+      journey: [],
+      troubles: []
+    },
+    what: 'a calm cluster in which somebody defines kinds that are gone at once, or cannot be converted'
+  },
   owners: {
     runner: 'cluster',
     overrides: {

@@ -3,7 +3,8 @@
 // Guarantee: handlers see each object's changes in the order of its revisions, none twice, each after the store has it. States
 // in between may be skipped (a relist shows only the newest), the last one never. A deletion that was not seen happening is told
 // with `finalStateKnown: false` and the last state known. It lists, watches from the list's revision, and after a failure of
-// the stream resumes from the last revision seen without a new list; only `410 Expired` makes it list again.
+// the stream resumes from the last revision seen without a new list; it lists again only after `410 Expired`, or
+// after an event that the server could not send, such as one of an object that it cannot convert.
 // It says nothing about how old the copy is: a cut-off informer serves what it had.
 
 import type { Batch, Flow, Running, Source } from '../../runtime/actor/index.js'
@@ -13,7 +14,7 @@ import type { ApiRef, Heads } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import { type Indexer, type Lister, ObjectStore } from './object-store.js'
 import type { Resource } from './resource.js'
-import { isExpired, statusError } from './result.js'
+import { type ApiError, isExpired, statusError } from './result.js'
 import { lightEvents, watchHeads, withoutManagedFields } from './watch-lines.js'
 
 export interface Handler<T> {
@@ -42,6 +43,13 @@ export interface InformerOptions<T extends ApiObject> {
   readonly resyncMs?: number
 }
 
+/** Why an informer cannot follow its collection. */
+export interface InformerFailure {
+  readonly error: ApiError // The latest.
+  readonly sinceMs: number // When the first of these attempts began, on the real clock.
+  readonly count: number // Attempts in a row.
+}
+
 const pageItems = 500 // As client-go's pager.
 const retryLimits = { baseMs: 10, maxMs: 1_000 } // client-go: 0.8 to 30 s; here a restarted apiserver is back in tenths of a second.
 const listTimeoutMs = 60_000
@@ -62,6 +70,7 @@ export class Informer<T extends ApiObject> {
   #runs: Running[] = []
   #revision = '' // Of the last list, event or bookmark.
   #listed = false
+  #failure: InformerFailure | undefined
   /** How often it listed and how often it opened a watch. */
   readonly counters = { lists: 0, watches: 0 }
 
@@ -80,6 +89,11 @@ export class Informer<T extends ApiObject> {
   /** Whether the store has held the whole collection once. */
   get synced(): boolean {
     return this.#listed
+  }
+
+  /** Undefined while it works, and until its first attempt is over. */
+  get failure(): InformerFailure | undefined {
+    return this.#failure
   }
 
   get resourceVersion(): string {
@@ -126,6 +140,10 @@ export class Informer<T extends ApiObject> {
     }
   }
 
+  #failed(error: ApiError, beganMs: number): void {
+    this.#failure = { error, sinceMs: this.#failure?.sinceMs ?? beganMs, count: (this.#failure?.count ?? 0) + 1 }
+  }
+
   // Listing -----------------------------------------------------------------------------------------
 
   // From the store's newest revision, never from a cache that may lie behind what was already seen.
@@ -135,13 +153,16 @@ export class Informer<T extends ApiObject> {
     const items: T[] = []
     let page: string | undefined
     let limit: number | undefined = pageItems
+    const beganMs = this.#ctx.nowMs
     this.counters.lists++
     for (;;) {
       const selection = { namespace, labelSelector, fieldSelector, limit, continue: page, timeoutMs: listTimeoutMs, heads }
       const result = yield* this.#client.list(resource, selection)
       if (!result.ok) {
         if (limit === undefined || !isExpired(result.error)) {
-          this.#ctx.log('list failed', { resource: resource.plural, reason: result.error.reason, message: result.error.message })
+          const { reason, message } = result.error
+          if (message !== this.#failure?.error.message) this.#ctx.log('list failed', { resource: resource.plural, reason, message })
+          this.#failed(result.error, beganMs)
           return false
         }
         // The pages' revision was compacted away meanwhile: once more, in one piece.
@@ -187,7 +208,12 @@ export class Informer<T extends ApiObject> {
       allowWatchBookmarks: true,
       timeoutSeconds: Math.floor(watchSecondsMin * (1 + this.#ctx.random()))
     })
-    if (!opened.ok) return isExpired(opened.error) ? 'expired' : 'failed'
+    if (!opened.ok && isExpired(opened.error)) return 'expired'
+    if (!opened.ok) {
+      this.#failed(opened.error, this.#ctx.nowMs)
+      return 'failed'
+    }
+    this.#failure = undefined
     const { source, apiserver } = opened.value
     try {
       return yield* this.#consume(source, apiserver)
@@ -230,7 +256,7 @@ export class Informer<T extends ApiObject> {
         const error = statusError((object as { code?: number }).code ?? 500, object)
         if (isExpired(error)) return 'expired'
         this.#ctx.log('watch failed', { resource: this.resource.plural, reason: error.reason, message: error.message })
-        return 'failed'
+        return error.code === 500 ? 'expired' : 'failed'
       }
       const revision = object.metadata.resourceVersion
       if (type === 'DELETED') this.#forget(objectKey(object.metadata), this.#kept(object))

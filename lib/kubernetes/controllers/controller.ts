@@ -1,8 +1,9 @@
 // Controller: what all controllers share. A definition says what a controller watches for and how it starts; its scope gives it
 // a client, informers and loops, and is driven by the actor that runs it.
 //
-// Guarantee: a loop's `reconcile` is called for a key only when every informer of the scope has been whole once, never twice at
+// Guarantee: a loop's `reconcile` is called for a key only when every informer that the scope requires has been whole once, never twice at
 // once for a key, and again (with back-off) until it says it is done. Controllers are level-triggered: the key is all they are told.
+// What holds a controller up is shown as its fact `problem`.
 
 import { type Clock, type Context, type Flow, type JoinProtocol, Joins, type Later } from '../../runtime/actor/index.js'
 import {
@@ -12,6 +13,7 @@ import {
   Informer,
   type InformerOptions,
   type Lister,
+  type QueueOptions,
   Recorder,
   type Resource,
   type Result,
@@ -20,6 +22,7 @@ import {
 import { type ApiObject, objectKey } from '../object/index.js'
 import { KindMap } from './discovery.js'
 import type { ControllerOptions } from './options.js'
+import { Problems } from './problems.js'
 
 export interface ControllerDefinition {
   readonly name: string // `replicaset-controller`: its actor's name, and where its events come from.
@@ -51,8 +54,8 @@ export interface Interest {
   readonly atStart?: true
 }
 
-/** `retry`: once more, after a back-off. */
-export type Reconciled = 'done' | 'retry'
+/** `retry`: once more, after a back-off. `heldUp`: the same, for a reason that a person may have to remove. */
+export type Reconciled = 'done' | 'retry' | { readonly heldUp: string }
 
 /**
  * Done if it was written, or there is nothing to write to any more. `settling`: other reasons for which there is nothing left to do, such as
@@ -61,7 +64,7 @@ export type Reconciled = 'done' | 'retry'
 export const doneIf = (result: Result<unknown>, ...settling: readonly string[]): Reconciled =>
   result.ok || result.error.reason === 'NotFound' || settling.includes(result.error.reason) ? 'done' : 'retry'
 
-export interface LoopOptions {
+export interface LoopOptions extends QueueOptions {
   readonly workers?: number
   readonly reconcile: (key: string) => Flow<Reconciled>
 }
@@ -81,20 +84,23 @@ export interface Keep<T extends ApiObject> {
   again(key: string, afterMs?: number, clock?: Clock): void
 }
 
-interface Loop extends Required<LoopOptions> {
+interface Loop extends LoopOptions {
+  readonly workers: number
   readonly queue: WorkQueue
   active: number
 }
 
 const workersDefault = 5 // As kube-controller-manager's --concurrent-*-syncs.
 
-type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port'>
+type ControllerContext = ClientContext & Pick<Context<JoinProtocol>, 'port' | 'show'>
 
 export class ControllerScope {
   readonly ctx: ControllerContext
   readonly client: ApiClient
   readonly options: ControllerOptions
-  #informers: Informer<ApiObject>[] = []
+  readonly #required: Informer<ApiObject>[] = []
+  readonly #problems = new Problems()
+  #shown = { text: '', dueMs: Number.POSITIVE_INFINITY }
   readonly #loops: Loop[] = []
   readonly joins: Joins
   /** Which resource a reference means: an owner's, or that of what is to be scaled. */
@@ -112,21 +118,29 @@ export class ControllerScope {
     return new Recorder(this.ctx, this.client, { component })
   }
 
+  /** For a built-in kind without which the controller would do harm: no loop works until it has listed. */
   informer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
+    const informer = this.optionalInformer(options)
+    this.#required.push(informer as unknown as Informer<ApiObject>)
+    return informer
+  }
+
+  /** For a kind that only some of the work needs, or that may go or never be readable: no loop waits for it. */
+  optionalInformer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
     const informer = new Informer<T>(this.ctx, this.client, options)
-    this.#informers.push(informer as unknown as Informer<ApiObject>)
+    this.#problems.watch(informer as unknown as Informer<ApiObject>, this.ctx.nowMs)
     informer.start()
     return informer
   }
 
-  /** Stops an informer: loops do not wait for it any more. */
+  /** Stops an optional informer. */
   release(informer: Informer<ApiObject>): void {
     informer.stop()
-    this.#informers = this.#informers.filter(one => one !== informer)
+    this.#problems.unwatch(informer)
   }
 
   loop(options: LoopOptions): WorkQueue {
-    const queue = new WorkQueue(this.ctx)
+    const queue = new WorkQueue(this.ctx, options)
     this.#loops.push({ workers: workersDefault, ...options, queue, active: 0 })
     return queue
   }
@@ -147,13 +161,14 @@ export class ControllerScope {
   }
 
   get synced(): boolean {
-    return this.#informers.every(informer => informer.synced)
+    return this.#required.every(informer => informer.synced)
   }
 
   /** Starts workers for what is queued; to be called at the end of every batch of messages, and when `dueMs` has come. */
   settled(): void {
     // Keys that are due are queued even if nobody is free to take them: `dueMs` is never in the past.
     for (const { queue } of this.#loops) queue.wake()
+    this.#showProblems()
     if (!this.synced) return
     for (const loop of this.#loops) {
       for (; loop.active < loop.workers; ) {
@@ -166,12 +181,18 @@ export class ControllerScope {
   }
 
   dueMs(clock: Clock): number {
-    return Math.min(Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
+    return Math.min(clock === 'real' ? this.#shown.dueMs : Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
   }
 
   /** Runs flows at once, each in its own, and waits for all of them. Answers in the order given. */
   all<R>(flows: readonly Flow<R>[]): Flow<R[]> {
     return this.joins.all(flows)
+  }
+
+  #showProblems(): void {
+    const now = this.#problems.at(this.ctx.nowMs)
+    if (now.text !== this.#shown.text) this.ctx.show(now.text === '' ? {} : { problem: now.text })
+    this.#shown = now
   }
 
   *#work(loop: Loop, first: string): Flow<void> {
@@ -186,8 +207,9 @@ export class ControllerScope {
         outcome = 'retry'
       }
       loop.queue.done(key)
-      if (outcome === 'retry') loop.queue.addRateLimited(key, 'real')
-      else loop.queue.forget(key)
+      this.#problems.note(key, typeof outcome === 'string' ? undefined : outcome.heldUp, this.ctx.nowMs)
+      if (outcome === 'done') loop.queue.forget(key)
+      else loop.queue.addRateLimited(key, 'real')
     }
     loop.active--
   }

@@ -1,7 +1,7 @@
-// Discovery: the kinds an API serves now, each in its group's preferred version; and which of them a reference means.
+// Discovery: the kinds an API serves now, each in the most preferred version that has it; and which of them a reference means.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import type { ApiClient, ApiError, Resource, Result } from '../client/index.js'
+import { type ApiClient, groupResource, type Resource, type Result } from '../client/index.js'
 import { apiVersionOf } from '../object/index.js'
 
 export interface Discovered extends Resource {
@@ -11,7 +11,13 @@ export interface Discovered extends Resource {
 export interface Discovery {
   readonly resources: readonly Discovered[]
   /** Groups that could not be asked: what they serve is not known. */
-  readonly failures: readonly { readonly groupVersion: string; readonly error: ApiError }[]
+  readonly failures: readonly Failure[]
+}
+
+interface Failure {
+  /** Undefined: the list of groups could not be read, so any but the core group may be missing. */
+  readonly group: string | undefined
+  readonly text: string // `metrics.k8s.io/v1beta1: the server is currently unable to handle the request`
 }
 
 interface GroupList {
@@ -40,29 +46,40 @@ interface ResourceList {
 
 type GroupVersion = Pick<Resource, 'group' | 'version'>
 
-/** Subresources are left out. */
-export function* discover(client: ApiClient): Flow<Discovery> {
-  const resources: Discovered[] = []
-  const failures: { groupVersion: string; error: ApiError }[] = []
+/** The server of a group may hang, and the other groups are asked after it. */
+const groupTimeoutMs = 5_000
+
+/** Subresources are left out. `isWanted`: which groups are asked. */
+export function* discover(client: ApiClient, isWanted: (group: string) => boolean = () => true): Flow<Discovery> {
+  const resources = new Map<string, Discovered>()
+  const failures: Failure[] = []
   const wanted: GroupVersion[] = [{ group: '', version: 'v1' }]
   const groups = yield* client.call<GroupList>('GET', '/apis')
-  if (!groups.ok) failures.push({ groupVersion: '', error: groups.error })
-  for (const { name, preferredVersion, versions } of groups.ok ? (groups.value.groups ?? []) : []) {
-    const version = preferredVersion?.version ?? versions?.[0]?.version
-    if (version !== undefined) wanted.push({ group: name, version })
+  if (!groups.ok) failures.push({ group: undefined, text: `/apis: ${groups.error.message}` })
+  for (const { name, preferredVersion, versions = [] } of groups.ok ? (groups.value.groups ?? []) : []) {
+    // Definitions share a group without sharing its versions: a kind need not be in the preferred one.
+    const inOrder = new Set([preferredVersion ?? [], versions].flat().map(({ version }) => version))
+    for (const version of inOrder) wanted.push({ group: name, version })
   }
-  for (const one of wanted) {
+  for (const one of wanted.filter(({ group }) => isWanted(group))) {
     const served = yield* discoverVersion(client, one)
-    if (served.ok) resources.push(...served.value)
-    // Gone since the groups were listed: it serves nothing.
-    else if (served.error.code !== 404) failures.push({ groupVersion: apiVersionOf(one), error: served.error })
+    for (const resource of served.ok ? served.value : []) {
+      if (!resources.has(groupResource(resource))) resources.set(groupResource(resource), resource)
+    }
+    // A version that is gone since the groups were listed serves nothing.
+    if (!served.ok && served.error.code !== 404) failures.push({ group: one.group, text: `${apiVersionOf(one)}: ${served.error.message}` })
   }
-  return { resources, failures }
+  return { resources: [...resources.values()], failures }
 }
+
+/** Whether that group may serve more than discovery found. */
+export const isInDoubt = ({ failures }: Discovery, group: string): boolean =>
+  failures.some(failure => (failure.group === undefined ? group !== '' : failure.group === group))
 
 function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): Flow<Result<Discovered[]>> {
   const at = encodeURIComponent(version)
-  const list = yield* client.call<ResourceList>('GET', group === '' ? `/api/${at}` : `/apis/${encodeURIComponent(group)}/${at}`)
+  const path = group === '' ? `/api/${at}` : `/apis/${encodeURIComponent(group)}/${at}`
+  const list = yield* client.call<ResourceList>('GET', path, undefined, { timeoutMs: groupTimeoutMs })
   if (!list.ok) return list
   const plain = (list.value.resources ?? []).filter(({ name }) => !name.includes('/'))
   return { ok: true, value: plain.map(({ name, kind, namespaced, verbs }) => ({ group, version, kind, plural: name, namespaced, verbs })) }
@@ -71,6 +88,19 @@ function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): 
 /** What the garbage collector looks after: all that can be listed, watched and deleted, but events, which own nothing. */
 export const isCollectable = ({ group, plural, verbs }: Discovered): boolean =>
   ['list', 'watch', 'delete'].every(verb => verbs.includes(verb)) && !(plural === 'events' && (group === '' || group === 'events.k8s.io'))
+
+/** Whether both are read at the same path, and hold the same kind. */
+const isSameResource = (one: Resource, other: Resource): boolean =>
+  one.plural === other.plural &&
+  one.group === other.group &&
+  one.version === other.version &&
+  one.kind === other.kind &&
+  one.namespaced === other.namespaced
+
+/** Whether that resource is served no more as it was. */
+export function isGone(discovery: Discovery, resource: Resource): boolean {
+  return !isInDoubt(discovery, resource.group) && !discovery.resources.some(one => isSameResource(one, resource))
+}
 
 /**
  * From the apiVersion and kind of a reference to the resource, as upstream's RESTMapper: a version counts only if it is served. What is not known is
@@ -84,16 +114,17 @@ export class KindMap {
     this.#client = client
   }
 
-  /** What discovery found; whatever was known before is forgotten, unless some of it could not be asked for. */
-  learn({ resources, failures }: Discovery): void {
+  /** What discovery found; what was known before is forgotten, but for the groups that could not be asked. */
+  learn(discovery: Discovery): void {
     const served = new Map<string, Discovered[]>()
-    for (const resource of resources) {
+    for (const resource of discovery.resources) {
       const apiVersion = apiVersionOf(resource)
       const known = served.get(apiVersion)
       if (known === undefined) served.set(apiVersion, [resource])
       else known.push(resource)
     }
-    this.#served = failures.length === 0 ? served : new Map([...this.#served, ...served])
+    const kept = [...this.#served].filter(([, [first]]) => first !== undefined && isInDoubt(discovery, first.group))
+    this.#served = new Map([...kept, ...served])
   }
 
   /** Undefined: it is not served, or nobody could say. */

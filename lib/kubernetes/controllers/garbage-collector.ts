@@ -3,12 +3,15 @@
 // It follows what is tied to something else, of every kind the API serves, and every deletion; other owners it asks for. Guarantee: nothing is deleted because of a cache: an owner counts as gone
 // only after its deletion was seen or a live read said so (NotFound, or another uid), for references of that kind, apiVersion,
 // namespace, name and uid only. A deletion is of the object whose owners were looked at, as it was then.
+//
+// A kind that cannot be read holds up nothing but its own objects and their dependents. Only an owner that orphans its dependents, or waits for
+// them, first gives new kinds a moment to be listed: its dependents may be among them.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import { groupResource, type Informer, type Recorder, type Resource, resources } from '../client/index.js'
+import { groupResource, type Informer, type ObjectName, type Recorder, type Resource, resources } from '../client/index.js'
 import { type ApiObject, apiVersionOf, type OwnerReference, semanticEqual } from '../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from './controller.js'
-import { discover, isCollectable } from './discovery.js'
+import { discover, isCollectable, isGone } from './discovery.js'
 import {
   type Due,
   type Family,
@@ -58,12 +61,17 @@ export const garbageCollector: ControllerDefinition = {
 
 const discoverEveryMs = 30_000 // As upstream; CRDs that come and go are noticed at once.
 const removalsMax = 10 // Of one object that others change all the time, before it has to wait.
+const listPatienceMs = 15_000 // For a kind that does not answer. Where nothing answers, the manager loses its Lease sooner.
+const refusalsMax = 3 // A kind whose list was refused so often is not waited for.
+const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
 
 class GarbageCollector {
   readonly #scope: ControllerScope
   readonly #graph = new OwnerGraph()
   readonly #informers = new Map<string, Informer<ApiObject>>()
+  readonly #unlisted = new Map<Informer<ApiObject>, number>() // With the time until which each is waited for.
+  readonly #probed = new Set<string>() // Kinds that cannot be followed, of which an object is being read.
   readonly #recorder: Recorder
   readonly #queue
   readonly #discovery
@@ -83,25 +91,26 @@ class GarbageCollector {
 
   *#discover(): Flow<Reconciled> {
     const discovery = yield* discover(this.#scope.client)
-    const { resources: found, failures } = discovery
     this.#scope.kinds.learn(discovery)
     this.#discovery.addAfter('', discoverEveryMs, 'real')
-    const served = new Map(found.filter(isCollectable).map(resource => [groupResource(resource), resource]))
-    for (const [name, resource] of served) if (!this.#informers.has(name)) this.#follow(name, resource)
-    if (failures.length > 0) return 'retry' // What could not be asked for is not known to be gone.
+    const served = new Map(discovery.resources.filter(isCollectable).map(resource => [groupResource(resource), resource]))
     for (const [name, informer] of [...this.#informers]) {
-      if (served.has(name)) continue
+      if (!isGone(discovery, informer.resource)) continue
       this.#scope.release(informer)
       this.#informers.delete(name)
+      this.#unlisted.delete(informer)
       for (const object of informer.store.values()) this.#due(this.#graph.gone(object.metadata.uid ?? ''))
       this.#due(this.#graph.doubted(name))
     }
-    return 'done'
+    for (const [name, resource] of served) if (!this.#informers.has(name)) this.#follow(name, resource)
+    const [failure] = discovery.failures
+    return failure === undefined ? 'done' : { heldUp: `cannot discover ${failure.text}` }
   }
 
   #follow(name: string, resource: Resource): void {
     const isDefinition = resource.group === crdGroup // Each brings a kind.
-    const informer = this.#scope.informer({ resource, metadataOnly: true, tiedOnly: !isDefinition })
+    const informer = this.#scope.optionalInformer({ resource, metadataOnly: true, tiedOnly: !isDefinition })
+    this.#unlisted.set(informer, this.#scope.ctx.nowMs + listPatienceMs)
     this.#informers.set(name, informer)
     informer.addHandler({
       add: object => this.#due(this.#graph.observed(object, resource)),
@@ -115,6 +124,17 @@ class GarbageCollector {
     if (!isDefinition) return
     const again = (): void => this.#discovery.addAfter('', 100, 'real')
     informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again, delete: again })
+  }
+
+  /** Whether some dependents may not be known yet, but will be in a moment. If so, the work of that key is queued again. */
+  #waitsForLists(key: string): boolean {
+    for (const [informer, untilMs] of this.#unlisted) {
+      const { synced, failure } = informer
+      const isRefused = failure !== undefined && failure.error.code !== 0 && failure.count >= refusalsMax
+      if (synced || isRefused || this.#scope.ctx.nowMs >= untilMs) this.#unlisted.delete(informer)
+    }
+    if (this.#unlisted.size > 0) this.#queue.addAfter(key, listPollMs, 'real')
+    return this.#unlisted.size > 0
   }
 
   #due({ examine, orphan, misplaced }: Due): void {
@@ -135,7 +155,7 @@ class GarbageCollector {
   *#examine(uid: string): Flow<Reconciled> {
     const node = this.#graph.get(uid)
     if (node === undefined || (node.beingDeleted && !node.deletesDependents)) return 'done'
-    if (!node.deletesDependents && (yield* this.#isOwned(node))) return 'done'
+    if (node.deletesDependents ? this.#waitsForLists(uid) : yield* this.#isOwned(node)) return 'done'
     const live = yield* this.#live(node)
     if (live === 'unknown') return 'retry'
     if (live === 'gone') return 'done'
@@ -150,6 +170,8 @@ class GarbageCollector {
       // Nobody tells of the end of an owner that is not known: it is looked for again, until it is.
       if (state !== 'gone' && this.#graph.get(owner.uid) === undefined) outcome = 'retry'
     }
+    // Whether it goes in the foreground depends on its own dependents.
+    if (states.includes('waiting') && this.#waitsForLists(uid)) return 'done'
     const verdict = judge(live, states, this.#graph.dependentsOf(uid).length > 0)
     switch (verdict.action) {
       case 'keep':
@@ -203,7 +225,7 @@ class GarbageCollector {
 
   *#orphan(uid: string): Flow<Reconciled> {
     const owner = this.#graph.get(uid)
-    if (owner === undefined || !owner.orphansDependents) return 'done'
+    if (owner === undefined || !owner.orphansDependents || this.#waitsForLists(`orphan/${uid}`)) return 'done'
     for (const dependent of this.#graph.dependentsOf(uid)) {
       const live = yield* this.#live(dependent)
       if (live === 'unknown') return 'retry'
@@ -238,8 +260,20 @@ class GarbageCollector {
   // What is there, live -------------------------------------------------------------------------------
 
   *#live(node: GraphNode): Flow<ApiObject | 'gone' | 'unknown'> {
-    const result = yield* this.#scope.client.get(node.resource, node)
-    if (result.ok) return result.value.metadata.uid === node.uid ? result.value : 'gone'
+    const found = yield* this.#read(node.resource, node)
+    return typeof found === 'string' || found.metadata.uid === node.uid ? found : 'gone'
+  }
+
+  /** Reads of a kind that cannot be followed may hang, too. They go one at a time, so that they never occupy all workers. */
+  *#read(resource: Resource, at: ObjectName): Flow<ApiObject | 'gone' | 'unknown'> {
+    const name = groupResource(resource)
+    const informer = this.#informers.get(name)
+    const isProbe = informer !== undefined && (!informer.synced || informer.failure !== undefined)
+    if (isProbe && this.#probed.has(name)) return 'unknown'
+    if (isProbe) this.#probed.add(name)
+    const result = yield* this.#scope.client.get(resource, at)
+    if (isProbe) this.#probed.delete(name)
+    if (result.ok) return result.value
     return result.error.reason === 'NotFound' ? 'gone' : 'unknown'
   }
 
@@ -253,16 +287,19 @@ class GarbageCollector {
     if (resource === undefined) return 'unknown'
     if (resource.namespaced && namespace === undefined) return 'impossible'
     const at = { namespace: resource.namespaced ? namespace : undefined, name: owner.name }
-    const result = yield* this.#scope.client.get(resource, at)
-    if (!result.ok && result.error.reason !== 'NotFound') return 'unknown'
-    if (!result.ok || result.value.metadata.uid !== owner.uid) {
-      family?.absent.add(identityOf(owner, at.namespace))
+    const found = yield* this.#read(resource, at)
+    if (found === 'unknown') return 'unknown'
+    if (found === 'gone' || found.metadata.uid !== owner.uid) {
+      // First the look elsewhere: once the owner counts as absent, other workers delete its dependents without an event.
       if (family !== undefined && resource.namespaced) yield* this.#lookElsewhere(owner, resource, family)
+      const latest = this.#graph.familyOf(owner.uid)
+      if (latest !== family && latest?.isOver === false) return 'unknown' // A list came between, and the look did not count.
+      family?.absent.add(identityOf(owner, at.namespace))
       return 'gone'
     }
-    const { deletionTimestamp, finalizers } = result.value.metadata
+    const { deletionTimestamp, finalizers } = found.metadata
     if (deletionTimestamp !== undefined && finalizers?.includes(foregroundFinalizer) === true) return 'waiting'
-    if (family !== undefined && this.#informers.has(groupResource(resource))) this.#due(this.#graph.found(result.value, resource, family))
+    if (family !== undefined && this.#informers.has(groupResource(resource))) this.#due(this.#graph.found(found, resource, family))
     return 'solid'
   }
 

@@ -89,13 +89,3 @@ function faults({ discoveryFailures, deletionFailures, remaining }: ContentRepor
   }
   return found
 }
-
-/** How long what is left may still take by its own word, in seconds: the longest grace of a pod. */
-export function graceLeftSeconds(remaining: readonly Remaining[]): number {
-  let seconds = 0
-  for (const { resource, objects } of remaining) {
-    if (resource.plural !== 'pods' || resource.group !== '') continue
-    for (const { metadata } of objects) seconds = Math.max(seconds, metadata.deletionGracePeriodSeconds ?? 0)
-  }
-  return seconds
-}

@@ -1,6 +1,7 @@
 // Namespace controller: empties a namespace that is being deleted, and lets it go when nothing is left.
 //
 // Pods go first and everything else after them (OrderedNamespaceDeletion), so that what guards pods outlives them.
+// While something remains, only its kinds are looked at again, ever more seldom; all kinds once more when it has gone.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import { resources } from '../client/index.js'
@@ -8,7 +9,7 @@ import type { Namespace } from '../kinds/index.js'
 import { semanticEqual } from '../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from './controller.js'
 import { type Discovered, discover } from './discovery.js'
-import { type ContentReport, graceLeftSeconds, namespaceConditions, type Remaining } from './namespace-plan.js'
+import { type ContentReport, namespaceConditions, type Remaining } from './namespace-plan.js'
 
 export const namespaceController: ControllerDefinition = {
   name: 'namespace-controller',
@@ -18,18 +19,26 @@ export const namespaceController: ControllerDefinition = {
 }
 
 const finalizer = 'kubernetes'
-const lookAgainMinMs = 20 // Real time, doubled with each look ...
-const lookAgainMaxMs = 1_000 // ... up to this: a pod's end is not told to this controller.
+// Nobody tells this controller of the end of what remains. It looks again after a quarter of the time that it has waited, on the real clock.
+const lookAgainShare = 0.25
+const lookAgainMinMs = 20
+const lookAgainMaxMs = 8_000 // As upstream waits for finalizers.
+const backOffMaxMs = 60_000 // As upstream, after failures.
+
+interface Waiting {
+  readonly sinceMs: number
+  readonly kinds: readonly Discovered[] // Of what remained at the last look.
+}
 
 class NamespaceController {
   readonly #scope: ControllerScope
   readonly #namespaces
   readonly #queue
-  readonly #looks = new Map<string, number>()
+  readonly #waiting = new Map<string, Waiting>()
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#queue = scope.loop({ workers: 10, reconcile: key => this.#reconcile(key) }) // As --concurrent-namespace-syncs.
+    this.#queue = scope.loop({ workers: 10, backOffMaxMs, reconcile: key => this.#reconcile(key) }) // As --concurrent-namespace-syncs.
     this.#namespaces = scope.informer({ resource: resources.namespaces })
     const changed = ({ metadata }: Namespace): void => {
       if (metadata.deletionTimestamp !== undefined) this.#queue.add(metadata.name ?? '')
@@ -37,7 +46,7 @@ class NamespaceController {
     this.#namespaces.addHandler({
       add: changed,
       update: (_, namespace) => changed(namespace),
-      delete: ({ metadata }) => void this.#looks.delete(metadata.name ?? '')
+      delete: ({ metadata }) => void this.#waiting.delete(metadata.name ?? '')
     })
   }
 
@@ -48,6 +57,8 @@ class NamespaceController {
     let namespace = read.value
     if (namespace.metadata.deletionTimestamp === undefined || !(namespace.spec?.finalizers ?? []).includes(finalizer)) return 'done'
     const report = yield* this.#empty(name)
+    const failures = [...report.discoveryFailures, ...report.deletionFailures]
+    this.#wait(name, report.remaining, failures.length > 0)
     const conditions = [...namespaceConditions(namespace.status?.conditions, report, ctx.clusterMs)]
     const status = { ...namespace.status, phase: 'Terminating', conditions }
     if (!semanticEqual(status, namespace.status)) {
@@ -55,11 +66,8 @@ class NamespaceController {
       if (!updated.ok) return 'retry'
       namespace = updated.value
     }
-    if (report.discoveryFailures.length > 0 || report.deletionFailures.length > 0) return 'retry'
-    if (report.remaining.length > 0) {
-      this.#lookAgain(name, report)
-      return 'done'
-    }
+    if (failures.length > 0) return { heldUp: `cannot empty namespace ${name}: ${failures[0]}` }
+    if (report.remaining.length > 0) return 'done'
     const finalizers = (namespace.spec?.finalizers ?? []).filter(one => one !== finalizer)
     const result = yield* client.update(
       resources.namespaces,
@@ -69,18 +77,21 @@ class NamespaceController {
     return doneIf(result)
   }
 
-  #lookAgain(name: string, report: ContentReport): void {
-    const looks = this.#looks.get(name) ?? 0
-    this.#looks.set(name, looks + 1)
-    const delayMs = Math.min(lookAgainMaxMs, lookAgainMinMs * 2 ** Math.min(looks, 10))
-    // As upstream waits half the pods' grace; they may well be gone sooner, so never longer than a second or so.
-    const graceMs = graceLeftSeconds(report.remaining) * 500
-    this.#queue.addAfter(name, graceMs > 0 ? Math.min(delayMs, graceMs) : delayMs, 'real')
+  /** After a failure the next look is at all kinds, and the loop's back-off says when. */
+  #wait(name: string, remaining: readonly Remaining[], hasFailed: boolean): void {
+    const { nowMs } = this.#scope.ctx
+    const sinceMs = this.#waiting.get(name)?.sinceMs ?? nowMs
+    const kinds = remaining.map(({ resource }) => resource)
+    this.#waiting.set(name, { sinceMs, kinds: hasFailed ? [] : kinds })
+    if (hasFailed || kinds.length === 0) return
+    this.#queue.addAfter(name, Math.min(lookAgainMaxMs, Math.max(lookAgainMinMs, (nowMs - sinceMs) * lookAgainShare)), 'real')
   }
 
   *#empty(namespace: string): Flow<ContentReport> {
+    const known = yield* this.#emptyOf(namespace, this.#waiting.get(namespace)?.kinds ?? [])
+    if (known.remaining.length > 0) return { ...known, discoveryFailures: [] }
     const { resources: served, failures } = yield* discover(this.#scope.client)
-    const discoveryFailures = failures.map(({ groupVersion, error }) => `${groupVersion}: ${error.message}`)
+    const discoveryFailures = failures.map(({ text }) => text)
     const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
     const isPods = ({ group, plural }: Discovered): boolean => group === '' && plural === 'pods'
     const first = yield* this.#emptyOf(namespace, deletable.filter(isPods))
@@ -104,7 +115,7 @@ class NamespaceController {
   /** What remains of a kind, or why it could not be deleted. */
   *#emptyKind(namespace: string, resource: Discovered): Flow<Remaining | string> {
     const { client } = this.#scope
-    const before = yield* client.list(resource, { namespace })
+    const before = yield* client.list(resource, { namespace, heads: true })
     if (!before.ok) return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
     if (before.value.items.length === 0) return { resource, objects: [] }
     const deletion = { propagationPolicy: 'Background' }
@@ -117,7 +128,7 @@ class NamespaceController {
         if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error.message
       }
     }
-    const after = yield* client.list(resource, { namespace })
+    const after = yield* client.list(resource, { namespace, heads: true })
     return after.ok ? { resource, objects: after.value.items } : after.error.message
   }
 }

@@ -1,13 +1,15 @@
 // ResourceQuota controller: takes over new limits and counts what the namespace has of them. From then on whoever writes an object keeps
 // the count (the ResourceQuota admission plugin); the controller only makes sure of it now and then.
+//
+// A kind that cannot be read keeps the count that it had, or has none. All others are counted, and their limits hold.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import { type Resource, resources } from '../client/index.js'
+import { groupResource, type Resource, resources } from '../client/index.js'
 import type { ResourceQuota } from '../kinds/index.js'
 import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../object/index.js'
 import { countedKind, countsFor, usageOf } from '../usage/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from './controller.js'
-import { discover } from './discovery.js'
+import { discover, isInDoubt } from './discovery.js'
 
 export const resourceQuotaController: ControllerDefinition = {
   name: 'resourcequota-controller',
@@ -18,8 +20,17 @@ export const resourceQuotaController: ControllerDefinition = {
 
 /** As kube-controller-manager's --resource-quota-sync-period. */
 const recountEveryMs = 300_000
+/** As often as upstream looks for new kinds. */
+const rediscoverEveryMs = 30_000
+const listTimeoutMs = 10_000
 
 type Amounts = Readonly<Record<string, string>>
+
+interface Count {
+  readonly used: Amounts
+  /** Why some kinds were not counted. */
+  readonly faults: readonly string[]
+}
 
 class ResourceQuotaController {
   readonly #scope: ControllerScope
@@ -27,7 +38,7 @@ class ResourceQuotaController {
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
-    this.#queue = scope.loop({ reconcile: key => this.#recount(key) })
+    this.#queue = scope.loop({ backOffMaxMs: rediscoverEveryMs, reconcile: key => this.#recount(key) })
     const add = ({ metadata }: ResourceQuota): void => this.#queue.add(`${metadata.namespace}/${metadata.name}`)
     scope.informer({ resource: resources.resourceQuotas, resyncMs: recountEveryMs }).addHandler({
       add,
@@ -44,49 +55,53 @@ class ResourceQuotaController {
     const found = yield* client.get(resources.resourceQuotas, { namespace, name })
     if (!found.ok) return doneIf(found)
     const quota = found.value
-    const used = yield* this.#count(quota)
-    if (used === undefined) return 'retry'
+    const { used, faults } = yield* this.#count(quota)
     const { hard = {} } = quota.spec
-    if (sameAmounts(hard, quota.status?.hard) && sameAmounts(used, quota.status?.used)) return 'done'
-    const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
-    // What came after the count and before the limits was counted by nobody: once more.
-    if (written.ok) this.#queue.add(key)
-    return doneIf(written)
+    // The definition of a kind may come after its limit.
+    if (Object.keys(hard).some(limited => used[limited] === undefined)) this.#queue.addAfter(key, rediscoverEveryMs, 'real')
+    if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
+      const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
+      if (!written.ok) return doneIf(written)
+      // What came after the count and before the limits was counted by nobody: once more.
+      this.#queue.add(key)
+    }
+    return faults.length === 0 ? 'done' : { heldUp: `cannot count quota ${key}: ${faults[0]}` }
   }
 
-  /** Undefined: somebody could not be asked. */
-  *#count(quota: ResourceQuota): Flow<Amounts | undefined> {
+  /** A kind that nobody serves has no count. */
+  *#count(quota: ResourceQuota): Flow<Count> {
     const limited = Object.keys(quota.spec.hard ?? {})
-    const kinds = yield* this.#kindsOf(limited)
-    if (kinds === undefined) return undefined
-    const used: Record<string, string> = {}
-    for (const kind of kinds) {
-      const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace })
-      if (!list.ok) return undefined
-      for (const name of limited) if (isOf(name, kind)) used[name] ??= '0'
-      for (const object of list.value.items) {
-        if (!countsFor(quota, kind, object)) continue
-        const usage = usageOf(kind, object)
-        for (const name of limited) {
-          const amount = usage.get(name)
-          if (amount !== undefined) used[name] = formatQuantity(addQuantities(quantity(used[name] ?? '0'), amount))
-        }
+    const discovery = yield* discover(this.#scope.client, group => limited.some(name => countedKind(name).group === group))
+    const kinds = discovery.resources.filter(
+      kind => kind.namespaced && kind.verbs.includes('list') && limited.some(name => isOf(name, kind))
+    )
+    const counts = yield* this.#scope.all(kinds.map(kind => this.#countKind(quota, kind)))
+    const unknown = limited.filter(name => isInDoubt(discovery, countedKind(name).group) && !kinds.some(kind => isOf(name, kind)))
+    return {
+      used: Object.assign(lastCount(quota, unknown), ...counts.map(({ used }) => used)),
+      faults: [...(unknown.length === 0 ? [] : discovery.failures.map(({ text }) => text)), ...counts.flatMap(({ faults }) => faults)]
+    }
+  }
+
+  *#countKind(quota: ResourceQuota, kind: Resource): Flow<Count> {
+    const limited = Object.keys(quota.spec.hard ?? {}).filter(name => isOf(name, kind))
+    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, timeoutMs: listTimeoutMs })
+    if (!list.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${list.error.message}`] }
+    const used = Object.fromEntries(limited.map(name => [name, '0']))
+    for (const object of list.value.items) {
+      if (!countsFor(quota, kind, object)) continue
+      const usage = usageOf(kind, object)
+      for (const name of limited) {
+        const amount = usage.get(name)
+        if (amount !== undefined) used[name] = formatQuantity(addQuantities(quantity(used[name] ?? '0'), amount))
       }
     }
-    return used
-  }
-
-  /** The kinds of what is limited, as they are served. Of what nobody serves there is nothing. */
-  *#kindsOf(limited: readonly string[]): Flow<readonly Resource[] | undefined> {
-    const wanted = limited.map(countedKind)
-    const served = yield* discover(this.#scope.client)
-    if (served.failures.length > 0) return undefined
-    return served.resources.filter(
-      ({ group, plural, namespaced, verbs }) =>
-        namespaced && verbs.includes('list') && wanted.some(one => one.group === group && one.plural === plural)
-    )
+    return { used, faults: [] }
   }
 }
+
+const lastCount = ({ status }: ResourceQuota, names: readonly string[]): Amounts =>
+  Object.fromEntries(Object.entries(status?.used ?? {}).filter(([name]) => names.includes(name)))
 
 function isOf(name: string, { group, plural }: Resource): boolean {
   const kind = countedKind(name)

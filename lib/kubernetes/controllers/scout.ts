@@ -7,7 +7,7 @@ import type { Flow, Running } from '../../runtime/actor/index.js'
 import { type ApiClient, type ClientContext, groupResource, Informer, type Resource, resources } from '../client/index.js'
 import type { ApiObject } from '../object/index.js'
 import type { ControllerDefinition, Interest } from './controller.js'
-import { discover, isCollectable } from './discovery.js'
+import { discover, isCollectable, isGone } from './discovery.js'
 
 interface Post {
   readonly informer: Informer<ApiObject>
@@ -31,6 +31,7 @@ export class Scout {
   readonly #patient = new Map<ControllerDefinition, Running>()
   #discovering: Running | undefined
   #hasDiscovered = false
+  #discovery: 'asleep' | 'running' | 'outdated' = 'asleep'
 
   constructor(
     ctx: ClientContext,
@@ -64,6 +65,7 @@ export class Scout {
     this.#patient.clear()
     this.#found.clear()
     this.#hasDiscovered = false
+    this.#discovery = 'asleep'
   }
 
   /** That controller runs for another reason: nothing to look for any more. */
@@ -89,7 +91,8 @@ export class Scout {
       for (const object of known.informer.store.values()) this.#look(definition, interest, object, false)
       return known
     }
-    const tiedOnly = interest.resource === 'discovered' // Of every kind there is: most objects are tied to nothing.
+    // Most objects of every kind are tied to nothing. So are definitions, but each brings a kind.
+    const tiedOnly = interest.resource === 'discovered' && resource.group !== crdGroup
     const informer = new Informer<ApiObject>(this.#ctx, this.#client, { resource, metadataOnly: true, tiedOnly })
     const post: Post = { informer, watchers: [{ definition, interest }] }
     this.#posts.set(name, post)
@@ -102,12 +105,18 @@ export class Scout {
       delete: object => look(object, true)
     })
     if (resource.group !== crdGroup) return post
-    const again = (): void => {
+    const again = (): void => this.#rediscover()
+    informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again, delete: again })
+    return post
+  }
+
+  /** A discovery that has begun is finished first: definitions may change all the time. */
+  #rediscover(): void {
+    if (this.#discovery === 'asleep') {
       this.#discovering?.cancel()
       this.#discovering = this.#ctx.run(this.#discover(rediscoverAfterMs))
     }
-    informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again })
-    return post
+    this.#discovery = 'outdated'
   }
 
   #look(definition: ControllerDefinition, interest: Interest, object: ApiObject, deleted: boolean, updated = false): void {
@@ -134,7 +143,7 @@ export class Scout {
   }
 
   get #isWhole(): boolean {
-    return this.#hasDiscovered && [...this.#posts.values()].every(({ informer }) => informer.synced)
+    return this.#hasDiscovered && [...this.#posts.values()].every(({ informer }) => informer.synced || informer.failure !== undefined)
   }
 
   *#objects(): Generator<ApiObject> {
@@ -158,8 +167,14 @@ export class Scout {
     )
     yield { step: 'sleep', clock: 'real', delayMs }
     while (curious.some(({ definition }) => !this.#found.has(definition))) {
-      const { resources: found } = yield* discover(this.#client)
-      for (const resource of found.filter(isCollectable)) {
+      this.#discovery = 'running'
+      const discovery = yield* discover(this.#client)
+      for (const [name, { informer, watchers }] of this.#posts) {
+        if (!watchers.every(({ interest }) => interest.resource === 'discovered') || !isGone(discovery, informer.resource)) continue
+        informer.stop()
+        this.#posts.delete(name)
+      }
+      for (const resource of discovery.resources.filter(isCollectable)) {
         for (const { definition, interest } of curious) {
           if (this.#found.has(definition)) continue
           const watchers = this.#posts.get(groupResource(resource))?.watchers ?? []
@@ -168,7 +183,9 @@ export class Scout {
         }
       }
       this.#hasDiscovered = true
-      yield { step: 'sleep', clock: 'real', delayMs: discoverEveryMs }
+      const isCurrent = this.#discovery === 'running'
+      if (isCurrent) this.#discovery = 'asleep'
+      yield { step: 'sleep', clock: 'real', delayMs: isCurrent ? discoverEveryMs : rediscoverAfterMs }
     }
   }
 }

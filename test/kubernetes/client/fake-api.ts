@@ -77,7 +77,8 @@ export class History {
       rest = rest.slice(2)
     }
     const [plural, name, subresource] = rest
-    const resource = this.served.find(one => one.group === group && one.plural === plural)
+    const version = parts[group === '' ? 1 : 2]
+    const resource = this.served.find(one => one.group === group && one.version === version && one.plural === plural)
     if (resource === undefined) return undefined
     return { resource, collection: `${group}/${plural}`, namespace, name, subresource, query: new URLSearchParams(query) }
   }
@@ -119,7 +120,7 @@ interface ServerState {
 
 type Ctx = { readonly clusterMs: number }
 
-const status = (code: number, reason: string, message: string, details?: object): ApiResponse => ({
+export const status = (code: number, reason: string, message: string, details?: object): ApiResponse => ({
   status: code,
   body: encode({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message, details })
 })
@@ -232,7 +233,8 @@ function discovery(history: History, path: string): ApiResponse {
   const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch']
   const groups = [...new Set(history.served.map(({ group }) => group))].filter(group => group !== '')
   if (path === '/apis') {
-    return answer({ groups: groups.map(name => ({ name, preferredVersion: { groupVersion: `${name}/v1`, version: 'v1' } })) })
+    const versionsOf = (name: string) => history.served.filter(({ group }) => group === name).map(({ version }) => ({ version }))
+    return answer({ groups: groups.map(name => ({ name, preferredVersion: versionsOf(name)[0], versions: versionsOf(name) })) })
   }
   const [group, version] = path.startsWith('/api/') ? ['', path.split('/')[2]] : path.split('/').slice(2)
   const served = history.served.filter(one => one.group === group && one.version === version && one.plural !== 'bindings')

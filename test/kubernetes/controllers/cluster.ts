@@ -5,7 +5,7 @@ import { ApiClient, type ApiRef, type Resource, resources } from '../../../lib/k
 import type { Deployment, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
-import { World } from '../../../lib/runtime/sim/index.js'
+import { type Onlooker, World } from '../../../lib/runtime/sim/index.js'
 import { fakeApiserver, History } from '../client/fake-api.js'
 import { type FakeNodeArgs, fakeNode } from './fake-node.js'
 
@@ -14,6 +14,8 @@ interface ClusterOptions {
   readonly managers?: number
   readonly manager?: Partial<ControllerManagerArgs>
   readonly node?: Partial<FakeNodeArgs>
+  /** Told of the fact `problem` whenever an actor shows its facts. */
+  readonly shows?: (address: string, problem: unknown) => void
 }
 
 export class Cluster {
@@ -21,8 +23,9 @@ export class Cluster {
   readonly history = new History()
   readonly apiservers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]
 
-  constructor({ seed, managers = 1, manager, node }: ClusterOptions) {
-    this.world = new World({ seed })
+  constructor({ seed, managers = 1, manager, node, shows }: ClusterOptions) {
+    const onlooker: Onlooker = { record: one => (one.what === 'actor' ? shows?.(one.address, one.facts.problem) : undefined) }
+    this.world = new World({ seed, onlooker: shows === undefined ? undefined : onlooker })
     for (const address of this.apiservers) this.world.start(address, fakeApiserver(this.history))
     this.world.run(30)
     this.call(function* (client) {

@@ -81,5 +81,16 @@ export const controllerAnimals: readonly Animal[] = [
     caught: { seeds: 10, of: 10 },
     seedsMax: 10,
     caughtBy: ['nothing is deleted whose owner lives']
+  },
+  {
+    name: 'the garbage collector waits until it has listed every kind',
+    modelledOn:
+      'kabuki’s own, which a definition that it could not list stopped for good; [upstream’s](https://github.com/kubernetes/kubernetes/blob/v1.34.3/pkg/controller/garbagecollector/garbagecollector.go) goes on without such kinds',
+    file: 'lib/kubernetes/controllers/garbage-collector.ts',
+    replace: [['this.#scope.optionalInformer(', 'this.#scope.informer(']],
+    habitat: 'definitions',
+    caught: { seeds: 6, of: 8 },
+    seedsMax: 10,
+    caughtBy: ['once all faults have ended, the cluster becomes what was asked for']
   }
 ]

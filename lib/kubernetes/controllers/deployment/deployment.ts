@@ -90,7 +90,7 @@ class DeploymentController {
 
   #podsSynced(key: string): boolean {
     if (this.#pods === undefined) {
-      this.#pods = this.#scope.informer({ resource: resources.pods, indexers: { controller: indexers.controller } })
+      this.#pods = this.#scope.optionalInformer({ resource: resources.pods, indexers: { controller: indexers.controller } })
       const changed = (pod: Pod): void => this.#podGone(pod)
       this.#pods.addHandler({ update: (_, pod) => changed(pod), delete: changed })
     }

@@ -56,6 +56,8 @@ export interface ClusterRunPlan {
   readonly strandedFirst: number
   /** Whether somebody holds objects by informers, as controllers do. */
   readonly holds: boolean
+  /** Whether somebody defines kinds that cannot be read. */
+  readonly defines: boolean
   /** Of each who evicts pods, on average; 0: nobody does. */
   readonly evictEveryMs: number
   readonly strikes: readonly number[] | undefined
@@ -94,6 +96,7 @@ const workerShare = 0.5 // Of runs in which a worker stays away for long, whatev
 const strandShare = 0.4 // Of runs, if there can be a minority.
 const usersMost = 4
 const holdShare = 0.25 // Of runs: it costs as much as two controllers.
+const defineShare = 0.3 // Of runs.
 export const clusterForMs = 60_000
 
 function some<V>(random: Random, of: readonly V[]): V[] {
@@ -154,14 +157,20 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
     syncUs: pick(random, [500, 5_000, 20_000]),
     stranded: stores > 1 && (faults?.includes(strand) ?? drawn) ? left : 0,
     strandedFirst: between(random, 1, Math.max(1, stores - 1)),
-    holds: seededRandom(seed ^ 0x486f6c64)() < holdShare,
-    evictEveryMs: pick(seededRandom(seed ^ 0x45766963), [0, 0, 1_000, 4_000]),
+    ...drawOthers(seed),
     strikes: options.strikes,
     watchersMax: options.watchers ?? Number.POSITIVE_INFINITY,
     operationsMax: options.operations ?? Number.POSITIVE_INFINITY,
     ...options.plan
   }
 }
+
+/** Clients beside the users. Each has a source of its own, so that a new one changes nothing else that a seed says. */
+const drawOthers = (seed: number): Pick<ClusterRunPlan, 'holds' | 'defines' | 'evictEveryMs'> => ({
+  holds: seededRandom(seed ^ 0x486f6c64)() < holdShare,
+  defines: seededRandom(seed ^ 0x44656669)() < defineShare,
+  evictEveryMs: pick(seededRandom(seed ^ 0x45766963), [0, 0, 1_000, 4_000])
+})
 
 const drawLaws = (random: Random): Pick<UserMix, 'gear' | 'quota' | 'role'> => ({
   gear: pick(random, [0, 0, 20, 60]),

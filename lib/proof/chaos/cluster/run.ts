@@ -23,6 +23,7 @@ import type { Running } from '../store/client.js'
 import type { ChaosMachine, ClusterCast } from './cast.js'
 import { clusterGuarantees, podFacts } from './check.js'
 import { missingOf } from './convergence.js'
+import { clusterDefiner } from './definer.js'
 import type { ClusterEventName } from './events.js'
 import { clusterEvictor } from './evictor.js'
 import { ClusterHistory } from './history.js'
@@ -133,6 +134,7 @@ export class ClusterRun {
     this.#startWatchers()
     this.#startHolders()
     this.#startEvictors()
+    this.#startDefiner()
     this.#strikes.start()
     this.#nemesis.rage(Math.max(0, plan.forMs - plan.calmMs - world.nowMs))
     this.#strikes.stop()
@@ -267,6 +269,14 @@ export class ClusterRun {
       const actor = this.#world.newClient(`${rootMachine}/evictor-${at}`)
       actor.run(ctx => clusterEvictor(this.#clientOf(ctx), namespace, evictEveryMs, random, this.#running))
     }
+  }
+
+  #startDefiner(): void {
+    if (!this.#plan.defines) return
+    const random = seededRandom(this.#plan.seed ^ 0x53706172)
+    const actor = this.#world.newClient(`${rootMachine}/definer`)
+    const pending = actor.run(ctx => clusterDefiner(this.#clientOf(ctx), elsewhere, random, this.#running))
+    this.#usersDone.push(() => pending.done)
   }
 
   #clientOf(ctx: ConstructorParameters<typeof ApiClient>[0]): ApiClient {
