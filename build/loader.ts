@@ -5,25 +5,38 @@
 // come up, in the same folder if it may: its next start takes a quarter less of the processor.
 // What comes out of that cache cannot `import()` (Node 20: "A dynamic import callback was not specified"): the loader does it.
 
+import { statSync } from 'node:fs'
+
 const warmMs = 2_000
 /** Of one program, besides that of the build. */
 const ownMax = 8
 
-/** What V8 takes from another of its versions or of another machine's is nothing. The version ends with Node's own number, which does not matter. */
-export const cacheName = (name: string): string =>
-  `code-${name}.${process.versions.v8.replace(/-.*/, '')}-${process.platform}-${process.arch}.cache`
+/**
+ * Tells one build of Node from every other. V8's own check is not enough: it takes the code of another patch release of Node, whose built-in objects lie
+ * elsewhere, and crashes (nodejs/node#62781). The loader has this function as text, so it names nothing of this file.
+ */
+function nodeBuild(stat: typeof statSync): string {
+  const bytes = stat(process.execPath, { throwIfNoEntry: false })?.size
+  const facts = JSON.stringify([process.versions, process.config.variables, process.platform, bytes])
+  let hash = 0
+  for (let at = 0; at < facts.length; at++) hash = (Math.imul(hash, 31) + facts.charCodeAt(at)) >>> 0
+  return `${process.version}-${hash.toString(16)}`
+}
+
+/** Of the cache that the build leaves. */
+export const cacheName = (name: string): string => `code-${name}.${nodeBuild(statSync)}.cache`
 
 export const loaderOf = (
   name: string
 ): string => `const fs = require('node:fs'), vm = require('node:vm'), path = require('node:path'), v8 = require('node:v8')
 const file = path.join(__dirname, 'code-${name}.js')
-const cacheName = ${cacheName.toString()}
+const node = (${nodeBuild.toString()})(fs.statSync)
 const read = name => {
   try { return fs.readFileSync(path.join(__dirname, name)) } catch {}
 }
-const own = 'code-${name}.own-' + v8.cachedDataVersionTag().toString(16) + '.cache'
+const own = 'code-${name}.own-' + node + '-' + v8.cachedDataVersionTag().toString(16) + '.cache'
 const owned = read(own)
-const cachedData = owned ?? read(cacheName('${name}'))
+const cachedData = owned ?? read('code-${name}.' + node + '.cache')
 const script = new vm.Script(fs.readFileSync(file, 'latin1'), { filename: file, cachedData })
 const keep = () => {
   const cache = path.join(__dirname, own), part = cache + '.' + process.pid + '-' + require('node:worker_threads').threadId
