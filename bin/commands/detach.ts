@@ -43,7 +43,7 @@ export async function detach(options: UpOptions): Promise<void> {
   if (ready === undefined) {
     child.kill()
     await ended
-    throw signal.aborted ? new ClusterStopped() : new Error(reasonIn(log, before))
+    throw signal.aborted ? new ClusterStopped() : new Error(reasonIn(log, before, child))
   }
   const { api, page, kubeconfig, etcd, pid } = ready
   const where: Where = { api, page, ...etcdAccessOf(etcd, dataDir), kubeconfig, logs: path.dirname(log), pid }
@@ -62,9 +62,11 @@ async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
   }
 }
 
-/** In the words of the process that failed. */
-function reasonIn(log: string, before: number): string {
+/** In the words of the process that failed, with all their lines: they are the last that it wrote. */
+function reasonIn(log: string, before: number, { signalCode }: ChildProcess): string {
   const lines = fs.readFileSync(log).subarray(before).toString().trimEnd().split('\n')
-  const said = lines.findLast(line => line.startsWith('kabuki: '))
-  return said?.slice('kabuki: '.length) ?? `the cluster did not start; the last lines of ${log}:\n${lines.slice(-5).join('\n')}`
+  const from = lines.findLastIndex(line => line.startsWith('kabuki: '))
+  if (from >= 0) return lines.slice(from).join('\n').slice('kabuki: '.length)
+  const how = signalCode === null ? 'did not start' : `was ended by ${signalCode}`
+  return `the cluster ${how}; the last lines of ${log}:\n${lines.slice(-5).join('\n')}`
 }
