@@ -18,6 +18,8 @@ export interface ClusterFacts {
 }
 
 const factsFile = 'cluster.json'
+const writableByAll = 0o002
+const sticky = 0o1000
 const probeTimeoutMs = 2_000
 const freeBytesMin = 16 * 2 ** 20 // What a new cluster writes in its first minutes.
 
@@ -50,12 +52,21 @@ function usableDirectory(dataDir: string): string {
     const probe = path.join(dataDir, `.probe-${process.pid}`)
     fs.writeFileSync(probe, '')
     fs.unlinkSync(probe)
+    closeToOthers(dataDir)
     const { dev, ino } = fs.statSync(dataDir)
     return `data directory ${dev} ${ino}`
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     throw new Error(`${dataDir} cannot be used as a data directory (${code}): choose another with --data-dir, or use --ephemeral`)
   }
+}
+
+/** Whoever may write in it could swap its certificates. A directory that holds other things, as /tmp does, is not ours to change. */
+function closeToOthers(dataDir: string): void {
+  const { mode, uid } = fs.statSync(dataDir)
+  if ((mode & writableByAll) === 0 || (mode & sticky) !== 0 || uid !== process.getuid?.()) return
+  const names = fs.readdirSync(dataDir)
+  if (names.length === 0 || names.includes(factsFile)) fs.chmodSync(dataDir, 0o700)
 }
 
 /** Stores that cannot write would begin again and again, and nobody would be told. */
