@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs'
 import { Argument, Command, Option } from 'commander'
 import type { ChaosParams, MembersParams } from '../lib/kubernetes/cluster/index.js'
+import { refuseWindows } from '../lib/runtime/cli/index.js'
 import {
   advanceMsMax,
   count,
@@ -288,6 +289,11 @@ time
   .addOption(dataDir())
   .addOption(output())
   .action(async (factor, options) => (await import('./commands/clock.js')).clock({ scale: factor }, options))
+
+const needNoCluster = ['sim', 'check', 'playground']
+program.hook('preSubcommand', (_, command) => {
+  if (!needNoCluster.includes(command.name())) refuseWindows(process.platform)
+})
 
 pointToHelp(program)
 forgiveReaders()

@@ -6,6 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import type { ClusterShape } from '../../../actors/plan.js'
+import { refuseWindows } from '../../runtime/cli/index.js'
 import { callControl, controlSocketPath, launchEnv, launchOptions } from '../../runtime/host/index.js'
 import { advance } from './advance.js'
 import { type CheckOptions, judge, type Verdict } from './check.js'
@@ -146,6 +147,7 @@ const answerTimeoutMs = 60_000
 
 /** Resolves when the API serves and every node is Ready. Rejects with what is wrong, and then has left nothing behind. */
 export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {
+  refuseWindows(process.platform)
   const definitions = crdFilesIn(crds) // Before a cluster starts in vain.
   // What a test runner loads into its own process is none of the cluster's.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env

@@ -5,5 +5,6 @@ export { dataDirDefault, kabukiCommand, located, shellWord } from './command-lin
 export { formatDuration, parseDuration } from './duration.js'
 export { fitted, folded, listed } from './lines.js'
 export { renderOverview } from './overview.js'
+export { refuseWindows } from './platform.js'
 export { type ActorLine, type ClusterStatus, type MachineStatus, renderStatus, type ThreadLine } from './status.js'
 export { table } from './table.js'
