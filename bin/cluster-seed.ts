@@ -3,13 +3,14 @@
 // The same plan and the same roster as `kabuki up`; what is generated at build time is read here, once a thread.
 
 import { existsSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { defaultShape, plan, simulatedGround } from '../actors/plan.js'
 import { find, loadAll } from '../actors/roster.js'
 import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../lib/proof/chaos/index.js'
 import { wireCopy } from './wire-copy.js'
 
 const file = new URL('../resources/schemas.json', import.meta.url)
-if (!existsSync(file)) throw new Error(`${file.pathname} is missing: \`npm run build\` makes it`)
+if (!existsSync(file)) throw new Error(`${fileURLToPath(file)} is missing: \`npm run build\` makes it`)
 
 await loadAll()
 

@@ -4,11 +4,12 @@ import * as fs from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 
 /** Where a file's content is: in another file, or here. */
 type Content = { readonly file: string } | { readonly text: string }
 
-const built = new URL('../resources/page/', import.meta.url).pathname
+const built = fileURLToPath(new URL('../resources/page/', import.meta.url))
 /** Of scripts that share code; their names change with it. */
 const part = /^part-\w+\.js$/
 const isOurs = (name: string): boolean =>

@@ -7,9 +7,10 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 
 const branch = 'refs/heads/built'
-const top = new URL('../../', import.meta.url).pathname
+const top = fileURLToPath(new URL('../../', import.meta.url))
 const folder = mkdtempSync(join(tmpdir(), 'kabuki-branch-'))
 const files = join(folder, 'package')
 const run = (command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): string =>

@@ -1,11 +1,12 @@
 // build: what `tsc` does not make: the resources generated from upstream's packages and the bundles of the threads.
 
+import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'
 import { buildResources } from './resources.js'
 import { removeStale } from './stale.js'
 
 const startMs = performance.now()
-removeStale(new URL('../../', import.meta.url).pathname)
+removeStale(fileURLToPath(new URL('../../', import.meta.url)))
 const made = buildResources() ? 'resources generated' : 'resources are up to date'
 await bundle()
 console.log(`build: ${made}, bundled (${Math.round(performance.now() - startMs)} ms)`)

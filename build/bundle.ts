@@ -2,6 +2,7 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { actorNames as roster } from '../actors/roster.js'
@@ -13,8 +14,8 @@ import { cacheName, loaderOf } from './loader.js'
 import { buildPage } from './page.js'
 import { warmCaches } from './warm.js'
 
-const root = new URL('../', import.meta.url).pathname
-const checkout = new URL('../../', import.meta.url).pathname
+const root = fileURLToPath(new URL('../', import.meta.url))
+const checkout = fileURLToPath(new URL('../../', import.meta.url))
 
 /** Supervisors run in the main thread, controllers in their manager's. */
 const actorNames = roster.filter(name => name !== 'supervisor' && name !== 'controller')
@@ -36,7 +37,7 @@ const common = {
 
 // Dependencies written for CommonJS call `require`, which an ES module has not.
 const requireBanner = "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
-const urlBanner = "const __moduleUrl = 'file://' + encodeURI(__filename);"
+const urlBanner = "const __moduleUrl = require('node:url').pathToFileURL(__filename).href;"
 
 /**
  * Writes `dist/bundle/`: the command, the roster and what runs seeds, and for each actor what its worker thread runs: one CommonJS file, since

@@ -5,6 +5,7 @@
 
 import { execFile } from 'node:child_process'
 import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { Plugin } from 'esbuild'
 import { behindDoors } from './doors.js'
@@ -15,7 +16,7 @@ import { asking, isFunction, type Module, Stubs } from './stubs.js'
 /** The module that has all of them, each as `m` and its number. */
 const all = 'later'
 
-const player = new URL('opening.js', import.meta.url).pathname
+const player = fileURLToPath(new URL('opening.js', import.meta.url))
 const outputMax = 1 << 20
 
 export async function laterModules(): Promise<Plugin> {

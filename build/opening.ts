@@ -5,6 +5,7 @@
 
 import { readFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
+import { fileURLToPath } from 'node:url'
 
 /** Paths of modules in `dist`. */
 export interface Opening {
@@ -69,7 +70,7 @@ async function calls(): Promise<Map<string, readonly string[]>> {
   return new Map(
     ours.map(({ url, functions }) => {
       const own = functions.filter(({ ranges: [range] }) => range !== undefined && range.count > 0 && range.startOffset > 0)
-      const path = new URL(url).pathname
+      const path = fileURLToPath(url)
       const others = idle.get(path) ?? new Map()
       idle.set(path, others)
       for (const { startOffset, endOffset, count } of functions.flatMap(({ ranges }) => ranges)) {

@@ -3,12 +3,13 @@
 
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { doors } from './doors.js'
 import { buildWorlds } from './world.js'
 
-const root = new URL('../', import.meta.url).pathname
-const checkout = new URL('../../', import.meta.url).pathname
+const root = fileURLToPath(new URL('../', import.meta.url))
+const checkout = fileURLToPath(new URL('../../', import.meta.url))
 const web = join(checkout, 'lib/page/web')
 
 const common = {

@@ -5,11 +5,12 @@
 
 import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { doors } from './doors.js'
 import { laterModules } from './later.js'
 
-const root = new URL('../', import.meta.url).pathname
+const root = fileURLToPath(new URL('../', import.meta.url))
 
 /** Of a cluster that is simulated; others are for real containers, real sockets and real etcds. */
 const played = ['apiserver', 'controller', 'controller-manager', 'kubelet', 'scheduler', 'store']

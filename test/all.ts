@@ -3,6 +3,7 @@
 // The tests of a folder share a process (`shelves`), others have one of their own. `tap` alone could start them too, but it loads hooks into
 // every Node, for a coverage that nobody asks for. That takes a process longer than most files have to do.
 
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { node } from './e2e/cluster.js'
 import { filesOf, ownProcess } from './shelves/shelf.js'
@@ -25,4 +26,9 @@ t.jobs = lanes
 const [command, ...words] = node
 const env = { ...process.env, TAP_TIMEOUT: String(timeoutMs / 1000) }
 for (const { file } of order)
-  t.spawn(command, [...words, new URL(file, import.meta.url).pathname], { buffered: true, env, timeout: timeoutMs }, `dist/test/${file}`)
+  t.spawn(
+    command,
+    [...words, fileURLToPath(new URL(file, import.meta.url))],
+    { buffered: true, env, timeout: timeoutMs },
+    `dist/test/${file}`
+  )

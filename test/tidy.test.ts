@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve as resolvePath } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { banned, functionLinesMax } from './tidy/layout.js'
 import {
@@ -29,7 +30,7 @@ import {
 } from './tidy/rules.js'
 import { functionsOf, importsOf, tokensOf } from './tidy/tokens.js'
 
-const root = resolvePath(process.argv[2] ?? new URL('../../', import.meta.url).pathname)
+const root = resolvePath(process.argv[2] ?? fileURLToPath(new URL('../../', import.meta.url)))
 const tops = ['lib', 'actors', 'bin', 'build', 'bench', 'test', 'examples']
 const sources = tops.filter(top => existsSync(join(root, top))).flatMap(readSources)
 

@@ -5,11 +5,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import type { ClusterStatus } from '../../lib/runtime/cli/index.js'
 import { callControl, controlSocketPath } from '../../lib/runtime/host/index.js'
 
-export const command = new URL('../../bundle/kabuki.js', import.meta.url).pathname
+export const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 
 /** Where this test process begins to look for a free port. The hundred from there on is its own among those that run beside it. */
 export const portStart = 20_000 + (Number(process.env.TAP_JOB_ID ?? 0) % 9) * 1_000 + (process.pid % 9) * 100

@@ -5,6 +5,7 @@ import { type ChildProcess, execFile, execFileSync, spawn, spawnSync } from 'nod
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { freePort } from '../../lib/runtime/host/free-port.js'
@@ -207,7 +208,7 @@ t.test('an operator in Go, by controller-runtime, unchanged; from where setup-en
     execFileSync(path.join(folder, 'setup-envtest'), [...args, '--bin-dir', folder], { encoding: 'utf8', ...(input && { input }) })
   setup(execFileSync(process.execPath, [command, 'envtest', '--tar', '-']), 'sideload', '1.34.0')
   const sideloaded = setup(undefined, 'use', '--installed-only', '1.34.0', '--print', 'path')
-  const example = new URL('../../../examples/envtest-go', import.meta.url).pathname
+  const example = fileURLToPath(new URL('../../../examples/envtest-go', import.meta.url))
   const { status, stdout, stderr } = spawnSync('go', ['test', '-vet=off', '-count=1', './...'], {
     cwd: example,
     env: { ...env, KUBEBUILDER_ASSETS: sideloaded },

@@ -4,11 +4,12 @@
 import { spawnSync } from 'node:child_process'
 import { cpSync } from 'node:fs'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { command } from './cluster.js'
 
 const isLong = process.env.KABUKI_LONG === '1'
-const built = new URL('../../', import.meta.url).pathname
+const built = fileURLToPath(new URL('../../', import.meta.url))
 const examples = path.join(built, '../examples')
 const { NODE_OPTIONS: _, NODE_TEST_CONTEXT: __, NODE_V8_COVERAGE: ___, ...env } = process.env
 

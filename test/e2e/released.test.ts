@@ -7,13 +7,14 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
 import { Etcd3 } from 'etcd3'
 import t, { type Test } from 'tap'
 import * as kabuki from '../../lib/index.js'
 import { command, portStart, runNode, TestCluster } from './cluster.js'
 
-const released = new URL('../../../test/e2e/released/', import.meta.url).pathname
+const released = fileURLToPath(new URL('../../../test/e2e/released/', import.meta.url))
 const exported =
   'Chaos ClusterClock Codec Journal NotRunning Runtime callControl canListen claimAddresses claimDataDir controlSocketPath ensurePki freePort ' +
   'noFaults nodeAddress podCidr readFacts resumeClusterMs runWorker scaleMax serveControl serviceCidr syncedBytes undoUnsynced writeFacts writeKubeconfig'

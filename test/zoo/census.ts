@@ -3,6 +3,7 @@
 // node dist/test/zoo/census.js [seeds, default 40] [part of a name or habitat] [habitat to look in instead]
 
 import { mkdtempSync, rmSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import type { Animal } from './animal.js'
 import { type HabitatName, habitats } from './habitats.js'
 import { hunt } from './hunt.js'
@@ -10,7 +11,7 @@ import { zoo } from './index.js'
 import { bundleRunner } from './mutant.js'
 
 const [count = '40', part = '', elsewhere] = process.argv.slice(2)
-const directory = mkdtempSync(new URL('../../zoo-', import.meta.url).pathname)
+const directory = mkdtempSync(fileURLToPath(new URL('../../zoo-', import.meta.url)))
 
 async function counted(animal: Animal): Promise<void> {
   const habitat = habitats[(elsewhere ?? animal.habitat) as HabitatName]

@@ -1,12 +1,12 @@
 // Mutant: a runner and all it imports as one module, bundled from the sources with an animal's change made on the way.
 
 import { readFileSync } from 'node:fs'
-import { pathToFileURL } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type Plugin } from 'esbuild'
 import type { Animal } from './animal.js'
 import { runners } from './habitats.js'
 
-const root = new URL('../../../', import.meta.url).pathname
+const root = fileURLToPath(new URL('../../../', import.meta.url))
 
 type Change = Pick<Animal, 'file' | 'replace'>
 

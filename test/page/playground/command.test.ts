@@ -5,10 +5,11 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { get } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { browserOf } from '../../../bin/browser.js'
 
-const command = new URL('../../../bundle/kabuki.js', import.meta.url).pathname
+const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
 const playground = (...args: string[]) => spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })
 const directory = mkdtempSync(join(tmpdir(), 'kabuki-playground-'))
 t.teardown(() => rmSync(directory, { recursive: true }))

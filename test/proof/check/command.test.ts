@@ -3,10 +3,11 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 
-const command = new URL('../../../bundle/kabuki.js', import.meta.url).pathname
-const histories = new URL('../../../../test/proof/check/histories/', import.meta.url).pathname
+const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
+const histories = fileURLToPath(new URL('../../../../test/proof/check/histories/', import.meta.url))
 const check = (args: readonly string[], input: string | Buffer = '') =>
   spawnSync(process.execPath, [command, 'check', ...args], { encoding: 'utf8', input, maxBuffer: 1 << 26 })
 

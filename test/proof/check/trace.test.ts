@@ -2,11 +2,12 @@
 
 import { readdirSync, readFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { checkHistory, HistoryDecoder, historyRecords } from '../../../lib/proof/check/index.js'
 import { TraceReader, type TraceRecord, traceLine, traceVersion } from '../../../lib/runtime/trace/index.js'
 
-const histories = new URL('../../../../test/proof/check/histories/', import.meta.url).pathname
+const histories = fileURLToPath(new URL('../../../../test/proof/check/histories/', import.meta.url))
 
 function recordsOf(file: string): TraceRecord[] {
   const decoder = new HistoryDecoder()

@@ -3,9 +3,10 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 
-const source = (file: string): string => new URL(file, import.meta.url).pathname
+const source = (file: string): string => fileURLToPath(new URL(file, import.meta.url))
 const banner = "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 
 export interface Bundle {
@@ -30,6 +31,6 @@ export async function bundle(roster = '../actor/host-roster.js'): Promise<Bundle
     banner: { js: banner },
     logLevel: 'error'
   })
-  const url = (name: string): string => `file://${path.join(outdir, name)}`
+  const url = (name: string): string => pathToFileURL(path.join(outdir, name)).href
   return { workerUrl: url('worker.mjs'), rosterUrl: url('roster.mjs') }
 }

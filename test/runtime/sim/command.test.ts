@@ -1,9 +1,10 @@
 // `kabuki sim` as a user calls it.
 
 import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
 import t from 'tap'
 
-const command = new URL('../../../bundle/kabuki.js', import.meta.url).pathname
+const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>
   spawnSync(process.execPath, [command, 'sim', ...args], { encoding: 'utf8' })
 
