@@ -6,7 +6,11 @@
 //
 // What streams to several actors of a thread say at once is written once: the API server sends a change to everybody who watches, and those of
 // one thread are handed the same bytes, so that it is read once for all of them (lib/kubernetes/client/watch-lines.ts).
+//
+// Guarantee: texts and keys arrive as they were. msgpackr drops the byte order mark at the start of a long text, and renames the key `__proto__`: the
+// rare batch whose bytes hold either is written by V8's serializer instead.
 
+import * as v8 from 'node:v8'
 // Not 'msgpackr' itself, which also loads node:stream, in every thread.
 import { Packr, RESET_BUFFER_MODE } from 'msgpackr/pack'
 import { Unpackr } from 'msgpackr/unpack'
@@ -42,10 +46,18 @@ const scratch = Buffer.alloc(textBytesMax)
 /** Bytes in an ArrayBuffer of their own, so that they can be transferred; if they are few, as a string, one character each. */
 export type Packed = Uint8Array<ArrayBuffer> | string
 
+// Of msgpackr's pairings only these two work with records sent in sequence. A key `toJSON` is a key like any other.
+const newPackr = (): Packr => new Packr({ sequential: true, useToJSON: false })
+const newUnpackr = (): Unpackr => new Unpackr({ sequential: true, structures: [] })
+
+const [markText, protoText] = ['\xef\xbb\xbf', '__proto__']
+const [markBytes, protoBytes] = [Buffer.from(markText, 'latin1'), Buffer.from(protoText)]
+/** The first byte of what V8 writes. No batch of msgpackr's begins with it: each is an array. */
+const serializedByV8 = 0xff
+
 export class Codec {
-  // Of msgpackr's pairings only these two work with records sent in sequence.
-  readonly #packr = new Packr({ sequential: true })
-  readonly #unpackr = new Unpackr({ sequential: true, structures: [] })
+  #packr = newPackr()
+  #unpackr = newUnpackr()
   readonly #numbers = new Map<string, number>() // Of the names sent so far.
   readonly #names: string[] = [] // Of the names received so far.
   #fresh: (string | typeof forget)[] = []
@@ -79,10 +91,16 @@ export class Codec {
       this.#fresh = []
     }
     const packed = this.#packr.pack(flat, RESET_BUFFER_MODE) // The next is written over it.
-    if (packed.length <= textBytesMax) return packed.latin1Slice(0, packed.length)
-    const own = new Uint8Array(packed.length)
-    own.set(packed)
-    return own
+    if (packed.length > textBytesMax)
+      return packed.includes(markBytes) || packed.includes(protoBytes) ? this.#serialize(flat) : new Uint8Array(packed)
+    const text = packed.latin1Slice(0, packed.length)
+    return text.includes(markText) || text.includes(protoText) ? this.#serialize(flat) : text
+  }
+
+  /** The records that msgpackr has just defined never arrive: both ends begin anew. */
+  #serialize(flat: readonly unknown[]): Packed {
+    this.#packr = newPackr()
+    return new Uint8Array(v8.serialize(flat))
   }
 
   unpack(packed: Packed): Envelope[] {
@@ -111,8 +129,12 @@ export class Codec {
   }
 
   #read(packed: Packed): unknown {
-    const unpackr = this.#unpackr
     const isText = typeof packed === 'string'
+    if (!isText && packed[0] === serializedByV8) {
+      this.#unpackr = newUnpackr()
+      return v8.deserialize(packed)
+    }
+    const unpackr = this.#unpackr
     unpackr.copyBuffers = isText
     return isText ? unpackr.unpack(scratch, scratch.write(packed, 'latin1')) : unpackr.unpack(packed)
   }

@@ -41,3 +41,17 @@ t.test('what several streams say at once is written once, and is one thing to al
   t.equal(fourth?.[0], first?.[0], 'the same bytes')
   t.same(receiver.unpack(sender.pack(said.slice(3, 4)))[0], { ...said[3] }, 'no batch refers to another')
 })
+
+t.test('texts and keys of users arrive as they were, and what follows them too', async t => {
+  const [sender, receiver] = [new Codec(), new Codec()]
+  const keyed = (key: string): object => JSON.parse(`{"a": 1, "${key}": "x", "constructor": "y"}`)
+  const bodies = [
+    ...[1, 100, 5_000].map(length => ({ text: `\ufeff${'a'.repeat(length)}` })),
+    ...['__proto__', 'toJSON', 'hasOwnProperty', 'length'].map(keyed),
+    { large: 'a'.repeat(5_000), inner: keyed('__proto__') }
+  ]
+  for (const body of [...bodies, ...bodies].flatMap((body, at) => [body, { [`plain${at % 3}`]: at }])) {
+    const [heard] = receiver.unpack(sender.pack([envelope('tell', body)]))
+    t.equal(JSON.stringify(heard), JSON.stringify(envelope('tell', body)))
+  }
+})
