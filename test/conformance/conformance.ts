@@ -1,0 +1,117 @@
+// Conformance: upstream's conformance specs against kabuki, by upstream's own program.
+//
+//     npm run conformance -- PATH/e2e.test [--focus REGEXP]
+//
+// Twelve specs run at a time on one cluster. Those that upstream marks `[Serial]` want a cluster to themselves: they run one by one on a second,
+// meanwhile. No spec is tried twice. It exits with 1 if one failed or did not run, and keeps the logs then.
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import * as path from 'node:path'
+import { parseArgs } from 'node:util'
+import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cluster.js'
+
+const together = 12
+/** A process of e2e.test takes a second of the processor to start, so it runs several specs in a row. */
+const specsPerProcess = 5
+const processTimeoutMs = 3_600_000
+/** These wait for minutes. They begin first, each in a process of its own. */
+const slow = /\[Slow\]|CronJob should (schedule|replace)|Probing container should (\*not\* be|have monotonically)/
+
+interface SpecReport {
+  readonly ContainerHierarchyTexts: readonly string[] | null
+  readonly LeafNodeText: string
+  readonly State: string
+  readonly Failure?: { readonly Message: string }
+}
+
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { focus: { type: 'string', default: '' } } })
+if (positionals.length !== 1) refuse('usage: npm run conformance -- PATH/e2e.test [--focus REGEXP]')
+const program = path.resolve(process.env.INIT_CWD ?? '', positionals[0] as string)
+const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-conformance-'))
+const startedMs = performance.now()
+const specs = await listSpecs()
+const failed: string[] = []
+let passed = 0
+let processes = 0
+let hasEnded = false
+
+const serial = specs.filter(spec => spec.includes('[Serial]'))
+const others = specs.filter(spec => !serial.includes(spec))
+const alone = others.filter(spec => slow.test(spec)).map(spec => [spec])
+await Promise.all([
+  runAll('parallel', portStart, together, [...alone, ...batchesOf(others.filter(spec => !slow.test(spec)))]),
+  runAll('serial', portStart + 50, 1, batchesOf(serial))
+])
+const seconds = Math.round((performance.now() - startedMs) / 1000)
+console.log(`${passed} of ${specs.length} specs passed, in ${Math.floor(seconds / 60)} min ${seconds % 60} s`)
+for (const spec of failed) console.log(`failed: ${spec}`)
+if (passed === specs.length && !hasEnded) rmSync(folder, { recursive: true, force: true })
+else refuse(`logs of the specs and of the clusters: ${folder}`)
+
+function refuse(why: string): never {
+  console.error(why)
+  process.exit(1)
+}
+
+async function listSpecs(): Promise<readonly string[]> {
+  const { code, stdout, stderr } = await run(program, [`--kubeconfig=${path.join(folder, 'none')}`, '--list-tests'], {})
+  const all = stdout.split('\n').flatMap(line => /\.go:\d+: (.*\[Conformance\].*)$/.exec(line)?.[1] ?? [])
+  const chosen = all.filter(spec => new RegExp(values.focus).test(spec))
+  if (chosen.length > 0) return chosen
+  rmSync(folder, { recursive: true })
+  return refuse(code === 0 ? 'there is no such spec' : `${program} lists no specs: docs/testing.md says how to get it\n${stderr}`)
+}
+
+/** Neighbours in the list take about as long: each batch gets specs from all over it. */
+function batchesOf(all: readonly string[]): readonly (readonly string[])[] {
+  const count = Math.ceil(all.length / specsPerProcess)
+  return Array.from({ length: count }, (_, batch) => all.filter((_, at) => at % count === batch))
+}
+
+async function runAll(name: string, port: number, lanes: number, batches: readonly (readonly string[])[]): Promise<void> {
+  if (batches.length === 0) return
+  const cluster = await TestCluster.up({ dataDir: path.join(folder, name), port })
+  const waiting = [...batches]
+  const lane = async (): Promise<void> => {
+    for (let batch = waiting.shift(); batch !== undefined; batch = waiting.shift()) await runBatch(cluster, batch)
+  }
+  await Promise.all(Array.from({ length: lanes }, lane))
+  if ((await cluster.end()) === 0) return
+  hasEnded = true
+  console.log(`the cluster of the ${name} specs ended badly:\n${cluster.output}`)
+}
+
+async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly string[]): Promise<void> {
+  const file = path.join(folder, `specs-${++processes}`)
+  const args = [
+    ...[`--kubeconfig=${kubeconfig}`, `--kubectl-path=${kubectlPath()}`, '--provider=skeleton', '--disable-log-dump'],
+    ...['--ginkgo.no-color', '--ginkgo.silence-skips', `--ginkgo.json-report=${file}.json`],
+    ...batch.map(spec => `--ginkgo.focus=${spec.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`)
+  ]
+  const { stdout, stderr } = await run(program, args, { ...kubectlEnv(dataDir), GOGC: '100' }, processTimeoutMs)
+  const reports = reportsIn(`${file}.json`)
+  for (const spec of batch) {
+    const report = reports.get(spec)
+    if (report?.State === 'passed') passed++
+    else {
+      failed.push(spec)
+      writeFileSync(`${file}.log`, stdout + stderr)
+      console.log(`${report?.State ?? 'not run'}: ${spec}\n  ${report?.Failure?.Message.slice(0, 400) ?? ''}\n  ${file}.log`)
+    }
+  }
+  console.log(`${passed} passed, ${failed.length} failed, ${specs.length - passed - failed.length} to go`)
+}
+
+/** By the names of their specs. None: the process ended before it wrote them. */
+function reportsIn(file: string): ReadonlyMap<string, SpecReport> {
+  try {
+    const [{ SpecReports }] = JSON.parse(readFileSync(file, 'utf8')) as [{ readonly SpecReports: readonly SpecReport[] }]
+    return new Map(SpecReports.map(report => [[...(report.ContainerHierarchyTexts ?? []), report.LeafNodeText].join(' '), report]))
+  } catch {
+    return new Map()
+  } finally {
+    rmSync(file, { force: true })
+  }
+}
