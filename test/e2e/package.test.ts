@@ -7,6 +7,7 @@ import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { otherNode, otherReleases } from './other-nodes.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
 const folder = mkdtempSync(path.join(tmpdir(), 'a package of kabuki '))
@@ -151,4 +152,43 @@ t.test('the simulator finds its threads', async t => {
   const { stdout } = await run(link, 'sim', '--workload', 'kv', '--seeds', '2')
   t.match(stdout, /2 seeds/)
   t.match((await run(process.execPath, command, '--version')).stdout, /^\d/)
+})
+
+t.test('the playground is found below a folder with a space', async t => {
+  await run(process.execPath, path.join(installed, 'dist/bundle/kabuki.js'), 'playground', '--out', 'page')
+  t.ok(existsSync(path.join(folder, 'page/index.html')))
+})
+
+const rare = { skip: process.env.KABUKI_LONG === undefined && 'only in npm run test:long', timeout: 1_800_000 }
+
+t.test('the same tarball runs on every Node that it names, twice: the second start takes what the first compiled', rare, async t => {
+  mkdirSync(path.join(folder, 'other'))
+  await run('tar', '-xzf', filename, '-C', 'other')
+  writeFileSync(
+    path.join(folder, 'other/package/try.mjs'),
+    `import { startCluster } from 'kabuki'
+    const cluster = await startCluster({ stores: 3 })
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }
+    await cluster.client.apply({ ...pod, spec: { restartPolicy: 'Never', containers: [{ name: 'a', image: 'busybox', command: ['sh', '-c', 'sleep 2; echo hello'] }] } })
+    await cluster.client.until(pod, now => now?.status?.phase === 'Succeeded')
+    process.stdout.write(process.version + ' ' + await cluster.client.request('GET', '/api/v1/namespaces/default/pods/a/log'))
+    await cluster.stop()`
+  )
+  for (const release of await otherReleases()) {
+    const node = await otherNode(release)
+    for (const start of ['first', 'second'])
+      t.match((await run(node, 'other/package/try.mjs')).stdout, new RegExp(`^v${release}[.\\d]* hello\n$`), `${release}: ${start}`)
+  }
+})
+
+t.test('Yarn runs it, with Plug’n’Play', rare, async t => {
+  const app = mkdtempSync(path.join(tmpdir(), 'kabuki-yarn-'))
+  t.teardown(() => rmSync(app, { recursive: true, force: true }))
+  for (const [file, text] of Object.entries({ 'package.json': '{}', 'yarn.lock': '' })) writeFileSync(path.join(app, file), text)
+  const options = { cwd: app, env: { ...env, YARN_GLOBAL_FOLDER: path.join(app, 'global'), YARN_ENABLE_TELEMETRY: '0' } }
+  const yarn = (...args: string[]) => promisify(execFile)('npx', ['-y', '-p', '@yarnpkg/cli-dist@4.9.2', 'yarn', ...args], options)
+  await yarn('add', `kabuki@file:${path.join(folder, filename)}`)
+  t.equal((await yarn('kabuki', 'up', '--ephemeral', '--nodes=1', '--stores=1', '--', 'echo', 'up')).stdout, 'up\n')
+  const script = "require('kabuki').startCluster().then(cluster => cluster.stop()).then(() => console.log('up'))"
+  t.equal((await yarn('node', '-e', script)).stdout, 'up\n')
 })

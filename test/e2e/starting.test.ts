@@ -1,7 +1,7 @@
 // Starting: many clusters at once, one that is interrupted or read only in part, and what it prints to be typed next.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
@@ -131,4 +131,22 @@ t.test('nobody reads on: the cluster runs, commands end well; what is printed ca
   await until('it has ended', async () => one.process.exitCode !== null)
   t.equal(one.process.exitCode, 0)
   t.notOk(existsSync(path.join(dataDir, 'control.sock')))
+})
+
+t.test('a start in the background that is refused says all of why; its directory is closed to others', async t => {
+  const folder = t.testdir({ 'scheduler.yaml': 'kind: Other\nparallelism: no', data: {} })
+  const dataDir = path.join(folder, 'data')
+  chmodSync(dataDir, 0o777)
+  const args = [command, 'up', '--data-dir', dataDir, '--scheduler-config', path.join(folder, 'scheduler.yaml')]
+  const [before, behind] = [await runNode(args), await runNode([...args, '--detach'])]
+  t.match(before.stderr, /scheduler\.yaml:\n {2}\w/)
+  t.strictSame(behind, before)
+  t.equal(statSync(dataDir).mode & 0o777, 0o700)
+})
+
+t.test('on Windows it names WSL', async t => {
+  const windows = '--import=data:text/javascript,Object.defineProperty(process,"platform",{value:"win32"})'
+  const { code, stderr } = await runNode([windows, command, 'up', '--ephemeral'])
+  t.equal(code, 1)
+  t.match(stderr, /^kabuki: clusters do not run on Windows itself: .* WSL.*\n$/)
 })
