@@ -31,7 +31,6 @@ import {
   type HostDriversOptions,
   isMirror,
   KubeletServer,
-  keepStaticPods,
   kubeletPort,
   type LogOptions,
   listenAsKubelet,
@@ -51,6 +50,8 @@ import {
   Services,
   type ShutdownGrace,
   SimulatedRuntime,
+  StaticPods,
+  type StaticPodsOptions,
   UsageMeter,
   usualPace
 } from '../lib/kubernetes/kubelet/index.js'
@@ -80,7 +81,7 @@ import {
 } from '../lib/runtime/ports/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
-export interface KubeletArgs extends NodeArgs, Partial<NodePace> {
+export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
   readonly apiservers: readonly ApiRef[]
   readonly startDelayMs?: number // Of simulated containers, on the cluster's clock; default 0.
   readonly images?: readonly ModuleImage[]
@@ -89,8 +90,6 @@ export interface KubeletArgs extends NodeArgs, Partial<NodePace> {
   readonly gates?: readonly GateName[]
   /** Where drivers of devices find it, by a socket in its `plugins_registry`. Default: they do not. */
   readonly root?: string
-  /** Where files say which pods run here, whatever the API says. */
-  readonly manifests?: string
   /** Its own HTTPS server; absent: it has none. */
   readonly tls?: NonNullable<HttpListenOptions['tls']>
   /** Starts the containers actor when it is first needed. Default: `root/<machine>`. */
@@ -196,10 +195,8 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     const driven = drivers && { driven: () => drivers.status }
     const agent = new NodeAgent(ctx as ClientContext, client, recorder, { facts, strain, ...pace, registered, ...driven })
     agent.start()
-    if (args.manifests !== undefined) {
-      const mirrors = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod).filter(isMirror)
-      ctx.run(keepStaticPods(ctx, client, { directory: args.manifests, node: args.node }, mirrors))
-    }
+    const mirrors = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod).filter(isMirror)
+    new StaticPods({ ctx, client, recorder, mirrors }, args).start()
     if (args.tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, args.tls))
     ctx.run(begin(ctx, state, client))
     return state

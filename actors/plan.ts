@@ -252,12 +252,17 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     listedTokens: shape.listedTokens,
     admissionPlugins: shape.admissionPlugins,
     disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
-    settings: shape.settings,
+    settings: settingsOf(shape),
     gates: decideGates(shape).open,
     allowsAll: shape.allowsAll,
     signingKeyPem: ground.signingKeyPem,
     issuers: ground.issuers
   }
+}
+
+function settingsOf({ settings, schedulerConfiguration }: ClusterShape): ApiserverArgs['settings'] {
+  const { leaderElection } = (schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
+  return leaderElection?.resourceName ? { ...settings, schedulerLease: leaderElection.resourceName } : settings
 }
 
 /** What the addresses of a node and its pods begin with, one of each family. */
@@ -287,6 +292,7 @@ function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number
     ...(shape.zones.length > 0 && { isOfCloud: true }),
     gates: decideGates(shape).open,
     ...(shape.podManifests !== undefined && { manifests: shape.podManifests }),
+    ...(shape.manifestUrl !== undefined && { manifestUrl: { url: shape.manifestUrl, headers: shape.manifestUrlHeaders } }),
     ...(shape.kubeletRoot !== undefined && { root: `${shape.kubeletRoot}/${machine}` }),
     ...(ground.kubelets !== undefined &&
       shape.runtime !== 'simulated' && { tls: { ...ground.kubelets.server, clientCaPem: ground.tls.clientCaPem } }),

@@ -30,6 +30,10 @@ export interface ClusterShape {
   readonly images: readonly ModuleImage[]
   /** A directory of the user's: the pods that its files say run on every node. */
   readonly podManifests: string | undefined
+  /** A URL that answers with a pod or a PodList, which run on every node. */
+  readonly manifestUrl: string | undefined
+  /** Sent along to it, as `name:value`. */
+  readonly manifestUrlHeaders: readonly string[]
   /** Where drivers of devices find the kubelets: each has a directory there, called as its node. */
   readonly kubeletRoot: string | undefined
   /** How long a node may be silent before it counts as NotReady; cluster clock. */
@@ -79,6 +83,8 @@ export const defaultShape: ClusterShape = {
   unknownImages: 'fail',
   images: [],
   podManifests: undefined,
+  manifestUrl: undefined,
+  manifestUrlHeaders: [],
   kubeletRoot: undefined,
   nodeGraceMs: 50_000,
   storeQuotaBytes: 0,

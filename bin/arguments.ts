@@ -58,6 +58,20 @@ export const filePath = (text: string): string => {
 }
 
 /** They are values of labels. */
+export const httpUrl = (text: string): string => {
+  const url = URL.canParse(text) ? new URL(text) : undefined
+  if (url?.protocol !== 'http:' && url?.protocol !== 'https:') throw new InvalidArgumentError('a URL that begins with http:// or https://')
+  if (url.username !== '' || url.password !== '') throw new InvalidArgumentError('a URL without a user: send a header Authorization')
+  return url.href
+}
+
+/** As upstream's kubelet takes them: `a:1,b:2`. */
+export const httpHeaders = (text: string, before: readonly string[] = []): readonly string[] => {
+  const lines = text.split(',')
+  if (!lines.every(line => /^ *[\w!#$%&'*+.^`|~-]+ *:[ -~]*$/.test(line))) throw new InvalidArgumentError('name:value, with commas between')
+  return [...before, ...lines]
+}
+
 export const zones = (text: string): readonly string[] => {
   const names = text.split(',')
   if (!names.every(name => /^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/.test(name)))

@@ -1,22 +1,15 @@
 // SchedulerFile: `--scheduler-config scheduler.yaml`: a KubeSchedulerConfiguration, read and checked before anything starts.
 
 import * as path from 'node:path'
-import { parse } from 'yaml'
 import { schedulerSettings, type UserPlugin } from '../lib/kubernetes/scheduler/index.js'
 import { textOf } from './file-text.js'
+import { faulty, plainOf } from './settings/plain.js'
 
 /** As plain data. Throws an Error that says what is wrong, and where. */
 export function schedulerConfigurationOf(file: string, plugins: readonly UserPlugin[]): unknown {
-  const text = textOf(file)
-  let value: unknown
-  try {
-    value = parse(text)
-  } catch (error) {
-    throw new Error(`--scheduler-config ${file}: ${(error as Error).message.split('\n')[0]}`)
-  }
-  value = withFiles(value, path.dirname(file))
+  const value = withFiles(plainOf('scheduler-config', file), path.dirname(file))
   const read = schedulerSettings(value, plugins)
-  if (!read.ok) throw new Error(`--scheduler-config ${file}:\n${read.faults.map(fault => `  ${fault}`).join('\n')}`)
+  if (!read.ok) throw faulty('scheduler-config', file, read.faults)
   return value
 }
 

@@ -25,6 +25,7 @@ const plain = [
 const flagOf: Readonly<Record<string, string>> = {
   nodeGraceMs: 'node-grace',
   podManifests: 'pod-manifest-path',
+  manifestUrlHeaders: 'manifest-url-header',
   kubeletRoot: 'kubelet-root-dir',
   serviceCidr: 'service-cluster-ip-range',
   admissionPlugins: 'enable-admission-plugins'

@@ -43,6 +43,8 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly featureGates?: Switches
   readonly runtimeConfig?: Switches
   readonly podManifestPath?: string
+  readonly manifestUrl?: string
+  readonly manifestUrlHeader?: readonly string[]
   readonly kubeletRootDir?: string
 }
 
@@ -51,6 +53,8 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
   if (options.etcdInsecure === true && options.etcdPort === undefined) throw new Error('--etcd-insecure says how: --etcd-port says where')
   if (options.podManifestPath !== undefined && !existsSync(options.podManifestPath))
     throw new Error(`${options.podManifestPath} does not exist: --pod-manifest-path takes a directory`)
+  if (options.manifestUrlHeader !== undefined && options.manifestUrl === undefined)
+    throw new Error('--manifest-url-header says what to send: --manifest-url says where')
   if (options.runtime === 'stand-in' && options.nodes > standInNodesMax)
     throw new Error(
       `--nodes ${options.nodes}: there are addresses for ${standInNodesMax} nodes with containers; --runtime simulated runs more, whose containers are nothing but their status`
@@ -96,6 +100,7 @@ const shapeOf = (options: UpOptions): ClusterOptions => ({
   runtime: options.runtime,
   unknownImages: options.unknownImages,
   ...(options.podManifestPath === undefined ? {} : { podManifests: options.podManifestPath }),
+  ...(options.manifestUrl === undefined ? {} : { manifestUrl: options.manifestUrl, manifestUrlHeaders: options.manifestUrlHeader ?? [] }),
   ...(options.kubeletRootDir === undefined ? {} : { kubeletRoot: path.resolve(options.kubeletRootDir) }),
   ...(options.nodeGrace === undefined ? {} : { nodeGraceMs: options.nodeGrace }),
   ...(options.ephemeral === true ? {} : { dataDir: options.dataDir }),

@@ -7,6 +7,8 @@ import {
   dataDir,
   duration,
   filePath,
+  httpHeaders,
+  httpUrl,
   odd,
   output,
   proxyModes,
@@ -70,6 +72,8 @@ function containers(up: Command): void {
     )
     .option('--kubelet-root-dir <directory>', 'where drivers of volumes (CSI) and devices find each kubelet: DIRECTORY/NODE', filePath)
     .option('--pod-manifest-path <directory>', 'static pods, which run on every node while their files are there', filePath)
+    .option('--manifest-url <url>', 'static pods from a URL that answers with a Pod or a PodList; asked every 20 s', httpUrl)
+    .option('--manifest-url-header <name:value>', 'headers for that URL, with commas between; may be given several times', httpHeaders)
 }
 
 function components(up: Command): void {

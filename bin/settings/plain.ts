@@ -1,15 +1,13 @@
 // Plain: a file of YAML or JSON that an option names, as plain data, as Go reads it: `no` is false.
 
-import { parseYaml } from '../../lib/kubernetes/server/index.js'
+import { readSettings } from '../../lib/kubernetes/yaml/index.js'
 import { textOf } from '../file-text.js'
 
 /** Throws an Error that names the option and says what is wrong. */
 export function plainOf(flag: string, file: string): unknown {
   const text = textOf(file)
   try {
-    const { value, duplicates } = parseYaml(text)
-    if (duplicates !== undefined) throw new Error(duplicates.split('\n')[1]?.trim())
-    return value
+    return readSettings(text)
   } catch (error) {
     throw new Error(`--${flag} ${file}: ${(error as Error).message.split('\n')[0]}`)
   }

@@ -31,7 +31,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/sim': { imports: [...ports, 'lib/runtime/trace'] },
   'lib/runtime/host': {
     imports: [...ports, 'lib/runtime/trace', 'lib/runtime/cli'],
-    packages: ['comlink', 'msgpackr', 'nanoid', 'just-bash', '@noble/ciphers', '@grpc/grpc-js', 'piscina', 'dns-packet', 'ws', 'yaml'],
+    packages: ['comlink', 'msgpackr', 'nanoid', 'just-bash', '@noble/ciphers', '@grpc/grpc-js', 'piscina', 'dns-packet', 'ws'],
     node: true
   },
 
@@ -81,7 +81,9 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/scheduler': { imports: component },
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'], packages: ['ipaddr.js'] }, // Which nodes a pod fits.
   'lib/kubernetes/images': { imports: component },
-  'lib/kubernetes/kubelet': { imports: [...component, 'lib/runtime/protobuf', 'lib/kubernetes/scheduler', 'lib/kubernetes/images'] }, // It admits pods by the same measures.
+  'lib/kubernetes/kubelet': {
+    imports: [...component, 'lib/runtime/protobuf', 'lib/kubernetes/yaml', 'lib/kubernetes/scheduler', 'lib/kubernetes/images']
+  }, // It admits pods by the same measures.
   'lib/kubernetes/proxy': { imports: component, packages: ['ipaddr.js'] },
 
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', 'lib/store/storage', 'lib/store/mvcc', ...api] },
@@ -183,6 +185,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/page/chronicle',
       'lib/page/playground',
       'lib/store/member',
+      'lib/kubernetes/yaml',
       'lib/kubernetes/scheduler',
       'lib/kubernetes/images',
       'lib/kubernetes/server',
@@ -190,7 +193,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/proof/chaos',
       'actors'
     ],
-    packages: ['commander', 'nanoid', 'piscina', 'yaml'],
+    packages: ['commander', 'nanoid', 'piscina'],
     node: true
   },
   build: {

@@ -17,8 +17,8 @@ export interface ProbeUrl {
 }
 
 const bodyBytesMax = 10 << 10 // As upstream's maxRespBodyLength.
-const redirectsMax = 10
-const redirects = new Set([301, 302, 303, 307, 308])
+export const redirectsMax = 10
+export const redirects = new Set([301, 302, 303, 307, 308])
 const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
 const decoder = new TextDecoder()
 const encoder = new TextEncoder()
@@ -133,4 +133,5 @@ function plainPath(path: string): string {
     )
 }
 
-const urlText = ({ scheme, host, port, path }: ProbeUrl): string => `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`
+export const urlText = ({ scheme, host, port, path }: ProbeUrl): string =>
+  `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`

@@ -6,9 +6,9 @@ import type { Pod } from '../kinds/index.js'
 import { toleratesTaint } from '../scheduler/index.js'
 import { podQuality } from '../usage/index.js'
 import type { Rejection } from './admission.js'
+import { isMirror } from './mirror-pod.js'
 import { isCritical } from './preemption.js'
 import { type Pressure, scarcities } from './scarcity.js'
-import { isMirror } from './static-pods.js'
 
 export type Ailment = Pressure | 'shutdown'
 

@@ -1,94 +1,124 @@
-// StaticPods: pods that files of the user's say, not the API (pkg/kubelet/config/file.go). Each has a mirror in the API, so that people see it; the
+// StaticPods: pods that files of the user's or a URL say, not the API (pkg/kubelet/config). Each has a mirror in the API, so that people see it; the
 // kubelet runs it as it runs any pod that is bound to its node.
 //
-// Level-triggered: a file that is new, changed or gone makes, replaces or removes the mirror, and so does a mirror that somebody deleted.
+// Level-triggered: a manifest that is new, changed or gone makes, replaces or removes the mirror, and so does a mirror that somebody deleted. While a
+// source cannot be read, its pods stay as they are. What keeps a pod from running is an event of the node.
 
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
-import { type Manifest, manifestsPort } from '../../runtime/ports/index.js'
-import { Sha256 } from '../../runtime/std/index.js'
-import { type ApiClient, type ClientContext, resources } from '../client/index.js'
+import { type Manifest, manifestsPort, socketsPort } from '../../runtime/ports/index.js'
+import { type ApiClient, type ClientContext, type Recorder, resources } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
-import { formatMicroTime } from '../object/index.js'
+import { fetchManifest, type ManifestUrl } from './manifest-url.js'
+import { hashOf, type Mirror, type Mirrors, mirrorsOf, ownedBy, type PodSource, sourceOf } from './mirror-pod.js'
+
+export interface StaticPodsOptions {
+  readonly node: string
+  /** Where files say which pods run here, whatever the API says. */
+  readonly manifests?: string
+  /** A URL that says the same. */
+  readonly manifestUrl?: ManifestUrl
+}
+
+export interface StaticPodsHost {
+  readonly ctx: ClientContext & Pick<Context<unknown>, 'port'>
+  readonly client: ApiClient
+  readonly recorder: Recorder
+  /** The pods of the node that are mirrors. */
+  readonly mirrors: () => readonly Pod[]
+}
 
 const lookMs = 1_000
+const urlLookMs = 20_000 // Upstream's --http-check-frequency.
 const readTimeoutMs = 10_000
-const hashAnnotation = 'kubernetes.io/config.hash'
-const mirrorAnnotation = 'kubernetes.io/config.mirror'
-const hashLetters = 32
 
-type Wanted = Omit<Pod, 'apiVersion' | 'kind'>
+export class StaticPods {
+  readonly #host: StaticPodsHost
+  readonly #options: StaticPodsOptions
+  /** By source, once it was read: what its manifests said, by their files. */
+  readonly #read: { [source in PodSource]?: ReadonlyMap<string, Mirrors & { readonly text: string }> } = {}
+  /** The last fault of each manifest and pod, which is told once. */
+  readonly #told = new Map<string, string>()
 
-/** The mirror of a manifest; a text: why there is none. Pure. */
-export function mirrorOf({ text, content, fault, file }: Manifest, node: string, nodeUid: string, nowMs: number): Wanted | string {
-  if (content === undefined) return fault ?? 'it cannot be read'
-  const { kind, metadata = {}, spec } = content as Partial<Pod> & { kind?: string }
-  if (kind !== 'Pod' || spec === undefined || metadata.name === undefined) return 'it is no Pod with a name and a spec'
-  const hash = hashOf(`${node}\n${file}\n${text}`)
-  return {
-    metadata: {
-      ...metadata,
-      name: `${metadata.name}-${node}`,
-      namespace: metadata.namespace ?? 'default',
-      annotations: {
-        ...metadata.annotations,
-        [hashAnnotation]: hash,
-        [mirrorAnnotation]: hash,
-        'kubernetes.io/config.source': 'file',
-        'kubernetes.io/config.seen': formatMicroTime(nowMs)
-      },
-      ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: node, uid: nodeUid, controller: true }]
-    },
-    spec: { ...spec, nodeName: node, tolerations: [...(spec.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }] }
+  constructor(host: StaticPodsHost, options: StaticPodsOptions) {
+    this.#host = host
+    this.#options = options
   }
-}
 
-function hashOf(text: string): string {
-  const digest = new Sha256().add(new TextEncoder().encode(text)).digest()
-  return [...digest]
-    .map(byte => byte.toString(16).padStart(2, '0'))
-    .join('')
-    .slice(0, hashLetters)
-}
+  start(): void {
+    const { manifests, manifestUrl } = this.#options
+    if (manifests === undefined) this.#read.file = new Map()
+    if (manifestUrl === undefined) this.#read.http = new Map()
+    else this.#host.ctx.run(this.#followUrl(manifestUrl))
+    if (manifests !== undefined || manifestUrl !== undefined) this.#host.ctx.run(this.#keep())
+  }
 
-/** `mirrors`: the pods of the node that are mirrors. */
-export function* keepStaticPods(
-  ctx: ClientContext & Pick<Context<unknown>, 'port'>,
-  client: ApiClient,
-  { directory, node }: { readonly directory: string; readonly node: string },
-  mirrors: () => readonly Pod[]
-): Flow<void> {
-  const told = new Set<string>() // Faults, once each.
-  for (; ; yield* sleep('real', lookMs)) {
-    const read = yield* ask(ctx.port(manifestsPort), readTimeoutMs, 'read', { directory })
-    const owner = yield* client.get(resources.nodes, { name: node })
-    if (!read.ok || !owner.ok) continue
-    const wanted = read.value.flatMap(manifest => {
-      const mirror = mirrorOf(manifest, node, owner.value.metadata.uid ?? '', ctx.clusterMs)
-      if (typeof mirror !== 'string') return [mirror]
-      const fault = `${manifest.file}: ${mirror}`
-      if (!told.has(fault)) ctx.log('no static pod', { why: fault })
-      told.add(fault)
-      return []
-    })
-    const there = mirrors()
-    const isSame = (a: Wanted, b: Wanted): boolean => keyOf(a) === keyOf(b)
-    for (const pod of there) {
-      const { name, namespace, uid, annotations = {}, deletionTimestamp } = pod.metadata
-      const now = wanted.find(one => isSame(one, pod))
-      if (deletionTimestamp !== undefined || now?.metadata.annotations?.[hashAnnotation] === annotations[hashAnnotation]) continue
-      yield* client.delete(resources.pods, { namespace, name }, uid === undefined ? {} : { preconditions: { uid } })
+  *#followUrl(url: ManifestUrl): Flow<void> {
+    for (; ; yield* sleep('cluster', urlLookMs)) {
+      const manifest = yield* fetchManifest(this.#host.ctx.port(socketsPort), url)
+      const read = this.#mirrorsOf(manifest, 'http')
+      if (read.fault === undefined || read.mirrors.length > 0) this.#read.http = new Map([[manifest.file, read]])
     }
-    for (const one of wanted) {
-      if (there.some(pod => isSame(one, pod))) continue
-      const created = yield* client.create(resources.pods, one)
-      if (!created.ok && created.error.reason !== 'AlreadyExists' && !told.has(created.error.message)) {
-        ctx.log('no mirror pod', { pod: keyOf(one), why: created.error.message })
-        told.add(created.error.message)
+  }
+
+  *#keep(): Flow<void> {
+    const { ctx, client } = this.#host
+    const { manifests: directory, node } = this.#options
+    for (; ; yield* sleep('real', lookMs)) {
+      if (directory !== undefined) {
+        const read = yield* ask(ctx.port(manifestsPort), readTimeoutMs, 'read', { directory })
+        if (read.ok) this.#read.file = new Map(read.value.map(manifest => [manifest.file, this.#mirrorsOf(manifest, 'file')]))
+      }
+      const { create, remove } = this.#plan()
+      for (const { name, namespace, uid } of remove.map(({ metadata }) => metadata))
+        yield* client.delete(resources.pods, { namespace, name }, uid === undefined ? {} : { preconditions: { uid } })
+      const owner = create.length === 0 ? undefined : yield* client.get(resources.nodes, { name: node })
+      if (owner?.ok !== true) continue
+      for (const mirror of create) yield* this.#create(ownedBy(mirror, owner.value, ctx.clusterMs))
+    }
+  }
+
+  #plan(): { readonly create: readonly Mirror[]; readonly remove: readonly Pod[] } {
+    const wanted = new Map<string, Mirror>()
+    for (const [file, { mirrors }] of [...(this.#read.file ?? []), ...(this.#read.http ?? [])]) {
+      for (const mirror of mirrors) {
+        if (wanted.has(keyOf(mirror))) this.#tell(`${file}: ${keyOf(mirror)}`, 'another static pod has this name')
+        else wanted.set(keyOf(mirror), mirror)
       }
     }
+    const there = new Map(this.#host.mirrors().map(pod => [keyOf(pod), pod]))
+    const isOutdated = (pod: Pod): boolean => {
+      const now = wanted.get(keyOf(pod))
+      return this.#read[sourceOf(pod)] !== undefined && (now === undefined || hashOf(now) !== hashOf(pod))
+    }
+    return {
+      create: [...wanted.values()].filter(mirror => !there.has(keyOf(mirror))),
+      remove: [...there.values()].filter(pod => pod.metadata.deletionTimestamp === undefined && isOutdated(pod))
+    }
+  }
+
+  *#create(mirror: Mirror): Flow<void> {
+    const created = yield* this.#host.client.create(resources.pods, mirror)
+    if (created.ok) this.#tell(keyOf(mirror), undefined)
+    else if (created.error.reason !== 'AlreadyExists') this.#tell(keyOf(mirror), created.error.message)
+  }
+
+  /** A text that was read before is not read again. */
+  #mirrorsOf(manifest: Manifest, source: PodSource): Mirrors & { readonly text: string } {
+    const before = this.#read[source]?.get(manifest.file)
+    const isSame = before?.text === manifest.text && manifest.fault === undefined
+    const read = isSame ? before : { ...mirrorsOf(manifest, source, this.#options.node), text: manifest.text }
+    this.#tell(manifest.file, read.fault)
+    return read
+  }
+
+  #tell(about: string, fault: string | undefined): void {
+    if (fault === undefined) return void this.#told.delete(about)
+    if (this.#told.get(about) === fault) return
+    this.#told.set(about, fault)
+    const { node: name } = this.#options
+    this.#host.ctx.log('no static pod', { why: `${about}: ${fault}` })
+    this.#host.recorder.event({ kind: 'Node', name, uid: name }, 'Warning', 'FailedStaticPod', `${about}: ${fault}`)
   }
 }
 
-const keyOf = ({ metadata }: Wanted): string => `${metadata.namespace}/${metadata.name}`
-
-export const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[mirrorAnnotation] !== undefined
+const keyOf = ({ metadata }: Mirror): string => `${metadata.namespace}/${metadata.name}`

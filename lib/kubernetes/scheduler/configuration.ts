@@ -28,6 +28,7 @@ export type ReadSettings =
   | { readonly ok: false; readonly faults: readonly string[] }
 
 const apiVersion = 'kubescheduler.config.k8s.io/v1'
+const leaseName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 const secondsMax = 86_400
 const part = 'the scheduler is a part of this cluster: leave it out'
 
@@ -88,6 +89,8 @@ function electionOf(fields: Fields): ElectionSettings {
   fields.fixed('resourceLock', ['leases'], 'must be leases')
   fields.fixed('resourceNamespace', ['kube-system'], 'must be kube-system')
   const name = fields.text('resourceName')
+  if (name !== '' && !leaseName.test(name)) fields.fault('resourceName', 'must be the name of a Lease: small letters, digits, - and .')
+  if (name === 'kube-controller-manager') fields.fault('resourceName', 'is the Lease of the controller manager: name another')
   const [leaseDurationMs, renewDeadlineMs, retryPeriodMs] = ['leaseDuration', 'renewDeadline', 'retryPeriod'].map(one =>
     fields.duration(one)
   )

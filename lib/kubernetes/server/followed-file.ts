@@ -3,8 +3,8 @@
 
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { namedFilesPort } from '../../runtime/ports/index.js'
+import { readSettings } from '../yaml/index.js'
 import { authenticationOf } from './identity/configuration.js'
-import { parseYaml } from './request/yaml.js'
 import { sealingsOf } from './sealing/configuration.js'
 import type { ServerContext, Serving } from './serving.js'
 
@@ -42,7 +42,7 @@ function* followFile(ctx: ServerContext, path: string, use: Use): Flow<void> {
 
 function used(text: string, use: Use): readonly string[] {
   try {
-    return use(parseYaml(text).value)
+    return use(readSettings(text))
   } catch (error) {
     return [error instanceof Error ? error.message : String(error)]
   }

@@ -102,6 +102,8 @@ export interface ApiserverSettings {
   readonly tokenWebhook?: TokenWebhookSettings
   /** Who says what somebody may do, in this order. Absent: nodes by their pods, and roles. */
   readonly authorizers?: readonly AuthorizerSettings[]
+  /** The Lease by which schedulers elect their leader, if their configuration names one. */
+  readonly schedulerLease?: string
   /** Proxies that say whom they speak for. */
   readonly proxies?: ProxySettings
 }

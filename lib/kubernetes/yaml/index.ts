@@ -1,3 +1,4 @@
 // What the door of this folder shows: YAML as Kubernetes reads and writes it.
 
-export { formatYaml, type ReadYaml, readDocuments, readYaml } from './reader.js'
+export { readDocuments, readSettings } from './file.js'
+export { formatYaml, type ReadYaml, readYaml } from './reader.js'

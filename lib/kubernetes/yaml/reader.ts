@@ -33,11 +33,8 @@ export function readYaml(text: string): ReadYaml {
   return first ?? { value: null, duplicates: undefined }
 }
 
-/** What all documents of a manifest hold, but for empty ones. Throws as `readYaml` does. */
-export const readDocuments = (text: string): readonly unknown[] =>
-  [...documentsIn(text)].map(({ value }) => value).filter(value => value !== null)
-
-function* documentsIn(given: string): Generator<ReadYaml> {
+/** Each document of the text, empty ones too. */
+export function* documentsIn(given: string): Generator<ReadYaml> {
   const text = given.includes('\r') ? given.replace(/\r\n?/g, '\n') : given // Each ends a line in YAML.
   const foreign = text.search(unreadable)
   if (foreign >= 0) throw new Error(`yaml: line ${text.slice(0, foreign).split('\n').length}: control characters are not allowed`)

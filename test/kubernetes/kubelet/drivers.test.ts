@@ -14,7 +14,7 @@ import { simulatedPorts } from './ports.js'
 const driver = 'fpga.example.com'
 const socket = '/root/plugins_registry/fpga.sock'
 const devices = [{ name: 'zero', containerEdits: { env: ['CARD=0'] } }]
-const card: Manifest = { file: 'a', text: '', content: { kind: 'example.com/fpga', devices } }
+const card: Manifest = { file: 'a', text: JSON.stringify({ kind: 'example.com/fpga', devices }) }
 
 /** A driver, and the files that it writes. */
 class Driver {

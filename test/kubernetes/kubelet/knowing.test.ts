@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { mirrorOf, UsageMeter, usageOf, type Work, WorkMeter } from '../../../lib/kubernetes/kubelet/index.js'
+import { UsageMeter, usageOf, type Work, WorkMeter } from '../../../lib/kubernetes/kubelet/index.js'
 import { subresourcesOf } from '../../../lib/kubernetes/kubelet/server/access.js'
 import { logFiles, namesIn } from '../../../lib/kubernetes/kubelet/server/node-logs.js'
 
@@ -39,21 +39,6 @@ t.test('work of late', async t => {
   for (let ms = 0; ms < 15_000; ms += 100) work.add(50, 1e12 + ms)
   t.equal(work.cores(1e12 + 14_900), 0.5)
   t.equal(work.cores(1e12 + 60_000), 0, 'and then none')
-})
-
-t.test('mirrors of static pods', async t => {
-  const content = { kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [] } }
-  const manifest = { file: '/m/web.yaml', text: 'a', content }
-  const mirror = mirrorOf(manifest, 'worker-1', 'n1', 0)
-  t.match(mirror, {
-    metadata: { name: 'web-worker-1', namespace: 'default', ownerReferences: [{ kind: 'Node', uid: 'n1' }] },
-    spec: { nodeName: 'worker-1', tolerations: [{ operator: 'Exists', effect: 'NoExecute' }] }
-  })
-  const hash = (other: object): unknown =>
-    (mirrorOf({ ...manifest, ...other }, 'worker-1', 'n1', 5) as Pod).metadata.annotations?.['kubernetes.io/config.hash']
-  t.equal(hash({}), hash({}))
-  t.not(hash({}), hash({ text: 'b' }), 'another text is another pod')
-  t.type(mirrorOf({ ...manifest, content: { kind: 'Service' } }, 'worker-1', 'n1', 0), 'string')
 })
 
 t.test('what a request needs', async t => {

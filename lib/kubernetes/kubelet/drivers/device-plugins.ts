@@ -8,6 +8,7 @@ import type { FoldersProtocol, GrpcCall, GrpcProtocol, LocalGrpcProtocol, Manife
 import { frameHeaderBytes, grpcCodes, writeFrameHeader } from '../../../runtime/ports/index.js'
 import type { ClientContext } from '../../client/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
+import { objectsInAll } from '../manifests.js'
 import { cdiEnvironment } from './cdi.js'
 import {
   type DeviceGifts,
@@ -250,7 +251,7 @@ export class DevicePlugins implements PluginHandler {
     }
     if (cdi.length === 0) return env
     const files = yield* ask(this.#options.files, portTimeoutMs, 'read', { directory: `${this.#options.root}/cdi` })
-    const described = cdiEnvironment(cdi, files.ok ? files.value.flatMap(({ content }) => content ?? []) : [])
+    const described = cdiEnvironment(cdi, files.ok ? objectsInAll(files.value) : [])
     return typeof described === 'string' ? described : { ...env, ...described }
   }
 

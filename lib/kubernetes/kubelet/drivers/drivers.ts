@@ -8,6 +8,7 @@ import type { LocalGrpcProtocol, ManifestsProtocol } from '../../../runtime/port
 import { type ApiClient, type ClientContext, resources } from '../../client/index.js'
 import { claimOf, isReservedFor } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
+import { objectsInAll } from '../manifests.js'
 import { cdiEnvironment } from './cdi.js'
 import { type ClaimAnswers, type ClaimName, driverCodec, driverMethods, driverServices, methodOf, type PreparedDevice } from './messages.js'
 import { PluginCalls, type PluginMethod } from './plugin-calls.js'
@@ -158,7 +159,7 @@ export class DeviceDrivers implements PluginHandler {
     const devices = [...prepared.devices.values()].flatMap(own => own ?? [])
     const own = devices.filter(device => isOf(device, request))
     const files = yield* ask(this.#options.files, readTimeoutMs, 'read', { directory: `${this.#options.root}/cdi` })
-    const specifications = files.ok ? files.value.flatMap(({ content }) => content ?? []) : []
+    const specifications = files.ok ? objectsInAll(files.value) : []
     return cdiEnvironment([...new Set(own.flatMap(({ cdiDeviceIds }) => cdiDeviceIds))], specifications)
   }
 

@@ -122,6 +122,17 @@ export function defaultPolicy(): Policy {
   return known
 }
 
+/** Upstream's roles let a scheduler have one Lease, by its name. Who names another there binds a role by hand; here the cluster does. */
+export function withSchedulerLease(policy: Policy, lease: string | undefined): Policy {
+  if (lease === undefined) return policy
+  const path = 'kube-system/kabuki:leader-locking-kube-scheduler'
+  return {
+    ...policy,
+    roles: [...policy.roles, { ...headOf('Role', path), rules: [rule('read update', 'coordination.k8s.io', 'leases', lease)] }],
+    roleBindings: [...policy.roleBindings, binding('Role', path, [user('system:kube-scheduler')])]
+  }
+}
+
 function makePolicy(): Policy {
   const controllers = Object.entries(controllerRows).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
   const own = Object.entries(ownRows).map(([name, rules]) => [`${ownPrefix}${name}`, rules, account(name)] as const)

@@ -14,7 +14,7 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
   const faults: Readonly<Record<string, string | undefined>> = {
     'controller-manager': faultOf(serving, 'kube-controller-manager'),
     'etcd-0': store.ok ? undefined : failureText(store.error),
-    scheduler: faultOf(serving, 'kube-scheduler')
+    scheduler: faultOf(serving, serving.settings.schedulerLease ?? 'kube-scheduler')
   }
   const { resource, shelf, target } = call
   const entries = Object.entries(faults).map(([name, error]) => {

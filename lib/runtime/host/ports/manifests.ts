@@ -2,28 +2,15 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { parse as parseYaml } from 'yaml'
 import { type Actor, type AnyActor, type PortFactory, refuse } from '../../actor/index.js'
 import { type Manifest, type ManifestsProtocol, manifestBytesMax, manifestsMax } from '../../ports/index.js'
 import { savedText } from '../../std/index.js'
 
-interface Known {
-  readonly stamp: string
-  readonly manifest: Manifest
-}
+/** By their files. */
+type Known = Map<string, { readonly stamp: string; readonly manifest: Manifest }>
 
 export const loadManifests = async (): Promise<() => PortFactory> => {
-  const known = new Map<string, Known>()
-  const read = (path: string): Manifest | undefined => {
-    const found = statSync(path, { throwIfNoEntry: false })
-    if (found?.isFile() !== true) return undefined
-    const stamp = `${found.mtimeMs} ${found.size} ${found.ino}`
-    const before = known.get(path)
-    if (before?.stamp === stamp) return before.manifest
-    const manifest = parsed(path, found.size, text => parseYaml(text))
-    known.set(path, { stamp, manifest })
-    return manifest
-  }
+  const directories = new Map<string, Known>()
   return () => () => {
     const port: Actor<ManifestsProtocol, undefined, undefined> = {
       name: 'manifests',
@@ -32,12 +19,9 @@ export const loadManifests = async (): Promise<() => PortFactory> => {
       on: {
         read(_ctx, _state, { directory }) {
           try {
-            const names = readdirSync(directory).filter(name => !name.startsWith('.'))
-            for (const path of known.keys()) if (!names.some(name => join(directory, name) === path)) known.delete(path)
-            return names
-              .sort()
-              .slice(0, manifestsMax)
-              .flatMap(name => read(join(directory, name)) ?? [])
+            const known = readAll(directory, directories.get(directory))
+            directories.set(directory, known)
+            return [...known.values()].map(({ manifest }) => manifest)
           } catch (error) {
             return refuse('not found', String(error))
           }
@@ -48,15 +32,26 @@ export const loadManifests = async (): Promise<() => PortFactory> => {
   }
 }
 
-function parsed(file: string, size: number, parse: (text: string) => unknown): Manifest {
-  if (size > manifestBytesMax) return { file, text: '', content: undefined, fault: `it has more than ${manifestBytesMax} bytes` }
-  let text = ''
-  try {
-    text = savedText(readFileSync(file))
-    const content = parse(text)
-    const isObject = typeof content === 'object' && content !== null
-    return isObject ? { file, text, content } : { file, text, content: undefined, fault: 'it holds no object' }
-  } catch (error) {
-    return { file, text, content: undefined, fault: String(error) }
+function readAll(directory: string, before: Known | undefined): Known {
+  const names = statSync(directory).isFile() ? [''] : readdirSync(directory).filter(name => !name.startsWith('.'))
+  const known: Known = new Map()
+  for (const file of names.sort().map(name => join(directory, name))) {
+    const refuseFile = (fault: string): void => void known.set(file, { stamp: '', manifest: { file, text: '', fault } })
+    if (known.size === manifestsMax) {
+      refuseFile(`only ${manifestsMax} files are read: not this one, nor those after it`)
+      break
+    }
+    try {
+      const found = statSync(file, { throwIfNoEntry: false })
+      if (found?.isFile() !== true) continue
+      const stamp = `${found.mtimeMs} ${found.size} ${found.ino}`
+      const same = before?.get(file)
+      if (same?.stamp === stamp) known.set(file, same)
+      else if (found.size > manifestBytesMax) refuseFile(`it has more than ${manifestBytesMax} bytes`)
+      else known.set(file, { stamp, manifest: { file, text: savedText(readFileSync(file)) } })
+    } catch (error) {
+      refuseFile((error as Error).message)
+    }
   }
+  return known
 }

@@ -1,0 +1,65 @@
+// ManifestUrl: a URL that says which static pods run, asked as upstream's kubelet asks it (pkg/kubelet/config/http.go).
+
+import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
+import type { FetchResponse, Manifest, SentHeaders, SocketsProtocol } from '../../runtime/ports/index.js'
+import { savedText } from '../../runtime/std/index.js'
+import { answerGraceMs, failureText } from './handler-outcome.js'
+import { type ProbeUrl, redirected, redirects, redirectsMax, urlText } from './http-probe.js'
+
+export interface ManifestUrl {
+  readonly url: string
+  /** As `name:value`. */
+  readonly headers: readonly string[]
+}
+
+const timeoutMs = 10_000
+const bodyBytesMax = 10 << 20
+/** Go's client shows these to no other host than the first. */
+const secretHeaders = ['authorization', 'cookie', 'www-authenticate']
+const nowhere: ProbeUrl = { scheme: 'http', host: '', port: 80, path: '/' }
+
+/** What it answers now; its `fault` says why that is not known. */
+export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, headers: given }: ManifestUrl): Flow<Manifest> {
+  const failed = (fault: string): Manifest => ({ file, text: '', fault })
+  const first = redirected(nowhere, file)
+  let url = first
+  for (let followed = 0; followed < redirectsMax; followed++) {
+    if (url?.scheme !== 'http' && url?.scheme !== 'https') return failed('it leads to no http or https URL')
+    const { host, port, path, scheme } = url
+    const answer = yield* ask(sockets, timeoutMs + answerGraceMs, 'fetch', {
+      address: host,
+      port,
+      scheme,
+      method: 'GET',
+      path,
+      headers: headersOf(given, host === first?.host ? [] : secretHeaders),
+      timeoutMs,
+      bodyBytesMax: bodyBytesMax + 1,
+      ...(scheme === 'https' && { trust: { serverName: host, caPem: '' } })
+    })
+    if (!answer.ok) return failed(`Get "${urlText(url)}": ${failureText(answer.error.code, answer.error.detail, host, port)}`)
+    if (!redirects.has(answer.value.status)) return manifestOf(file, answer.value)
+    url = redirected(url, answer.value.headers.location)
+  }
+  return failed(`stopped after ${redirectsMax} redirects`)
+}
+
+function headersOf(lines: readonly string[], without: readonly string[]): SentHeaders {
+  const headers = new Map<string, readonly string[]>()
+  for (const line of lines) {
+    const colon = line.indexOf(':')
+    const name = line.slice(0, colon).trim().toLowerCase()
+    if (!without.includes(name)) headers.set(name, [...(headers.get(name) ?? []), line.slice(colon + 1).trim()])
+  }
+  return Object.fromEntries([...headers].map(([name, values]) => [name, values.length === 1 ? (values[0] as string) : values]))
+}
+
+function manifestOf(file: string, { status, body }: FetchResponse): Manifest {
+  if (status !== 200) return { file, text: '', fault: `it answers with the status ${status}` }
+  if (body.length > bodyBytesMax) return { file, text: '', fault: `it has more than ${bodyBytesMax} bytes` }
+  try {
+    return { file, text: savedText(body) }
+  } catch (error) {
+    return { file, text: '', fault: (error as Error).message }
+  }
+}

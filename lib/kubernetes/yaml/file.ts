@@ -1,0 +1,25 @@
+// YAML file: the one reader of what users write by hand: manifests, static pods, and the files that options name.
+//
+// It takes YAML or JSON as kubectl does: with a byte order mark before any document, any line ends, and empty documents, such as the one after a
+// closing `---`. Bytes become text before, by `savedText`.
+
+import { documentsIn, type ReadYaml } from './reader.js'
+
+/** What all documents hold, but for empty ones. Throws an Error that says what is wrong, and in which line. */
+export const readDocuments = (text: string): readonly unknown[] => filled(text).map(({ value }) => value)
+
+/** A file of settings: one document in which no key stands twice. Null: it is empty. Throws as `readDocuments` does. */
+export function readSettings(text: string): unknown {
+  const [first, ...others] = filled(text)
+  if (others.length > 0) throw new Error(`it holds ${others.length + 1} documents, with --- between them: keep one`)
+  if (first?.duplicates !== undefined) throw new Error(first.duplicates.split('\n')[1]?.trim())
+  return first?.value ?? null
+}
+
+/** Files that were joined by `cat` each bring their own mark. */
+const marks = /^\ufeff/gm
+
+function filled(given: string): readonly ReadYaml[] {
+  const text = given.includes('\ufeff') ? given.replace(marks, '') : given
+  return [...documentsIn(text)].filter(({ value }) => value !== null)
+}

@@ -1,0 +1,50 @@
+// Mirror pods: what becomes of a file, and of the answer of a URL.
+
+import t from 'tap'
+import { hashOf, mirrorsOf, ownedBy, type PodSource } from '../../../lib/kubernetes/kubelet/mirror-pod.js'
+
+const pod = (name: string, more = ''): string => `kind: Pod\nmetadata: {name: ${name}}\nspec: {containers: []${more}}\n`
+const list = (...items: string[]): string => `kind: PodList\nitems: [${items.map(item => `{metadata: {name: ${item}}, spec: {}}`)}]`
+const read = (text: string, source: PodSource = 'file') => mirrorsOf({ file: '/m/web.yaml', text }, source, 'worker-1')
+
+t.test('which pods a manifest has', async t => {
+  const noPod = 'it is no Pod with a name and a spec'
+  const rows: [text: string, source: PodSource, names: string, fault?: string][] = [
+    [pod('a'), 'file', 'a-worker-1'],
+    [`\ufeff---\r\n${pod('a').replaceAll('\n', '\r\n')}---\r\n`, 'file', 'a-worker-1'],
+    [`${pod('a')}---\n${pod('b')}`, 'file', 'a-worker-1', 'only its first document counts'],
+    ['kind: Service', 'file', '', noPod],
+    ['', 'file', '', noPod],
+    ['words', 'file', '', 'it holds no object'],
+    ['kind: Pod\nmetadata:\nspec:', 'file', '', noPod],
+    [pod('a', ', tolerations: 1'), 'file', '', noPod],
+    [list('a'), 'file', '', noPod],
+    [pod('a'), 'http', 'a-worker-1'],
+    [list('a', 'b'), 'http', 'a-worker-1 b-worker-1'],
+    [list(), 'http', ''],
+    ['', 'http', ''],
+    ['kind: PodList\nitems: [1]', 'http', '', `${noPod}, nor a PodList of such`]
+  ]
+  for (const [text, source, names, fault] of rows) {
+    const found = read(text, source)
+    t.strictSame([found.mirrors.map(({ metadata }) => metadata.name).join(' '), found.fault], [names, fault], JSON.stringify(text))
+  }
+})
+
+t.test('what a mirror has', async t => {
+  const [ofFile, ofUrl] = [read(pod('a', ', priority: 0400, hostPID: yes')).mirrors[0], read(pod('a'), 'http').mirrors[0]]
+  const tolerations = [{ operator: 'Exists', effect: 'NoExecute' }]
+  t.strictSame(ofFile?.spec, { containers: [], priority: 256, hostPID: true, nodeName: 'worker-1', tolerations })
+  t.strictSame(ofUrl?.spec, { containers: [], nodeName: 'worker-1' })
+  const { metadata } = ownedBy(ofUrl as never, { metadata: { name: 'worker-1', uid: 'n1' } } as never, 0)
+  t.strictSame(metadata.ownerReferences, [{ apiVersion: 'v1', kind: 'Node', name: 'worker-1', uid: 'n1', controller: true }])
+  t.equal(metadata.annotations?.['kubernetes.io/config.source'], 'http')
+  t.equal(metadata.namespace, 'default')
+})
+
+t.test('a pod is another when its text is', async t => {
+  const hashes = (text: string, source?: PodSource) => read(text, source).mirrors.map(hashOf)
+  t.strictSame(hashes(pod('a')), hashes(pod('a')))
+  t.strictNotSame(hashes(pod('a')), hashes(pod('a', ', priority: 1')))
+  t.equal(hashes(list('a', 'b'), 'http')[0], hashes(list('a', 'c'), 'http')[0], 'but not when its neighbour in a list is')
+})
