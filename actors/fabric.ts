@@ -10,6 +10,7 @@
 import { addressHash, listenerText, ruleName, type ServiceListener } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import {
+  type Destination,
   decisionTimeoutMs,
   type Fences,
   type Listener,
@@ -114,7 +115,8 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
     },
     connection(ctx, state, connection) {
       const { api, page } = state.args
-      if (api !== undefined && isSame(connection.listener, api.listen)) return { endpoints: inTurn(api.apiservers, state.nextApi++) }
+      if (api !== undefined && isSame(connection.listener, api.listen))
+        return { endpoints: inTurn(api.apiservers, state.nextApi++).map(ownServer) }
       if (page !== undefined && isSame(connection.listener, page.listen)) return toPage(ctx, page)
       return decide(ctx, state, connection)
     }
@@ -149,17 +151,20 @@ function* decide(ctx: FabricContext, state: FabricState, connection: Connection)
   return { endpoints: [] }
 }
 
+/** The apiservers and the page listen as programs of the host do: the table of addresses does not know them. */
+const ownServer = (at: SocketAddress): Destination => ({ ...at, allowsHost: true })
+
 const isSame = (one: SocketAddress, other: SocketAddress): boolean => one.port === other.port && one.address === other.address
 
 /** It is started by the first who comes, and may be starting again. */
 function* toPage(
   ctx: FabricContext,
   { dashboard, supervisor }: NonNullable<FabricArgs['page']>
-): Flow<{ endpoints: readonly SocketAddress[] }> {
+): Flow<{ endpoints: readonly Destination[] }> {
   ctx.tell(supervisor, 'need', { address: dashboard })
   for (const untilMs = ctx.nowMs + pageMs; ctx.nowMs < untilMs; ) {
     const answer = yield* ask(dashboard, untilMs - ctx.nowMs, 'place')
-    if (answer.ok) return { endpoints: [answer.value] }
+    if (answer.ok) return { endpoints: [ownServer(answer.value)] }
     yield* sleep('real', pageRetryMs)
   }
   return { endpoints: [] }

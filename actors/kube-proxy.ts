@@ -31,6 +31,7 @@ import {
 } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import {
+  type Destination,
   type DnsAnswer,
   type DnsQuestion,
   dnsPort,
@@ -45,7 +46,7 @@ import type { FabricProtocol } from './fabric.js'
 
 export interface KubeProxyProtocol extends SocketsHearer {
   /** Where a connection to that listener goes: endpoints in the order in which to try them. */
-  endpointsFor(connection: ProxiedConnection): { readonly endpoints: readonly SocketAddress[]; readonly isFewest?: true }
+  endpointsFor(connection: ProxiedConnection): { readonly endpoints: readonly Destination[]; readonly isFewest?: true }
   /** Where connections to a service go, as `wantedBy` names it, and went of late. */
   explain(query: { readonly target: string }): Explanation
   /**
@@ -155,7 +156,9 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
     },
     explain(_ctx, { args, rules, decisions, services }, { target }) {
       const isWanted = wantedBy(target)
-      const found = [...rules.values()].filter(isWanted).map(({ name, service, endpoints }) => ({ name, service, endpoints }))
+      const found = [...rules.values()]
+        .filter(isWanted)
+        .map(({ name, service, endpoints }) => ({ name, service, endpoints: endpoints.map(({ address, port }) => ({ address, port })) }))
       const latest = decisions.of(({ rule, service }) => isWanted({ name: rule, service }))
       const others = [...services.store.values()].flatMap(object => {
         const service = `${object.metadata.namespace}/${object.metadata.name}`

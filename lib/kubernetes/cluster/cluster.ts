@@ -234,6 +234,7 @@ export class Cluster {
     })
     if (addresses.loopback === 'one') runtime.addresses.confine()
     for (const place of made.places) runtime.addresses.place(place)
+    if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
     const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
     return new Cluster({ id: facts.id, ground, pki, token, keptIn, runtime, plan: made, isInCloud: shape.zones.length > 0, stopping })
   }

@@ -14,7 +14,7 @@ import {
   type SocketsProtocol,
   type Transport
 } from '../../runtime/ports/index.js'
-import { joinHostPort } from '../../runtime/std/index.js'
+import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
 import { healthMethod } from './health-check.js'
 import type { Certificate, Process } from './program.js'
 
@@ -126,7 +126,8 @@ export class ContainerPorts {
     const node = nodeAddressOf(this.#address)
     if (hostPort === 0 || protocol === 'SCTP' || node === this.#address) return
     const transport = protocol === 'UDP' ? 'UDP' : 'TCP'
-    const places = ['', '0.0.0.0', '::'].includes(hostIP) ? [node, '127.0.0.1'] : [hostIP]
+    const ip = parseIp(hostIP) // In no spelling does a pod listen on all addresses of the host.
+    const places = ip === undefined || ['0.0.0.0', '::'].includes(formatIp(ip)) ? [node, '127.0.0.1'] : [formatIp(ip)]
     for (const address of places) {
       const asked = { transport, address, port: hostPort } as const
       const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, promised: true })

@@ -16,6 +16,8 @@ export function failureText(code: string, detail: string, address: string, port:
   switch (code) {
     case 'ECONNREFUSED':
       return `dial tcp ${joinHostPort(address, port)}: connect: connection refused`
+    case 'ENOTFOUND':
+      return `dial tcp: lookup ${address}: no such host`
     case 'ETIMEDOUT':
     case 'timeout':
       return `dial tcp ${joinHostPort(address, port)}: i/o timeout`

@@ -1,6 +1,6 @@
 // Balancer: which endpoint a new connection gets, as kube-proxy's modes have it; with session affinity, the one its client had.
 
-import { contains, type SocketAddress } from '../../runtime/ports/index.js'
+import { contains, type Destination } from '../../runtime/ports/index.js'
 import { crc32c, type Random } from '../../runtime/std/index.js'
 import type { Rule } from './rules.js'
 
@@ -12,21 +12,21 @@ export type ProxyMode = 'userspace' | 'iptables' | 'ipvs-rr' | 'ipvs-lc' | 'ipvs
 
 export interface Choice {
   /** In the order in which to try them; empty: refuse. */
-  readonly endpoints: readonly SocketAddress[]
+  readonly endpoints: readonly Destination[]
   /** Whoever pipes the bytes knows how many connections each has: the one with the fewest is tried. */
   readonly isFewest?: true
   readonly why: string
 }
 
 interface Affinity {
-  readonly endpoint: SocketAddress
+  readonly endpoint: Destination
   untilMs: number
 }
 
 const clientsMax = 10_000 // Remembered for affinity; beyond it the oldest is forgotten.
 const triesMax = 4 // Endpoints tried in turn before a connection is refused.
 
-const same = (a: SocketAddress, b: SocketAddress): boolean => a.address === b.address && a.port === b.port
+const same = (a: Destination, b: Destination): boolean => a.address === b.address && a.port === b.port
 
 export class Balancer {
   readonly #mode: ProxyMode
@@ -48,11 +48,11 @@ export class Balancer {
     if (endpoints.length === 0) return { endpoints, why: 'it has no ready endpoint that may be used' }
     const key = `${name} ${client}`
     const known = affinityMs === 0 ? undefined : this.#affinities.get(key)
-    const held = known !== undefined && known.untilMs > nowMs && endpoints.some(endpoint => same(endpoint, known.endpoint))
-    const choice = held ? this.#again(known.endpoint, endpoints) : this.#fresh(rule, client, endpoints)
+    const held = known !== undefined && known.untilMs > nowMs ? endpoints.find(endpoint => same(endpoint, known.endpoint)) : undefined
+    const choice = held !== undefined ? this.#again(held, endpoints) : this.#fresh(rule, client, endpoints)
     if (affinityMs > 0) {
       this.#affinities.delete(key)
-      this.#affinities.set(key, { endpoint: choice.endpoints[0] as SocketAddress, untilMs: nowMs + affinityMs })
+      this.#affinities.set(key, { endpoint: choice.endpoints[0] as Destination, untilMs: nowMs + affinityMs })
       if (this.#affinities.size > clientsMax) this.#affinities.delete(this.#affinities.keys().next().value as string)
     }
     return choice
@@ -62,13 +62,13 @@ export class Balancer {
     this.#next.delete(servicePort)
   }
 
-  #again(endpoint: SocketAddress, endpoints: readonly SocketAddress[]): Choice {
+  #again(endpoint: Destination, endpoints: readonly Destination[]): Choice {
     const others = this.#mode === 'userspace' ? endpoints.filter(other => !same(other, endpoint)) : []
     return { endpoints: [endpoint, ...others].slice(0, triesMax), why: 'its client had it before (session affinity)' }
   }
 
-  #fresh({ servicePort, listener, affinityMs }: Rule, client: string, endpoints: readonly SocketAddress[]): Choice {
-    const only = (index: number, why: string): Choice => ({ endpoints: [endpoints[index % endpoints.length] as SocketAddress], why })
+  #fresh({ servicePort, listener, affinityMs }: Rule, client: string, endpoints: readonly Destination[]): Choice {
+    const only = (index: number, why: string): Choice => ({ endpoints: [endpoints[index % endpoints.length] as Destination], why })
     switch (this.#mode) {
       case 'iptables':
         return only(Math.floor(this.#random() * endpoints.length), 'by chance')

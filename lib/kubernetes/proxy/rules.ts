@@ -4,7 +4,7 @@
 // Local only the node's own count, but for NodePorts only if the connection comes from outside, or from
 // another node: what starts on the node itself never needs the detour that policy avoids. Hints count, if all ready endpoints have some and one is for this node, or for its zone.
 
-import type { Listener, SocketAddress } from '../../runtime/ports/index.js'
+import { type Destination, endpointAt, type Listener } from '../../runtime/ports/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { EndpointSlice, Service, ServicePort } from '../kinds/index.js'
 
@@ -13,8 +13,8 @@ export interface Rule {
   readonly service: string // namespace/name
   readonly servicePort: string // namespace/name:port/protocol; round robin and affinity are per service port.
   readonly listener: ServiceListener
-  readonly endpoints: readonly SocketAddress[]
-  readonly endpointsInside: readonly SocketAddress[] // For pods and nodes that do not dial another node.
+  readonly endpoints: readonly Destination[]
+  readonly endpointsInside: readonly Destination[] // For pods and nodes that do not dial another node.
   readonly affinityMs: number // 0: none.
   /** Ranges of addresses that may connect: `loadBalancerSourceRanges`, which counts at the addresses of load balancers. Absent: all. */
   readonly sources?: readonly string[]
@@ -103,7 +103,7 @@ export function rulesOf(service: Service, slices: readonly EndpointSlice[], view
   return rules
 }
 
-interface Candidate extends SocketAddress {
+interface Candidate extends Destination {
   readonly node: string | undefined
   readonly forNodes: readonly string[]
   readonly forZones: readonly string[]
@@ -121,13 +121,12 @@ function candidatesOf(port: ServicePort, slices: readonly EndpointSlice[], famil
       ({ name, protocol }) => (name ?? '') === (port.name ?? '') && (protocol ?? 'TCP') === (port.protocol ?? 'TCP')
     )
     if (found?.port === undefined) continue
-    for (const { addresses, conditions, hints, nodeName } of slice.endpoints ?? []) {
+    for (const { addresses, conditions, hints, nodeName, targetRef } of slice.endpoints ?? []) {
       const address = addresses[0]
       if (address === undefined) continue
       const key = joinHostPort(address, found.port)
       const candidate = {
-        address,
-        port: found.port,
+        ...endpointAt(address, found.port, targetRef),
         node: nodeName,
         forNodes: namesOf(hints?.forNodes),
         forZones: namesOf(hints?.forZones),
@@ -156,8 +155,8 @@ function nearest(candidates: readonly Candidate[], { node, zone = '' }: NodeView
   return forZone.length > 0 ? forZone : candidates
 }
 
-function usable(candidates: readonly Candidate[]): SocketAddress[] {
+function usable(candidates: readonly Candidate[]): Destination[] {
   const ready = candidates.filter(candidate => candidate.ready)
   const chosen = ready.length > 0 ? ready : candidates.filter(candidate => candidate.servesWhileTerminating)
-  return chosen.map(({ address, port }) => ({ address, port }))
+  return chosen.map(({ address, port, allowsHost }) => ({ address, port, ...(allowsHost && { allowsHost }) }))
 }

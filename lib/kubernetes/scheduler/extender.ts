@@ -1,7 +1,7 @@
 // Extender: an adviser that is asked over HTTP, as KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1 say it.
 
 import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
-import { fetchFault, type SocketAddress, type SocketsProtocol } from '../../runtime/ports/index.js'
+import { type Destination, endpointAt, fetchFault, type SocketsProtocol } from '../../runtime/ports/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { type ApiClient, resources } from '../client/index.js'
 import type { Adviser } from './adviser.js'
@@ -163,9 +163,9 @@ export class Extender implements Adviser {
   }
 
   /** `NAME.NAMESPACE.svc`: one of its pods. Any other name is the host's to know. */
-  *#placeOf(host: string, port: number): Flow<SocketAddress> {
+  *#placeOf(host: string, port: number): Flow<Destination> {
     const [, name, namespace] = /^([^.]+)\.([^.]+)\.svc(?:\.cluster\.local)?$/.exec(host) ?? []
-    if (name === undefined) return { address: host, port }
+    if (name === undefined) return { address: host, port, allowsHost: true }
     const { client } = this.#ways
     const service = yield* client.get(resources.services, { namespace, name })
     const endpoints = yield* client.get(resources.endpoints, { namespace, name })
@@ -173,9 +173,9 @@ export class Extender implements Adviser {
     for (const { addresses = [], ports = [] } of endpoints.ok ? (endpoints.value.subsets ?? []) : []) {
       const [address] = addresses
       const found = ports.find(one => (one.name ?? '') === (wanted ?? ''))
-      if (address !== undefined && found !== undefined) return { address: address.ip, port: found.port }
+      if (address !== undefined && found !== undefined) return endpointAt(address.ip, found.port, address.targetRef)
     }
-    return { address: host, port }
+    return { address: host, port, allowsHost: true }
   }
 }
 

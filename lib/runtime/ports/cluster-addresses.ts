@@ -60,7 +60,7 @@ export const withTwin = (address: string, prefix: string | undefined): readonly 
 /** Every range that is the cluster's. `machines`: those of its nodes; `api`: where its only apiserver listens. */
 export function rangePlaces(ground: AddressGround, given: string, machines: readonly string[], api?: string): readonly RangePlace[] {
   const nets = machines.map((machine, index) => ({ net: index + 1, machine }))
-  const own = nets.map(({ net, machine }) => ({ range: `127.${ground.podOctet}.${net}.0/24`, machine }))
+  const own = [...nets, { net: apiserversNet }].map(({ net, ...on }) => ({ range: `127.${ground.podOctet}.${net}.0/24`, ...on }))
   const services = given === '' ? [] : given.split(',').map(range => ({ range }))
   if (!given.includes(':')) return [...own, ...services]
   const isFirst = isSixFirst(given)

@@ -5,7 +5,7 @@
 // A conversation is an address: whoever knows the port and the id may hear and say, in whatever thread he is.
 
 import type { Ref } from '../actor/index.js'
-import type { SentHeaders, SocketAddress, Trust } from './sockets.js'
+import type { Destination, SentHeaders, Trust } from './sockets.js'
 
 export interface HttpStreamsProtocol {
   /**
@@ -24,7 +24,7 @@ export interface HttpStreamsProtocol {
   forward(to: { readonly id: number; readonly address: string; readonly pod: string; readonly ports: readonly number[] }): void
 }
 
-export interface HttpRelay extends SocketAddress {
+export interface HttpRelay extends Destination {
   readonly id: number
   readonly scheme: 'http' | 'https'
   readonly method: string

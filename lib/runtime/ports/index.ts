@@ -165,8 +165,10 @@ export {
 } from './shell.js'
 export {
   connectionsMax,
+  type Destination,
   decisionTimeoutMs,
   type ExchangeRequest,
+  endpointAt,
   type FetchRequest,
   type FetchResponse,
   type HeardPiece,

@@ -1,7 +1,7 @@
 // Manners: what a router does with the requests of a path besides passing them on, as annotations of Ingresses ask for it. Pure.
 
 import { contains } from './fences.js'
-import type { SocketAddress } from './sockets.js'
+import type { Destination } from './sockets.js'
 
 export interface Manners {
   /** Sent elsewhere, all of them. */
@@ -36,7 +36,7 @@ export interface Cors {
 
 /** Another version, which gets some of the requests. */
 export interface Canary {
-  readonly endpoints: readonly SocketAddress[]
+  readonly endpoints: readonly Destination[]
   readonly weight: number // Of `weightTotal`.
   readonly weightTotal: number
   /** Those who send `value`; without one `always` asks for it, and `never` against it. */

@@ -4,7 +4,7 @@
 
 import type { PortKind } from '../actor/index.js'
 import type { Manners } from './route-manners.js'
-import type { SocketAddress } from './sockets.js'
+import type { Destination, SocketAddress } from './sockets.js'
 
 export const routerPort: PortKind<RouterProtocol> = { name: 'router' }
 
@@ -30,7 +30,7 @@ export interface RoutedPath {
   readonly isExact: boolean
   /** The path is a regular expression, for whatever begins with it; case does not matter. */
   readonly isPattern?: true
-  readonly endpoints: readonly SocketAddress[]
+  readonly endpoints: readonly Destination[]
   readonly rewrite?: string // What is asked for instead of the path; `$1` is what its first group has matched.
   readonly manners?: Manners
 }

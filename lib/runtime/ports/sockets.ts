@@ -18,6 +18,19 @@ export interface SocketAddress {
   readonly port: number
 }
 
+/**
+ * Where a connection goes. It comes to no program of the host, and a name is not looked up, unless `allowsHost` says so: who may create a pod
+ * names addresses in many places, and none of them has to think of it.
+ */
+export interface Destination extends SocketAddress {
+  /** An administrator named this place: in a flag, a webhook, an APIService, a Node, or Endpoints that stand for no pod. */
+  readonly allowsHost?: true
+}
+
+/** Of an endpoint of a Service. That of a pod has the address of the pod's status, which no administrator has written. */
+export const endpointAt = (address: string, port: number, targetRef: { readonly kind?: string } | undefined): Destination =>
+  targetRef?.kind === 'Pod' ? { address, port } : { address, port, allowsHost: true }
+
 export interface Listener extends SocketAddress {
   readonly transport: Transport
 }
@@ -62,7 +75,7 @@ export interface SocketsProtocol {
   /** From now on, all who dial in this cluster keep to these. */
   fence(fences: Fences): void
   /** Opens and closes a TCP connection. Refused with `ECONNREFUSED`, `ETIMEDOUT`, ... */
-  dial(options: SocketAddress & { readonly from?: string; readonly timeoutMs: number }): void
+  dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
   /**
    * One HTTP request, redirects not followed. Refused as `dial` is, and with `untrusted` if the certificate is not that of `trust`; the body is cut
    * at `bodyBytesMax`.
@@ -104,7 +117,7 @@ export interface SocketsHearer {
   heard(piece: HeardPiece): { readonly bytes: Uint8Array; readonly hangsUp?: boolean | 'reset'; readonly goesOnAfterMs?: number }
 }
 
-export interface FetchRequest extends SocketAddress {
+export interface FetchRequest extends Destination {
   readonly scheme: 'http' | 'https'
   /** Who must answer over TLS. Absent: anybody. */
   readonly trust?: Trust
@@ -135,7 +148,7 @@ export interface FetchResponse {
   readonly body: Uint8Array
 }
 
-export interface ExchangeRequest extends SocketAddress {
+export interface ExchangeRequest extends Destination {
   readonly transport: Transport
   readonly from?: string
   readonly bytes: Uint8Array
@@ -153,7 +166,7 @@ export interface SocketsOwner {
     readonly transport: Transport
     readonly listener: SocketAddress // As asked for, before any move.
     readonly client: SocketAddress
-  }): { readonly endpoints: readonly SocketAddress[]; readonly from?: string; readonly isFewest?: true }
+  }): { readonly endpoints: readonly Destination[]; readonly from?: string; readonly isFewest?: true }
 }
 
 export interface SocketsMetrics {

@@ -65,6 +65,7 @@ t.test('grpc.health.v1.Health/Check', async t => {
     ['nobody', nobody, '', 'unreachable']
   ]
   for (const [what, at, service, expected] of cases) {
+    port.addresses.note('TCP', address, at, at) // As a pod does that listens.
     const timeoutMs = expected === 'timeout' ? 100 : 10_000
     const outcome = await port.ask<GrpcHealthAnswer>('check', { address, port: at, service, timeoutMs })
     if (typeof expected === 'string') t.equal(outcome.ok ? '' : outcome.error.code, expected, what)

@@ -299,6 +299,7 @@ t.test('the network', async t => {
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => [server.closeAllConnections(), server.close()])
   const { port } = server.address() as net.AddressInfo
+  shell.port.addresses.note('TCP', '127.0.0.1', port, port) // As a pod does that listens.
   shell.names['web.default.svc.cluster.local'] = ['127.0.0.1']
   const files = {
     '/etc/resolv.conf': 'nameserver 10.96.0.10\nsearch default.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n'

@@ -5,7 +5,7 @@ import t from 'tap'
 import { AddressTable, addressTableBytes } from '../../../lib/runtime/host/address-table.js'
 import { canListen } from '../../../lib/runtime/host/free-port.js'
 import { loadSockets } from '../../../lib/runtime/host/ports/sockets.js'
-import { hostPorts, movedBy, type SocketAddress, type SocketsMetrics } from '../../../lib/runtime/ports/index.js'
+import { type Destination, hostPorts, movedBy, type SocketAddress, type SocketsMetrics } from '../../../lib/runtime/ports/index.js'
 import { PortHarness } from '../ports/port-harness.js'
 
 type Decide = (request: { transport: string; listener: SocketAddress; client: SocketAddress }) => {
@@ -20,8 +20,11 @@ const start = (decide: Decide = nobody, owner?: string, addresses?: AddressTable
 
 const table = (): AddressTable => new AddressTable(new SharedArrayBuffer(addressTableBytes))
 
-const listening = (server: net.Server, address = '127.0.0.1'): Promise<SocketAddress> =>
-  new Promise(resolve => server.listen(0, address, () => resolve({ address, port: (server.address() as net.AddressInfo).port })))
+/** A program of the host, as an administrator names it. */
+const listening = (server: net.Server, address = '127.0.0.1'): Promise<Destination> =>
+  new Promise(resolve =>
+    server.listen(0, address, () => resolve({ address, port: (server.address() as net.AddressInfo).port, allowsHost: true }))
+  )
 
 const connect = (to: SocketAddress, from = '127.0.0.1'): net.Socket =>
   net.connect({ host: to.address, port: to.port, localAddress: from, allowHalfOpen: true })
@@ -134,7 +137,7 @@ t.test('moved ports', async t => {
   const root = process.getuid?.() === 0
   t.test('a port taken by another process is moved, and dials from inside find it', async t => {
     const other = net.createServer()
-    const taken = await listening(other)
+    const taken = { address: '127.0.0.1', port: (await listening(other)).port }
     const addresses = table()
     const port = await start(nobody, 'worker-1/owner', addresses)
     const elsewhere = await start(nobody, 'worker-2/owner', addresses)
@@ -229,7 +232,7 @@ t.test('the cluster and the programs of the host do not take ports from each oth
     await new Promise(resolve => before.close(resolve))
     const after = await program(host)
     t.equal(await heard(), 'the pod', `${host}: a program after the pod`)
-    t.equal(await heard({ transport: 'TCP', address: '127.0.0.1', port: wanted }), 'a program of the host')
+    t.equal(await heard({ transport: 'TCP', address: '127.0.0.1', port: wanted, allowsHost: true }), 'a program of the host')
     await new Promise(resolve => after.close(resolve))
     port.kill()
   }

@@ -30,16 +30,18 @@ t.test('the ranges of services say which addresses a cluster has, and which come
 
 t.test('every range is placed, and a name of IPv6 leads to loopback', async t => {
   const node = { range: '127.9.1.0/24', machine: 'worker-1' }
-  t.same(rangePlaces(ground, '', ['worker-1'], '127.0.0.1'), [node])
+  const apiservers = { range: `127.${ground.podOctet}.0.0/24` }
+  t.same(rangePlaces(ground, '', ['worker-1'], '127.0.0.1'), [node, apiservers])
   t.same(rangePlaces(ground, `${four},${six}`, ['worker-1'], '127.0.0.1'), [
     node,
+    apiservers,
     { range: four },
     { range: six },
     { range: 'fd00:10:244::/120', twin: '127.9.0.0/24', isFirst: false },
     { range: 'fd00:10:244:ff::/120', twin: '127.9.255.0/24', isFirst: false },
     { range: 'fd00:10:244:1::/120', twin: '127.9.1.0/24', isFirst: false, machine: 'worker-1' }
   ])
-  t.match(rangePlaces(ground, six, ['worker-1'], '127.0.0.1').slice(2), [
+  t.match(rangePlaces(ground, six, ['worker-1'], '127.0.0.1').slice(3), [
     { isFirst: true },
     { isFirst: true },
     { isFirst: true, machine: 'worker-1' },

@@ -74,7 +74,7 @@ export function socketsConformance(name: string, start: (decide: Decide) => Prom
         return { endpoints }
       }
       await within(decide, async port => {
-        const server = await port.http()
+        const server = { ...(await port.http()), allowsHost: true }
         const at = await must(port.ask<SocketAddress>('listen', any))
         endpoints = [nowhere, server]
         const response = await must(port.ask<FetchResponse>('fetch', { ...get, ...at }))

@@ -2,7 +2,15 @@
 //
 // Served are Ingresses without a class, those of `nginx`, whose controller nobody could run here, and those whose class names this router.
 
-import type { Canary, Manners, RoutedCertificate, RoutedHost, RoutedPath, SocketAddress } from '../../../runtime/ports/index.js'
+import {
+  type Canary,
+  type Destination,
+  endpointAt,
+  type Manners,
+  type RoutedCertificate,
+  type RoutedHost,
+  type RoutedPath
+} from '../../../runtime/ports/index.js'
 import type { EndpointSlice, Ingress, IngressClass, Secret, Service } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
 import { serviceNameLabel } from '../endpoints/endpoint-plan.js'
@@ -87,7 +95,7 @@ const placeOf = (host: string, path: string): string => `${host.toLowerCase()}${
 /** By host and path: a canary stands beside an Ingress that has the same, and serves nothing alone. */
 function canariesOf(
   ingresses: readonly Ingress[],
-  endpointsFor: (ingress: Ingress) => (backend: Backend | undefined) => readonly SocketAddress[]
+  endpointsFor: (ingress: Ingress) => (backend: Backend | undefined) => readonly Destination[]
 ): ReadonlyMap<string, Canary> {
   const canaries = new Map<string, Canary>()
   for (const ingress of ingresses.filter(isCanary))
@@ -114,7 +122,7 @@ function endpointsOf(
   namespace: string,
   services: ReadonlyMap<string, Service>,
   slices: ReadonlyMap<string, readonly EndpointSlice[]>
-): readonly SocketAddress[] {
+): readonly Destination[] {
   const key = `${namespace}/${backend?.service?.name}`
   const wanted = backend?.service?.port
   const port = services
@@ -124,7 +132,8 @@ function endpointsOf(
   return (slices.get(key) ?? []).flatMap(({ endpoints, ports }) => {
     const target = ports?.find(({ name = '' }) => name === (port.name ?? ''))?.port
     const ready = (endpoints ?? []).filter(({ conditions }) => conditions?.ready !== false)
-    return target === undefined ? [] : ready.flatMap(({ addresses }) => addresses.slice(0, 1).map(address => ({ address, port: target })))
+    if (target === undefined) return []
+    return ready.flatMap(({ addresses, targetRef }) => addresses.slice(0, 1).map(address => endpointAt(address, target, targetRef)))
   })
 }
 

@@ -50,7 +50,7 @@ export function* callRemote(serving: Serving, config: ClientConfig, request: Rem
   try {
     place =
       config.service === undefined
-        ? { address: target.name.replace(/^\[|\]$/g, ''), port: target.port }
+        ? { address: target.name.replace(/^\[|\]$/g, ''), port: target.port, allowsHost: true }
         : placeBehind(serving, config.service)
   } catch (error) {
     if (error instanceof StatusError) return failed(error.message)
@@ -133,6 +133,6 @@ export function placeBehind(
   { name = '', namespace = '', port = httpsPort }: NonNullable<ClientConfig['service']>
 ): Place {
   const { spec } = coreObject<Service>(serving, 'services', namespace, name) ?? {}
-  if (spec?.type === 'ExternalName') return { address: spec.externalName ?? '', port }
+  if (spec?.type === 'ExternalName') return { address: spec.externalName ?? '', port, allowsHost: true }
   return placeOfService(serving, { namespace, name, port: String(port) })
 }

@@ -38,7 +38,7 @@ export function* askConfigured(
   { method, path = server.path || '/', body, timeoutMs = configuredTimeoutMs }: ConfiguredRequest
 ): Flow<FetchResponse | string> {
   const { scheme, host, port, trust, authorization } = server
-  const place = { address: host, port }
+  const place = { address: host, port, allowsHost: true } as const
   const said = yield* ask(ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
     ...place,
     scheme,

@@ -1,14 +1,12 @@
 // ServicePlace: where one of the pods behind a Service answers, for requests that this server makes itself.
 
+import { type Destination, endpointAt } from '../../../runtime/ports/index.js'
 import { type EndpointSlice, type Endpoints, endpointSliceKind, type Service } from '../../kinds/index.js'
 import { type ApiObject, errors } from '../../object/index.js'
 import { keyOf } from '../catalogue.js'
 import type { Serving } from '../serving.js'
 
-export interface Place {
-  readonly address: string
-  readonly port: number
-}
+export type Place = Destination
 
 interface ServiceName {
   readonly namespace: string
@@ -46,7 +44,7 @@ export function placesOfService(serving: Serving, { namespace, name, port }: Ser
   const endpoints = coreObject<Endpoints>(serving, 'endpoints', namespace, name)
   if (endpoints !== undefined)
     return (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
-      ports.filter(isMeant).flatMap(one => addresses.map(({ ip }) => ({ address: ip, port: one.port })))
+      ports.filter(isMeant).flatMap(one => addresses.map(({ ip, targetRef }) => endpointAt(ip, one.port, targetRef)))
     )
   const slices = slicesOf(serving, namespace, name)
   if (slices.length === 0) return undefined
@@ -55,7 +53,7 @@ export function placesOfService(serving: Serving, { namespace, name, port }: Ser
     return ports
       .filter(isMeant)
       .flatMap(one =>
-        one.port === undefined ? [] : ready.map(({ addresses }) => ({ address: addresses[0] ?? '', port: one.port as number }))
+        one.port === undefined ? [] : ready.map(({ addresses, targetRef }) => endpointAt(addresses[0] ?? '', one.port as number, targetRef))
       )
   })
 }

@@ -14,7 +14,7 @@ import type { Call, Serving } from '../serving.js'
 import { connectOptionsOf } from './connect-options.js'
 
 /** Where a request goes, and with which path. */
-export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'path' | 'trust'>
+export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'allowsHost' | 'path' | 'trust'>
 
 /** In every kubelet's certificate. */
 export const kubeletName = 'kubelet'
@@ -35,9 +35,10 @@ export function kubeletOf(serving: Serving, name: string): Omit<Way, 'path'> {
   const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0
   if (address === undefined || port === 0)
     throw errors.serviceUnavailable(`the containers of node ${name} are simulated: nothing can be run in them, or asked of their kubelet`)
-  if (serving.kubeletClient === undefined) return { scheme: 'https', address, port }
+  const place = { scheme: 'https', address, port, allowsHost: true } as const // A kubelet of one's own may run on this machine.
+  if (serving.kubeletClient === undefined) return place
   const { caPem, ...client } = serving.kubeletClient
-  return { scheme: 'https', address, port, trust: { serverName: kubeletName, caPem, client } }
+  return { ...place, trust: { serverName: kubeletName, caPem, client } }
 }
 
 /** Sends the request on its way. Throws a StatusError as long as nobody has answered it. */

@@ -41,7 +41,7 @@ export function routeDials(network: Network, podIp: string, find: Find): void {
     }
     const to = destinationOf(options)
     if (to === undefined || !network.isOurs('TCP', to)) return original.apply(this, args)
-    const way = network.wayTo('TCP', to, podIp)
+    const way = network.wayTo('TCP', { ...to, allowsHost: true }, podIp) // A module is trusted code: nothing could keep it in.
     if (typeof way === 'string') {
       setTimeout(() => this.destroy(faultOf(way, to)), way === 'dropped' ? connectTimeoutMs : 0)
       return this

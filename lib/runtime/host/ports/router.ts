@@ -28,7 +28,7 @@ import { joinHostPort } from '../../std/index.js'
 import type { PortServices } from '../port-services.js'
 import { isPassword } from './passwords.js'
 import { bind } from './sockets-bind.js'
-import { Network, refusalOf } from './sockets-network.js'
+import { faultOf, Network, refusalOf } from './sockets-network.js'
 
 interface RouterEvents {
   routed(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
@@ -180,7 +180,9 @@ class Router {
     if (!('to' in decision)) return say(response, decision)
     const { to, path, added } = decision
     const { answerMs: timeout = answerMs, isTls = false } = path.manners ?? {}
-    const options = { ...this.#towards(to), method: request.method, path: decision.asked, headers: decision.headers, timeout }
+    const way = this.#network.wayTo('TCP', to, this.#table.address)
+    if (typeof way === 'string') return say(response, { status: 502, text: `${faultOf(way, to).message}\n` })
+    const options = { ...way, agent: false, method: request.method, path: decision.asked, headers: decision.headers, timeout }
     const onward = isTls ? https.request({ ...options, rejectUnauthorized: false }) : http.request(options)
     onward.on('response', answer => {
       const headers = Object.entries(answer.headers).filter(([name]) => !hopHeaders.includes(name))
@@ -224,12 +226,6 @@ class Router {
       socket.on('close', () => upstream.destroy())
       socket.pipe(upstream).pipe(socket)
     })
-  }
-
-  #towards(to: SocketAddress): http.RequestOptions {
-    const { address, port } = this.#network.locate('TCP', to)
-    const localAddress = this.#network.localAddress(this.#table.address)
-    return { host: address, port, agent: false, ...(localAddress === undefined ? {} : { localAddress }) }
   }
 
   /** How often that was asked before. */

@@ -3,7 +3,7 @@
 import * as dgram from 'node:dgram'
 import * as http from 'node:http'
 import * as https from 'node:https'
-import type { ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../../ports/index.js'
+import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../../ports/index.js'
 import { joinHostPort } from '../../std/index.js'
 import { faultOf, type Network, socketError } from './sockets-network.js'
 import { distrustOf, trusting } from './sockets-trust.js'
@@ -15,7 +15,7 @@ export type Work<T> = (done: (error: Error | undefined, value?: T) => void) => (
 export function dial(
   network: Network,
   machine: string,
-  options: SocketAddress & { readonly from?: string; readonly timeoutMs: number }
+  options: Destination & { readonly from?: string; readonly timeoutMs: number }
 ): Work<undefined> {
   return done => {
     const socket = network.connect(options, options.from, machine, options.timeoutMs, error => {

@@ -1,20 +1,29 @@
 // Network: what one thread knows of the cluster's network: where moved ports are, which machines are cut off from
 // each other, and how a socket is bound to its owner's address.
+//
+// Guarantee: no way leads to a program of the host unless the destination allows it (`Destination`). `wayTo` is the one place that
+// decides this, and it judges the address that will really be dialled: however that was spelled, and whoever asks.
 
 import * as net from 'node:net'
 import type { Failure } from '../../actor/index.js'
-import { isKeptOut, noFences, type SocketAddress, type Transport } from '../../ports/index.js'
-import { joinHostPort } from '../../std/index.js'
+import { type Destination, isKeptOut, isNodeAddress, noFences, type SocketAddress, type Transport } from '../../ports/index.js'
+import { formatIp, joinHostPort, parseIp } from '../../std/index.js'
 import { isLoopback, loopback } from '../address-table.js'
 import { isClaimed } from '../addresses.js'
 import type { PortServices } from '../port-services.js'
+import { isHostAddress, isLocalhost } from './host-addresses.js'
 import { isTakenEverywhere } from './wildcard.js'
 
 /** Of a dial; more are worth no wait on loopback. */
 export const connectTimeoutMs = 5000
 
-/** What to connect to, and from where, or why nobody comes there. */
-export type Way = { readonly host: string; readonly port: number; readonly localAddress?: string } | 'cut' | 'refused' | 'dropped'
+/** What to connect to, and from where, or why nobody comes there. `unknown`: it is a name, not an address. */
+export type Way =
+  | { readonly host: string; readonly port: number; readonly localAddress?: string }
+  | 'cut'
+  | 'refused'
+  | 'dropped'
+  | 'unknown'
 
 export class Network {
   readonly services: PortServices
@@ -33,7 +42,10 @@ export class Network {
    * How whoever is at `from` comes there; `machine` is where the dialler is if its address does not say. All who dial from inside the cluster
    * ask this first.
    */
-  wayTo(transport: Transport, to: SocketAddress, from: string | undefined, machine?: string): Way {
+  wayTo(transport: Transport, asked: Destination, from: string | undefined, machine?: string): Way {
+    const { allowsHost = false } = asked
+    const to = allowsHost ? asked : this.#meant(transport, asked, from)
+    if (to === undefined) return 'unknown'
     if (this.isCut(this.machineOf(from) ?? machine, this.machineOf(to.address))) return 'cut'
     if (this.#isVacant(transport, to)) return 'refused'
     const { fences, addresses } = this.services
@@ -41,9 +53,24 @@ export class Network {
       const [client, known] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
       if (isKeptOut(fences, transport, client, known)) return 'dropped'
     }
-    const { address: host, port } = this.locate(transport, to)
+    // An administrator who names 127.0.0.1 means the program that has the port, not a pod that asked for it and was moved.
+    const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
+    const isOfCluster = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
+    if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
     const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from)
     return { host, port, ...(localAddress !== undefined && { localAddress }) }
+  }
+
+  /**
+   * The address in its one spelling, which policies and the table know. Localhost is the dialler's own pod or node; a node also finds there
+   * what the cluster serves on 127.0.0.1. Undefined: it is a name, which only the host could look up, and the host may answer anything.
+   */
+  #meant(transport: Transport, { address, port }: SocketAddress, from: string | undefined): SocketAddress | undefined {
+    const ip = parseIp(address.toLowerCase() === 'localhost' ? loopback : address)
+    if (ip === undefined) return undefined
+    if (from === undefined || !isLocalhost(ip) || this.machineOf(from) === undefined) return { address: formatIp(ip), port }
+    const isServed = isNodeAddress(from) && this.services.addresses.boundAt(transport, loopback, port) !== undefined
+    return { address: isServed ? loopback : from, port }
   }
 
   /**
@@ -89,7 +116,7 @@ export class Network {
   }
 
   /** Opens a connection from `from`, through the table; `machine` is where the dialler is if its address does not say. */
-  connect(to: SocketAddress, from: string | undefined, machine: string | undefined, timeoutMs: number, done: Connected): net.Socket {
+  connect(to: Destination, from: string | undefined, machine: string | undefined, timeoutMs: number, done: Connected): net.Socket {
     const way = this.wayTo('TCP', to, from, machine)
     const socket = new net.Socket({ allowHalfOpen: true })
     let open = true
@@ -122,6 +149,7 @@ export type Connected = (error: NodeJS.ErrnoException | undefined, socket: net.S
 export function faultOf(way: Exclude<Way, object>, { address, port }: SocketAddress): NodeJS.ErrnoException {
   const at = joinHostPort(address, port)
   if (way === 'refused') return socketError('ECONNREFUSED', `connect ECONNREFUSED ${at}`)
+  if (way === 'unknown') return socketError('ENOTFOUND', `lookup ${address}: no such host`)
   return socketError(way === 'cut' ? 'EHOSTUNREACH' : 'ETIMEDOUT', `connect ${at}`)
 }
 

@@ -4,7 +4,7 @@
 // on; when one side breaks, the other is broken too, with a reset.
 
 import type * as net from 'node:net'
-import type { SocketAddress } from '../../ports/index.js'
+import type { Destination, SocketAddress } from '../../ports/index.js'
 import { connectTimeoutMs, type Network } from './sockets-network.js'
 
 export class Pipe {
@@ -28,7 +28,7 @@ export class Pipe {
   }
 
   /** Tries the endpoints in turn; a client that finds none listening is reset. */
-  connect(network: Network, endpoints: readonly SocketAddress[], from: string, machine: string | undefined): void {
+  connect(network: Network, endpoints: readonly Destination[], from: string, machine: string | undefined): void {
     if (this.#over) return
     const [endpoint, ...others] = endpoints
     if (endpoint === undefined) return this.break()

@@ -4,7 +4,7 @@
 
 import * as dgram from 'node:dgram'
 import { isIPv6 } from 'node:net'
-import type { ListenOptions, SocketAddress } from '../../ports/index.js'
+import type { Destination, ListenOptions, SocketAddress } from '../../ports/index.js'
 import type { Hearing } from './sockets-hearing.js'
 import type { Network } from './sockets-network.js'
 
@@ -33,7 +33,7 @@ export class UdpSession {
   }
 
   /** UDP has no refusal to wait for, so the first endpoint is the one. */
-  connect(network: Network, endpoint: SocketAddress | undefined, from: string, machine: string | undefined): void {
+  connect(network: Network, endpoint: Destination | undefined, from: string, machine: string | undefined): void {
     if (this.#over) return
     const way = endpoint === undefined ? 'refused' : network.wayTo('UDP', endpoint, from, machine)
     if (typeof way === 'string') return this.end()

@@ -6,6 +6,7 @@ import * as net from 'node:net'
 import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, Refusal, refuse } from '../../actor/index.js'
 import {
   connectionsMax,
+  type Destination,
   decisionTimeoutMs,
   type ExchangeRequest,
   type FetchRequest,
@@ -171,7 +172,7 @@ class Sockets {
     })
   }
 
-  withFewest(endpoints: readonly SocketAddress[]): readonly SocketAddress[] {
+  withFewest(endpoints: readonly Destination[]): readonly Destination[] {
     const open = [...this.#pipes.values(), ...this.#sessions.values()]
     const load = ({ address, port }: SocketAddress): number =>
       open.filter(({ endpoint }) => endpoint?.address === address && endpoint.port === port).length
@@ -179,7 +180,7 @@ class Sockets {
     return least === undefined ? [] : [least.endpoint]
   }
 
-  decided(id: number, endpoints: readonly SocketAddress[], from: string): void {
+  decided(id: number, endpoints: readonly Destination[], from: string): void {
     const machine = undefined // A client that is on no machine of the cluster is cut off from none.
     this.#pipes.get(id)?.connect(this.network, endpoints, from, machine)
     this.#sessions.get(id)?.connect(this.network, endpoints[0], from, machine)

@@ -4,7 +4,7 @@
 import * as fs from 'node:fs'
 import type { Transport } from '../../ports/index.js'
 
-const anyAddress = /^0+$/
+const anyAddress = /^(0+|0{16}FFFF0{12})$/ // The second is ::ffff:0.0.0.0.
 const listenState = '0A' // TCP_LISTEN. A UDP socket that is bound has 07 (TCP_CLOSE).
 const boundState = '07'
 
