@@ -1,6 +1,6 @@
 // Definition: a Kind from what is special about it. What most kinds have in common is filled in here.
 
-import { type ApiObject, type FieldSet, semanticEqual, subdomainName } from '../object/index.js'
+import { type ApiObject, type FieldSet, semanticEqual, setOwn, subdomainName } from '../object/index.js'
 import type { Kind, Subresource, Verb } from './kind.js'
 
 type Required = 'group' | 'version' | 'kind' | 'plural' | 'namespaced' | 'schemaName' | 'columns' | 'cells'
@@ -64,7 +64,7 @@ export function keepAllButStatus(object: ApiObject, old: ApiObject): void {
   const target = object as unknown as Record<string, unknown>
   const source = old as unknown as Record<string, unknown>
   for (const name of Object.keys(target)) if (!['status', 'metadata'].includes(name) && !Object.hasOwn(source, name)) delete target[name]
-  for (const name of Object.keys(source)) if (name !== 'status' && name !== 'metadata') target[name] = source[name]
+  for (const name of Object.keys(source)) if (name !== 'status' && name !== 'metadata') setOwn(target, name, source[name])
 }
 
 /** The same, and all of the metadata (upstream's ResetObjectMetaForStatus). With `statusResets: nothingButStatus`. */

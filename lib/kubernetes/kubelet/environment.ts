@@ -3,6 +3,7 @@
 
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { ConfigMap, Container, Pod, Secret, Service } from '../kinds/index.js'
+import { setOwn } from '../object/index.js'
 import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from './downward.js'
 
 export interface Sources {
@@ -43,13 +44,10 @@ export function environment(
 ): EnvironmentResult {
   try {
     const env: Record<string, string> = { ...services, ...fromSources(container, sources) }
-    const known: Record<string, string> = { ...env }
     for (const variable of container.env ?? []) {
       const { name, value, valueFrom } = variable
-      const found = valueFrom === undefined ? expand(value ?? '', known) : variableValue(pod, container, variable, sources, facts)
-      if (found === undefined) continue
-      known[name] = found
-      env[name] = found
+      const found = valueFrom === undefined ? expand(value ?? '', env) : variableValue(pod, container, variable, sources, facts)
+      if (found !== undefined) setOwn(env, name, found)
     }
     return { ok: true, env }
   } catch (error) {
@@ -63,7 +61,7 @@ function fromSources(container: Container, sources: Sources): Record<string, str
   for (const { configMapRef, secretRef, prefix = '' } of container.envFrom ?? []) {
     const data =
       configMapRef !== undefined ? configMapData(configMapRef, sources) : secretRef !== undefined ? secretData(secretRef, sources) : {}
-    for (const [name, value] of Object.entries(data)) env[prefix + name] = value
+    for (const [name, value] of Object.entries(data)) setOwn(env, prefix + name, value)
   }
   return env
 }

@@ -4,7 +4,7 @@
 // kinds of volume are refused by name: nothing claims to be mounted that is not.
 
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../kinds/index.js'
-import { quantity, unitValue } from '../object/index.js'
+import { quantity, setOwn, unitValue } from '../object/index.js'
 import { claimNameOf, localVolumesPath } from '../volumes/index.js'
 import { type ClaimedVolume, claimedPlace } from './claimed-volume.js'
 import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from './downward.js'
@@ -243,8 +243,8 @@ function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, fa
 }
 
 function put({ files, modes, defaultMode }: Draft, path: string, content: Uint8Array | string, mode = defaultMode): void {
-  files[path] = content
-  modes[path] = mode
+  setOwn(files, path, content)
+  setOwn(modes, path, mode)
 }
 
 interface KeyedSource {

@@ -1,7 +1,17 @@
 // Secret: data for few to read. Kept as base64, which hides nothing.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, column, configKeyFaults, type FieldError, jsonFault, nameColumn } from '../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  column,
+  configKeyFaults,
+  type FieldError,
+  jsonFault,
+  nameColumn,
+  setOwn
+} from '../../object/index.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
@@ -21,7 +31,7 @@ export const secretKind: Kind<Secret> = defineKind<Secret>({
     secret.type ||= 'Opaque'
     if (secret.stringData === undefined) return
     secret.data = { ...secret.data }
-    for (const [key, value] of Object.entries(secret.stringData)) secret.data[key] = toBase64(value)
+    for (const [key, value] of Object.entries(secret.stringData)) setOwn(secret.data, key, toBase64(value))
     delete secret.stringData
   },
   prepareForUpdate: (secret, old) => {

@@ -4,7 +4,7 @@
 // As upstream (apiextensions-apiserver, pkg/apiserver/schema/pruning and objectmeta). It changes the object it is given. Types are not looked at
 // here: that is the validation's.
 
-import { type ApiObject, cloneJson, field, isMap, type Validate, type Validation } from '../../../object/index.js'
+import { type ApiObject, cloneJson, field, isMap, setOwn, type Validate, type Validation } from '../../../object/index.js'
 import type { ObjectSchema } from './object-schema.js'
 
 type Fields = Record<string, unknown>
@@ -109,7 +109,7 @@ export function fillIn(value: unknown, schema: ObjectSchema): void {
   for (const name in properties) {
     const part = properties[name] as ObjectSchema
     const isMissing = !Object.hasOwn(value, name) || (value[name] === null && part.nullable !== true)
-    if (part.default !== undefined && isMissing) value[name] = cloneJson(part.default)
+    if (part.default !== undefined && isMissing) setOwn(value, name, cloneJson(part.default))
     if (part.hasDefaults === true && Object.hasOwn(value, name)) fillIn(value[name], part)
   }
   if (additionalProperties?.hasDefaults !== true) return
