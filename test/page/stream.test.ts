@@ -96,7 +96,7 @@ t.test('what stands before a mark is taken whole or not at all', async t => {
     traceLine(head as any) + markLine('x.1', true) + traceLine(message(1)) + traceLine(message(2)) + markLine('x.2') + traceLine(message(3))
   const wholes = [...text].flatMap(letter => reader.take(letter))
   t.match(wholes, [
-    { isAnew: true, mark: 'x.1', records: [] },
+    { isAnew: true, mark: 'x.1', records: { length: 0 } },
     { isAnew: false, mark: 'x.2', records: [{ id: 1 }, { id: 2 }] }
   ])
   t.equal(wholes.length, 2)

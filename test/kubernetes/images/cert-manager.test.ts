@@ -31,7 +31,7 @@ const ready = { ...certificate, status: statusOf(certificate, facts, undefined, 
 t.test('a certificate is ordered as its spec says', async t => {
   const order = (spec: object) => orderOf({ spec: { ...certificate.spec, ...spec } }, nowMs, 'OLD')
   t.match(order({}), {
-    subject: { commonName: [], organizations: [] },
+    subject: { commonName: { length: 0 }, organizations: { length: 0 } },
     names: [{ kind: 'dns', value: 'a.example' }, { kind: 'dns' }],
     isAuthority: false,
     usages: ['digital signature', 'key encipherment'],

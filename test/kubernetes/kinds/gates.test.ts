@@ -59,7 +59,7 @@ t.test('closed fields are left out, and no others', async t => {
   const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', spec: { selector: {}, template } }
   const read = (open: readonly GateName[]) =>
     createValidators({ get: name => models[name] }, closedFields(new Set(open))).get('io.k8s.api.apps.v1.Deployment')?.(deployment)
-  t.match(read(['HostnameOverride']), { object: deployment, unknown: [] })
+  t.match(read(['HostnameOverride']), { object: deployment, unknown: { length: 0 } })
   t.same((read([]) as { object: typeof deployment }).object.spec.template.spec, { containers: [], hostname: 'a' })
   t.same(read([])?.unknown, [], 'nobody is warned')
 })

@@ -45,7 +45,7 @@ t.test('what defaults write, the schema knows', async t => {
     kind.prepareForCreate(object)
     const before = JSON.stringify(object)
     const result = validate?.(cloneJson(object))
-    t.match(result, { unknown: [] }, `${kind.schemaName}: ${before}`)
+    t.match(result, { unknown: { length: 0 } }, `${kind.schemaName}: ${before}`)
   }
 })
 

@@ -297,7 +297,7 @@ t.test('what others write into the store holds up no read', async t => {
   cluster.store.mvcc.apply({ type: 'put', key: '/registry/configmaps/default/odd', value: Buffer.from('no JSON') })
   const { status, body } = await cluster.get(configMaps)
   t.equal(status, 200)
-  t.match(body, { metadata: { resourceVersion: String(cluster.store.mvcc.revision) }, items: [] })
+  t.match(body, { metadata: { resourceVersion: String(cluster.store.mvcc.revision) }, items: { length: 0 } })
 })
 
 t.test('compaction past what a lagging cache has seen ends its watches, and it serves on', async t => {

@@ -94,7 +94,7 @@ t.test('machines are cut off, slowed and healed', async t => {
   playground.perform({ deed: 'pause', target: 'control-1/store' })
   t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'paused')
   playground.perform({ deed: 'heal' })
-  t.match(chronicle.networkAt(upUs), { cuts: [], slowMs: {} })
+  t.match(chronicle.networkAt(upUs), { cuts: { length: 0 }, slowMs: {} })
   t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'running')
 })
 

@@ -181,7 +181,7 @@ t.test('what is known of an actor', async t => {
     partners: [{ address: 'b/store', sent: 2, received: 1 }],
     notes: [{ event: 'became leader' }]
   })
-  t.match(acquaint(chronicle, 'a/store', 15, 100), { sinceUs: 10, restarts: 0, record: { reason: 'killed' }, notes: [] })
+  t.match(acquaint(chronicle, 'a/store', 15, 100), { sinceUs: 10, restarts: 0, record: { reason: 'killed' }, notes: { length: 0 } })
   t.equal(acquaint(chronicle, 'x/store', 40, 100), undefined)
 })
 

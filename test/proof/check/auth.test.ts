@@ -18,7 +18,7 @@ t.test('what a run saw is the same from its lines', async t => {
   const decoded = decodeHistory(encodeAuthHistory(auth, { about: 'a run' }))
   if (typeof decoded === 'string' || decoded.kind !== 'auth') return t.fail(String(decoded))
   t.same([...encodeAuthHistory(decoded.history, decoded.header)], [...encodeAuthHistory(auth, { about: 'a run' })])
-  t.match(checkHistory(decoded), { verdict: 'passed', violations: [] })
+  t.match(checkHistory(decoded), { verdict: 'passed', violations: { length: 0 } })
 })
 
 t.test('changes in doubt are followed, in whatever order they took effect', async t => {

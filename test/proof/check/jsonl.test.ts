@@ -175,5 +175,9 @@ t.test('the page is whole, takes no text for markup, and shows what is near in a
 t.test('many operations of 50 clients over 1,000 keys', async t => {
   const operations = isLong ? 100_000 : 10_000
   const history = sampleHistory({ seed: 1, operations, clients: 50, keys: 1000, lostShare: 0.01, watches: 1 })
-  t.match(checkHistory({ kind: 'store', header: { quiet: true }, history }), { verdict: 'passed', violations: [], unknown: undefined })
+  t.match(checkHistory({ kind: 'store', header: { quiet: true }, history }), {
+    verdict: 'passed',
+    violations: { length: 0 },
+    unknown: undefined
+  })
 })

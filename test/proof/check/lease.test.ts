@@ -100,5 +100,5 @@ t.test('what a run of the workload saw, a leader with a bad clock and all, is th
   if (typeof decoded === 'string' || decoded.kind !== 'lease') return t.fail(String(decoded))
   t.match(decoded.history.clocks, leases.clocks)
   t.same([...encodeLeaseHistory(decoded.history, decoded.header)], [...encodeLeaseHistory(leases, { about: 'a run' })])
-  t.match(checkHistory(decoded), { verdict: 'passed', violations: [] })
+  t.match(checkHistory(decoded), { verdict: 'passed', violations: { length: 0 } })
 })

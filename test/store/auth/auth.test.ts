@@ -273,7 +273,7 @@ t.test('what was written before there was auth is read', async t => {
   for (const one of [store, restored]) {
     t.match(one.range({ key: '\0', end: '\0' }), { count: 1, kvs: [{ key: 'a', lease: 5, modRevision: 2 }] })
     t.match([one.compactRevision, one.leases.list().length, one.alarms.list()], [2, 1, [{ member: 'm', alarm: 'noSpace' }]])
-    t.match([one.auth.isEnabled, one.auth.revision, one.auth.users()], [false, 1, []])
+    t.strictSame([one.auth.isEnabled, one.auth.revision, one.auth.users()], [false, 1, []])
   }
   t.ok(Buffer.concat([...snapshot(restored)]).equals(Buffer.concat([...snapshot(store)])))
 })

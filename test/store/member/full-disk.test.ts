@@ -44,7 +44,7 @@ t.test('over a full disk a member refuses writes, definitely, serves reads, and 
   t.equal(bench.answer(read).kvs.length, taken.length)
   const compaction = bench.put('compact', { revision: 3 })
   bench.settle()
-  t.match(bench.answer(compaction), {}, 'what makes space again finds room')
+  t.strictSame(bench.answer(compaction), { revision: 8 }, 'what makes space again finds room')
   bench.tick(200)
   t.equal(bench.logs('disk full').length, 1, 'said once')
 

@@ -35,7 +35,7 @@ t.test('a lease lives for its time from its last renewal, and takes its keys wit
   t.same(keys(bench), ['c'])
   t.equal(asked(bench, 'revision').revision, 5, 'three puts, and one revision for the end')
   t.match(renew(bench, 7), { ttlSeconds: 0 })
-  t.match(asked(bench, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: [] })
+  t.match(asked(bench, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: { length: 0 } })
   t.match(asked(bench, 'revokeLease', { id: 7 }), { code: 'lease not found' })
   t.match(asked(bench, 'revokeLease', { id: chosen.id }), { revision: 6 })
   t.same(keys(bench), [])

@@ -66,7 +66,7 @@ t.test("etcd's strict checks: what could leave too few is refused", async t => {
   t.match(bench.failure(bench.put('promoteMember', { address: fourth })), { code: 'member not found' })
   t.match(bench.failure(bench.put('promoteMember', { address: peers[0] })), { code: 'not learner' })
   t.match(bench.failure(bench.put('transferLeadership', { to: fourth })), { code: 'bad leader transferee' })
-  t.match(bench.answer(bench.put('transferLeadership', { to: self })), {})
+  t.strictSame(bench.answer(bench.put('transferLeadership', { to: self })), {})
 
   const half = leading() // The second peer was never heard.
   t.match(half.failure(half.put('addMember', { address: fourth, isLearner: true })), { code: 'unhealthy' })
@@ -201,7 +201,7 @@ t.test('three members are replaced by three others: they learn, join, and those 
   const second = bench.put('replaceMembers', wish)
   t.match(bench.failure(bench.put('replaceMembers', wish)), { code: 'overloaded', detail: 'a change is pending' })
   commit(bench)
-  t.match(bench.answer(second), { step: 'joint', learning: [] })
+  t.match(bench.answer(second), { step: 'joint', learning: { length: 0 } })
   t.same(
     bench.answer(second).members.map(({ address, isLeaving }: any) => [address, isLeaving === true]),
     [...wish.add.map(address => [address, false]), ...[self, ...peers].map(address => [address, true])],
@@ -238,7 +238,7 @@ t.test('who stays goes on leading, and ends those that were replaced', async t =
   t.match([bench.answer(joined), bench.answer(done)], [{ step: 'joint' }, { step: 'joint' }])
   for (const member of [...peers, ...wish.add]) heardFrom(bench, member, lastOf(bench))
   const last = bench.put('replaceMembers', wish)
-  t.match(bench.answer(last), { step: 'replaced', learning: [] })
+  t.match(bench.answer(last), { step: 'replaced', learning: { length: 0 } })
   t.same(addresses(bench.answer(last)), [self, d, e])
   t.same(
     bench.logs('membership changed').map(({ kind, voters, outgoing }) => [kind, voters, outgoing]),

@@ -62,7 +62,7 @@ t.test('a transaction whose compares fail is answered with what there was as it 
   bench.settle()
   t.match(bench.answer(first), { succeeded: true, revision: 2 })
   const found = { type: 'range', kvs: [{ key: 'a', value, modRevision: 2 }], count: 1 }
-  t.match(bench.answer(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: [], count: 0 }] })
+  t.match(bench.answer(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }] })
 })
 
 t.test('history over its length is forgotten, whatever the clock says', async t => {
@@ -145,7 +145,7 @@ t.test('the reads of a batch share a round, and are answered once a majority con
     ids.map(id => `answer ${id}`)
   )
   const old = bench.put('range', { ...range, serializable: true })
-  t.match(bench.answer(old), { kvs: [], revision: 1 }, 'a serializable one is answered at once')
+  t.match(bench.answer(old), { kvs: { length: 0 }, revision: 1 }, 'a serializable one is answered at once')
 })
 
 // A member that starts again must not answer before it has applied again what it had.
@@ -159,7 +159,7 @@ t.test('a serializable read waits until its life has what the lives before had, 
   t.notOk(bench.words(from).includes(`answer ${first}`))
   bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term: beat.term, round: beat.round })
   bench.settle()
-  t.match(bench.answer(first), { kvs: [], revision: 1 })
+  t.match(bench.answer(first), { kvs: { length: 0 }, revision: 1 })
   const then = bench.effects.length
   const second = bench.put('range', { ...range, serializable: true })
   t.same(bench.words(then), [`answer ${second}`])
@@ -337,7 +337,7 @@ t.test('status, and standing on each change of it', async t => {
   bench.settle()
   t.same(standings().at(-1), { term: 3, leader: peers[0], isLearner: false })
   const status = bench.answer(bench.put('status', undefined))
-  t.match(status, { address: self, leader: peers[0], term: 3, revision: 1, isLearner: false, errors: [] })
+  t.match(status, { address: self, leader: peers[0], term: 3, revision: 1, isLearner: false, errors: { length: 0 } })
 })
 
 /** What a watch was sent, in a word each batch: its events' keys, and the revision up to which it has all. */

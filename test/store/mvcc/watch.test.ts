@@ -226,7 +226,7 @@ t.test('a delete at the compacted revision is still seen by a watch from there',
     }
   ])
   t.match(deliveries(2), [{ type: 'compacted', ids: ['w'], compactRevision: 3 }])
-  t.match(deliveries(5), [])
+  t.strictSame(deliveries(5), [])
   store.apply({ type: 'compact', revision: 4 })
   t.equal(store.keyspace.keys, 1, 'and goes with the next compaction')
 })

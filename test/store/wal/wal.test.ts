@@ -18,7 +18,7 @@ t.test('what was saved is recovered, and the writer goes on where the log ends',
 })
 
 t.test('an empty log, and one that nobody wrote', async t => {
-  t.match(recover([], identity), { verdict: 'clean', entries: [], tail: emptyTail })
+  t.match(recover([], identity), { verdict: 'clean', entries: { length: 0 }, tail: emptyTail })
   t.match(recover([{ sequence: 1, bytes: new Uint8Array(4096) }], identity), { verdict: 'clean', tail: emptyTail })
   t.match(recover([{ sequence: 1, bytes: new Uint8Array(4096).fill(7) }], identity), {
     verdict: 'damaged',
