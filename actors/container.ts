@@ -33,6 +33,7 @@ import {
   type Neighbour,
   ownFiles,
   type SignalName,
+  setVolumes,
   shellVolume,
   signalNumbers,
   signalOf,
@@ -76,6 +77,7 @@ export interface ContainerArgs {
   readonly modules: readonly ModuleImage[]
   readonly containers: Ref<ContainersProtocol>
   readonly kubelet: Ref<ContainerEvents>
+  readonly hasOwnThread?: boolean
 }
 
 type Protocol = ContainerProtocol & HttpOwner & GrpcOwner & SocketsOwner & SocketsHearer & ShellOwner & ModuleOwner
@@ -306,9 +308,8 @@ function* exitLater(ctx: ContainerContext, state: ContainerState, afterMs: numbe
 }
 
 function* startShell(ctx: ContainerContext, state: ContainerState, argv: readonly string[], id: number): Flow<boolean> {
-  const { config } = state.args
-  const shell = ctx.port(shellPort)
-  for (const volume of config.volumes) yield* ask(shell, shellTimeoutMs, 'volume', shellVolume(volume, false))
+  const { config, hasOwnThread = false } = state.args
+  const mounted = yield* setVolumes(ctx.port(shellPort), config.volumes, hasOwnThread)
   const run = {
     id,
     argv,
@@ -329,9 +330,8 @@ function* startShell(ctx: ContainerContext, state: ContainerState, argv: readonl
   }
   if (state.phase === 'exited') return false
   if (id === mainRun) state.shell.mainRuns = true
-  const started = yield* ask(shell, shellTimeoutMs, 'run', run)
-  if (started.ok) return true
-  if (id !== mainRun) return false
+  const started = mounted.ok ? yield* ask(ctx.port(shellPort), shellTimeoutMs, 'run', run) : mounted
+  if (started.ok || id !== mainRun) return started.ok
   state.shell.mainRuns = false
   const message = `exec: ${JSON.stringify(argv[0])}: ${started.error.code === 'not found' ? 'executable file not found in $PATH' : started.error.detail}`
   // As containerd: a process that never began.

@@ -61,6 +61,10 @@ export const containers: Actor<ContainersProtocol, ContainersArgs, ContainersSta
       const address = containerAddress(machineOf(ctx.self), report.config.id)
       if (known.has(address)) known.set(address, report)
     },
+    *openVolume(ctx, _state, volume) {
+      const opened = yield* ask(ctx.port(shellPort), startTimeoutMs, 'openVolume', shellVolume(volume, false))
+      return opened.ok ? opened.value : refuse(opened.error.code, opened.error.detail)
+    },
     *provide(ctx, _state, { volume, ...wanted }) {
       const place = { volume: shellVolume(volume, false), path: volume.at ?? '/', ...wanted }
       const provided = yield* ask(ctx.port(shellPort), volumeTimeoutMs, 'provide', place)
@@ -111,7 +115,7 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
   const modules = state.args.modules ?? []
   const name = address.slice(machine.length + 1)
   const options = hasOwnThread(state, config) ? { thread: address } : undefined
-  const args = { config, modules, containers: ctx.self, kubelet: kubeletOf(ctx, state) }
+  const args = { config, modules, containers: ctx.self, kubelet: kubeletOf(ctx, state), hasOwnThread: options !== undefined }
   const { id, pod, attempt, init, image, imageId, imageAsked } = config
   const begun = { config: { id, pod, name: config.name, attempt, init, image, imageId, imageAsked }, startedAtMs: ctx.clusterMs, notes: [] }
   state.known.set(address, { ...begun, phase: 'running' })

@@ -4,6 +4,7 @@
 // itself is the truth: a kubelet that starts asks it who is there.
 
 import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
+import type { OpenedVolume } from '../../runtime/ports/index.js'
 import type { Pod } from '../kinds/index.js'
 import {
   type ContainerConfig,
@@ -76,6 +77,10 @@ export class ActorRuntime implements ContainerRuntime {
 
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
     return this.#reach(() => ask(this.#options.containers, startTimeoutMs, 'start', config))
+  }
+
+  openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>> {
+    return this.#reach(() => ask(this.#options.containers, startTimeoutMs, 'openVolume', volume))
   }
 
   *provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined> {

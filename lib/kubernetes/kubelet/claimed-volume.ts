@@ -22,8 +22,9 @@ type Fault = { readonly fault: string; readonly isUnfit?: true }
 
 export interface ClaimedPlace {
   readonly path: string
-  /** Of a block device. Absent: a directory. */
-  readonly deviceBytes?: number
+  readonly capacityBytes: number
+  /** Otherwise it is a directory. */
+  readonly isBlock: boolean
   /** Its files are given to the pod's group, as upstream's plugin does it; those of a hostPath are not. */
   readonly isLocal: boolean
 }
@@ -40,7 +41,8 @@ export function claimedPlace(pod: Pod, volume: Volume, name: string, found: Clai
     return {
       path,
       isLocal: spec.hostPath === undefined,
-      ...(isBlock && { deviceBytes: unitValue(quantity(spec.capacity?.storage ?? '0')) })
+      capacityBytes: unitValue(quantity(spec.capacity?.storage ?? '0')),
+      isBlock
     }
   const kind = Object.keys(spec).find(field => !common.has(field))
   return { fault: `volumes of kind ${kind} are not supported by this node's runtime` }

@@ -40,6 +40,8 @@ export interface PodHost {
   readonly crashPace: BackOffPace
   /** What admitted pods take of the node; who is over is taken off. */
   readonly load: NodeLoad
+  /** When this life of the kubelet began, on the cluster's clock. */
+  readonly startedMs: number
   readonly remains: VolumeRemains
   readonly probed: ProbeTally
   /** Gives an admitted pod what its spec asks for now; or why not. */

@@ -15,6 +15,7 @@ import { type PodHost, subjectOf } from './pod-host.js'
 import { downwardFacts, type FetchedToken, fetchAll, fetchToken } from './pod-inputs.js'
 import type { VolumeFiles } from './runtime.js'
 import { type Growing, growVolume } from './volume-growth.js'
+import { volumeLoss } from './volume-loss.js'
 import {
   podVolumes,
   type Unmounted,
@@ -91,8 +92,7 @@ export class PodVolumes {
   #tendRemains(of: string | undefined, name: string): void {
     const made = this.#persistent(of)
     const path = made && (made.spec.hostPath?.path ?? localPath(made))
-    if (made !== undefined && path?.startsWith(`${localVolumesPath}/`) === true)
-      this.#host.remains.watch(this.#host, name, made.metadata.name ?? '')
+    if (made !== undefined && path?.startsWith(`${localVolumesPath}/`) === true) this.#host.remains.watch(this.#host, name, made)
   }
 
   /** What the claim of that volume of the pod is bound to. */
@@ -110,6 +110,8 @@ export class PodVolumes {
       const files = volumes.find(({ of }) => of === volume.name)
       const persistent = this.#persistent(volume.name)
       if (files === undefined) continue
+      const unopened = files.lasts === true ? yield* this.#open(files, persistent) : undefined
+      if (unopened !== undefined) return { ok: false, volume: persistent?.metadata.name ?? volume.name, message: unopened }
       const fault = yield* persistent === undefined
         ? this.#provideOne(files, volume.name, volume.hostPath)
         : this.#provideClaimed(files, persistent, claimNameOf(this.#owner.pod, volume) ?? '')
@@ -120,6 +122,16 @@ export class PodVolumes {
       volumes = again.volumes
     }
     return { ok: true, volumes }
+  }
+
+  /** Why a volume on the node's disk cannot be used. What it has lost does not keep the pod from starting, and is told. */
+  *#open(files: VolumeFiles, persistent: PersistentVolume | undefined): Flow<string | undefined> {
+    const { runtime, recorder, facts, startedMs } = this.#host
+    const opened = yield* runtime.openVolume(files)
+    if (!opened.ok) return opened.error.detail
+    const loss = volumeLoss(opened.value, { name: files.of ?? '', persistent, node: facts.name, startedMs })
+    if (loss !== undefined) recorder.event(subjectOf({ pod: this.#owner.pod }), 'Warning', 'VolumeDataMissing', loss)
+    return undefined
   }
 
   #isMountedElsewhere(volume: Volume, { at }: VolumeFiles): boolean {
@@ -182,6 +194,7 @@ export class PodVolumes {
     this.#releases.clear()
     this.#renewing?.cancel()
     this.#growing?.cancel()
+    for (const { of, name } of this.#files ?? []) this.#tendRemains(of, name) // Its claim can go now.
   }
 
   /** Filesystems of the node that the pod has claimed, and that somebody may make larger. */

@@ -26,7 +26,7 @@ export class PodWorkers {
   /** `arm`: has `wake` called after that much time of the cluster's clock, in place of what was armed before. */
   constructor(
     ctx: ClientContext,
-    host: Omit<PodHost, 'load' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
+    host: Omit<PodHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
     strain: NodeStrain,
     arm: (delayMs: number) => void
   ) {
@@ -37,6 +37,7 @@ export class PodWorkers {
     this.#host = {
       ...host,
       load: this.#admitter.load,
+      startedMs: host.ctx.clusterMs,
       remains: new VolumeRemains(),
       probed: this.probed,
       resize: pod => this.#admitter.resize(pod),

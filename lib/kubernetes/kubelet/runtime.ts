@@ -4,7 +4,7 @@
 // by an event; a kubelet that was away learns it from `list`.
 
 import type { Flow, Outcome, Stream } from '../../runtime/actor/index.js'
-import type { ConversationRef, PodIdentity, ShellFiles } from '../../runtime/ports/index.js'
+import type { ConversationRef, OpenedVolume, PodIdentity, ShellFiles } from '../../runtime/ports/index.js'
 import type { MovedPort } from '../images/index.js'
 import type { Pod } from '../kinds/index.js'
 import type { Neighbour, Sight } from './neighbours.js'
@@ -215,6 +215,8 @@ export interface ContainersProtocol {
   neighbours(of: { readonly config: ContainerReport['config']; readonly sight: Sight; readonly told?: Told }): readonly Neighbour[]
   /** From a container that is over. */
   exited(report: ContainerReport): void
+  /** Reads a volume that lasts from the node's disk, or makes it there. Refused with what is wrong. */
+  openVolume(volume: VolumeFiles): OpenedVolume
   /** Sees to what a pod wants at a path of a volume that the node has. Refused with what is wrong. */
   provide(place: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
   /** How many bytes these volumes hold. */
@@ -257,6 +259,8 @@ export interface ContainerRuntime {
   remove(id: string): void
   /** Brings new files to volumes of containers that run. */
   refresh(volumes: readonly VolumeFiles[]): void
+  /** Reads a volume that lasts from the node's disk, or makes it there. */
+  openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>>
   /** Sees to what is at `volume.at`, by the type of a hostPath. Why it is not so; undefined: it is. */
   /** `mountAt`: a block device is there, whose filesystem, of that type, is to be there. */
   provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined>

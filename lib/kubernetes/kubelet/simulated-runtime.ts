@@ -4,6 +4,7 @@
 // shell; probes of theirs always succeed. A restarted kubelet takes them over from what the API says of them.
 
 import { type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
+import type { OpenedVolume } from '../../runtime/ports/index.js'
 import type { ClientContext } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
 import { parseTime } from '../object/index.js'
@@ -111,6 +112,11 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   refresh(): void {} // They see no files.
   forget(): void {}
+
+  // biome-ignore lint/correctness/useYield: a flow that need not wait.
+  *openVolume(): Flow<Outcome<OpenedVolume>> {
+    return { ok: true, value: { isNew: false, missingCount: 0, missing: [] } }
+  }
 
   // biome-ignore lint/correctness/useYield: a flow that need not wait.
   *provide(): Flow<undefined> {

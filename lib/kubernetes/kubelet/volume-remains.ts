@@ -1,29 +1,40 @@
 // VolumeRemains: removes what the local provisioner made on this node, once its PersistentVolume is gone. In kind a pod of the provisioner does it.
 //
+// The files of a volume whose reclaim policy was not `Delete` when it was last seen stay, for a new PersistentVolume of the same path.
 // A kubelet that restarts knows of those only that a pod of it uses: what is left otherwise stays until the cluster ends.
 
-import { type Flow, sleep } from '../../runtime/actor/index.js'
+import { type Flow, type Running, sleep } from '../../runtime/actor/index.js'
 import { isNotFound, resources } from '../client/index.js'
+import type { PersistentVolume } from '../kinds/index.js'
 import type { PodHost } from './pod-host.js'
+
+interface Watched {
+  volume: PersistentVolume // As it was last seen.
+  run?: Running
+}
 
 const lookMs = { least: 1_000, most: 60_000 }
 
 export class VolumeRemains {
-  readonly #watched = new Set<string>()
+  readonly #watched = new Map<string, Watched>()
 
-  /** `name`: of the volume on the node; `volume`: of the PersistentVolume. */
-  watch(host: Pick<PodHost, 'ctx' | 'client' | 'runtime'>, name: string, volume: string): void {
-    if (this.#watched.has(name)) return
-    this.#watched.add(name)
-    host.ctx.run(this.#wait(host, name, volume))
+  /** Looks now, and then less and less often. `name`: of the volume on the node. */
+  watch(host: Pick<PodHost, 'ctx' | 'client' | 'runtime'>, name: string, volume: PersistentVolume): void {
+    const known = this.#watched.get(name)
+    known?.run?.cancel()
+    const watched = known !== undefined && known.volume.metadata.uid === volume.metadata.uid ? known : { volume }
+    this.#watched.set(name, watched)
+    watched.run = host.ctx.run(this.#wait(host, name, watched))
   }
 
-  *#wait({ client, runtime }: Pick<PodHost, 'client' | 'runtime'>, name: string, volume: string): Flow<void> {
+  *#wait({ client, runtime }: Pick<PodHost, 'client' | 'runtime'>, name: string, watched: Watched): Flow<void> {
     for (let delayMs = lookMs.least; ; delayMs = Math.min(delayMs * 2, lookMs.most)) {
+      const found = yield* client.get(resources.persistentVolumes, { name: watched.volume.metadata.name ?? '' })
+      if (isNotFound(found)) break
+      if (found.ok) watched.volume = found.value
       yield* sleep('real', delayMs)
-      if (!isNotFound(yield* client.get(resources.persistentVolumes, { name: volume }))) continue
-      this.#watched.delete(name)
-      return runtime.forget(name)
     }
+    this.#watched.delete(name)
+    if (watched.volume.spec.persistentVolumeReclaimPolicy === 'Delete') runtime.forget(name)
   }
 }

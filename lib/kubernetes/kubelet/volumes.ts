@@ -6,7 +6,7 @@
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../kinds/index.js'
 import { quantity, setOwn, unitValue } from '../object/index.js'
 import { claimNameOf, localVolumesPath } from '../volumes/index.js'
-import { type ClaimedVolume, claimedPlace } from './claimed-volume.js'
+import { type ClaimedPlace, type ClaimedVolume, claimedPlace } from './claimed-volume.js'
 import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from './downward.js'
 import type { PublishedVolume } from './drivers/volume-drivers.js'
 import { base64Bytes, type Sources } from './environment.js'
@@ -112,14 +112,21 @@ function placeOf(pod: Pod, volume: Volume, { claim, driven }: VolumeSources): Pl
   if (published !== undefined) return { ...own, ...placeOfDriven(published) }
   const name = claimNameOf(pod, volume)
   if (volume.hostPath === undefined && name === undefined) return own
-  const place = name === undefined ? { path: volume.hostPath?.path ?? '/', isLocal: false } : claimedPlace(pod, volume, name, claim(name))
+  const place = name === undefined ? hostPlace(volume) : claimedPlace(pod, volume, name, claim(name))
   if ('fault' in place) throw new Unmountable(place.fault, place.isUnfit === true ? { step: unprocessed } : {})
-  const { path, deviceBytes, isLocal } = place
+  const { path, capacityBytes, isBlock, isLocal } = place
   if (!path.startsWith(`${localVolumesPath}/`))
     return { name: nodeVolume, isNode: true, at: path, lasts: true, rootMode: 0o755, isNotGiven: !isLocal }
-  const device = deviceBytes !== undefined && { at: 'device', devices: { device: deviceBytes } }
-  return { name: `host${path}`, nodePath: path, lasts: true, ...device }
+  const device = isBlock && { at: 'device', devices: { device: capacityBytes } }
+  return { name: `host${path}`, nodePath: path, lasts: true, ...(capacityBytes > 0 && { bytesMax: capacityBytes }), ...device }
 }
+
+const hostPlace = ({ hostPath }: Volume): ClaimedPlace => ({
+  path: hostPath?.path ?? '/',
+  capacityBytes: 0,
+  isBlock: false,
+  isLocal: false
+})
 
 /** As upstream's plugins call theirs. */
 const plugins: Readonly<Record<string, string>> = {
@@ -135,7 +142,7 @@ function nodePathOf({ metadata }: Pod, volume: Volume): string {
   return `/var/lib/kubelet/pods/${metadata.uid}/volumes/kubernetes.io~${plugins[kind ?? ''] ?? 'csi'}/${volume.name}`
 }
 
-type Place = Pick<VolumeFiles, 'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices'> & {
+type Place = Pick<VolumeFiles, 'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices' | 'bytesMax'> & {
   readonly isNotGiven?: boolean
 }
 

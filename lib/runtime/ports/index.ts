@@ -145,6 +145,7 @@ export {
   type ContainerNeighbour,
   execOutputBytesMax,
   lastWordsBytesMax,
+  type OpenedVolume,
   type ProgramCall,
   type ProgramEnd,
   type ProvidedPlace,

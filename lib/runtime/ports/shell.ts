@@ -18,6 +18,8 @@ export type ShellSignal = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT
 export interface ShellProtocol {
   /** Makes a volume, or replaces the content of one. Volumes are known by name to every run of the thread. */
   volume(volume: ShellVolume): void
+  /** As `volume`, for one that lasts. Refused with what is damaged, and what to do. */
+  openVolume(volume: ShellVolume): OpenedVolume
   removeVolume(volume: { readonly name: string }): void
   /** Makes the volume, if there is none, and sees to what is to be at that path of it. Refused: something else is there, or nothing. */
   provide(place: ProvidedPlace): void
@@ -74,15 +76,18 @@ export interface ShellVolume {
   /** Everything in it is that group's, which may write what is not projected. */
   readonly group?: number
   readonly groupAt?: string // Only what is at that path is.
-  readonly bytesMax?: number // Writes over it fail with ENOSPC.
+  /** Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit. */
+  readonly bytesMax?: number
   /** Where the node has it, if anybody looks at its files. */
   readonly nodePath?: string
   /** The root of the machine, in which it mounts what it needs at its start. */
   readonly isNode?: boolean
   /** What /proc/mounts calls it; default: ext4, as a disk has it. */
   readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2'
-  /** It is on the machine's disk: there again after a restart, until it is removed. */
+  /** It is on the machine's disk: there again after a restart, until it is removed. `files` are only what it begins with. */
   readonly lasts?: boolean
+  /** It lasts, and another thread of the machine has opened it: this one sees its directory as it sees a `folder`. */
+  readonly isOfOtherThread?: boolean
   /** A directory of the host whose files it shows, and changes. A file of the host is a block device, and all that the volume is. */
   readonly folder?: string
   /** Block devices that are in it from the start: how many bytes each has, by path. */
@@ -91,6 +96,13 @@ export interface ShellVolume {
   readonly ifAbsent?: boolean
   /** Its files stand behind a link, `..data`, and are replaced all at once, as kubelet's atomic writer does it. */
   readonly isProjected?: boolean
+}
+
+/** What was found of a volume on disk. */
+export interface OpenedVolume {
+  readonly isNew: boolean // Nothing was there.
+  readonly missingCount: number // Of files that it had, and that no run has removed.
+  readonly missing: readonly string[] // The paths of the first of them.
 }
 
 export interface ProvidedPlace {

@@ -1,5 +1,6 @@
 // PortHarness: one real port and its owner on this thread, with real time: what a test of a port needs of a host.
 
+import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import {
@@ -22,6 +23,10 @@ import { type Fences, noFences } from '../../../lib/runtime/ports/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
 type Untyped = Record<string, (body: unknown) => unknown>
+
+/** Of all harnesses of this process. */
+export const disks = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
+process.once('exit', () => fs.rmSync(disks, { recursive: true, force: true }))
 
 export class PortHarness implements Shell, PortServices {
   readonly dispatcher = new Dispatcher(this)
@@ -124,7 +129,7 @@ export class PortHarness implements Shell, PortServices {
 
   // PortServices, Shell
   journal(owner: string): Journal {
-    return new Journal(path.join(os.tmpdir(), `kabuki-test-${process.pid}`, owner), new SharedArrayBuffer(syncedBytes))
+    return new Journal(path.join(disks, owner), new SharedArrayBuffer(syncedBytes))
   }
   onFaults(changed: () => void): () => void {
     this.#changed.add(changed)

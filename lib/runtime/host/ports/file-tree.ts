@@ -15,10 +15,14 @@ export class FileFault extends Error {
 export const faultTexts: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EBUSY: 'device or resource busy',
+  EDQUOT: 'disk quota exceeded',
   EEXIST: 'file exists',
+  EFBIG: 'file too large',
   EINVAL: 'invalid argument',
+  EIO: 'input/output error',
   EISDIR: 'is a directory',
   ELOOP: 'too many levels of symbolic links',
+  ENAMETOOLONG: 'file name too long',
   ENOENT: 'no such file or directory',
   ENOSPC: 'no space left on device',
   ENOTDIR: 'not a directory',
@@ -33,6 +37,11 @@ export interface Owner {
   readonly gid: number
 }
 
+export interface Access extends Owner {
+  readonly mode: number
+}
+
+/** Only its tree changes it. */
 interface Node {
   readonly id: number
   mode: number // Permission bits, with setuid, setgid and sticky.
@@ -51,7 +60,7 @@ export interface FileNode extends Node {
   isSink?: true // What is written to it is gone, as with /dev/null.
   /** What is read, if nothing is kept. */
   source?: () => Uint8Array
-  special?: Special // Absent: a plain file.
+  special?: Special | undefined // Absent: a plain file.
   /** Of a block device: all of it. Behind what is written it holds zeros, which take no room. */
   deviceBytes?: number | undefined
   /** The file that a loop device is, and what it was called. */
@@ -70,18 +79,18 @@ export interface LinkNode extends Node {
 
 export type Inode = FileNode | DirectoryNode | LinkNode
 
+/** What is copied at once, so that memory does not grow with a file. */
+export const pieceBytes = 1 << 20
 export const root: Owner = { uid: 0, gid: 0 }
 const nothing = new Uint8Array(0)
 let idLast = 0
 
 export class FileTree {
-  readonly root: DirectoryNode
+  root: DirectoryNode
   bytesMax: number
   readonly nowMs: () => number
   /** The one name in it that can be mounted. Absent: all can. */
   only: string | undefined
-  /** Told after every change. */
-  onChange: (() => void) | undefined
   #bytes = 0
   #givenBytes = 0
 
@@ -118,14 +127,20 @@ export class FileTree {
     return { kind: 'link', id: ++idLast, mode: 0o777, uid, gid, mtimeMs: this.nowMs(), links: 0, target }
   }
 
-  /** Puts it there, in place of what had the name. */
-  enter(directory: DirectoryNode, name: string, node: Inode): void {
+  /** Puts a node there, in place of what had the name. Answers the node that has the name now, which callers go on with. */
+  enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const old = directory.entries.get(name)
-    if (old === node) return
+    if (old === node) return node
     node.links++
     directory.entries.set(name, node)
     if (old !== undefined) this.#unlinked(old)
-    this.touch(directory)
+    this.setTime(directory)
+    return node
+  }
+
+  move(from: DirectoryNode, name: string, to: DirectoryNode, newName: string): void {
+    this.enter(to, newName, from.entries.get(name) as Inode)
+    this.remove(from, name)
   }
 
   remove(directory: DirectoryNode, name: string): void {
@@ -133,50 +148,74 @@ export class FileTree {
     if (old === undefined) return
     directory.entries.delete(name)
     this.#unlinked(old)
-    this.touch(directory)
+    this.setTime(directory)
   }
 
+  /** Replaces what a file holds. A device is written from its beginning, and what is behind stays. */
   write(file: FileNode, content: Uint8Array, what: string): void {
-    if (file.isSink === true) return
-    const { behind } = file
-    if (behind !== undefined) return behind.tree.#lay(behind.file, behind.file.size, content, what)
-    if (file.deviceBytes !== undefined) return this.#lay(file, file.deviceBytes, content, what)
-    this.#grow(content.length - file.size, what)
-    file.bytes = content.slice()
-    file.size = content.length
-    this.touch(file)
+    if (file.deviceBytes === undefined) this.truncate(file, 0, what)
+    this.writeAt(file, 0, content, what)
   }
 
   append(file: FileNode, content: Uint8Array, what: string): void {
-    if (content.length === 0 || file.isSink === true) return
-    if (file.deviceBytes !== undefined) throw new FileFault('ENOSPC', what) // It ends where it ends.
-    this.#grow(content.length, what)
-    const size = file.size + content.length
-    if (size > file.bytes.length) {
-      const room = new Uint8Array(Math.max(size, file.bytes.length * 2))
-      room.set(file.bytes.subarray(0, file.size))
+    if (content.length > 0) this.writeAt(file, file.deviceBytes ?? file.size, content, what)
+  }
+
+  /** A gap between the file's end and `offset` holds zeros. */
+  writeAt(file: FileNode, offset: number, content: Uint8Array, what: string): void {
+    if (file.isSink === true || content.length === 0) return
+    if (offset + content.length > (file.deviceBytes ?? Number.POSITIVE_INFINITY)) throw new FileFault('ENOSPC', what)
+    const { behind } = file
+    if (behind === undefined) this.put(file, offset, content, what)
+    else behind.tree.writeAt(behind.file, offset, content, what)
+  }
+
+  /** Fewer bytes only at the end. Behind what was written to it a device holds zeros. */
+  readAt(file: FileNode, offset: number, length: number): Uint8Array {
+    const { behind, deviceBytes } = file
+    const written = behind === undefined ? this.take(file, offset, length) : behind.tree.readAt(behind.file, offset, length)
+    if (deviceBytes === undefined) return written
+    const bytes = new Uint8Array(Math.max(0, Math.min(length, deviceBytes - offset)))
+    bytes.set(written.subarray(0, bytes.length))
+    return bytes
+  }
+
+  /** Devices keep their size. */
+  truncate(file: FileNode, size: number, what: string): void {
+    if (file.isSink !== true && file.deviceBytes === undefined) this.resize(file, size, what)
+  }
+
+  setAccess(node: Inode, access: Partial<Access>): void {
+    Object.assign(node, access)
+  }
+
+  setTime(node: Inode, mtimeMs = this.nowMs()): void {
+    node.mtimeMs = mtimeMs
+  }
+
+  /** Resolves when all that was written before is on disk. Memory has nothing to wait for. */
+  async sync(): Promise<void> {}
+
+  // Where the bytes are ------------------------------------------------------------------------------------
+
+  protected take(file: FileNode, offset: number, length: number): Uint8Array {
+    return contentOf(file).subarray(offset, offset + length)
+  }
+
+  protected put(file: FileNode, offset: number, content: Uint8Array, what: string): void {
+    this.resize(file, Math.max(file.size, offset + content.length), what)
+    file.bytes.set(content, offset)
+  }
+
+  protected resize(file: FileNode, size: number, what: string): void {
+    this.#grow(size - file.size, what)
+    if (size < file.size || size > file.bytes.length) {
+      const room = new Uint8Array(size < file.size ? size : Math.max(size, file.bytes.length * 2))
+      room.set(file.bytes.subarray(0, Math.min(size, file.size)))
       file.bytes = room
     }
-    file.bytes.set(content, file.size)
     file.size = size
-    this.touch(file)
-  }
-
-  /** A device is written from its beginning; what is behind stays. */
-  #lay(file: FileNode, deviceBytes: number, content: Uint8Array, what: string): void {
-    if (content.length > deviceBytes) throw new FileFault('ENOSPC', what)
-    this.#grow(Math.max(0, content.length - file.size), what)
-    const rest = contentOf(file).subarray(content.length)
-    const bytes = new Uint8Array(content.length + rest.length)
-    bytes.set(content)
-    bytes.set(rest, content.length)
-    Object.assign(file, { bytes, size: bytes.length })
-    this.touch(file)
-  }
-
-  touch(node: Inode): void {
-    node.mtimeMs = this.nowMs()
-    this.onChange?.()
+    this.setTime(file)
   }
 
   #grow(bytes: number, what: string): void {
@@ -191,7 +230,7 @@ export class FileTree {
   }
 }
 
-/** What is written of a file. Not to be changed. */
+/** What is written of a file, whole. Not to be changed. */
 export const contentOf = ({ bytes, size, source, behind }: FileNode): Uint8Array =>
   behind !== undefined ? contentOf(behind.file) : (source?.() ?? bytes.subarray(0, size))
 

@@ -2,9 +2,20 @@
 //
 // It is what just-bash takes for its filesystem. Permissions are Linux's: root may do all but write to what is mounted read-only.
 
+import { setImmediate } from 'node:timers/promises'
 import type { CpOptions, FileContent, FsStat, IFileSystem, MkdirOptions, RmOptions } from 'just-bash'
-import { FilePaths, readBit, writeBit } from './file-paths.js'
-import { contentOf, FileFault, type FileNode, type FileTree, type Inode, type Owner, type Special } from './file-tree.js'
+import { FilePaths, type Place, readBit, writeBit } from './file-paths.js'
+import {
+  contentOf,
+  type DirectoryNode,
+  FileFault,
+  type FileNode,
+  type FileTree,
+  type Inode,
+  type Owner,
+  pieceBytes,
+  type Special
+} from './file-tree.js'
 import { Mount, type Spot } from './mounts.js'
 
 export interface FileStat extends FsStat {
@@ -23,24 +34,44 @@ export class FileView extends FilePaths implements IFileSystem {
 
   // Reading --------------------------------------------------------------------------------------------
 
-  #read(path: string): FileNode {
+  /** Keeps what a tree failed with, as `fail` does. */
+  #tried<T>(act: () => T): T {
+    try {
+      return act()
+    } catch (error) {
+      if (error instanceof FileFault) this.fault = error
+      throw error
+    }
+  }
+
+  #readable(path: string): { readonly file: FileNode; readonly tree: FileTree } {
     const what = `open '${path}'`
-    const { node } = this.existing(path, what)
+    const { node, mount } = this.existing(path, what)
     if (node.kind !== 'file') this.fail('EISDIR', what)
     if (!this.may(node, readBit)) this.fail('EACCES', what)
-    return node
+    return { file: node, tree: mount.tree }
+  }
+
+  #read(path: string): Uint8Array {
+    return this.#tried(() => contentOf(this.#readable(path).file))
+  }
+
+  /** A part of a file, however large the file is. It is shorter only at the file's end. */
+  async readAt(path: string, offset: number, length: number): Promise<Uint8Array> {
+    const { file, tree } = this.#readable(path)
+    return new Uint8Array(this.#tried(() => tree.readAt(file, offset, length)))
   }
 
   async readFile(path: string, options?: Encoding): Promise<string> {
-    return Buffer.from(contentOf(this.#read(path))).toString(encodingOf(options))
+    return Buffer.from(this.#read(path)).toString(encodingOf(options))
   }
 
   async readFileBytes(path: string): Promise<never> {
-    return Buffer.from(contentOf(this.#read(path))).toString('latin1') as never // A string of bytes, by just-bash's own type.
+    return Buffer.from(this.#read(path)).toString('latin1') as never // A string of bytes, by just-bash's own type.
   }
 
   async readFileBuffer(path: string): Promise<Uint8Array> {
-    return contentOf(this.#read(path)).slice()
+    return new Uint8Array(this.#read(path))
   }
 
   /** What is there, links followed; undefined: nothing. */
@@ -139,6 +170,11 @@ export class FileView extends FilePaths implements IFileSystem {
 
   // Writing --------------------------------------------------------------------------------------------
 
+  #make<N extends Inode>(place: Place, what: string, make: (owner: Owner, parent: DirectoryNode) => N): N {
+    const parent = this.writable(place, what)
+    return this.#tried(() => place.mount.tree.enter(parent, place.name, make(this.ownerIn(parent), parent)))
+  }
+
   /** The file at that path, made if nothing is there. */
   #opened(path: string): { readonly file: FileNode; readonly tree: FileTree; readonly what: string } {
     const what = `open '${path}'`
@@ -146,9 +182,7 @@ export class FileView extends FilePaths implements IFileSystem {
     const { node, mount } = place
     const { tree } = mount
     if (node === undefined) {
-      const parent = this.writable(place, what)
-      const file = tree.newFile(this.ownerIn(parent), 0o666 & ~this.umask)
-      tree.enter(parent, place.name, file)
+      const file = this.#make(place, what, owner => tree.newFile(owner, 0o666 & ~this.umask))
       return { file, tree, what }
     }
     if (node.kind !== 'file') this.fail('EISDIR', what)
@@ -159,12 +193,25 @@ export class FileView extends FilePaths implements IFileSystem {
 
   #write(method: 'write' | 'append', path: string, content: FileContent, options: Encoding): void {
     const { file, tree, what } = this.#opened(path)
-    try {
-      tree[method](file, typeof content === 'string' ? Buffer.from(content, encodingOf(options)) : content, what)
-    } catch (error) {
-      if (error instanceof FileFault) this.fault = error
-      throw error
-    }
+    this.#tried(() => tree[method](file, typeof content === 'string' ? Buffer.from(content, encodingOf(options)) : content, what))
+  }
+
+  /** Writes into a file, which is made if it is not there. The rest of it stays. */
+  async writeAt(path: string, offset: number, bytes: Uint8Array): Promise<void> {
+    const { file, tree, what } = this.#opened(path)
+    this.#tried(() => tree.writeAt(file, offset, bytes, what))
+  }
+
+  /** Cuts a file, or fills it up with zeros. It is made if it is not there. */
+  async truncate(path: string, size: number): Promise<void> {
+    const { file, tree, what } = this.#opened(path)
+    this.#tried(() => tree.truncate(file, size, what))
+  }
+
+  /** Resolves when all that was written is on disk: of the filesystem that holds that path, or of all that are mounted. */
+  async sync(path?: string): Promise<void> {
+    const mounts = path === undefined ? this.root.mount.all().map(([, one]) => one) : [this.existing(path, `sync '${path}'`).mount]
+    await Promise.all(mounts.map(({ tree }) => tree.sync()))
   }
 
   async writeFile(path: string, content: FileContent, options?: Encoding): Promise<void> {
@@ -186,9 +233,7 @@ export class FileView extends FilePaths implements IFileSystem {
       if (recursive && place.node.kind === 'directory') return
       this.fail('EEXIST', what)
     }
-    const parent = this.writable(place, what)
-    const inherited = parent.mode & 0o2000
-    place.mount.tree.enter(parent, place.name, place.mount.tree.newDirectory(this.ownerIn(parent), (0o777 & ~this.umask) | inherited))
+    this.#make(place, what, (owner, parent) => place.mount.tree.newDirectory(owner, (0o777 & ~this.umask) | (parent.mode & 0o2000)))
   }
 
   async rm(path: string, { recursive = false, force = false }: RmOptions = {}): Promise<void> {
@@ -200,7 +245,7 @@ export class FileView extends FilePaths implements IFileSystem {
       if (!recursive) this.fail('ENOTEMPTY', what)
       for (const name of [...node.entries.keys()]) await this.rm(`${place.path}/${name}`, { recursive, force })
     }
-    place.mount.tree.remove(this.removable({ ...place, node }, what), place.name)
+    this.#tried(() => place.mount.tree.remove(this.removable({ ...place, node }, what), place.name))
   }
 
   async cp(from: string, to: string, { recursive = false }: CpOptions = {}): Promise<void> {
@@ -209,7 +254,7 @@ export class FileView extends FilePaths implements IFileSystem {
     if (node.kind === 'link') return this.symlink(node.target, to)
     if (node.kind === 'file') {
       const isNew = !(await this.exists(to))
-      await this.writeFile(to, contentOf(this.#read(from)))
+      await this.#copy(from, to)
       if (isNew) await this.chmod(to, node.mode & 0o777 & ~this.umask)
       return
     }
@@ -219,11 +264,24 @@ export class FileView extends FilePaths implements IFileSystem {
     for (const name of await this.readdir(from)) await this.cp(`${from}/${name}`, `${to}/${name}`, { recursive })
   }
 
+  /** Other processes go on between the pieces of a large file. */
+  async #copy(from: string, to: string): Promise<void> {
+    const { file } = this.#readable(from)
+    if (this.nodeAt(to)?.id === file.id) this.fail('EINVAL', `cp '${from}' onto itself`)
+    const { size } = file
+    if (size <= pieceBytes) return this.writeFile(to, this.#read(from))
+    await this.truncate(to, 0)
+    for (let offset = 0; offset < size; offset += pieceBytes) {
+      await this.writeAt(to, offset, await this.readAt(from, offset, pieceBytes))
+      await setImmediate()
+    }
+  }
+
   async mv(from: string, to: string): Promise<void> {
     const what = `rename '${from}' -> '${to}'`
     const source = this.existing(from, what, false)
     const target = this.find(to, what, false)
-    if (source.node === target.node) return
+    if (source.node.id === target.node?.id) return
     if (`${target.path}/`.startsWith(`${source.path}/`)) this.fail('EINVAL', what)
     const [old, parent] = [this.removable(source, what), this.writable(target, what)]
     if (source.mount.tree !== target.mount.tree) {
@@ -231,16 +289,14 @@ export class FileView extends FilePaths implements IFileSystem {
       return this.rm(from, { recursive: true })
     }
     if (target.node?.kind === 'directory' && target.node.entries.size > 0) this.fail('ENOTEMPTY', what)
-    source.mount.tree.enter(parent, target.name, source.node)
-    source.mount.tree.remove(old, source.name)
+    this.#tried(() => source.mount.tree.move(old, source.name, parent, target.name))
   }
 
   async symlink(target: string, path: string): Promise<void> {
     const what = `symlink '${path}'`
     const place = this.find(path, what, false)
     if (place.node !== undefined) this.fail('EEXIST', what)
-    const parent = this.writable(place, what)
-    place.mount.tree.enter(parent, place.name, place.mount.tree.newLink(this.ownerIn(parent), target))
+    this.#make(place, what, owner => place.mount.tree.newLink(owner, target))
   }
 
   /** A file that is no plain one: what stands in /dev, or a socket. */
@@ -249,10 +305,7 @@ export class FileView extends FilePaths implements IFileSystem {
     const place = this.find(path, what, false)
     if (place.node !== undefined) this.fail('EEXIST', what)
     if (special.endsWith('device') && !this.isAdministrator) this.fail('EPERM', what)
-    const parent = this.writable(place, what)
-    const { tree } = place.mount
-    const made = Object.assign(tree.newFile(this.ownerIn(parent), 0o666 & ~this.umask), { special })
-    tree.enter(parent, place.name, deviceBytes === undefined ? made : Object.assign(made, { deviceBytes }))
+    this.#make(place, what, owner => Object.assign(place.mount.tree.newFile(owner, 0o666 & ~this.umask), { special, deviceBytes }))
   }
 
   async link(from: string, to: string): Promise<void> {
@@ -262,7 +315,7 @@ export class FileView extends FilePaths implements IFileSystem {
     if (source.node.kind === 'directory') this.fail('EPERM', what)
     if (target.node !== undefined) this.fail('EEXIST', what)
     if (source.mount.tree !== target.mount.tree) this.fail('EXDEV', what)
-    target.mount.tree.enter(this.writable(target, what), target.name, source.node)
+    this.#make(target, what, () => source.node)
   }
 
   // What is known of a file ------------------------------------------------------------------------------
@@ -276,8 +329,7 @@ export class FileView extends FilePaths implements IFileSystem {
 
   async chmod(path: string, mode: number): Promise<void> {
     const { node, tree } = this.#owned(path, `chmod '${path}'`)
-    node.mode = mode & 0o7777
-    tree.touch(node)
+    this.#tried(() => tree.setAccess(node, { mode: mode & 0o7777 }))
   }
 
   /** Files are given away by root alone; their group may be one of their owner's. */
@@ -286,15 +338,12 @@ export class FileView extends FilePaths implements IFileSystem {
     const { node, tree } = this.#owned(path, what)
     const isOwn = gid === undefined || gid === this.user.gid || this.user.groups.includes(gid)
     if (!this.isAdministrator && ((uid !== undefined && uid !== node.uid) || !isOwn)) this.fail('EPERM', what)
-    node.uid = uid ?? node.uid
-    node.gid = gid ?? node.gid
-    tree.touch(node)
+    this.#tried(() => tree.setAccess(node, { uid: uid ?? node.uid, gid: gid ?? node.gid }))
   }
 
   async utimes(path: string, _atime: Date, mtime: Date): Promise<void> {
     const { node, tree } = this.#owned(path, `utime '${path}'`)
-    tree.touch(node)
-    node.mtimeMs = mtime.getTime()
+    this.#tried(() => tree.setTime(node, mtime.getTime()))
   }
 }
 

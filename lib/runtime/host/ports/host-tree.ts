@@ -1,379 +1,250 @@
-// HostTree: a directory of this machine as containers see it: where a driver has put the files of a volume. What one side writes the other sees.
+// HostTree: a directory of this machine as containers see it. What one side writes the other sees.
 //
-// Guarantee: nothing outside of that directory is read or written. Its links are a container's to follow, in what that one sees.
-// Owners and permissions that containers give are known to all of them, and not written to the files: that would take root.
+// Guarantees: nothing outside of that directory is read or written (see HostNodes). A change is made on the real files before its call
+// returns, so a failure of the disk reaches the writer, and the end of this process loses nothing. After `sync` it outlasts the power too.
+// Real files belong to the user who runs this program and never get a setuid bit. Where the owners and modes are kept that containers
+// see is up to each kind of tree.
 
 import * as fs from 'node:fs'
-import * as path from 'node:path'
+import { type Access, contentOf, type DirectoryNode, FileFault, type FileNode, FileTree, type Inode, walk } from './file-tree.js'
 import {
-  type DirectoryNode,
-  FileFault,
-  type FileNode,
-  FileTree,
-  type Inode,
-  type LinkNode,
-  type Owner,
-  root,
-  type Special
-} from './file-tree.js'
+  type Attributes,
+  attempt,
+  depthMax,
+  faultOf,
+  HostDirectory,
+  HostFile,
+  type HostInode,
+  type InodeFinder,
+  newInode,
+  opened,
+  openPlain,
+  type SharedInode
+} from './host-nodes.js'
 
-interface Facts extends Owner {
-  readonly mode: number
-}
+/** A change of names or attributes, by paths in the tree. */
+export type Change =
+  | ({ readonly op: 'make' | 'set'; readonly path: string; readonly kind: Inode['kind'] } & Attributes)
+  | { readonly op: 'link' | 'move'; readonly path: string; readonly from: string }
+  | { readonly op: 'remove'; readonly path: string }
 
-const fileBytesMax = 64 << 20
-const treeBytesMax = 1 << 30 // That containers add.
-const factsMax = 65_536
-const permissions = 0o7777
-const nothing = new Uint8Array(0)
-let idLast = 2 ** 40 // Beyond those of other trees.
+const { O_RDONLY, O_WRONLY } = fs.constants
+const syncsAtOnceMax = 16
 
-/** By device and inode: what containers have said of files. */
-const given = new Map<string, Facts>()
+export abstract class HostTree extends FileTree {
+  declare root: HostDirectory
+  protected usedBytes = 0
+  protected readonly unsynced = new Set<HostInode>()
+  #syncing: Promise<unknown> = Promise.resolve()
 
-function remember(key: string, facts: Facts): void {
-  given.delete(key)
-  given.set(key, facts)
-  if (given.size > factsMax) given.delete(given.keys().next().value as string)
-}
-
-const keyOf = ({ dev, ino }: fs.Stats): string => `${dev}:${ino}`
-
-/** What went wrong, in the shell's terms. */
-function attempt<T>(what: string, act: () => T): T {
-  try {
-    return act()
-  } catch (error) {
-    if (error instanceof FileFault) throw error
-    throw new FileFault((error as NodeJS.ErrnoException).code ?? 'EINVAL', what)
-  }
-}
-
-/** Never through a link. */
-function opened<T>(at: string, flags: number, use: (file: number) => T): T {
-  const file = fs.openSync(at, flags | fs.constants.O_NOFOLLOW)
-  try {
-    return use(file)
-  } finally {
-    fs.closeSync(file)
-  }
-}
-
-abstract class HostNode {
-  readonly id = ++idLast
-  links = 0
-  #facts: Facts
-  #key: string | undefined // Undefined: it is not on disk yet.
-  #place: { readonly parent: HostDirectory; readonly name: string } | undefined
-
-  constructor(facts: Facts) {
-    this.#facts = facts
-  }
-
-  /** Where it is, if nobody has put a link in the way. */
-  get path(): string {
-    if (this.#place === undefined) throw new FileFault('ENOENT', 'a file that has no name')
-    return path.join(this.#place.parent.home, this.#place.name)
-  }
-
-  get isPlaced(): boolean {
-    return this.#place !== undefined
-  }
-
-  found(parent: HostDirectory, name: string, stats: fs.Stats): this {
-    this.#place = { parent, name }
-    this.known(stats)
-    return this
-  }
-
-  protected known(stats: fs.Stats): void {
-    this.#key = keyOf(stats)
-    this.#facts = factsOf(stats)
-    this.links = 1
-  }
-
-  /** From now on it is there. */
-  enter(parent: HostDirectory, name: string): void {
-    const stats = fs.lstatSync(path.join(parent.home, name))
-    if (this.#key === undefined) remember(keyOf(stats), this.#facts)
-    this.found(parent, name, stats)
-  }
-
-  #set(change: Partial<Facts>): void {
-    this.#facts = { ...this.#known, ...change }
-    if (this.#key !== undefined) remember(this.#key, this.#facts)
-  }
-
-  get #known(): Facts {
-    return (this.#key === undefined ? undefined : given.get(this.#key)) ?? this.#facts
-  }
-
-  get mode(): number {
-    return this.#known.mode
-  }
-
-  set mode(mode: number) {
-    this.#set({ mode })
-  }
-
-  get uid(): number {
-    return this.#known.uid
-  }
-
-  set uid(uid: number) {
-    this.#set({ uid })
-  }
-
-  get gid(): number {
-    return this.#known.gid
-  }
-
-  set gid(gid: number) {
-    this.#set({ gid })
-  }
-
-  get mtimeMs(): number {
-    return this.isPlaced ? (fs.lstatSync(this.path, { throwIfNoEntry: false })?.mtimeMs ?? 0) : 0
-  }
-
-  set mtimeMs(timeMs: number) {
-    if (this.isPlaced) attempt('utime', () => fs.utimesSync(this.path, timeMs / 1000, timeMs / 1000))
-  }
-}
-
-class HostFile extends HostNode implements FileNode {
-  readonly kind = 'file'
-  special?: Special
-  #unplaced: Uint8Array = nothing
-
-  get size(): number {
-    return this.isPlaced ? (fs.lstatSync(this.path, { throwIfNoEntry: false })?.size ?? 0) : this.#unplaced.length
-  }
-
-  get deviceBytes(): number | undefined {
-    return this.special === undefined ? undefined : this.size
-  }
-
-  get bytes(): Uint8Array {
-    if (!this.isPlaced) return this.#unplaced
-    if (this.size > fileBytesMax) throw new FileFault('EFBIG', 'read')
-    return attempt('read', () => opened(this.path, fs.constants.O_RDONLY, file => fs.readFileSync(file)))
-  }
-
-  put(content: Uint8Array, isAdded: boolean, what: string): void {
-    if (!this.isPlaced) {
-      this.#unplaced = isAdded ? Buffer.concat([this.#unplaced, content]) : content.slice()
-      return
-    }
-    const { O_WRONLY, O_APPEND, O_TRUNC } = fs.constants
-    if (this.special !== undefined) {
-      if (isAdded || content.length > this.size) throw new FileFault('ENOSPC', what)
-      return attempt(what, () => opened(this.path, O_WRONLY, file => void fs.writeSync(file, content, 0, content.length, 0)))
-    }
-    attempt(what, () => opened(this.path, O_WRONLY | (isAdded ? O_APPEND : O_TRUNC), file => fs.writeFileSync(file, content)))
-  }
-
-  make(at: string): void {
-    fs.writeFileSync(at, this.#unplaced, { flag: 'wx' })
-    this.#unplaced = nothing
-  }
-}
-
-class HostLink extends HostNode implements LinkNode {
-  readonly kind = 'link'
-  readonly target: string
-
-  constructor(facts: Facts, target: string) {
-    super(facts)
-    this.target = target
-  }
-
-  make(at: string): void {
-    fs.symlinkSync(this.target, at)
-  }
-}
-
-class HostDirectory extends HostNode implements DirectoryNode {
-  readonly kind = 'directory'
-  readonly entries: HostEntries = new HostEntries(this)
-  /** Of the first of a tree. */
-  #base: string | undefined
-
-  override get path(): string {
-    return this.#base ?? super.path
-  }
-
-  override get isPlaced(): boolean {
-    return this.#base !== undefined || super.isPlaced
-  }
-
-  begin(base: string): void {
+  /** Throws if that is no directory. */
+  constructor(folder: string, bytesMax: number, nowMs: () => number, find: InodeFinder) {
+    super(bytesMax, nowMs)
+    const base = fs.realpathSync(folder)
     const stats = fs.statSync(base)
     if (!stats.isDirectory()) throw new FileFault('ENOTDIR', base)
-    this.#base = base
-    this.known(stats)
+    this.root = new HostDirectory(find(stats, undefined), find, base)
   }
 
-  /** Its path. Who was faster to put a link in its place finds nothing behind it. */
-  get home(): string {
-    const at = this.path
-    if (fs.lstatSync(at, { throwIfNoEntry: false })?.isDirectory() !== true) throw new FileFault('ENOENT', 'open')
-    return at
+  /** Has `act` make that change on disk, and keeps what has to be kept of it. */
+  protected abstract record(change: Change, act: () => void): void
+  /** Keeps the node's inode, which is new or has other attributes. */
+  protected abstract keep(node: HostInode): void
+
+  override get bytes(): number {
+    return this.usedBytes
   }
 
-  make(at: string): void {
-    fs.mkdirSync(at)
-  }
-}
+  // Names ----------------------------------------------------------------------------------------------
 
-type HostInode = HostFile | HostDirectory | HostLink
-
-/** What is in a directory now. */
-class HostEntries extends Map<string, Inode> {
-  readonly #of: HostDirectory
-  readonly #known = new Map<string, { readonly key: string; readonly node: HostInode }>()
-
-  constructor(of: HostDirectory) {
-    super()
-    this.#of = of
-  }
-
-  #names(): readonly string[] {
-    try {
-      return fs.readdirSync(this.#of.home)
-    } catch {
-      return [] // It was unmounted.
-    }
-  }
-
-  override get(name: string): Inode | undefined {
-    let stats: fs.Stats | undefined
-    try {
-      stats = fs.lstatSync(path.join(this.#of.home, name), { throwIfNoEntry: false })
-    } catch {
-      return undefined
-    }
-    const known = this.#known.get(name)
-    if (stats !== undefined && known?.key === keyOf(stats)) return known.node
-    this.#known.delete(name)
-    const node = stats && this.#nodeOf(name, stats)
-    if (stats !== undefined && node !== undefined) this.#known.set(name, { key: keyOf(stats), node: node.found(this.#of, name, stats) })
-    return node
-  }
-
-  /** Sockets, pipes and devices are not shown: who reads them may wait for ever. */
-  #nodeOf(name: string, stats: fs.Stats): HostInode | undefined {
-    const facts = factsOf(stats)
-    if (stats.isFile()) return new HostFile(facts)
-    if (stats.isDirectory()) return new HostDirectory(facts)
-    return stats.isSymbolicLink() ? new HostLink(facts, fs.readlinkSync(path.join(this.#of.home, name))) : undefined
-  }
-
-  override has(name: string): boolean {
-    return this.get(name) !== undefined
-  }
-
-  override get size(): number {
-    return this.#names().length
-  }
-
-  override *entries(): MapIterator<[string, Inode]> {
-    for (const name of this.#names()) {
-      const node = this.get(name)
-      if (node !== undefined) yield [name, node]
-    }
-  }
-
-  override *keys(): MapIterator<string> {
-    for (const [name] of this.entries()) yield name
-  }
-
-  override *values(): MapIterator<Inode> {
-    for (const [, node] of this.entries()) yield node
-  }
-
-  override [Symbol.iterator](): MapIterator<[string, Inode]> {
-    return this.entries()
-  }
-}
-
-/** What the user has who runs this program is root's in containers. */
-function factsOf({ mode, uid, gid }: fs.Stats): Facts {
-  const isOwn = uid === process.getuid?.()
-  return { mode: mode & permissions, uid: isOwn ? root.uid : uid, gid: isOwn ? root.gid : gid }
-}
-
-export class HostTree extends FileTree {
-  #added = 0
-
-  /** Refused by a throw: it is no directory. */
-  constructor(folder: string, nowMs: () => number) {
-    super(treeBytesMax, nowMs)
-    const top = this.root as HostDirectory
-    top.begin(fs.realpathSync(folder))
-  }
-
-  override newFile({ uid, gid }: Owner, mode: number): FileNode {
-    return new HostFile({ uid, gid, mode })
-  }
-
-  override newDirectory({ uid, gid }: Owner, mode: number): DirectoryNode {
-    return new HostDirectory({ uid, gid, mode })
-  }
-
-  override newLink({ uid, gid }: Owner, target: string): LinkNode {
-    return new HostLink({ uid, gid, mode: 0o777 }, target)
-  }
-
-  override enter(directory: DirectoryNode, name: string, node: Inode): void {
-    const [parent, own] = [directory as HostDirectory, node as HostInode]
+  /** A node from memory is made on disk, without what is below it. A file of this tree gets another name. Nothing is replaced. */
+  override enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
+    const parent = directory as HostDirectory
+    const at = parent.pathOf(name)
+    const path = `${parent.inner}/${name}`
+    if (depthOf(path) > depthMax) throw new FileFault('ENAMETOOLONG', `open '${name}'`)
+    if (parent.entries.has(name)) throw new FileFault('EEXIST', `open '${name}'`)
+    const inode: SharedInode = node instanceof HostFile ? node.inode : newInode(attributesIn(node))
     attempt(`open '${name}'`, () => {
-      const at = path.join(parent.home, name)
-      if (parent.entries.get(name)?.kind === 'file' || parent.entries.get(name)?.kind === 'link') fs.unlinkSync(at)
-      if (!own.isPlaced) own.make(at)
-      else if (own.kind === 'file') fs.linkSync(own.path, at)
-      else fs.renameSync(own.path, at)
-      own.enter(parent, name)
+      if (node instanceof HostFile) this.record({ op: 'link', path, from: node.inner }, () => fs.linkSync(node.path, at))
+      else this.record({ op: 'make', path, kind: node.kind, ...inode.attributes }, () => make(node, at))
     })
-    this.onChange?.()
+    const made = parent.entries.get(name) as HostInode
+    made.inode = inode
+    this.keep(made)
+    if (!(node instanceof HostFile)) {
+      if (node.kind === 'file') this.writeAt(made as HostFile, 0, contentOf(node), `open '${name}'`)
+      this.setTime(made, node.mtimeMs)
+    }
+    this.setTime(parent)
+    return made as Inode as N
+  }
+
+  override move(from: DirectoryNode, name: string, to: DirectoryNode, newName: string): void {
+    const [source, target] = [from as HostDirectory, to as HostDirectory]
+    const node = source.entries.get(name) as HostInode
+    const at = target.pathOf(newName)
+    const path = `${target.inner}/${newName}`
+    const what = `rename '${name}'`
+    // The host could neither read nor remove what is moved too deep.
+    if (node.kind === 'directory' && (at.length > node.path.length || depthOf(path) > depthOf(node.inner))) {
+      for (const [below] of walk(node)) {
+        if (depthOf(path + below) > depthMax || isTooLong(at + below)) throw new FileFault('ENAMETOOLONG', what)
+      }
+    }
+    this.#replace(target, newName, () => {
+      attempt(what, () => this.record({ op: 'move', path, from: node.inner }, () => fs.renameSync(node.path, at)))
+    })
+    target.entries.adopt(newName, node)
+    this.setTime(source)
+    this.setTime(target)
   }
 
   override remove(directory: DirectoryNode, name: string): void {
-    const node = directory.entries.get(name)
+    const parent = directory as HostDirectory
+    const node = parent.entries.get(name)
     if (node === undefined) return
-    const at = path.join((directory as HostDirectory).home, name)
-    if (node.kind === 'file') this.#added -= node.size
-    attempt(`rm '${name}'`, () => (node.kind === 'directory' ? fs.rmdirSync(at) : fs.unlinkSync(at)))
+    const act = (): void => (node.kind === 'directory' ? fs.rmdirSync(node.path) : fs.unlinkSync(node.path))
+    this.#replace(parent, name, () => attempt(`rm '${name}'`, () => this.record({ op: 'remove', path: node.inner }, act)))
+    this.setTime(parent)
   }
 
-  override write(file: FileNode, content: Uint8Array, what: string): void {
-    this.#add(content.length - file.size, what)
-    ;(file as HostFile).put(content, false, what)
+  /** `act` takes that name from what has it. */
+  #replace(parent: HostDirectory, name: string, act: () => void): void {
+    const old = parent.entries.get(name)
+    const stats = old?.stats
+    if (old === undefined || stats === undefined) return act()
+    // Its other names keep what was written through this one, and nobody would know that they are to be synced.
+    if (stats.isFile() && stats.nlink > 1 && this.unsynced.has(old)) attempt(`rm '${name}'`, () => opened(old.path, O_RDONLY, fs.fsyncSync))
+    act()
+    if (stats.isFile() && stats.nlink === 1) this.#count(-stats.size)
+    this.unsynced.delete(old)
+    parent.entries.forget(name)
+    this.removed(stats)
   }
 
-  override append(file: FileNode, content: Uint8Array, what: string): void {
-    this.#add(content.length, what)
-    ;(file as HostFile).put(content, true, what)
+  /** A name of that file is gone. */
+  protected abstract removed(stats: fs.Stats): void
+
+  // Attributes -----------------------------------------------------------------------------------------
+
+  override setAccess(node: Inode, access: Partial<Access>): void {
+    const own = node as HostInode
+    const attributes = { ...own.inode.attributes, ...access }
+    if (attributes.mode === own.mode && attributes.uid === own.uid && attributes.gid === own.gid) return
+    attempt(`chmod '${own.name}'`, () => {
+      if (own.stats === undefined) throw new FileFault('ENOENT', `chmod '${own.name}'`)
+      this.record({ op: 'set', path: own.inner, kind: own.kind, ...attributes }, () => undefined)
+      own.inode.attributes = attributes
+      this.keep(own)
+    })
   }
 
-  override touch(): void {
-    this.onChange?.() // The host's files know when they were written.
+  /** Files go by the cluster's clock, as the commands do that compare their times. */
+  override setTime(node: Inode, mtimeMs = this.nowMs()): void {
+    const own = node as HostInode
+    if (own.kind !== 'link') this.unsynced.add(own)
+    try {
+      fs.lutimesSync(own.path, new Date(mtimeMs), new Date(mtimeMs))
+    } catch (error) {
+      // A driver may lend files of another user, which then go by the host's clock.
+      if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw faultOf(error, `utime '${own.name}'`)
+    }
   }
 
-  #add(bytes: number, what: string): void {
-    if (bytes > 0 && this.#added + bytes > this.bytesMax) throw new FileFault('ENOSPC', what)
-    this.#added += bytes
+  // Content --------------------------------------------------------------------------------------------
+
+  protected override take(file: FileNode, offset: number, length: number): Uint8Array {
+    return (file as HostFile).read(offset, length)
+  }
+
+  protected override put(file: FileNode, offset: number, content: Uint8Array, what: string): void {
+    this.#write(file as HostFile, offset + content.length, what, descriptor => {
+      for (let done = 0; done < content.length; ) done += fs.writeSync(descriptor, content, done, content.length - done, offset + done)
+    })
+  }
+
+  protected override resize(file: FileNode, size: number, what: string): void {
+    this.#write(file as HostFile, size, what, descriptor => fs.ftruncateSync(descriptor, size))
+  }
+
+  /** `act` makes the file at most `size` long. What it wrote before it failed counts. */
+  #write(file: HostFile, size: number, what: string, act: (descriptor: number) => void): void {
+    const write = (descriptor: number): void => {
+      const before = fs.fstatSync(descriptor).size
+      if (size > before && this.usedBytes + size - before > this.bytesMax) throw new FileFault('ENOSPC', what)
+      this.unsynced.add(file)
+      try {
+        act(descriptor)
+      } finally {
+        this.#count(fs.fstatSync(descriptor).size - before)
+      }
+    }
+    attempt(what, () => opened(file.path, O_WRONLY, write))
+    this.setTime(file)
+  }
+
+  /** The host may have written what containers remove. */
+  #count(bytes: number): void {
+    this.usedBytes = Math.max(0, this.usedBytes + bytes)
+  }
+
+  /** A call waits for those before it, which may have taken its files. The thread goes on meanwhile. */
+  override sync(): Promise<void> {
+    const synced = this.#syncing.then(() => this.flush()).catch(error => Promise.reject(faultOf(error, 'sync')))
+    this.#syncing = synced.catch(() => undefined)
+    return synced
+  }
+
+  protected async flush(): Promise<void> {
+    if (this.root.home === undefined) return
+    const nodes = [...this.unsynced]
+    while (nodes.length > 0) await Promise.all(nodes.splice(-syncsAtOnceMax).map(node => this.#flushOne(node)))
+  }
+
+  async #flushOne(node: HostInode): Promise<void> {
+    this.unsynced.delete(node)
+    try {
+      if (node.stats !== undefined) await syncPath(node.path)
+    } catch (error) {
+      this.unsynced.add(node)
+      throw error
+    }
   }
 }
 
-/** A directory of this machine; or a file, or a link to one, that a driver publishes as a block device. */
-export function hostTreeOf(place: string, nowMs: () => number): HostTree {
-  const at = fs.realpathSync(place)
-  if (fs.statSync(at).isDirectory()) return new HostTree(at, nowMs)
-  const tree = new HostTree(path.dirname(at), nowMs)
-  tree.only = path.basename(at)
-  const file = tree.root.entries.get(tree.only)
-  if (file?.kind !== 'file') throw new FileFault('EINVAL', place)
-  file.special = 'block device'
-  return tree
+/** Syncs a file or a directory, which is opened before this returns. */
+export async function syncPath(at: string): Promise<void> {
+  const descriptor = openPlain(at, O_RDONLY)
+  try {
+    await new Promise<void>((resolve, reject) => fs.fsync(descriptor, error => (error === null ? resolve() : reject(error))))
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+const depthOf = (path: string): number => path.split('/').length - 1
+
+function isTooLong(at: string): boolean {
+  // The system's limit is on the whole path, so one of slashes asks for it without looking at any file.
+  try {
+    fs.lstatSync('/'.repeat(Buffer.byteLength(at)))
+    return false
+  } catch {
+    return true
+  }
+}
+
+function attributesIn(node: Inode): Attributes {
+  const { mode, uid, gid } = node
+  return node.kind === 'file' && node.special !== undefined
+    ? { mode, uid, gid, special: node.special, deviceBytes: node.deviceBytes }
+    : { mode, uid, gid }
+}
+
+/** A device, a pipe or a socket is a plain file on disk. */
+function make(node: Inode, at: string): void {
+  if (node.kind === 'directory') fs.mkdirSync(at)
+  else if (node.kind === 'link') fs.symlinkSync(node.target, at)
+  else fs.closeSync(fs.openSync(at, 'wx'))
 }

@@ -46,9 +46,7 @@ export function enterAt(tree: FileTree, from: DirectoryNode, at: string, node: I
   let directory = from
   for (const part of parts) {
     const known = directory.entries.get(part)
-    const next = known?.kind === 'directory' ? known : tree.newDirectory(root, 0o755)
-    if (next !== known) tree.enter(directory, part, next)
-    directory = next as DirectoryNode
+    directory = known?.kind === 'directory' ? known : tree.enter(directory, part, tree.newDirectory(root, 0o755))
   }
   tree.enter(directory, name, node)
 }

@@ -55,6 +55,12 @@ const failed = (stderr: string, exitCode = 1): ExecResult => ({ stdout: '', stde
 const naps: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 export const longestNapMs = 2 ** 31 - 1
 
+const sync = (ctx: ResolvedCommandContext): Promise<ExecResult> =>
+  (ctx.fs as unknown as { sync(): Promise<void> }).sync().then(
+    () => done(),
+    (error: Error) => failed(`sync: ${error.message}`)
+  )
+
 export const processCommands = (process: Process, others: OwnerAsks): Command[] => [
   { name: 'sleep', execute: (args, ctx) => sleep(process, args, ctx) },
   { name: 'date', execute: (args, ctx) => date(process, args, ctx) },
@@ -63,7 +69,7 @@ export const processCommands = (process: Process, others: OwnerAsks): Command[] 
   { name: 'kill', execute: async args => kill(process, others, args) },
   ...factCommands(process, others),
   ...searchCommands({ processes: async () => listed(process, await others.neighbours()), kill: args => kill(process, others, args) }),
-  { name: 'sync', execute: async () => done() },
+  { name: 'sync', execute: (_, ctx) => sync(ctx) },
   { name: 'busybox', execute: busybox },
   // just-bash's own would run a script whose loops hold up the thread.
   ...shellNames.map(name => ({

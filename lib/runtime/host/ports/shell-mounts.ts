@@ -101,19 +101,13 @@ const kernel = new Set(['proc', 'cgroup2', 'devtmpfs'])
 /** What a filesystem holds is what this shell lets it hold. */
 async function df(files: Files, args: readonly string[], ctx: ResolvedCommandContext): Promise<ExecResult> {
   const all = (await rows(ctx)).filter(({ type }) => !kernel.has(type))
-  const used = new Map<Row | undefined, number>()
-  for (const path of ctx.fs.getAllPaths()) {
-    const found = await ctx.fs.lstat(path).catch(() => undefined)
-    if (found?.isFile === true) used.set(homeOf(all, path), (used.get(homeOf(all, path)) ?? 0) + found.size)
-  }
   const { letters, rest } = parse(args, 't')
   const wanted = rest.map(path => homeOf(all, ctx.fs.resolvePath(ctx.cwd, path)))
   const size = (bytes: number): string => (letters.has('h') ? `${(bytes / 2 ** 20).toFixed(1)}M` : String(Math.ceil(bytes / 1024)))
   const lines = all
     .filter(row => wanted.length === 0 || wanted.includes(row))
     .map(row => {
-      const total = files.spotOf(row.at)?.mount.tree.bytesMax ?? volumeBytesMax
-      const taken = used.get(row) ?? 0
+      const { bytesMax: total = volumeBytesMax, bytes: taken = 0 } = files.spotOf(row.at)?.mount.tree ?? {}
       const share = `${Math.ceil((100 * taken) / total)}%`
       return `${row.source.padEnd(20)} ${[total, taken, total - taken].map(bytes => size(bytes).padStart(9)).join(' ')} ${share.padStart(4)} ${row.at}\n`
     })

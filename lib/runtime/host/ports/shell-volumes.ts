@@ -1,103 +1,131 @@
-// Volumes: the filesystems that runs of a thread share, by name, each as a mount of the node's; what runs see are copies of these. Some outlast the
-// thread: they are written to the machine's disk a moment after they change, and read from there when they are needed again.
+// Volumes: the filesystems that runs of a thread share, by name, each as a mount of the node's; what runs see are copies of these. Most are in
+// memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
 
-import * as crypto from 'node:crypto'
-import { pack, unpack } from 'msgpackr'
-import type { ProvidedPlace, ShellVolume } from '../../ports/index.js'
-import type { Journal } from '../journal.js'
-import { contentOf, type DirectoryNode, FileTree, type Inode, root, type Special, walk } from './file-tree.js'
-import { hostTreeOf } from './host-tree.js'
+import type { OpenedVolume, ProvidedPlace, ShellVolume } from '../../ports/index.js'
+import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from './file-tree.js'
+import { lentTreeOf } from './lent-tree.js'
 import { format, formatOf } from './loop-devices.js'
 import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
 import { bootNode, hideOnNode, showOnNode } from './node-root.js'
+import { VolumeDisk } from './volume-disk.js'
 
 export const volumeBytesMax = 128 << 20
-const nodeBytesMax = 256 << 20
+const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` that a node says it has.
 const volumesMax = 4096
-const saveDelayMs = 200 // What a machine loses that dies at once, as with pages that were not flushed.
+const missingToldMax = 3
 const linkToData = '..data'
 const sources = { ext4: '/dev/kabuki', tmpfs: 'tmpfs', cgroup2: 'cgroup' } as const
 const encoder = new TextEncoder()
-
-/** A line of a volume's file. `content`: of a file, or where a link leads. `sameAs`: another name of an earlier file. */
-interface Saved {
-  readonly path: string
-  readonly kind: Inode['kind']
-  readonly mode: number
-  readonly uid: number
-  readonly gid: number
-  readonly mtimeMs: number
-  readonly content?: Uint8Array | string
-  readonly sameAs?: string
-  readonly special?: Special
-  readonly deviceBytes?: number
-}
+const nothingToTell: OpenedVolume = { isNew: false, missingCount: 0, missing: [] }
 
 export class ShellVolumes {
   readonly #mounts = new Map<string, Mount>()
   readonly #onNode = new Map<string, { readonly mount: Mount; readonly nodePath: string }>()
   #node: Mount | undefined
   readonly #nowMs: () => number
-  readonly #disk: () => Pick<Journal, 'writeFile' | 'readFile' | 'removeFile'>
-  readonly #unsaved = new Map<string, NodeJS.Timeout>()
+  readonly #folder: () => string
+  /** Those that are open on disk, with what was found then and nobody was told yet. */
+  readonly #onDisk = new Map<string, OpenedVolume>()
+  readonly #busy = new Map<string, Promise<unknown>>()
 
-  constructor(nowMs: () => number, disk: () => Pick<Journal, 'writeFile' | 'readFile' | 'removeFile'>) {
+  /** `folder`: where the machine keeps its volumes. */
+  constructor(nowMs: () => number, folder: () => string) {
     this.#nowMs = nowMs
-    this.#disk = disk
+    this.#folder = folder
   }
 
   get(name: string): Mount | undefined {
     return this.#mounts.get(name)
   }
 
-  /** Makes it, or puts other content into it. False: there are too many. */
-  set(volume: ShellVolume): boolean {
-    const { name, bytesMax = volumeBytesMax, ifAbsent = false, lasts = false, group, rootMode = 0o777, folder } = volume
-    if (folder !== undefined) return this.#show(volume, folder)
-    const known = this.#mounts.get(name)
-    if (known === undefined && this.#mounts.size >= volumesMax) return false
-    const mount = known ?? this.#mount(volume, new FileTree(volume.isNode === true ? nodeBytesMax : bytesMax, this.#nowMs, rootMode))
-    const isFilled = known !== undefined || (lasts && this.#keep(name, mount.tree))
-    if (!isFilled || !ifAbsent) refill(mount.tree, volume)
-    if (known === undefined && volume.isNode === true) this.#boot(mount)
-    for (const [at, deviceBytes] of Object.entries(volume.devices ?? {})) providedAt(mount, at, tree => deviceIn(tree, deviceBytes))
-    if (group !== undefined) giveTo(mount, group, volume.isProjected === true, volume.groupAt)
-    return true
+  /** Makes it, or puts other content into it. Rejects with why it cannot be used. Only a volume that lasts takes a while. */
+  async set(volume: ShellVolume): Promise<Mount> {
+    const { name, folder, lasts = false, isOfOtherThread = false } = volume
+    if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
+    if (folder !== undefined) return this.#lent(volume, folder)
+    if (lasts && isOfOtherThread) return this.#lent(volume, this.#diskOf(name).directory)
+    return lasts ? this.#inTurn(name, () => this.#lasting(volume)) : this.#inMemory(volume)
   }
 
-  #mount({ name, filesystem = 'ext4', bytesMax, nodePath }: ShellVolume, tree: FileTree): Mount {
+  /** As `set`. What was found when it was read from disk is told once. */
+  async open(volume: ShellVolume): Promise<OpenedVolume> {
+    await this.set(volume)
+    const found = this.#onDisk.get(volume.name)
+    if (found !== undefined) this.#onDisk.set(volume.name, nothingToTell)
+    return found ?? nothingToTell
+  }
+
+  #inMemory(volume: ShellVolume): Mount {
+    const { name, bytesMax = volumeBytesMax, ifAbsent = false, rootMode = 0o777 } = volume
+    const known = this.#mounts.get(name)
+    const tree = known?.tree ?? new FileTree(bytesMax, this.#nowMs, rootMode)
+    if (known === undefined || !ifAbsent) refill(tree, volume)
+    return furnished(known ?? this.#mount(volume, tree), volume)
+  }
+
+  async #lasting(volume: ShellVolume): Promise<Mount> {
+    const { name, rootMode = 0o777, isNode = false } = volume
+    const bytesMax = isNode ? nodeBytesMax : Math.max(volumeBytesMax, volume.bytesMax ?? 0)
+    const disk = this.#diskOf(name)
+    const known = this.#onDisk.has(name) ? this.#mounts.get(name) : undefined
+    if (known !== undefined) {
+      disk.check()
+      known.tree.bytesMax = bytesMax // Its claim may have grown.
+      return furnished(known, volume)
+    }
+    const { tree, isNew, missing } = await disk.open(bytesMax, this.#nowMs, () => {
+      const first = new FileTree(bytesMax, this.#nowMs, rootMode)
+      refill(first, volume)
+      return first
+    })
+    const mount = this.#mount(volume, tree)
+    this.#onDisk.set(name, { isNew, missingCount: missing.length, missing: missing.slice(0, missingToldMax) })
+    return furnished(mount, volume)
+  }
+
+  #lent(volume: ShellVolume, folder: string): Mount {
+    return this.#mounts.get(volume.name) ?? furnished(this.#mount({ ...volume, isNode: false }, lentTreeOf(folder, this.#nowMs)), volume)
+  }
+
+  #diskOf(name: string): VolumeDisk {
+    return new VolumeDisk(this.#folder(), name)
+  }
+
+  /** What is done to the disk of one volume does not overlap. */
+  #inTurn<T>(name: string, work: () => Promise<T>): Promise<T> {
+    const done = (this.#busy.get(name) ?? Promise.resolve()).then(work)
+    const over = (): void => {
+      if (this.#busy.get(name) === last) this.#busy.delete(name)
+    }
+    const last = done.then(over, over)
+    this.#busy.set(name, last)
+    return done
+  }
+
+  #mount({ name, filesystem = 'ext4', bytesMax, nodePath, isNode = false }: ShellVolume, tree: FileTree): Mount {
     const options = bytesMax !== undefined && { options: `size=${Math.floor(bytesMax / 1024)}k` }
     const source = sources[filesystem]
     const mount = Mount.of({ tree, type: filesystem, source, ...(filesystem === 'tmpfs' && options) }, { isShared: true })
-    this.#mounts.set(name, mount)
+    if (isNode) this.#boot(mount)
     if (nodePath !== undefined) {
-      this.#onNode.set(name, { mount, nodePath })
       if (this.#node !== undefined) showOnNode(this.#node, mount, nodePath)
+      this.#onNode.set(name, { mount, nodePath })
     }
+    this.#mounts.set(name, mount)
     return mount
   }
 
   /** Nobody has looked at the node's files until now. */
   #boot(node: Mount): void {
-    this.#node = node
     bootNode(node)
     for (const { mount, nodePath } of this.#onNode.values()) showOnNode(node, mount, nodePath)
-  }
-
-  /** What is in it is the host's. */
-  #show(volume: ShellVolume, folder: string): boolean {
-    if (this.#mounts.has(volume.name)) return true
-    if (this.#mounts.size >= volumesMax) return false
-    const mount = this.#mount(volume, hostTreeOf(folder, this.#nowMs))
-    if (volume.group !== undefined) giveTo(mount, volume.group, false)
-    return true
+    this.#node = node
   }
 
   /** Why that is not what is to be there, in kubelet's words; `type`: as a hostPath has it. */
-  provide({ volume: { name }, path, type, mountAt }: ProvidedPlace): string | undefined {
-    const mount = this.#mounts.get(name)
-    if (mount === undefined) return `no volume ${name}`
+  async provide({ volume, path, type, mountAt }: ProvidedPlace): Promise<string | undefined> {
+    const mount = await this.set(volume)
     if (mountAt !== undefined) return mountDevice(mount, path, type, mountAt)
     const node = viewOf(mount).nodeAt(path)
     if (node === undefined && type === 'DirectoryOrCreate') providedAt(mount, path, newDirectory)
@@ -108,47 +136,29 @@ export class ShellVolumes {
     return undefined
   }
 
-  remove(name: string): void {
-    const mount = this.#mounts.get(name)
-    if (mount !== undefined) mount.tree.onChange = undefined
-    mount?.forget()
+  /** With all that is in it, unless its files are lent. */
+  async remove(name: string): Promise<void> {
+    if (this.#mounts.has(name) && !this.#onDisk.has(name)) return this.#unmount(name)
+    await this.#inTurn(name, async () => {
+      this.#unmount(name)
+      await this.#diskOf(name).remove()
+    })
+  }
+
+  #unmount(name: string): void {
     const shown = this.#onNode.get(name)
+    this.#mounts.get(name)?.forget()
+    for (const known of [this.#mounts, this.#onNode, this.#onDisk]) known.delete(name)
     if (shown !== undefined && this.#node !== undefined) hideOnNode(this.#node, shown.nodePath)
-    this.#onNode.delete(name)
-    clearTimeout(this.#unsaved.get(name))
-    this.#unsaved.delete(name)
-    this.#mounts.delete(name)
-    this.#disk().removeFile(fileOf(name))
-  }
-
-  /** Writes what is not on disk yet. */
-  flush(): void {
-    for (const name of [...this.#unsaved.keys()]) this.#save(name)
-  }
-
-  /** Whether it was on disk. */
-  #keep(name: string, tree: FileTree): boolean {
-    const saved = this.#disk().readFile(fileOf(name))
-    if (saved !== null) restore(tree, unpack(saved) as readonly Saved[])
-    tree.onChange = () => {
-      if (!this.#unsaved.has(name))
-        this.#unsaved.set(
-          name,
-          setTimeout(() => this.#save(name), saveDelayMs)
-        )
-    }
-    return saved !== null
-  }
-
-  #save(name: string): void {
-    clearTimeout(this.#unsaved.get(name))
-    this.#unsaved.delete(name)
-    const tree = this.#mounts.get(name)?.tree
-    if (tree !== undefined) this.#disk().writeFile(fileOf(name), pack(savedOf(tree)))
   }
 }
 
-const fileOf = (name: string): string => `volume-${crypto.createHash('sha256').update(name).digest('hex').slice(0, 40)}`
+/** With its devices, and given to its group. */
+function furnished(mount: Mount, { devices = {}, group, groupAt, isProjected = false }: ShellVolume): Mount {
+  for (const [at, deviceBytes] of Object.entries(devices)) providedAt(mount, at, tree => deviceIn(tree, deviceBytes))
+  if (group !== undefined) giveTo(mount, group, isProjected, groupAt)
+  return mount
+}
 
 /** What a type of hostPath is here. */
 const kinds: Readonly<Record<string, readonly [kind: Inode['kind'] | Special, text: string]>> = {
@@ -221,44 +231,7 @@ function giveTo(mount: Mount, gid: number, isReadOnly: boolean, at = '/'): void 
   const top = viewOf(mount).spotOf(at)
   if (top === undefined) return
   for (const [, node] of walk(top.node)) {
-    node.gid = gid
-    if (node.kind === 'file') node.mode |= access
-    else if (node.kind === 'directory') node.mode |= access | 0o2110
+    const added = node.kind === 'link' ? 0 : node.kind === 'file' ? access : access | 0o2110
+    top.mount.tree.setAccess(node, { gid, mode: node.mode | added })
   }
-  top.mount.tree.touch(top.mount.tree.root)
-}
-
-// On disk ------------------------------------------------------------------------------------------------
-
-function savedOf(tree: FileTree): Saved[] {
-  const seen = new Map<Inode, string>()
-  return [...walk(tree.root)].map(([path, node]) => {
-    const { kind, mode, uid, gid, mtimeMs } = node
-    const { special, deviceBytes } = kind === 'file' ? node : {}
-    const device = { ...(special !== undefined && { special }), ...(deviceBytes !== undefined && { deviceBytes }) }
-    const line = { path, kind, mode, uid, gid, mtimeMs, ...device }
-    const sameAs = seen.get(node)
-    if (sameAs !== undefined) return { ...line, sameAs }
-    if (node.links > 1) seen.set(node, path)
-    return node.kind === 'directory' ? line : { ...line, content: node.kind === 'file' ? contentOf(node) : node.target }
-  })
-}
-
-function restore(tree: FileTree, saved: readonly Saved[]): void {
-  const nodes = new Map<string, Inode>([['', tree.root]])
-  for (const { path, kind, content, sameAs, ...facts } of saved) {
-    const node = nodes.get(sameAs ?? path) ?? made(tree, kind, content)
-    if (node !== tree.root) enterAt(tree, tree.root, path, node)
-    nodes.set(path, node)
-    Object.assign(node, facts)
-  }
-  for (const { path, mtimeMs } of saved) (nodes.get(path) as Inode).mtimeMs = mtimeMs
-}
-
-function made(tree: FileTree, kind: Inode['kind'], content: Saved['content'] = ''): Inode {
-  if (kind === 'directory') return tree.newDirectory(root, 0o755)
-  if (kind === 'link') return tree.newLink(root, String(content))
-  const file = tree.newFile(root, 0o644)
-  tree.write(file, typeof content === 'string' ? encoder.encode(content) : content, 'restored')
-  return file
 }

@@ -61,7 +61,7 @@ export const loadShell: PortLoader = async () => services => {
   let machine = ''
   const volumes = new ShellVolumes(
     () => services.clock.nowMs(),
-    () => services.journal(`${machine}/volumes`)
+    () => services.journal(`${machine}/volumes`).directory
   )
   return (owner, post) => {
     machine = machineOf(owner)
@@ -92,16 +92,17 @@ type Handlers = {
 }
 type NoticeHandlers = { [K in keyof Notices]: (ctx: Context<Notices>, state: undefined, ...body: Parameters<Notices[K]>) => unknown }
 
+const nothing = (): undefined => undefined
+const unfit = (fault: string | undefined): Refusal | undefined => (fault === undefined ? undefined : refuse('unfit', fault))
+
 function shellActor(shell: Shell, owner: string): AnyActor {
   const to = owner as Ref<ShellOwner>
   const talks = new ShellTalks(shell)
   const on: Handlers & NoticeHandlers = {
-    volume: (_, __, volume) => (shell.volumes.set(volume) ? undefined : refuse('overloaded', 'there are too many volumes')),
-    removeVolume: (_, __, { name }) => shell.volumes.remove(name),
-    provide(_, __, place) {
-      const fault = shell.volumes.set(place.volume) ? shell.volumes.provide(place) : 'there are too many volumes'
-      return fault === undefined ? undefined : refuse('unfit', fault)
-    },
+    volume: (ctx, _, volume) => shell.begin(ctx, shell.volumes.set(volume).then(nothing)),
+    openVolume: (ctx, _, volume) => shell.begin(ctx, shell.volumes.open(volume)),
+    removeVolume: (ctx, _, { name }) => shell.begin(ctx, shell.volumes.remove(name)),
+    provide: (ctx, _, place) => shell.begin(ctx, shell.volumes.provide(place).then(unfit)),
     provideSubPath: (ctx, _, place) => shell.begin(ctx, provideSubPath(shell.volumes, place)),
     measure: (_, __, { names }) => Object.fromEntries(names.map(name => [name, shell.volumes.get(name)?.tree.bytes ?? 0])),
     run: (ctx, _, run) => shell.reserve(run) ?? shell.begin(ctx, shell.run(run)),
@@ -331,7 +332,6 @@ class Shell implements TalksHost {
 
   close(): void {
     this.#closed = true
-    this.volumes.flush()
     for (const { process } of this.#runs.values()) process?.abandon()
     this.naps.end()
   }

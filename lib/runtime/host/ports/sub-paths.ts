@@ -48,8 +48,7 @@ type SubPath = Parameters<ShellProtocol['provideSubPath']>[0]
 
 /** As the port has it. */
 export async function provideSubPath(volumes: ShellVolumes, { volume, base, subPath }: SubPath): Promise<boolean> {
-  const mount = volumes.set(volume) ? volumes.get(volume.name) : undefined
-  if (mount === undefined) throw new Error('there are too many volumes')
+  const mount = await volumes.set(volume)
   if (await leadsOut(mount, base, subPath)) return false
   mountOf({ path: '/', volume: volume.name, subPath: path.join(base, subPath) }, volumes)
   return true

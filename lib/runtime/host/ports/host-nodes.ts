@@ -1,0 +1,284 @@
+// HostNodes: files, directories and links of this machine as inodes of a tree. They look at the disk when asked, and hold no content.
+//
+// Guarantee: the path of a node passes through no link. It is put together from plain names, each directory on it is checked when the
+// path is needed, and a file is opened without following a link. Links that are there are a container's to follow, in what it sees.
+// Node has no openat(2): a process of the host that swaps a directory between the check and its use is not kept out.
+
+import * as fs from 'node:fs'
+import { type Access, type DirectoryNode, FileFault, type FileNode, type Inode, type LinkNode, type Special } from './file-tree.js'
+
+/** What containers know of a file that the file itself need not say. */
+export interface Attributes extends Access {
+  readonly special?: Special | undefined
+  readonly deviceBytes?: number | undefined
+}
+
+/** All names of a file have the same. */
+export interface SharedInode {
+  readonly id: number
+  attributes: Attributes
+}
+
+/** Says which inode a file is that was found on disk. `known`: the one that had its name when it was last seen. */
+export type InodeFinder = (stats: fs.Stats, known: SharedInode | undefined) => SharedInode
+
+export type HostInode = HostFile | HostDirectory | HostLink
+
+const wholeBytesMax = 256 << 20 // Of a file that is read at once.
+export const depthMax = 128
+let idLast = 2 ** 40 // Beyond those of trees in memory.
+
+export const newInode = (attributes: Attributes): SharedInode => ({ id: ++idLast, attributes })
+
+export const isName = (name: string): boolean => name !== '' && name !== '.' && name !== '..' && !/[/\0]/.test(name)
+
+/** Tells what went wrong in the shell's terms, without a path of the host. */
+export function attempt<T>(what: string, act: () => T): T {
+  try {
+    return act()
+  } catch (error) {
+    throw faultOf(error, what)
+  }
+}
+
+export function faultOf(error: unknown, what: string): FileFault {
+  if (error instanceof FileFault) return error
+  const { code = 'EIO' } = error as NodeJS.ErrnoException
+  return new FileFault(code.startsWith('ERR_') ? 'EINVAL' : code, what)
+}
+
+/** Opens it, but not through a link, and does not wait if the host has put a pipe there. */
+export const openPlain = (at: string, flags: number): number => fs.openSync(at, flags | fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK)
+
+export function opened<T>(at: string, flags: number, use: (descriptor: number) => T): T {
+  const descriptor = openPlain(at, flags)
+  try {
+    return use(descriptor)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+const lstat = (at: string): fs.Stats | undefined => attempt('stat', () => fs.lstatSync(at, { throwIfNoEntry: false }))
+
+abstract class HostNode {
+  inode: SharedInode
+  /** Undefined: it is the top of its tree, or was removed. */
+  parent: HostDirectory | undefined
+  name = ''
+
+  constructor(inode: SharedInode) {
+    this.inode = inode
+  }
+
+  /** Where it is on this machine. Undefined: it is gone, or a directory above it is. */
+  get place(): string | undefined {
+    const home = this.parent?.home
+    return home === undefined ? undefined : `${home}/${this.name}`
+  }
+
+  get path(): string {
+    const { place } = this
+    if (place === undefined) throw new FileFault('ENOENT', `open '${this.name}'`)
+    return place
+  }
+
+  /** Its path in the tree, which is '' for the top. */
+  get inner(): string {
+    return this.parent === undefined ? '' : `${this.parent.inner}/${this.name}`
+  }
+
+  get stats(): fs.Stats | undefined {
+    const { place } = this
+    return place === undefined ? undefined : lstat(place)
+  }
+
+  get id(): number {
+    return this.inode.id
+  }
+
+  get mode(): number {
+    return this.inode.attributes.mode
+  }
+
+  get uid(): number {
+    return this.inode.attributes.uid
+  }
+
+  get gid(): number {
+    return this.inode.attributes.gid
+  }
+
+  get mtimeMs(): number {
+    return Math.round(this.stats?.mtimeMs ?? 0) // Times are set in seconds, with a rounding error.
+  }
+
+  get links(): number {
+    const { stats } = this
+    return stats?.isFile() === true ? stats.nlink : 1
+  }
+}
+
+export class HostFile extends HostNode implements FileNode {
+  readonly kind = 'file'
+
+  get special(): Special | undefined {
+    return this.inode.attributes.special
+  }
+
+  get size(): number {
+    return this.stats?.size ?? 0
+  }
+
+  get deviceBytes(): number | undefined {
+    const { special, deviceBytes } = this.inode.attributes
+    return special === 'block device' ? (deviceBytes ?? this.size) : undefined
+  }
+
+  get bytes(): Uint8Array {
+    const { size } = this
+    if (size > wholeBytesMax) throw new FileFault('EFBIG', `read '${this.name}' at once`)
+    return this.read(0, size)
+  }
+
+  read(offset: number, length: number): Uint8Array {
+    const readFrom = (descriptor: number): Uint8Array => {
+      const bytes = new Uint8Array(Math.max(0, Math.min(length, fs.fstatSync(descriptor).size - offset)))
+      let done = 0
+      for (let got = 1; got > 0 && done < bytes.length; done += got)
+        got = fs.readSync(descriptor, bytes, done, bytes.length - done, offset + done)
+      return bytes.subarray(0, done)
+    }
+    return attempt(`read '${this.name}'`, () => opened(this.path, fs.constants.O_RDONLY, readFrom))
+  }
+}
+
+export class HostLink extends HostNode implements LinkNode {
+  readonly kind = 'link'
+
+  get target(): string {
+    return attempt(`readlink '${this.name}'`, () => fs.readlinkSync(this.path))
+  }
+}
+
+export class HostDirectory extends HostNode implements DirectoryNode {
+  readonly kind = 'directory'
+  readonly entries: HostEntries
+  readonly #base: string | undefined
+
+  /** `base`: where the top of a tree is. */
+  constructor(inode: SharedInode, find: InodeFinder, base?: string) {
+    super(inode)
+    this.entries = new HostEntries(this, find)
+    this.#base = base
+  }
+
+  override get place(): string | undefined {
+    return this.#base ?? super.place
+  }
+
+  /** Its path, if a directory is still there. A whole tree that has gone is a failure, so that nobody takes it for empty. */
+  get home(): string | undefined {
+    const { place } = this
+    if (place !== undefined && lstat(place)?.isDirectory() === true) return place
+    if (this.#base !== undefined) throw new FileFault('EIO', 'the directory of the volume is gone')
+    return undefined
+  }
+
+  /** Where an entry of that name is, or would be. */
+  pathOf(name: string): string {
+    const { home } = this
+    if (home === undefined || !isName(name)) throw new FileFault(home === undefined ? 'ENOENT' : 'EINVAL', `open '${name}'`)
+    return `${home}/${name}`
+  }
+}
+
+/** What is in a directory now. A name keeps its node while its kind stays, since mounts stand over nodes. */
+class HostEntries extends Map<string, Inode> {
+  /** Those that were there when they were last looked for. */
+  readonly seen = new Map<string, HostInode>()
+  readonly #of: HostDirectory
+  readonly #find: InodeFinder
+
+  constructor(of: HostDirectory, find: InodeFinder) {
+    super()
+    this.#of = of
+    this.#find = find
+  }
+
+  override get(name: string): HostInode | undefined {
+    const { home } = this.#of
+    return home === undefined || !isName(name) ? undefined : this.found(name, lstat(`${home}/${name}`))
+  }
+
+  /** The node of what is on disk under that name. Sockets, pipes and devices have none: who reads them may wait for ever. */
+  found(name: string, stats: fs.Stats | undefined): HostInode | undefined {
+    const kind = stats && kindOf(stats)
+    const known = this.seen.get(name)
+    if (stats !== undefined && known !== undefined && known.kind === kind) {
+      known.inode = this.#find(stats, known.inode)
+      return known
+    }
+    this.forget(name)
+    if (stats === undefined || kind === undefined) return undefined
+    const inode = this.#find(stats, undefined)
+    const node = kind === 'file' ? new HostFile(inode) : kind === 'link' ? new HostLink(inode) : new HostDirectory(inode, this.#find)
+    this.adopt(name, node)
+    return node
+  }
+
+  adopt(name: string, node: HostInode): void {
+    node.parent?.entries.forget(node.name)
+    this.forget(name)
+    node.parent = this.#of
+    node.name = name
+    this.seen.set(name, node)
+  }
+
+  forget(name: string): void {
+    const node = this.seen.get(name)
+    if (node !== undefined) node.parent = undefined
+    this.seen.delete(name)
+  }
+
+  names(): readonly string[] {
+    const { home } = this.#of
+    return home === undefined ? [] : attempt(`scandir '${this.#of.name}'`, () => fs.readdirSync(home))
+  }
+
+  override has(name: string): boolean {
+    return this.get(name) !== undefined
+  }
+
+  override get size(): number {
+    return this.names().length
+  }
+
+  override *entries(): MapIterator<[string, Inode]> {
+    for (const name of this.names()) {
+      const node = this.get(name)
+      if (node !== undefined) yield [name, node]
+    }
+  }
+
+  override *keys(): MapIterator<string> {
+    for (const [name] of this.entries()) yield name
+  }
+
+  override *values(): MapIterator<Inode> {
+    for (const [, node] of this.entries()) yield node
+  }
+
+  override [Symbol.iterator](): MapIterator<[string, Inode]> {
+    return this.entries()
+  }
+}
+
+export const kindOf = (stats: fs.Stats): Inode['kind'] | undefined =>
+  stats.isFile() ? 'file' : stats.isDirectory() ? 'directory' : stats.isSymbolicLink() ? 'link' : undefined
+
+/** What belongs to the user who runs this program is root's in containers. */
+export function attributesOf({ mode, uid, gid }: fs.Stats): Attributes {
+  const isOwn = uid === process.getuid?.()
+  return { mode: mode & 0o7777, uid: isOwn ? 0 : uid, gid: isOwn ? 0 : gid }
+}

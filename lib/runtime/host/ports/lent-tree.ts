@@ -1,0 +1,52 @@
+// LentTree: a directory of this machine that somebody else looks after, such as a driver that has published a volume there.
+//
+// Owners and modes that containers give are known to all containers of the thread, and are not written to the files: that would take root.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { FileFault } from './file-tree.js'
+import { attributesOf, type HostInode, type InodeFinder, newInode, type SharedInode } from './host-nodes.js'
+import { type Change, HostTree } from './host-tree.js'
+
+const addedBytesMax = 100 * 2 ** 30 // The size of a volume is its driver's to enforce.
+const inodesMax = 65_536
+
+/** What containers have said of files, by device and inode. */
+const given = new Map<string, SharedInode>()
+
+const keyOf = ({ dev, ino }: fs.Stats): string => `${dev}:${ino}`
+
+const find: InodeFinder = (stats, known) => {
+  const said = given.get(keyOf(stats))
+  if (said !== undefined) return said
+  return known === undefined ? newInode(attributesOf(stats)) : { id: known.id, attributes: { ...known.attributes, ...attributesOf(stats) } }
+}
+
+class LentTree extends HostTree {
+  protected record(_change: Change, act: () => void): void {
+    act()
+  }
+
+  protected keep({ stats, inode }: HostInode): void {
+    if (stats === undefined) return
+    given.delete(keyOf(stats))
+    given.set(keyOf(stats), inode)
+    if (given.size > inodesMax) given.delete(given.keys().next().value as string)
+  }
+
+  protected removed(stats: fs.Stats): void {
+    if (!stats.isFile() || stats.nlink === 1) given.delete(keyOf(stats))
+  }
+}
+
+/** `place`: a directory; or a file, or a link to one, that a driver publishes as a block device. */
+export function lentTreeOf(place: string, nowMs: () => number): HostTree {
+  const at = fs.realpathSync(place)
+  if (fs.statSync(at).isDirectory()) return new LentTree(at, addedBytesMax, nowMs, find)
+  const tree = new LentTree(path.dirname(at), addedBytesMax, nowMs, find)
+  tree.only = path.basename(at)
+  const file = tree.root.entries.get(tree.only)
+  if (file?.kind !== 'file') throw new FileFault('EINVAL', place)
+  file.inode.attributes = { ...file.inode.attributes, special: 'block device' }
+  return tree
+}
