@@ -8,6 +8,7 @@ import { ask, type Context, type Failure, type Flow, type Outcome, open, type So
 import { type ApiList, type ApiObject, apiVersionOf, type DeleteOptions, type Json } from '../object/index.js'
 import type { ApiRef, ApiRequest, ApiResponse, Heads } from './api-protocol.js'
 import { BackOff } from './back-off.js'
+import type { OwnWrites } from './own-writes.js'
 import { type ObjectName, type Query, queryText, type Resource, resourcePath, resources } from './resource.js'
 import { type ApiError, failed, isStatus, ok, type Result, statusError, transportError } from './result.js'
 
@@ -19,6 +20,8 @@ export interface ApiClientOptions {
   readonly fieldManager?: string // Owner of the fields written; the server has a default.
   readonly timeoutMs?: number // Of a call with its retries.
   readonly attemptTimeoutMs?: number
+  /** Told of each answer to `create`, `update`, `patch` and `delete`. */
+  readonly writes?: OwnWrites
 }
 
 export interface CallOptions {
@@ -134,7 +137,8 @@ export class ApiClient {
   create<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: WriteOptions = {}): Flow<Result<T>> {
     const { namespace, name } = object.metadata
     const at = options.subresource === undefined ? { namespace } : { namespace, name }
-    return this.call('POST', resourcePath(resource, at, options.subresource) + this.#writeQuery(options), typed(resource, object), options)
+    const path = resourcePath(resource, at, options.subresource) + this.#writeQuery(options)
+    return this.#noted(resource, {}, options, this.call('POST', path, typed(resource, object), options))
   }
 
   /** Creates it, and does not say what it came to be. */
@@ -145,7 +149,8 @@ export class ApiClient {
 
   update<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: WriteOptions = {}): Flow<Result<T>> {
     const path = resourcePath(resource, object.metadata, options.subresource) + this.#writeQuery(options)
-    return this.call('PUT', path, options.subresource === 'scale' ? object : typed(resource, object), options)
+    const body = options.subresource === 'scale' ? object : typed(resource, object)
+    return this.#noted(resource, object.metadata, options, this.call('PUT', path, body, options))
   }
 
   updateStatus<T extends ApiObject>(resource: Resource<T>, object: Unstored<T>, options: CallOptions = {}): Flow<Result<T>> {
@@ -156,12 +161,20 @@ export class ApiClient {
     const type = options.type ?? 'merge'
     const query = { ...this.#query(options), force: type === 'apply' ? options.force : undefined }
     const path = resourcePath(resource, at, options.subresource) + queryText(query)
-    return this.call('PATCH', path, patch, { ...options, contentType: patchTypes[type] })
+    return this.#noted(resource, at, options, this.call('PATCH', path, patch, { ...options, contentType: patchTypes[type] }))
   }
 
   /** Answers the object if it is still there (finalizers, grace), otherwise a Status. */
-  delete(resource: Resource, at: ObjectName, deletion: DeleteOptions = {}, options: CallOptions = {}): Flow<Result<ApiObject | undefined>> {
-    return this.#delete(resourcePath(resource, at), deletion, options)
+  *delete(
+    resource: Resource,
+    at: ObjectName,
+    deletion: DeleteOptions = {},
+    options: CallOptions = {}
+  ): Flow<Result<ApiObject | undefined>> {
+    const result = yield* this.#delete(resourcePath(resource, at), deletion, options)
+    if (result.ok && (deletion.dryRun ?? []).length === 0) this.#noteEnd(resource, at, 'deleted')
+    else if (isMissing(result, resource, at)) this.#noteEnd(resource, at, 'missing')
+    return result
   }
 
   deleteCollection(resource: Resource, selection: ListOptions, deletion: DeleteOptions = {}): Flow<Result<ApiObject | undefined>> {
@@ -170,7 +183,7 @@ export class ApiClient {
   }
 
   /** Puts a pod on a node. `at` may carry the uid, so that another pod of the name is not bound. */
-  bind(at: ObjectName & { readonly uid?: string | undefined }, nodeName: string): Flow<Result<undefined>> {
+  bind(at: ObjectName, nodeName: string): Flow<Result<undefined>> {
     const { namespace, name, uid } = at
     const body = { apiVersion: 'v1', kind: 'Binding', metadata: { namespace, name, uid }, target: { kind: 'Node', name: nodeName } }
     return this.call('POST', resourcePath(resources.pods, at, 'binding'), body, { isBlind: true })
@@ -217,6 +230,19 @@ export class ApiClient {
     if (opened.ok) return ok({ source: opened.value, apiserver })
     if (isTransport(opened.error)) this.failedAt(apiserver)
     return failed(refusalError(opened.error))
+  }
+
+  *#noted<T extends ApiObject>(resource: Resource, at: ObjectName, options: WriteOptions, call: Flow<Result<T>>): Flow<Result<T>> {
+    const result = yield* call
+    if (options.dryRun === true) return result
+    if (result.ok && result.value?.kind === resource.kind) this.#options.writes?.note(resource, { is: 'stored', object: result.value })
+    else if (isMissing(result, resource, at)) this.#noteEnd(resource, at, 'missing')
+    return result
+  }
+
+  /** Only of an object that is named with its uid: another may have its name by now. */
+  #noteEnd(resource: Resource, { namespace = '', name = '', uid }: ObjectName, is: 'deleted' | 'missing'): void {
+    if (uid !== undefined) this.#options.writes?.note(resource, { is, metadata: { ...(namespace === '' ? {} : { namespace }), name, uid } })
   }
 
   *#exchange(request: ApiRequest, timeoutMs: number, isBlind: boolean): Flow<Result<unknown>> {
@@ -277,6 +303,12 @@ export class ApiClient {
 export type Unstored<T extends ApiObject> = Omit<T, 'apiVersion' | 'kind'> & Partial<Pick<ApiObject, 'apiVersion' | 'kind'>>
 
 const typed = (resource: Resource, object: object): object => ({ ...object, apiVersion: apiVersionOf(resource), kind: resource.kind })
+
+/** Admission may answer NotFound too, of a namespace for instance. */
+function isMissing(result: Result<unknown>, { plural }: Resource, { name }: ObjectName): boolean {
+  const details = result.ok || result.error.reason !== 'NotFound' ? undefined : result.error.status.details
+  return details?.kind === plural && details.name === name
+}
 
 const transportCodes: ReadonlySet<string> = new Set(['timeout', 'cancelled', 'overloaded', 'unreachable', 'down'])
 

@@ -29,6 +29,7 @@ export {
   type Written
 } from './kubelet-protocol.js'
 export { deepFreeze, type Indexer, indexers, type Lister, ObjectStore } from './object-store.js'
+export { OwnWrites } from './own-writes.js'
 export { Recorder, type RecorderOptions, referenceOf } from './recorder.js'
 export {
   groupResource,
@@ -45,6 +46,7 @@ export {
   isAlreadyExists,
   isConflict,
   isExpired,
+  isNamespaceTerminating,
   isNotFound,
   isStatus,
   ok,

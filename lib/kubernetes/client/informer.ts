@@ -96,6 +96,12 @@ export class Informer<T extends ApiObject> {
     return this.#failure
   }
 
+  /** Whether it is told of every change of every object of its kind. */
+  get isUnfiltered(): boolean {
+    const { namespace, labelSelector, fieldSelector, tiedOnly } = this.#options
+    return namespace === undefined && labelSelector === undefined && fieldSelector === undefined && tiedOnly !== true
+  }
+
   get resourceVersion(): string {
     return this.#revision
   }

@@ -64,6 +64,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
 export interface ObjectName {
   readonly namespace?: string | undefined
   readonly name?: string | undefined
+  readonly uid?: string | undefined
 }
 
 /** `deployments.apps`: one name for all versions of a resource. */

@@ -54,6 +54,10 @@ export const isNotFound = (result: Result<unknown>): boolean => !result.ok && re
 export const isConflict = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'Conflict'
 export const isAlreadyExists = (result: Result<unknown>): boolean => !result.ok && result.error.reason === 'AlreadyExists'
 
+/** Nothing can be created where everything is being deleted: controllers neither tell of it nor try again. */
+export const isNamespaceTerminating = ({ status }: ApiError): boolean =>
+  status.details?.causes?.some(({ reason }) => reason === 'NamespaceTerminating') === true
+
 /** The revision asked for is gone, whatever the server calls it: the client has to list again. */
 export const isExpired = (error: ApiError): boolean =>
   error.code === 410 || ['Expired', 'Gone', 'expired', 'gone', 'compacted'].includes(error.reason)

@@ -3,6 +3,8 @@
 //
 // Guarantee: a loop's `reconcile` is called for a key only when every informer that the scope requires has been whole once, never twice at
 // once for a key, and again (with back-off) until it says it is done. Controllers are level-triggered: the key is all they are told.
+// It is called for a key again only when those informers show what the controller had written by the end of the last call, so no
+// controller needs a memory of its own writes. In a loop with one worker this holds from each key to the next.
 // What holds a controller up is shown as its fact `problem`.
 
 import { type Clock, type Context, type Flow, type JoinProtocol, Joins, type Later } from '../../runtime/actor/index.js'
@@ -13,6 +15,7 @@ import {
   Informer,
   type InformerOptions,
   type Lister,
+  OwnWrites,
   type QueueOptions,
   Recorder,
   type Resource,
@@ -88,6 +91,8 @@ interface Loop extends LoopOptions {
   readonly workers: number
   readonly queue: WorkQueue
   active: number
+  /** Keys whose work is over, the oldest first. Each stays taken until the writes up to its mark are seen. */
+  readonly unseen: { readonly key: string; readonly mark: number }[]
 }
 
 const workersDefault = 5 // As kube-controller-manager's --concurrent-*-syncs.
@@ -99,6 +104,7 @@ export class ControllerScope {
   readonly client: ApiClient
   readonly options: ControllerOptions
   readonly #required: Informer<ApiObject>[] = []
+  readonly #writes: OwnWrites
   readonly #problems = new Problems()
   #shown = { text: '', dueMs: Number.POSITIVE_INFINITY }
   readonly #loops: Loop[] = []
@@ -110,7 +116,8 @@ export class ControllerScope {
     this.ctx = ctx
     this.options = options
     this.joins = new Joins(ctx, answer)
-    this.client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-controller-manager' })
+    this.#writes = new OwnWrites(ctx)
+    this.client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-controller-manager', writes: this.#writes })
     this.kinds = new KindMap(this.client)
   }
 
@@ -122,6 +129,7 @@ export class ControllerScope {
   informer<T extends ApiObject>(options: InformerOptions<T>): Informer<T> {
     const informer = this.optionalInformer(options)
     this.#required.push(informer as unknown as Informer<ApiObject>)
+    this.#writes.follow(informer as unknown as Informer<ApiObject>)
     return informer
   }
 
@@ -141,7 +149,7 @@ export class ControllerScope {
 
   loop(options: LoopOptions): WorkQueue {
     const queue = new WorkQueue(this.ctx, options)
-    this.#loops.push({ workers: workersDefault, ...options, queue, active: 0 })
+    this.#loops.push({ workers: workersDefault, ...options, queue, active: 0, unseen: [] })
     return queue
   }
 
@@ -168,11 +176,12 @@ export class ControllerScope {
   settled(): void {
     // Keys that are due are queued even if nobody is free to take them: `dueMs` is never in the past.
     for (const { queue } of this.#loops) queue.wake()
+    this.#writes.forgetSeen()
     this.#showProblems()
     if (!this.synced) return
     for (const loop of this.#loops) {
       for (; loop.active < loop.workers; ) {
-        const key = loop.queue.take()
+        const key = this.#take(loop)
         if (key === undefined) break
         loop.active++
         this.ctx.run(this.#work(loop, key))
@@ -181,7 +190,8 @@ export class ControllerScope {
   }
 
   dueMs(clock: Clock): number {
-    return Math.min(clock === 'real' ? this.#shown.dueMs : Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
+    const queuesMs = Math.min(Number.POSITIVE_INFINITY, ...this.#loops.map(({ queue }) => queue.dueMs(clock)))
+    return clock === 'real' ? Math.min(queuesMs, this.#shown.dueMs, this.#writes.dueMs) : queuesMs
   }
 
   /** Runs flows at once, each in its own, and waits for all of them. Answers in the order given. */
@@ -195,8 +205,14 @@ export class ControllerScope {
     this.#shown = now
   }
 
+  #take({ queue, unseen, workers }: Loop): string | undefined {
+    const first = unseen.findIndex(({ mark }) => !this.#writes.isSeen(mark))
+    for (const { key } of unseen.splice(0, first < 0 ? unseen.length : first)) queue.done(key)
+    return workers === 1 && unseen.length > 0 ? undefined : queue.take()
+  }
+
   *#work(loop: Loop, first: string): Flow<void> {
-    for (let key: string | undefined = first; key !== undefined; key = loop.queue.take()) {
+    for (let key: string | undefined = first; key !== undefined; key = this.#take(loop)) {
       let outcome: Reconciled
       try {
         outcome = yield* loop.reconcile(key)
@@ -206,7 +222,7 @@ export class ControllerScope {
         this.ctx.log('reconcile failed', { key, detail })
         outcome = 'retry'
       }
-      loop.queue.done(key)
+      loop.unseen.push({ key, mark: this.#writes.mark })
       this.#problems.note(key, typeof outcome === 'string' ? undefined : outcome.heldUp, this.ctx.nowMs)
       if (outcome === 'done') loop.queue.forget(key)
       else loop.queue.addRateLimited(key, 'real')

@@ -208,7 +208,8 @@ function serve(ctx: Ctx, history: History, request: ApiRequest): ApiResponse {
     return answer({ kind: 'Status', status: 'Success' })
   }
   const old = history.objects.get(key)
-  if (old === undefined) return status(404, 'NotFound', `${route.resource.plural} "${route.name}" not found`)
+  if (old === undefined)
+    return status(404, 'NotFound', `${route.resource.plural} "${route.name}" not found`, { kind: route.resource.plural, name: route.name })
   switch (method) {
     case 'GET':
       return answer(old)
@@ -260,7 +261,9 @@ function create(ctx: Ctx, history: History, route: Route, namespace: string | un
   const name = object.metadata.name ?? `${object.metadata.generateName}${history.revision}`
   const home = namespace === undefined ? undefined : history.objects.get(`/namespaces/${namespace}`)
   if (home?.metadata.deletionTimestamp !== undefined) {
-    return status(403, 'Forbidden', `unable to create new content in namespace ${namespace} because it is being terminated`)
+    return status(403, 'Forbidden', `unable to create new content in namespace ${namespace} because it is being terminated`, {
+      causes: [{ reason: 'NamespaceTerminating' }]
+    })
   }
   const key = `${collection}/${namespace === undefined ? '' : `${namespace}/`}${name}`
   if (history.objects.has(key)) return status(409, 'AlreadyExists', `${route.resource.plural} "${name}" already exists`)

@@ -54,8 +54,8 @@ export const controllerAnimals: readonly Animal[] = [
   {
     name: 'a controller forgets what it has just created',
     modelledOn: 'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), more pods than asked for, from a cache that was behind',
-    file: 'lib/kubernetes/controllers/pods/expectations.ts',
-    replace: [['    if (expected === undefined) return true\n', '    if (expected === undefined || nowMs >= 0) return true\n']],
+    file: 'lib/kubernetes/client/own-writes.ts',
+    replace: [['first.number <= mark', 'first.number < 0']],
     habitat: 'rollouts',
     caught: { seeds: 6, of: 12 },
     seedsMax: 12,

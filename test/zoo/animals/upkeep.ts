@@ -51,8 +51,8 @@ export const upkeepAnimals: readonly Animal[] = [
     name: 'a job does not wait for the pods it has made',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a Job: more pods than asked for, from a cache that was behind',
-    file: 'lib/kubernetes/controllers/job/job.ts',
-    replace: [['const caughtUp = this.#expectations.satisfied(key, this.#scope.ctx.nowMs)', 'const caughtUp = key.length > 0']],
+    file: 'lib/kubernetes/controllers/pods/owned-pods.ts',
+    replace: [['scope.informer(', "scope[options.kind === 'Job' ? 'optionalInformer' : 'informer']("]],
     habitat: 'works',
     caught: { seeds: 1, of: 3 },
     seedsMax: 20,
@@ -62,8 +62,8 @@ export const upkeepAnimals: readonly Animal[] = [
     name: 'a daemon set does not wait for the pods it has made',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a DaemonSet: two pods on a node, from a cache that was behind',
-    file: 'lib/kubernetes/controllers/daemon-set/daemon-set.ts',
-    replace: [['const caughtUp = this.#expectations.satisfied(key, this.#scope.ctx.nowMs)', 'const caughtUp = key.length > 0']],
+    file: 'lib/kubernetes/controllers/pods/owned-pods.ts',
+    replace: [['scope.informer(', "scope[options.kind === 'DaemonSet' ? 'optionalInformer' : 'informer']("]],
     habitat: 'works',
     caught: { seeds: 1, of: 3 },
     seedsMax: 20,

@@ -23,7 +23,6 @@ class CronJobController {
   readonly #queue
   readonly #cronJobs
   readonly #jobs
-  readonly #written = new Map<string, CronJob>() // What the informer may not show yet.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -51,16 +50,8 @@ class CronJobController {
     else this.#queue.addAfter(objectKey(cronJob.metadata), nextMs - this.#scope.ctx.clusterMs, 'cluster')
   }
 
-  #latest(key: string): CronJob | undefined {
-    const known = this.#cronJobs.store.get(key)
-    const written = this.#written.get(key)
-    const isNewer = written?.metadata.uid === known?.metadata.uid && revision(written) > revision(known)
-    if (!isNewer) this.#written.delete(key)
-    return isNewer ? written : known
-  }
-
   *#reconcile(key: string): Flow<Reconciled> {
-    const cronJob = this.#latest(key)
+    const cronJob = this.#cronJobs.store.get(key)
     if (cronJob === undefined) return 'done'
     const jobs = this.#jobs.store.byIndex('controller', cronJob.metadata.uid ?? '')
     for (const job of surplusJobs(cronJob, jobs)) yield* this.#delete(cronJob, job)
@@ -70,7 +61,7 @@ class CronJobController {
     for (const { type, reason, message } of notes) this.#recorder.event(cronJob, type, reason, message)
     if (nextMs !== undefined) this.#queue.addAfter(key, nextMs - this.#scope.ctx.clusterMs, 'cluster')
     const status = startMs === undefined ? seen : yield* this.#start(cronJob, seen, startMs)
-    return status !== undefined && (yield* this.#store(key, cronJob, status)) ? 'done' : 'retry'
+    return status !== undefined && (yield* this.#store(cronJob, status)) ? 'done' : 'retry'
   }
 
   /** What its Jobs have come to. Undefined: somebody could not be asked. */
@@ -145,15 +136,12 @@ class CronJobController {
     return deleted.ok
   }
 
-  *#store(key: string, cronJob: CronJob, status: Status): Flow<boolean> {
+  *#store(cronJob: CronJob, status: Status): Flow<boolean> {
     if (semanticEqual(status, cronJob.status)) return true
     const written = yield* this.#scope.client.updateStatus(resources.cronJobs, { ...cronJob, status })
-    if (written.ok) this.#written.set(key, written.value)
     return written.ok || written.error.reason === 'NotFound'
   }
 }
-
-const revision = (cronJob: CronJob | undefined): number => Number(cronJob?.metadata.resourceVersion ?? 0)
 
 const hasSchedule = ({ spec }: CronJob, { spec: other }: CronJob): boolean =>
   spec.schedule === other.schedule && spec.timeZone === other.timeZone

@@ -136,7 +136,7 @@ function planSurge(view: DaemonView, places: readonly Place[], maxSurge: number,
   return { create: [...create, ...candidates.slice(0, Math.max(0, maxSurge - surging))], remove }
 }
 
-export function daemonStatus(view: DaemonView, collisionCount: number | undefined, isWhole: boolean): DaemonSetStatus {
+export function daemonStatus(view: DaemonView, collisionCount: number | undefined): DaemonSetStatus {
   const { set, nodes, hash } = view
   const byNode = podsByNode(view)
   const status = {
@@ -162,7 +162,7 @@ export function daemonStatus(view: DaemonView, collisionCount: number | undefine
   }
   const { updatedNumberScheduled, numberAvailable, ...always } = status
   const numberUnavailable = status.desiredNumberScheduled - numberAvailable
-  const observedGeneration = isWhole ? set.metadata.generation : set.status?.observedGeneration
+  const observedGeneration = set.metadata.generation
   const optional = { updatedNumberScheduled, numberAvailable, numberUnavailable, observedGeneration, collisionCount }
   // Go leaves these out while they are zero.
   return { ...always, ...Object.fromEntries(Object.entries(optional).filter(([, value]) => (value ?? 0) !== 0)) }

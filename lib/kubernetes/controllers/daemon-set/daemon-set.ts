@@ -6,7 +6,6 @@ import type { DaemonSet, Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted, matchesLabels, objectKey, selectorOf, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { claim, planClaim } from '../pods/claim.js'
-import { Expectations } from '../pods/expectations.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { PodControl } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-state.js'
@@ -21,7 +20,6 @@ export const daemonSetController: ControllerDefinition = {
   start: scope => new DaemonSetController(scope)
 }
 
-const unreconciledMs = 1_000 // When expectations may have to be given up, look again.
 const burstPods = 250 // As upstream: pods created or deleted in one go.
 // A pod that its node turns away fails at once, and would again.
 const failedDelayMs = 1_000
@@ -36,7 +34,6 @@ interface Failures {
 class DaemonSetController {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
-  readonly #expectations = new Expectations()
   readonly #failures = new Map<string, Failures>()
   readonly #control
   readonly #queue
@@ -48,7 +45,7 @@ class DaemonSetController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('daemonset-controller')
-    this.#control = new PodControl(scope, this.#recorder, this.#expectations)
+    this.#control = new PodControl(scope, this.#recorder)
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#sets = scope.informer({ resource: resources.daemonSets, indexers: { namespace: indexers.namespace } })
     this.#nodes = scope.informer({ resource: resources.nodes })
@@ -57,8 +54,7 @@ class DaemonSetController {
       kind: 'DaemonSet',
       owners: this.#sets,
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels),
-      queue: this.#queue,
-      expectations: this.#expectations
+      queue: this.#queue
     })
     const enqueue = (set: DaemonSet): void => this.#queue.add(objectKey(set.metadata))
     const enqueueAll = (): void => {
@@ -70,10 +66,7 @@ class DaemonSetController {
 
   *#reconcile(key: string): Flow<Reconciled> {
     const set = this.#sets.store.get(key)
-    if (set === undefined) {
-      this.#expectations.forget(key)
-      return 'done'
-    }
+    if (set === undefined) return 'done'
     // Its revisions may be gone before its pods: nothing true can be said of it any more.
     if (isBeingDeleted(set)) return 'done'
     if (isVast(set)) {
@@ -85,12 +78,10 @@ class DaemonSetController {
     const newest = revisions === undefined ? undefined : yield* this.#history.current(set, revisions)
     if (revisions === undefined || newest === undefined) return 'retry'
     const hash = newest.revision.metadata.labels?.[hashLabel] ?? ''
-    const caughtUp = this.#expectations.satisfied(key, this.#scope.ctx.nowMs)
-    if (!caughtUp) this.#queue.addAfter(key, unreconciledMs, 'real')
     const view = yield* this.#look(set, hash)
     if (view === undefined) return 'retry'
-    const isDone = !caughtUp || (yield* this.#manage(view))
-    if (!(yield* this.#updateStatus(view, newest.collisionCount, caughtUp)) || !isDone) return 'retry'
+    const isDone = yield* this.#manage(view)
+    if (!(yield* this.#updateStatus(view, newest.collisionCount)) || !isDone) return 'retry'
     const live = new Set(view.pods.map(({ metadata }) => metadata.labels?.[hashLabel]))
     const old = revisions.filter(({ metadata }) => metadata.name !== newest.revision.metadata.name)
     const surplus = surplusRevisions(set, old, ({ metadata }) => live.has(metadata.labels?.[hashLabel]))
@@ -140,11 +131,11 @@ class DaemonSetController {
     return true
   }
 
-  *#updateStatus(view: DaemonView, collisionCount: number | undefined, isWhole: boolean): Flow<boolean> {
+  *#updateStatus(view: DaemonView, collisionCount: number | undefined): Flow<boolean> {
     const { set, pods, nowMs } = view
     const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAfter(objectKey(set.metadata), dueMs - nowMs, 'cluster')
-    const status = daemonStatus(view, collisionCount, isWhole)
+    const status = daemonStatus(view, collisionCount)
     const { conditions } = set.status ?? {}
     const next = conditions === undefined ? status : { ...status, conditions }
     if (semanticEqual(next, set.status)) return true

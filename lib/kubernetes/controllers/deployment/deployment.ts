@@ -69,17 +69,11 @@ class DeploymentController {
     const plan = planClaim(deployment, inNamespace)
     const owned = yield* claim(this.#scope, deployment, resources.deployments, resources.replicaSets, plan)
     if (owned === undefined) return 'retry'
-    const fresh = owned.map(one => this.#fresh(one))
-    const rollout = new Rollout(this.#scope, this.#recorder, this.#queue, deployment, fresh)
+    const rollout = new Rollout(this.#scope, this.#recorder, this.#queue, deployment, owned)
     if (isBeingDeleted(deployment)) return yield* rollout.syncStatusOnly()
     const podsGone = (replicaSets: readonly ReplicaSet[]): boolean => replicaSets.every(one => this.#isVacated(one))
     if (deployment.spec.strategy?.type === 'Recreate' && !this.#podsSynced(key)) return 'done'
     return yield* rollout.sync(podsGone)
-  }
-
-  #fresh(replicaSet: ReplicaSet): ReplicaSet {
-    const known = this.#replicaSets.store.get(objectKey(replicaSet.metadata))
-    return known !== undefined && Number(known.metadata.resourceVersion) > Number(replicaSet.metadata.resourceVersion) ? known : replicaSet
   }
 
   /** Whether no pod of that replica set runs any more, not even one that is being deleted. */

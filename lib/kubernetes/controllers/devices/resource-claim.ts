@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'
 import { type PodClaim, protection } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
-import { controllerOf, objectKey } from '../../object/index.js'
+import { objectKey } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { claimFor, planForClaim, planForPod } from './claim-plan.js'
 
@@ -15,20 +15,12 @@ export const resourceClaimController: ControllerDefinition = {
   start: scope => new ResourceClaimController(scope)
 }
 
-const unseenMaxMs = 60_000 // As upstream: by then the informer shows a claim, or it is gone.
-
-interface Unseen {
-  readonly claim: ResourceClaim
-  readonly sinceMs: number
-}
-
 class ResourceClaimController {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
   readonly #pods
   readonly #claims
   readonly #templates
-  readonly #unseen = new Map<string, Unseen>() // Made, and not shown by the informer yet: their names are generated, so no second one would fail.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -45,7 +37,6 @@ class ResourceClaimController {
     }
     this.#pods.addHandler({ add: look, update: (_old, pod) => look(pod), delete: look })
     const lookAtClaim = (claim: ResourceClaim): void => {
-      this.#unseen.delete(objectKey(claim.metadata))
       claims.add(objectKey(claim.metadata))
       for (const { name } of [...(claim.status?.reservedFor ?? []), ...(claim.metadata.ownerReferences ?? [])])
         pods.add(`${claim.metadata.namespace}/${name}`)
@@ -67,8 +58,8 @@ class ResourceClaimController {
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return 'done'
     const { namespace = '', uid = '' } = pod.metadata
     const plan = planForPod(pod, {
-      claim: name => this.#claims.store.get(`${namespace}/${name}`) ?? this.#unseen.get(`${namespace}/${name}`)?.claim,
-      own: [...this.#claims.store.byIndex('controller', uid), ...this.#unseenOf(uid)]
+      claim: name => this.#claims.store.get(`${namespace}/${name}`),
+      own: this.#claims.store.byIndex('controller', uid)
     })
     const named = { ...plan.name }
     for (const wanted of plan.make) {
@@ -93,18 +84,12 @@ class ResourceClaimController {
     return 'done'
   }
 
-  #unseenOf(uid: string): readonly ResourceClaim[] {
-    for (const [key, { sinceMs }] of this.#unseen) if (this.#scope.ctx.nowMs - sinceMs > unseenMaxMs) this.#unseen.delete(key)
-    return [...this.#unseen.values()].map(({ claim }) => claim).filter(claim => controllerOf(claim)?.uid === uid)
-  }
-
   *#make(pod: Pod, wanted: PodClaim): Flow<{ readonly name: string } | { readonly fault: string }> {
     const name = wanted.resourceClaimTemplateName ?? ''
     const template = this.#templates.store.get(`${pod.metadata.namespace}/${name}`)
     if (template === undefined)
       return { fault: `resource claim template "${name}": resourceclaimtemplate.resource.k8s.io "${name}" not found` }
     const made = yield* this.#scope.client.create(resources.resourceClaims, claimFor(pod, wanted, template))
-    if (made.ok) this.#unseen.set(objectKey(made.value.metadata), { claim: made.value, sinceMs: this.#scope.ctx.nowMs })
     return made.ok ? { name: made.value.metadata.name ?? '' } : { fault: `create ResourceClaim : ${made.error.message}` }
   }
 

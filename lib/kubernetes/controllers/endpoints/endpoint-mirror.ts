@@ -11,7 +11,7 @@ import type { ControllerDefinition, ControllerScope, Reconciled } from '../contr
 import { type AddressType, type DesiredGroup, managedByLabel, planSlices, serviceNameLabel } from './endpoint-plan.js'
 import { endpointsManagedByLabel, endpointsManager } from './endpoint-subsets.js'
 import { isOfServer } from './own-services.js'
-import { bySliceService, type SliceTraits, SliceWriter } from './slice-writer.js'
+import { bySliceService, removeSlices, type SliceTraits, serviceKeyOf, writeSlices } from './slice-writer.js'
 
 const mirrorManager = 'endpointslicemirroring-controller.k8s.io'
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror'
@@ -38,7 +38,7 @@ class EndpointMirror {
   readonly #endpoints
   readonly #services
   readonly #slices
-  readonly #writer
+  readonly #client
 
   constructor(scope: ControllerScope) {
     const queue = scope.loop({ reconcile: key => this.#reconcile(key) })
@@ -47,17 +47,16 @@ class EndpointMirror {
     this.#endpoints = scope.informer({ resource: resources.endpoints })
     this.#services = scope.informer({ resource: resources.services })
     this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: bySliceService } })
-    this.#writer = new SliceWriter(scope, this.#slices, queue)
+    this.#client = scope.client
     this.#endpoints.addHandler(handler)
     this.#services.addHandler(handler)
     const sliceChanged = (slice: EndpointSlice): void => {
-      if (slice.metadata.labels?.[managedByLabel] === mirrorManager) this.#writer.seen(slice)
+      if (slice.metadata.labels?.[managedByLabel] === mirrorManager) queue.add(serviceKeyOf(slice))
     }
     this.#slices.addHandler({ add: sliceChanged, update: (_, slice) => sliceChanged(slice), delete: sliceChanged })
   }
 
   *#reconcile(key: string): Flow<Reconciled> {
-    if (!this.#writer.isCurrent(key)) return 'done'
     const existing = this.#slices.store
       .byIndex('service', key)
       .filter(({ metadata }) => metadata.labels?.[managedByLabel] === mirrorManager)
@@ -65,8 +64,7 @@ class EndpointMirror {
     const service = this.#services.store.get(key)
     const isWanted = service !== undefined && Object.keys(service.spec.selector ?? {}).length === 0
     if (endpoints === undefined || isBeingDeleted(endpoints) || !isWanted || !isMirrored(endpoints)) {
-      this.#writer.forget(key)
-      return (yield* this.#writer.remove(existing)) ? 'done' : 'retry'
+      return (yield* removeSlices(this.#client, existing)).length === 0 ? 'done' : 'retry'
     }
     let settled = true
     for (const type of ['IPv4', 'IPv6'] as const) {
@@ -74,7 +72,7 @@ class EndpointMirror {
       const groups = mirroredGroups(endpoints.subsets ?? [], type)
       // Without any address there is no slice, not even an empty one.
       const plan = groups.length === 0 ? { create: [], update: [], remove: slices } : planSlices(groups, slices, endpointsPerSliceMax)
-      if (!(yield* this.#writer.write(plan, slices, type, traitsOf(endpoints)))) settled = false
+      if ((yield* writeSlices(this.#client, plan, slices, type, traitsOf(endpoints))).length > 0) settled = false
     }
     return settled ? 'done' : 'retry'
   }

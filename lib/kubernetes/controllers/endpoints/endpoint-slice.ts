@@ -22,7 +22,7 @@ import {
 } from './endpoint-plan.js'
 import { endpointSubsets, endpointsManagedByLabel, endpointsManager, overCapacityAnnotation } from './endpoint-subsets.js'
 import { isOfServer } from './own-services.js'
-import { bySliceService, type SliceTraits, SliceWriter } from './slice-writer.js'
+import { bySliceService, removeSlices, type SliceTraits, serviceKeyOf, writeSlices } from './slice-writer.js'
 import { wantsZoneHints, zoneShares, zonesOf } from './zone-hints.js'
 
 export const endpointSliceController: ControllerDefinition = {
@@ -46,7 +46,6 @@ class EndpointSliceController {
   readonly #nodes
   readonly #sliceQueue
   readonly #endpointsQueue
-  readonly #writer
   readonly #recorder
   #zones: ReadonlyMap<string, number> | undefined
 
@@ -58,7 +57,6 @@ class EndpointSliceController {
     this.#services = scope.informer({ resource: resources.services, indexers: { namespace: indexers.namespace } })
     this.#pods = scope.informer({ resource: resources.pods, indexers: { namespace: indexers.namespace } })
     this.#slices = scope.informer({ resource: resources.endpointSlices, indexers: { service: bySliceService } })
-    this.#writer = new SliceWriter(scope, this.#slices, this.#sliceQueue)
     this.#endpoints = scope.informer({ resource: resources.endpoints })
     this.#nodes = scope.informer({ resource: resources.nodes })
     this.#services.addHandler({
@@ -85,7 +83,7 @@ class EndpointSliceController {
       delete: () => this.#zonesChanged()
     })
     const sliceChanged = (slice: EndpointSlice): void => {
-      if (slice.metadata.labels?.[managedByLabel] === sliceManager) this.#writer.seen(slice)
+      if (slice.metadata.labels?.[managedByLabel] === sliceManager) this.#sliceQueue.add(serviceKeyOf(slice))
     }
     this.#slices.addHandler({ add: sliceChanged, update: (_, slice) => sliceChanged(slice), delete: sliceChanged })
     this.#endpoints.addHandler({
@@ -136,28 +134,37 @@ class EndpointSliceController {
 
   *#reconcileSlices(key: string): Flow<Reconciled> {
     const service = this.#services.store.get(key)
-    if (service === undefined) {
-      this.#writer.forget(key)
-      return 'done'
-    }
+    if (service === undefined) return 'done'
     const pods = this.#selected(service)
     if (pods === undefined) return 'done'
     const own = this.#slices.store.byIndex('service', key).filter(({ metadata }) => metadata.labels?.[managedByLabel] === sliceManager)
-    if (!this.#writer.isCurrent(key)) return 'done'
     const types = addressTypesOf(service)
     // Those of a service of that name that was before go with it: the garbage collector is about to delete them.
     const isUsable = ({ addressType, metadata }: EndpointSlice): boolean =>
       types.includes(addressType as AddressType) && metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) === true
     const traits = this.#traitsOf(service)
-    let settled = true
+    const { client } = this.#scope
+    const faults: string[] = []
     for (const type of types) {
       const slices = own.filter(slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice))
       const groups = desiredEndpoints(service, pods, name => this.#nodes.store.get(name), type)
       const plan = planSlices(this.#hinted(service, groups, slices, type), slices, this.#scope.options.endpointsPerSliceMax)
-      if (!(yield* this.#writer.write(plan, slices, type, traits))) settled = false
+      faults.push(...(yield* writeSlices(client, plan, slices, type, traits)))
     }
-    if (!(yield* this.#writer.remove(own.filter(one => !isUsable(one))))) settled = false
-    return settled ? 'done' : 'retry'
+    faults.push(
+      ...(yield* removeSlices(
+        client,
+        own.filter(one => !isUsable(one))
+      ))
+    )
+    if (faults.length === 0) return 'done'
+    this.#recorder.event(
+      service,
+      'Warning',
+      'FailedToUpdateEndpointSlices',
+      `Error updating Endpoint Slices for Service ${key}: ${faults[0]}`
+    )
+    return 'retry'
   }
 
   #hinted(service: Service, groups: DesiredGroup[], slices: readonly EndpointSlice[], type: AddressType): readonly DesiredGroup[] {

@@ -38,12 +38,10 @@ export interface JobIndexes {
   readonly awaited: ReadonlyMap<number, Pod>
 }
 
-/** `released`: uids of pods that lost the finalizer, though the informer does not show it yet. */
-export function lookAtJob(job: Job, pods: readonly Pod[], released: ReadonlySet<string>): JobLook {
+export function lookAtJob(job: Job, pods: readonly Pod[]): JobLook {
   const { status = {} } = job
   const { succeeded: notedSucceeded = [], failed: notedFailed = [] } = status.uncountedTerminatedPods ?? {}
-  const isTracked = (pod: Pod): boolean => hasFinalizer(pod) && !released.has(uidOf(pod))
-  const valid = pods.filter(pod => isTracked(pod) && (!isIndexed(job) || indexOf(pod, job) !== undefined))
+  const valid = pods.filter(pod => hasFinalizer(pod) && (!isIndexed(job) || indexOf(pod, job) !== undefined))
   const newSucceeded = valid.filter(pod => hasSucceeded(pod) && !notedSucceeded.includes(uidOf(pod)))
   const newFailed = valid.filter(pod => hasFailed(pod, job) && !notedFailed.includes(uidOf(pod)))
   const active = pods.filter(isPodActive)
@@ -54,7 +52,7 @@ export function lookAtJob(job: Job, pods: readonly Pod[], released: ReadonlySet<
     active,
     terminating: pods.filter(isPodTerminating),
     ready: active.filter(isPodReady).length,
-    tracked: new Set(pods.filter(isTracked).map(uidOf)),
+    tracked: new Set(pods.filter(hasFinalizer).map(uidOf)),
     newSucceeded,
     newFailed,
     succeeded:

@@ -16,7 +16,6 @@ import {
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { claim, planClaim } from '../pods/claim.js'
-import { Expectations } from '../pods/expectations.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type Failure, PodControl } from '../pods/pod-control.js'
 import { isPodReady } from '../pods/pod-state.js'
@@ -34,7 +33,6 @@ export const jobController: ControllerDefinition = {
   start: scope => new JobController(scope)
 }
 
-const unreconciledMs = 1_000 // When expectations may have to be given up, look again.
 const ownName = 'kubernetes.io/job-controller'
 
 /** What was done with pods in one look; counts that the informer shows later. */
@@ -50,9 +48,7 @@ const nothing: Managed = { created: 0, removed: 0, readyRemoved: 0 }
 class JobController {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
-  readonly #expectations = new Expectations()
   readonly #records = new Map<string, FailureRecord>()
-  readonly #released = new Map<string, Set<string>>() // By job: uids of pods that lost the finalizer.
   readonly #control
   readonly #queue
   readonly #orphans
@@ -62,7 +58,7 @@ class JobController {
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('job-controller')
-    this.#control = new PodControl(scope, this.#recorder, this.#expectations)
+    this.#control = new PodControl(scope, this.#recorder)
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#orphans = scope.loop({ reconcile: key => this.#letGo(key) })
     this.#jobs = scope.informer({ resource: resources.jobs, indexers: { namespace: indexers.namespace } })
@@ -70,8 +66,7 @@ class JobController {
       kind: 'Job',
       owners: this.#jobs,
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector ?? {}), pod.metadata.labels),
-      queue: this.#queue,
-      expectations: this.#expectations
+      queue: this.#queue
     })
     const orphaned = (pod: Pod): void => {
       if (this.#isOrphan(pod)) this.#orphans.add(objectKey(pod.metadata))
@@ -85,16 +80,10 @@ class JobController {
       add: changed,
       update: (_, job) => changed(job),
       delete: job => {
-        this.#forget(objectKey(job.metadata))
+        this.#records.delete(objectKey(job.metadata))
         this.#orphanPods(job)
       }
     })
-  }
-
-  #forget(key: string): void {
-    this.#expectations.forget(key)
-    this.#records.delete(key)
-    this.#released.delete(key)
   }
 
   // Pods whose Job does not count them any more lose the finalizer -----------------------------------
@@ -121,8 +110,7 @@ class JobController {
     if (!hasFinalizer(pod)) return true
     const patch = { metadata: { uid: pod.metadata.uid, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } }
     const result = yield* this.#scope.client.patch(resources.pods, pod.metadata, patch, { type: 'strategic' })
-    // 422: another pod has that name now.
-    return result.ok || result.error.reason === 'NotFound' || result.error.reason === 'Invalid'
+    return result.ok || result.error.reason === 'NotFound'
   }
 
   // Reconciling -------------------------------------------------------------------------------------
@@ -130,12 +118,10 @@ class JobController {
   *#reconcile(key: string): Flow<Reconciled> {
     const known = this.#jobs.store.get(key)
     if (known === undefined || isJobFinished(known)) {
-      this.#forget(key)
+      this.#records.delete(key)
       return 'done'
     }
     if (!isOurs(known)) return 'done'
-    const caughtUp = this.#expectations.satisfied(key, this.#scope.ctx.nowMs)
-    if (!caughtUp) this.#queue.addAfter(key, unreconciledMs, 'real')
     const selected = { ...known, spec: { ...known.spec, selector: known.spec.selector ?? {} } }
     const plan = planClaim(selected, this.#pods.inNamespaceOf(known))
     const pods = yield* claim(this.#scope, known, resources.jobs, resources.pods, plan, [trackingFinalizer])
@@ -143,19 +129,11 @@ class JobController {
     const nowMs = this.#scope.ctx.clusterMs
     const startTime = known.status?.startTime ?? (isSuspended(known) ? undefined : formatTime(nowMs))
     const job = startTime === undefined ? known : { ...known, status: { ...known.status, startTime } }
-    return yield* this.#sync(known, lookAtJob(job, pods, this.#releasedOf(key, pods)), caughtUp)
-  }
-
-  /** Those that the informer still shows with the finalizer; the others need not be remembered. */
-  #releasedOf(key: string, pods: readonly Pod[]): ReadonlySet<string> {
-    const released = this.#released.get(key) ?? new Set()
-    const left = new Set(pods.filter(pod => hasFinalizer(pod) && released.has(uidOf(pod))).map(uidOf))
-    this.#released.set(key, left)
-    return left
+    return yield* this.#sync(known, lookAtJob(job, pods))
   }
 
   /** `stored`: the Job as the server has it; that of the look may have begun just now. */
-  *#sync(stored: Job, look: JobLook, caughtUp: boolean): Flow<Reconciled> {
+  *#sync(stored: Job, look: JobLook): Flow<Reconciled> {
     const { ctx } = this.#scope
     const { job, active } = look
     const key = objectKey(job.metadata)
@@ -165,12 +143,12 @@ class JobController {
     let suspension: JobStatus = {}
     if (end !== undefined) {
       managed = yield* this.#remove(job, active)
-      // Not over yet: there are pods that the informer does not show, or that could not be deleted.
-      if (managed.removed !== active.length || !caughtUp) end = undefined
+      // Not over yet: some pods could not be deleted.
+      if (managed.removed !== active.length) end = undefined
     } else {
       const dueMs = deadlineMs(job)
       if (dueMs < Number.POSITIVE_INFINITY) this.#queue.addAfter(key, dueMs - ctx.clusterMs, 'cluster')
-      const isManaged = caughtUp && !isBeingDeleted(job)
+      const isManaged = !isBeingDeleted(job)
       if (isManaged) managed = yield* this.#manage(key, look, record)
       if (isComplete(look, active.length + managed.created - managed.removed)) {
         end = jobCondition('SuccessCriteriaMet', 'CompletionsReached', 'Reached expected number of succeeded pods', ctx.clusterMs)
@@ -234,11 +212,7 @@ class JobController {
     else this.#records.set(key, record)
     const released = yield* this.#scope.all(noted.release.map(pod => this.#release(pod)))
     const tracked = new Set(look.tracked)
-    for (const [index, pod] of noted.release.entries()) {
-      if (released[index] !== true) continue
-      tracked.delete(uidOf(pod))
-      this.#released.get(key)?.add(uidOf(pod))
-    }
+    for (const [index, pod] of noted.release.entries()) if (released[index] === true) tracked.delete(uidOf(pod))
     const counted = settleNoted(noted.status, tracked)
     const finished = noted.isFull ? undefined : finishJob(counted, noted.end, this.#scope.ctx.clusterMs)
     job = yield* this.#store(job, finished ?? counted)

@@ -7,7 +7,7 @@ import { addressIn } from '../../../runtime/ports/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { LoadBalancerStatus, Service } from '../../kinds/index.js'
-import { isBeingDeleted, objectKey } from '../../object/index.js'
+import { isBeingDeleted } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import { isOfServer } from '../endpoints/own-services.js'
 
@@ -32,7 +32,6 @@ class ServiceController {
   readonly #scope: ControllerScope
   readonly #recorder
   readonly #services
-  readonly #given = new Map<string, Service>() // What the informer may not show yet.
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
@@ -50,7 +49,7 @@ class ServiceController {
     if (loadBalancerClass !== undefined || known.length > 0) return 'done'
     this.#recorder.event(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer')
     const prefixes = ipFamilies.flatMap(family => balancerPrefixes.find(prefix => familyOf(prefix) === family) ?? [])
-    const addresses = prefixes.map(prefix => freeAddress(prefix, service, this.#all()))
+    const addresses = prefixes.map(prefix => freeAddress(prefix, service, this.#services.store.values()))
     if (addresses.includes(undefined)) {
       this.#recorder.event(
         service,
@@ -62,18 +61,8 @@ class ServiceController {
     }
     const ingress = addresses.map(ip => ({ ip: ip as string, ipMode: 'VIP' }))
     const outcome = yield* this.#write(service, ingress)
-    if (outcome === 'done') this.#given.set(objectKey(service.metadata), { ...service, status: { loadBalancer: { ingress } } })
     if (outcome === 'done') this.#recorder.event(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer')
     return outcome
-  }
-
-  #all(): readonly Service[] {
-    const { store } = this.#services
-    for (const key of this.#given.keys()) {
-      const seen = store.get(key)
-      if (seen === undefined || seen.status?.loadBalancer?.ingress !== undefined) this.#given.delete(key)
-    }
-    return [...store.values(), ...this.#given.values()]
   }
 
   *#write(service: Service, ingress: NonNullable<LoadBalancerStatus['ingress']>): Flow<Reconciled> {

@@ -13,6 +13,7 @@ const rangeAt: Readonly<Record<IpFamily, (index: number) => string>> = {
   IPv6: index => (index === 0 ? 'fd00:10:245::/64' : `fd00:10:245:${index.toString(16)}::/64`)
 }
 const ranges = 256
+const triesMax = 3 // As upstream.
 
 /** The lowest that no node has. Undefined: all are taken. */
 export function freeRange(nodes: Iterable<Node>, family: IpFamily): string | undefined {
@@ -22,31 +23,28 @@ export function freeRange(nodes: Iterable<Node>, family: IpFamily): string | und
 
 export function keepRanges(scope: ControllerScope, nodes: Informer<Node>): void {
   const recorder = scope.recorder('cidrAllocator')
-  const given = new Map<string, readonly string[]>() // By node: what the informer may not show yet.
   const queue = scope.loop({
     workers: 1, // No two get the same.
     *reconcile(name) {
       const node = nodes.store.get(name)
       if (node === undefined || hasRange(node) || isBeingDeleted(node)) return 'done'
-      const others = [...given].map(
-        ([other, podCIDRs]): Node => ({ ...node, metadata: { name: other }, spec: { podCIDRs: [...podCIDRs] } })
-      )
-      const free = (family: IpFamily): string | undefined => freeRange([...nodes.store.values(), ...others], family)
-      const podCIDRs = given.get(name) ?? scope.options.nodeRangeFamilies.map(free)
+      const podCIDRs = scope.options.nodeRangeFamilies.map(family => freeRange(nodes.store.values(), family))
       if (!podCIDRs.every(range => range !== undefined)) {
         recorder.event(node, 'Normal', 'CIDRNotAvailable', `Node ${name} status is now: CIDRNotAvailable`)
         return 'retry'
       }
-      given.set(name, podCIDRs)
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR: podCIDRs[0], podCIDRs } }
-      return doneIf(yield* scope.client.patch(resources.nodes, { name }, patch, { type: 'strategic' }), 'Invalid', 'Conflict')
+      // A patch that may have happened is sent again before another node can get the range.
+      for (let tries = 1; ; tries++) {
+        const result = yield* scope.client.patch(resources.nodes, node.metadata, patch, { type: 'strategic' })
+        if (result.ok || result.error.definite || tries === triesMax) return doneIf(result, 'Invalid', 'Conflict')
+      }
     }
   })
   const look = (node: Node): void => {
-    if (hasRange(node)) given.delete(node.metadata.name ?? '')
-    else queue.add(node.metadata.name ?? '')
+    if (!hasRange(node)) queue.add(node.metadata.name ?? '')
   }
-  nodes.addHandler({ add: look, update: (_, node) => look(node), delete: ({ metadata }) => void given.delete(metadata.name ?? '') })
+  nodes.addHandler({ add: look, update: (_, node) => look(node) })
 }
 
 const hasRange = ({ spec }: Node): boolean => (spec?.podCIDR ?? '') !== ''

@@ -1,14 +1,12 @@
 // PodControl: creates and deletes the pods of a workload, many at once, and tells of it by events on their owner.
 //
-// Guarantee: what is begun is expected first, so that an informer that lies behind does not make a controller do it again. Creations start
-// slowly: the next batch is twice as large, and comes only after a success (upstream's slowStartBatch).
+// Creations start slowly: the next batch is twice as large, and comes only after a success (upstream's slowStartBatch).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Recorder, resources } from '../../client/index.js'
+import { type ApiError, isNamespaceTerminating, type Recorder, resources } from '../../client/index.js'
 import type { Pod, PodTemplateSpec } from '../../kinds/index.js'
-import { type ApiObject, controllerReference, generateName, type ObjectMeta, objectKey } from '../../object/index.js'
+import { type ApiObject, controllerReference, type ObjectMeta, objectKey } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
-import type { Expectations } from './expectations.js'
 
 export interface Failure {
   readonly reason: 'FailedCreate' | 'FailedDelete'
@@ -29,70 +27,55 @@ export interface NewPod {
 export class PodControl {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
-  readonly #expectations: Expectations
 
-  constructor(scope: ControllerScope, recorder: Recorder, expectations: Expectations) {
+  constructor(scope: ControllerScope, recorder: Recorder) {
     this.#scope = scope
     this.#recorder = recorder
-    this.#expectations = expectations
   }
 
-  /** `compose(index)` makes the pod; it gets a name from its `generateName` unless it has one. */
+  /** `compose(index)` makes the pod. The server names it, after mutating admission has seen it without a name. */
   *create(owner: ApiObject, count: number, compose: (index: number) => NewPod): Flow<Controlled> {
-    const key = objectKey(owner.metadata)
-    this.#expectations.expectCreations(key, count, this.#scope.ctx.nowMs)
     let started = 0
     for (const size of slowStart(count)) {
       const first = started
-      const flows = Array.from({ length: size }, (_, index) => this.#createOne(key, owner, compose(first + index)))
+      const flows = Array.from({ length: size }, (_, index) => this.#createOne(owner, compose(first + index)))
       started += size
-      const faults = (yield* this.#scope.all(flows)).filter(fault => fault !== undefined)
-      if (faults.length === 0) continue
-      for (let skipped = started; skipped < count; skipped++) this.#expectations.creationObserved(key)
-      const made = { count: started - faults.length }
-      // Nothing can be created where everything is being deleted: no failure, no retry (upstream's NamespaceTerminatingCause).
-      if (faults[0]?.includes('being terminated')) return made
-      return { ...made, failure: { reason: 'FailedCreate', message: faults[0] as string } }
+      const errors = (yield* this.#scope.all(flows)).filter(error => error !== undefined)
+      if (errors[0] === undefined) continue
+      const made = { count: started - errors.length }
+      return isNamespaceTerminating(errors[0]) ? made : { ...made, failure: { reason: 'FailedCreate', message: errors[0].message } }
     }
     return { count }
   }
 
   /** Deletes exactly these pods, not others of their names. */
   *remove(owner: ApiObject, pods: readonly Pod[]): Flow<Controlled> {
-    const key = objectKey(owner.metadata)
-    for (const pod of pods) this.#expectations.expectDeletion(key, pod.metadata.uid ?? '', this.#scope.ctx.nowMs)
-    const faults = yield* this.#scope.all(pods.map(pod => this.#removeOne(key, owner, pod)))
-    const failed = faults.filter(fault => fault !== undefined)
-    const count = pods.length - failed.length
-    return failed[0] === undefined ? { count } : { count, failure: { reason: 'FailedDelete', message: failed[0] } }
+    const errors = (yield* this.#scope.all(pods.map(pod => this.#removeOne(owner, pod)))).filter(error => error !== undefined)
+    const count = pods.length - errors.length
+    if (errors[0] === undefined) return { count }
+    return { count, failure: { reason: 'FailedDelete', message: `unable to delete pods: ${errors[0].message}` } }
   }
 
-  *#createOne(key: string, owner: ApiObject, pod: NewPod): Flow<string | undefined> {
+  *#createOne(owner: ApiObject, pod: NewPod): Flow<ApiError | undefined> {
     const { ctx, client } = this.#scope
-    const name = pod.metadata.name ?? generateName(pod.metadata.generateName ?? '', () => ctx.random())
-    const result = yield* client.create(resources.pods, { ...pod, metadata: { ...pod.metadata, name } })
+    const result = yield* client.create(resources.pods, pod)
     if (result.ok) {
-      this.#recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${name}`)
+      this.#recorder.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${result.value.metadata.name}`)
       return undefined
     }
-    // After a failure that may have happened, the pod may still show; the expectation is given up anyway, as upstream does.
-    if (!result.error.definite) ctx.log('creation in doubt', { owner: key, pod: name })
-    this.#expectations.creationObserved(key)
-    this.#recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${result.error.message}`)
-    return result.error.message
+    const { error } = result
+    // Such a pod may still show, and be one too many for a moment, as upstream's.
+    if (!error.definite) ctx.log('creation in doubt', { owner: objectKey(owner.metadata) })
+    if (!isNamespaceTerminating(error)) this.#recorder.event(owner, 'Warning', 'FailedCreate', `Error creating: ${error.message}`)
+    return error
   }
 
-  *#removeOne(key: string, owner: ApiObject, pod: Pod): Flow<string | undefined> {
-    const uid = pod.metadata.uid ?? ''
-    const result = yield* this.#scope.client.delete(resources.pods, pod.metadata, { preconditions: { uid } })
-    if (result.ok) {
-      this.#recorder.event(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${pod.metadata.name}`)
-      return undefined
-    }
-    this.#expectations.deletionObserved(key, uid)
-    if (result.error.reason === 'NotFound') return undefined
+  *#removeOne(owner: ApiObject, { metadata }: Pod): Flow<ApiError | undefined> {
+    const result = yield* this.#scope.client.delete(resources.pods, metadata, { preconditions: { uid: metadata.uid ?? '' } })
+    if (result.ok) this.#recorder.event(owner, 'Normal', 'SuccessfulDelete', `Deleted pod: ${metadata.name}`)
+    if (result.ok || result.error.reason === 'NotFound') return undefined
     this.#recorder.event(owner, 'Warning', 'FailedDelete', `Error deleting: ${result.error.message}`)
-    return result.error.message
+    return result.error
   }
 }
 

@@ -7,7 +7,6 @@ import type { Pod, ReplicaSet, ReplicationController } from '../../kinds/index.j
 import { type ApiObject, controllerOf, formatTime, isBeingDeleted, objectKey, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { claim, planClaim } from '../pods/claim.js'
-import { Expectations } from '../pods/expectations.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import { type Failure, PodControl, podOf } from '../pods/pod-control.js'
 import { isPodActive, nextAvailableMs } from '../pods/pod-state.js'
@@ -38,12 +37,9 @@ interface Keeping<T extends ApiObject> {
   readonly view: (object: T) => ReplicaSet
 }
 
-const unreconciledMs = 1_000 // When expectations may have to be given up, look again.
-
 class ReplicasController<T extends ApiObject> {
   readonly #scope: ControllerScope
   readonly #keeping: Keeping<T>
-  readonly #expectations = new Expectations()
   readonly #control
   readonly #owners
   readonly #pods
@@ -53,45 +49,28 @@ class ReplicasController<T extends ApiObject> {
     this.#scope = scope
     this.#keeping = keeping
     const { component, resource, view } = keeping
-    this.#control = new PodControl(scope, scope.recorder(component), this.#expectations)
+    this.#control = new PodControl(scope, scope.recorder(component))
     this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
     this.#owners = scope.informer<T>({ resource, indexers: { namespace: indexers.namespace, controller: indexers.controller } })
     this.#pods = new OwnedPods<T>(scope, {
       kind: resource.kind,
       owners: this.#owners,
       selects: (owner, pod) => selects(view(owner), pod),
-      queue: this.#queue,
-      expectations: this.#expectations
+      queue: this.#queue
     })
-    this.#owners.addHandler({
-      add: owner => this.#queue.add(objectKey(owner.metadata)),
-      update: (_, owner) => this.#queue.add(objectKey(owner.metadata)),
-      delete: owner => {
-        this.#expectations.forget(objectKey(owner.metadata))
-        this.#queue.add(objectKey(owner.metadata))
-      }
-    })
+    const enqueue = ({ metadata }: T): void => this.#queue.add(objectKey(metadata))
+    this.#owners.addHandler({ add: enqueue, update: (_, owner) => enqueue(owner) })
   }
 
   *#reconcile(key: string): Flow<Reconciled> {
-    const { ctx } = this.#scope
     const owner = this.#owners.store.get(key)
-    if (owner === undefined) {
-      this.#expectations.forget(key)
-      return 'done'
-    }
+    if (owner === undefined) return 'done'
     const replicaSet = this.#keeping.view(owner)
-    const caughtUp = this.#expectations.satisfied(key, ctx.nowMs)
-    const plan = planClaim(replicaSet, this.#pods.inNamespaceOf(replicaSet), isPodActive)
-    const owned = yield* claim(this.#scope, replicaSet, this.#keeping.resource, resources.pods, {
-      ...plan,
-      keep: plan.keep.filter(isPodActive)
-    })
+    const plan = planClaim(replicaSet, this.#pods.inNamespaceOf(replicaSet).filter(isPodActive))
+    const owned = yield* claim(this.#scope, replicaSet, this.#keeping.resource, resources.pods, plan)
     if (owned === undefined) return 'retry'
-    let failure: Failure | undefined
-    if (caughtUp && !isBeingDeleted(replicaSet)) failure = yield* this.#manage(replicaSet, owned)
-    else if (!caughtUp) this.#queue.addAfter(key, unreconciledMs, 'real')
-    const updated = yield* this.#updateStatus(key, owned, failure)
+    const failure = isBeingDeleted(replicaSet) ? undefined : yield* this.#manage(replicaSet, owned)
+    const updated = yield* this.#updateStatus(replicaSet, owned, failure)
     return failure !== undefined || !updated ? 'retry' : 'done'
   }
 
@@ -102,18 +81,20 @@ class ReplicasController<T extends ApiObject> {
     return undefined
   }
 
-  *#updateStatus(key: string, owned: readonly Pod[], failure: Failure | undefined): Flow<boolean> {
+  /** The status is of the generation that was acted on, and goes onto the newest state of the owner. */
+  *#updateStatus(replicaSet: ReplicaSet, owned: readonly Pod[], failure: Failure | undefined): Flow<boolean> {
     const { ctx, client } = this.#scope
+    const key = objectKey(replicaSet.metadata)
     const owner = this.#owners.store.get(key)
-    if (owner === undefined) return true
-    const replicaSet = this.#keeping.view(owner)
+    if (owner === undefined || owner.metadata.uid !== replicaSet.metadata.uid) return true
+    const { status: before } = this.#keeping.view(owner)
     const nowMs = ctx.clusterMs
     // What was created or deleted just now is counted when the informer shows it.
     const pods = owned.map(pod => this.#pods.informer.store.get(objectKey(pod.metadata)) ?? pod).filter(isPodActive)
     const dueMs = nextAvailableMs(pods, replicaSet.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAfter(key, dueMs - nowMs, 'cluster')
-    const status = replicaSetStatus(replicaSet, pods, failure, nowMs, formatTime(nowMs))
-    if (semanticEqual(replicaSet.status, status)) return true
+    const status = replicaSetStatus({ ...replicaSet, ...(before && { status: before }) }, pods, failure, nowMs, formatTime(nowMs))
+    if (semanticEqual(before, status)) return true
     const result = yield* client.updateStatus<T>(this.#keeping.resource, { ...owner, status })
     return result.ok || result.error.reason === 'NotFound'
   }

@@ -14,7 +14,6 @@ import {
 } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { claim, planClaim } from '../pods/claim.js'
-import { Expectations } from '../pods/expectations.js'
 import { OwnedPods } from '../pods/owned-pods.js'
 import type { NewPod } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-state.js'
@@ -30,12 +29,9 @@ export const statefulSetController: ControllerDefinition = {
   start: scope => new StatefulSetController(scope)
 }
 
-const unreconciledMs = 1_000 // When expectations may have to be given up, look again.
-
 class StatefulSetController {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
-  readonly #expectations = new Expectations()
   readonly #queue
   readonly #sets
   readonly #pods
@@ -53,8 +49,7 @@ class StatefulSetController {
       kind: 'StatefulSet',
       owners: this.#sets,
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels),
-      queue: this.#queue,
-      expectations: this.#expectations
+      queue: this.#queue
     })
     const enqueue = (set: StatefulSet): void => this.#queue.add(objectKey(set.metadata))
     this.#sets.addHandler({ add: enqueue, update: (_, set) => enqueue(set), delete: enqueue })
@@ -69,11 +64,7 @@ class StatefulSetController {
 
   *#reconcile(key: string): Flow<Reconciled> {
     const set = this.#sets.store.get(key)
-    if (set === undefined) {
-      this.#expectations.forget(key)
-      return 'done'
-    }
-    const caughtUp = this.#expectations.satisfied(key, this.#scope.ctx.nowMs)
+    if (set === undefined) return 'done'
     const plan = planClaim(set, this.#pods.inNamespaceOf(set), pod => ordinalOf(pod, set) !== undefined)
     const owned = yield* claim(this.#scope, set, resources.statefulSets, resources.pods, plan)
     const revisions = yield* this.#history.of(set)
@@ -84,9 +75,8 @@ class StatefulSetController {
     const current = revisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update
     const pods = owned.filter(pod => ordinalOf(pod, set) !== undefined)
     const view: StatefulView = { set, pods, current, update, nowMs: this.#scope.ctx.clusterMs }
-    const isDone = caughtUp && (yield* this.#manage(view))
-    if (!caughtUp) this.#queue.addAfter(key, unreconciledMs, 'real')
-    if (!(yield* this.#updateStatus(view, newest.collisionCount)) || (caughtUp && !isDone)) return 'retry'
+    const isDone = yield* this.#manage(view)
+    if (!(yield* this.#updateStatus(view, newest.collisionCount)) || !isDone) return 'retry'
     const used = new Set([current.metadata.name, update.metadata.name, ...pods.map(revisionOf)])
     const surplus = surplusRevisions(set, revisions, ({ metadata }) => used.has(metadata.name))
     return (yield* this.#history.remove(surplus)) ? 'done' : 'retry'
@@ -126,16 +116,13 @@ class StatefulSetController {
   }
 
   *#create(set: StatefulSet, pod: NewPod): Flow<boolean> {
-    const key = objectKey(set.metadata)
     const name = pod.metadata.name ?? ''
     const lack = yield* this.#provide(set, name)
     if (lack !== undefined) {
       this.#tell(set, { verb: 'create', pod: name, fault: lack })
       return false
     }
-    this.#expectations.expectCreations(key, 1, this.#scope.ctx.nowMs)
     const result = yield* this.#scope.client.create(resources.pods, pod)
-    if (!result.ok) this.#expectations.creationObserved(key)
     // It is there already, and the informer will say so.
     if (!result.ok && result.error.reason === 'AlreadyExists') return false
     this.#tell(set, { verb: 'create', pod: name, fault: faultOf(result) })
@@ -143,11 +130,8 @@ class StatefulSetController {
   }
 
   *#delete(set: StatefulSet, pod: Pod): Flow<boolean> {
-    const key = objectKey(set.metadata)
     const uid = pod.metadata.uid ?? ''
-    this.#expectations.expectDeletion(key, uid, this.#scope.ctx.nowMs)
     const result = yield* this.#scope.client.delete(resources.pods, pod.metadata, { preconditions: { uid } })
-    if (!result.ok) this.#expectations.deletionObserved(key, uid)
     if (!result.ok && result.error.reason === 'NotFound') return true
     this.#tell(set, { verb: 'delete', pod: pod.metadata.name ?? '', fault: faultOf(result) })
     return result.ok

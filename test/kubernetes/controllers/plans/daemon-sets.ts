@@ -128,5 +128,5 @@ t.test('the status of a daemon set', async t => {
     ['abc', 'a bo cr', { currentNumberScheduled: 3, numberReady: 2, numberAvailable: 2, updatedNumberScheduled: 2, numberUnavailable: 1 }],
     ['aB', 'a b', { desiredNumberScheduled: 1, numberMisscheduled: 1, observedGeneration: 3 }]
   ]
-  for (const [nodes, pods, want] of table) t.match(daemonStatus(view(set(), nodes, pods), undefined, true), want, `${nodes}: ${pods}`)
+  for (const [nodes, pods, want] of table) t.match(daemonStatus(view(set(), nodes, pods), undefined), want, `${nodes}: ${pods}`)
 })

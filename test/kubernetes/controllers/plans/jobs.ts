@@ -66,7 +66,7 @@ function podOf(name: string, traits: Traits = {}): Pod {
 }
 
 const pods = (names: string): Pod[] => (names === '' ? [] : names.split(' ').map(name => podOf(name)))
-const look = (one: Job, list: readonly Pod[]) => lookAtJob(one, list, new Set())
+const look = (one: Job, list: readonly Pod[]) => lookAtJob(one, list)
 
 t.test('sets of indexes', async t => {
   const table: [text: string, completions: number, canonical: string, count: number][] = [
@@ -270,8 +270,8 @@ t.test('pods that are over are noted, released and counted, each once', async t 
   t.match(settleNoted(noted.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
   t.match(settleNoted(noted.status, new Set(['uid-sa'])), { succeeded: 1, failed: 1, uncountedTerminatedPods: { succeeded: ['uid-sa'] } })
   t.match(settleNoted({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
-  const again = lookAtJob({ ...one, status: noted.status }, pods('sa fb rc'), new Set(['uid-sa', 'uid-fb']))
-  t.same([again.succeeded, again.failed], [2, 1], 'an informer that lies behind changes nothing')
+  const again = lookAtJob({ ...one, status: noted.status }, pods('sa fb rc'))
+  t.same([again.succeeded, again.failed], [2, 1], 'what is noted is not counted again')
   const failing = notePods(look(one, pods('rc')), {}, jobCondition('FailureTarget', 'R', 'm', nowMs), nowMs)
   t.match(failing, { end: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
   t.match(finishJob({ conditions: [] }, failing.end, nowMs), { conditions: [{ type: 'Failed' }] })

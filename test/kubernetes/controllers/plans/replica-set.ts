@@ -2,7 +2,6 @@
 
 import t from 'tap'
 import { planClaim } from '../../../../lib/kubernetes/controllers/pods/claim.js'
-import { Expectations } from '../../../../lib/kubernetes/controllers/pods/expectations.js'
 import { slowStart } from '../../../../lib/kubernetes/controllers/pods/pod-control.js'
 import { nextAvailableMs } from '../../../../lib/kubernetes/controllers/pods/pod-state.js'
 import { planReplicas, replicaSetStatus } from '../../../../lib/kubernetes/controllers/replica-set/replica-set-plan.js'
@@ -79,20 +78,4 @@ t.test('claims', async t => {
   const going = { ...set, metadata: { ...set.metadata, deletionTimestamp: now } }
   const none = planClaim(going, [pod('relabelled', { ...mine, labels: {} }), pod('orphan')])
   t.same([none.adopt, none.release], [[], []])
-})
-
-t.test('expectations', async t => {
-  const expectations = new Expectations()
-  t.ok(expectations.satisfied('k', 0))
-  expectations.expectCreations('k', 2, 0)
-  expectations.creationObserved('k')
-  t.notOk(expectations.satisfied('k', 1000))
-  t.ok(expectations.satisfied('k', 300_000), 'given up after five minutes')
-  expectations.creationObserved('k')
-  t.ok(expectations.satisfied('k', 1000))
-  expectations.expectDeletion('k', 'u', 0)
-  expectations.deletionObserved('k', 'other')
-  t.notOk(expectations.satisfied('k', 0))
-  expectations.deletionObserved('k', 'u')
-  t.ok(expectations.satisfied('k', 0))
 })

@@ -1,0 +1,90 @@
+// OwnWrites: a write counts as seen when the informer shows it, and no sooner.
+
+import t from 'tap'
+import { ApiClient, type ApiRef, Informer, OwnWrites, resources } from '../../../lib/kubernetes/client/index.js'
+import type { ConfigMap } from '../../../lib/kubernetes/kinds/index.js'
+import type { Flow } from '../../../lib/runtime/actor/index.js'
+import { World } from '../../../lib/runtime/sim/index.js'
+import { fakeApiserver, History } from './fake-api.js'
+
+const { configMaps } = resources
+const address = 'control-0/apiserver'
+const lagMs = 1000
+
+/** An informer that shows the config map `a`, and hears of each write a second late. */
+function start(metadata: object = {}, labelSelector?: string) {
+  const world = new World({ seed: 1 })
+  const history = new History()
+  const wait = (ms: number): void => world.run(world.nowMs + ms)
+  const writes = new OwnWrites(world)
+  const a = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { namespace: 'default', name: 'a', uid: 'a', generation: 1, ...metadata } }
+  history.write('/configmaps/default/a', a, undefined)
+  world.start(address, fakeApiserver(history))
+  wait(50)
+  const options = { apiservers: [address as unknown as ApiRef], writes }
+  world.client.perform(ctx => {
+    const informer = new Informer(ctx, new ApiClient(ctx, options), { resource: configMaps, labelSelector })
+    writes.follow(informer)
+    informer.start()
+  })
+  wait(50)
+  history.lag = { collection: '/configmaps', ms: lagMs }
+  const [known] = history.all(configMaps) as [ConfigMap]
+  const write = (work: Work): void => {
+    world.client.run(ctx => work(new ApiClient(ctx, options), known))
+    wait(50)
+  }
+  return { history, wait, write, isSeen: () => writes.isSeen(writes.mark) }
+}
+
+type Work = (client: ApiClient, known: ConfigMap) => Flow<unknown>
+
+const creation: Work = client => client.create(configMaps, { metadata: { namespace: 'default', name: 'b' } })
+const deletion: Work = (client, { metadata }) => client.delete(configMaps, metadata)
+const held = { finalizers: ['example.com/held'] }
+
+t.test('a write is seen when the informer shows it', async t => {
+  const table: [what: string, metadata: object, Work][] = [
+    ['a creation', {}, creation],
+    ['an update', {}, (client, known) => client.update(configMaps, { ...known, data: { a: 'b' } })],
+    ['a deletion', {}, deletion],
+    ['a deletion that a finalizer holds', held, deletion],
+    [
+      'the end of the last finalizer',
+      { ...held, deletionTimestamp: '2026-01-01T00:00:00Z' },
+      (client, { metadata }) => client.patch(configMaps, metadata, { metadata: { finalizers: null } })
+    ]
+  ]
+  for (const [what, metadata, work] of table) {
+    const { wait, write, isSeen } = start(metadata)
+    write(work)
+    const before = isSeen()
+    wait(lagMs)
+    t.strictSame([before, isSeen()], [false, true], what)
+  }
+})
+
+t.test('nothing is waited for that will not come', async t => {
+  const table: [what: string, Work, labelSelector?: string][] = [
+    ['a write that changes nothing', (client, known) => client.update(configMaps, known)],
+    ['a write that is refused', (client, known) => client.create(configMaps, known)],
+    ['a dry run', (client, known) => client.update(configMaps, { ...known, data: { a: 'b' } }, { dryRun: true })],
+    ['another kind', client => client.create(resources.secrets, { metadata: { namespace: 'default', name: 'b' } })],
+    ['an informer with a selector', creation, 'app=web']
+  ]
+  for (const [what, work, labelSelector] of table) {
+    const { write, isSeen } = start({}, labelSelector)
+    write(work)
+    t.ok(isSeen(), what)
+  }
+})
+
+t.test('an object that a write finds missing is waited for to go, for five minutes at most', async t => {
+  const { history, wait, write, isSeen } = start()
+  history.objects.clear() // No watch tells of it.
+  write((client, { metadata }) => client.patch(configMaps, metadata, {}))
+  wait(290_000)
+  const before = isSeen()
+  wait(10_000)
+  t.strictSame([before, isSeen()], [false, true])
+})
