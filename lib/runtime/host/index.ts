@@ -9,6 +9,7 @@ export { type ClusterFacts, claimDataDir, holdDataDir, readFacts, resumeClusterM
 export { type NetworkFaults, noFaults, type ThreadReport } from './directory.js'
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
 export { Journal, syncedBytes, undoUnsynced } from './journal.js'
+export { markFileOf, marksFolder, readMark } from './journal-mark.js'
 export { launchEnv, launchOptions, launchText } from './launch.js'
 export { certifyServer, ensurePki, type Pki, writeKubeconfig } from './pki/index.js'
 export { Runtime, type RuntimeOptions, type ThreadStatus } from './runtime.js'

@@ -6,7 +6,8 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type FilePart, filePartBytesMax, isFileName, type Segment } from '../ports/index.js'
+import { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../ports/index.js'
+import { JournalMark } from './journal-mark.js'
 
 const aheadBytes = 1 << 20
 const zeros = new Uint8Array(aheadBytes)
@@ -24,6 +25,7 @@ export const syncedBytes = 8
 export class Journal {
   readonly directory: string
   readonly #synced: Int32Array
+  readonly #mark: JournalMark | undefined
   #descriptor = -1
   #sequence = 0
   #position = 0
@@ -32,13 +34,14 @@ export class Journal {
   #promised = 0 // What was said to be reserved and is not used yet.
   readonly #begun = new Map<string, { readonly descriptor: number; length: number }>()
 
-  constructor(directory: string, synced: SharedArrayBuffer) {
+  constructor(directory: string, synced: SharedArrayBuffer, markFile?: string) {
     this.directory = directory
+    this.#mark = markFile === undefined ? undefined : new JournalMark(markFile)
     this.#synced = new Int32Array(synced)
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
   }
 
-  recover(): { segments: Segment[]; files: { name: string }[] } {
+  recover(): { segments: Segment[]; files: { name: string }[]; mark?: Mark } {
     this.#dropBegun()
     const names = fs.readdirSync(this.directory)
     for (const name of names) if (name.endsWith('.tmp')) fs.rmSync(path.join(this.directory, name), { force: true })
@@ -46,7 +49,8 @@ export class Journal {
     const segments = sequences.sort((a, b) => a - b).map(sequence => ({ sequence, length: fs.statSync(this.#pathOf(sequence)).size }))
     const last = segments.at(-1)
     if (last !== undefined && this.#descriptor < 0) this.#open(last.sequence, last.length)
-    return { segments, files: this.files() }
+    const mark = this.#mark?.read()
+    return { segments, files: this.files(), ...(mark && { mark }) }
   }
 
   readSegment(sequence: number): Uint8Array | null {
@@ -68,6 +72,7 @@ export class Journal {
     this.#zero(length, this.#allocated)
     this.#position = length
     this.#sync()
+    this.#moveMark()
     return true
   }
 
@@ -80,11 +85,12 @@ export class Journal {
     this.#position += bytes.length
     this.#promised = Math.max(0, this.#promised - bytes.length)
     this.#sync()
+    this.#moveMark()
   }
 
   rotate(): number {
     if (this.#descriptor < 0) this.recover()
-    this.#create(this.#sequence + 1)
+    this.#create(Math.max(this.#sequence, this.#mark?.read()?.sequence ?? 0) + 1)
     return this.#sequence
   }
 
@@ -194,6 +200,15 @@ export class Journal {
   close(): void {
     this.#dropBegun()
     this.#closeSegment()
+    this.#mark?.close()
+  }
+
+  #moveMark(): void {
+    try {
+      if (this.#position > 0) this.#mark?.write(this.#sequence, this.#position)
+    } catch (error) {
+      if (!isFull(error)) throw error // A save that had its room must not fail on a full disk. The next one tries again.
+    }
   }
 
   #closeSegment(): void {

@@ -2,6 +2,7 @@
 
 import * as path from 'node:path'
 import { Journal, syncedBytes } from './journal.js'
+import { markFileOf } from './journal-mark.js'
 
 export class Journals {
   readonly #root: string
@@ -17,7 +18,7 @@ export class Journals {
     const known = this.#journals.get(owner)
     if (known !== undefined) return known
     const synced = new SharedArrayBuffer(syncedBytes)
-    const journal = new Journal(path.join(this.#root, owner), synced)
+    const journal = new Journal(path.join(this.#root, owner), synced, markFileOf(path.dirname(this.#root), owner))
     this.#journals.set(owner, journal)
     this.#opened(owner, journal.directory, synced)
     return journal

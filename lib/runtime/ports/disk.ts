@@ -3,7 +3,8 @@
 //
 // Guarantee: what was saved and what was answered survives every crash, power loss included. What was under
 // way then may survive whole, in part, or not at all; files survive whole in their old or new version.
-// It does not detect decay: the owner's checksums do.
+// It does not detect decay: the owner's checksums do. Nor does it detect loss, but it keeps a mark apart from the volume, by which
+// the owner notices a journal that is shorter than it was, or gone.
 //
 // A life of an owner that uses its journal calls `recover` first. The bytes of the last segment may end in what
 // was never saved whole: zeros of the space set aside, sectors lost, a record torn. The owner finds where the good
@@ -17,19 +18,31 @@ export interface Segment {
   readonly length: number // With zeros of the space set aside.
 }
 
+/** Where the journal ended when it was last known to be durable. */
+export interface Mark {
+  readonly sequence: number
+  readonly length: number
+}
+
+/** Something was saved, and nobody knows how much. */
+export const someMark: Mark = { sequence: 1, length: 1 }
+
 export interface FilePart {
   readonly bytes: Uint8Array // As many as were asked for, fewer only at the end of the file.
   readonly fileBytes: number // Of the whole file.
 }
 
 export interface DiskProtocol {
-  /** The segments of the journal, oldest first (none before the first save), and the names of the files. Files begun and not committed are gone. */
-  recover(): { readonly segments: readonly Segment[]; readonly files: readonly { readonly name: string }[] }
+  /**
+   * The segments of the journal, oldest first, its mark (neither before the first save), and the names of the files. Files begun and not
+   * committed are gone. Each save and each repair moves the mark.
+   */
+  recover(): { readonly segments: readonly Segment[]; readonly files: readonly { readonly name: string }[]; readonly mark?: Mark }
   /** Null if there is no such segment. */
   readSegment(which: { readonly sequence: number }): Uint8Array | null
   /** Cuts the last segment at `length`: later saves append there. Refused `invalid` for another segment, or beyond its end. */
   repair(at: { readonly sequence: number; readonly length: number }): void
-  /** What is saved after the answer goes to a new segment, of this sequence. */
+  /** What is saved after the answer goes to a new segment, of this sequence. It lies behind the mark, even if segments were lost. */
   rotate(): { readonly sequence: number }
   /** Deletes the segments before that sequence; the last one always stays. */
   release(to: { readonly before: number }): void

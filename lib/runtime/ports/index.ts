@@ -21,9 +21,11 @@ export {
   invalid,
   ioError,
   isFileName,
+  type Mark,
   noSpace,
   type Segment,
-  sectorBytes
+  sectorBytes,
+  someMark
 } from './disk.js'
 export {
   addressOfReverse,

@@ -23,7 +23,7 @@ function* change(disk: Disk, durable: () => void): Flow<void | Refusal> {
 const journalHandlers = (disk: Disk, volume: Volume): Pick<Handlers, JournalMessage> => ({
   *recover() {
     yield* waitOf(disk)
-    return { segments: volume.recover(), files: volume.files() }
+    return { segments: volume.recover(), files: volume.files(), ...(volume.mark && { mark: volume.mark }) }
   },
   *readSegment(_ctx, _state, { sequence }) {
     yield* waitOf(disk)

@@ -1,9 +1,9 @@
 // Disk: what a simulated machine keeps. A volume for each actor, and the faults that all volumes of a machine share.
 //
-// Guarantee: what was synced stays as it was, unless `corrupt` is called. A power loss may keep any part of what
+// Guarantee: what was synced stays as it was, unless `corrupt` or `lose` is called. A power loss may keep any part of what
 // was not synced, whole sectors lost in between and zeros in their place.
 
-import { type Segment, sectorBytes } from '../ports/index.js'
+import { type Mark, type Segment, sectorBytes } from '../ports/index.js'
 import { integerBelow, type Random } from '../std/index.js'
 
 export interface DiskOptions {
@@ -18,6 +18,10 @@ const syncUsMax = 2_000_000
 export const diskDefaults: DiskOptions = { syncUs: 200, capacityBytes: 1 << 30 }
 
 const tailShare = 0.005
+
+/** What befalls files outside any program: the whole folder is gone, or one file is gone, cut short or emptied. */
+export const losses = ['folder', 'missing', 'cut', 'emptied'] as const
+export type Loss = (typeof losses)[number]
 
 export class Disk {
   readonly #options: DiskOptions
@@ -77,9 +81,17 @@ export class Disk {
 
   /** Flips a bit of what that owner has synced, in its journal or a file of it, or of anyone's; false if there is nothing. */
   corrupt(owner?: string): boolean {
+    return this.#drawVolume(owner)?.corrupt() ?? false
+  }
+
+  /** Its owner must not run. The volume's mark stays. */
+  lose(loss: Loss, owner?: string): void {
+    this.#drawVolume(owner)?.lose(loss)
+  }
+
+  #drawVolume(owner: string | undefined): Volume | undefined {
     const volumes = owner === undefined ? [...this.#volumes.values()].filter(volume => volume.usedBytes > 0) : [this.volume(owner)]
-    const volume = volumes[integerBelow(this.#random, volumes.length)]
-    return volume?.corrupt() ?? false
+    return volumes[integerBelow(this.#random, volumes.length)]
   }
 
   mend(): void {
@@ -104,6 +116,7 @@ interface Undo {
 export class Volume {
   usedBytes = 0
   reservedBytes = 0 // Set aside for what is yet to be appended; in use already.
+  mark: Mark | undefined
   readonly #used: (bytes: number) => void
   readonly #random: Random
   #segments: Journal[] = []
@@ -136,6 +149,7 @@ export class Volume {
     return () => {
       if (this.#writing !== writing) return false
       this.#writing = undefined
+      this.mark = { sequence: journal.sequence, length: journal.length }
       return true
     }
   }
@@ -187,6 +201,23 @@ export class Volume {
     return true
   }
 
+  lose(loss: Loss): void {
+    const drawn = integerBelow(this.#random, this.#segments.length + this.#files.size)
+    const isHit = (at: number): boolean => loss === 'folder' || at === drawn
+    const keptOf = (length: number): number => (loss === 'cut' ? integerBelow(this.#random, length) : 0)
+    const isGone = loss === 'folder' || loss === 'missing'
+    for (const [at, [name, bytes]] of [...this.#files].entries())
+      if (isHit(this.#segments.length + at)) this.#put(name, isGone ? undefined : bytes.slice(0, keptOf(bytes.length)))
+    for (const journal of this.#segments.filter((_, at) => isHit(at))) this.#cut(journal, keptOf(journal.length))
+    if (isGone) this.#segments = this.#segments.filter((_, at) => !isHit(at))
+  }
+
+  #cut(journal: Journal, length: number): void {
+    this.#use(length - journal.length)
+    journal.bytes.fill(0, length, journal.length)
+    journal.length = length
+  }
+
   /** A file is kept as the bytes that were sent, which others may hold: before a bit of it decays, it becomes a copy. */
   #ownFile(name: string | undefined): Uint8Array | undefined {
     const own = name === undefined ? undefined : this.#files.get(name)?.slice()
@@ -212,14 +243,13 @@ export class Volume {
   repair(sequence: number, length: number): boolean {
     const journal = this.#segments.at(-1)
     if (journal?.sequence !== sequence || length < 0 || length > journal.length) return false
-    this.#use(length - journal.length)
-    journal.bytes.fill(0, length, journal.length)
-    journal.length = length
+    this.#cut(journal, length)
+    if (length > 0) this.mark = { sequence, length }
     return true
   }
 
   rotate(): number {
-    return this.#add((this.#segments.at(-1)?.sequence ?? 0) + 1).sequence
+    return this.#add(Math.max(this.#segments.at(-1)?.sequence ?? 0, this.mark?.sequence ?? 0) + 1).sequence
   }
 
   release(before: number): void {

@@ -125,6 +125,12 @@ export function readSegmentHeader(bytes: Uint8Array): SegmentHeader | string {
   }
 }
 
+/** Whose segment that is, by its first bytes. Undefined: they do not say. */
+export function clusterIdOf(head: Uint8Array): string | undefined {
+  const header = readSegmentHeader(head)
+  return typeof header === 'string' ? undefined : header.clusterId
+}
+
 export function writeBatchHeader(view: DataView, bytes: Uint8Array, at: number, header: BatchHeader, seed: number): void {
   view.setUint32(at, batchMagic, true)
   view.setUint32(at + 4, header.length, true)

@@ -11,8 +11,9 @@
 // - `damaged`: something that was durable has changed. Every change of a batch that another batch or segment follows is found.
 //   In the last batch a change is found too, unless it looks like that crash: a whole sector (or what the batch has of it)
 //   or the end of the batch is zeros.
-// Not guaranteed: that the last batch was not lost as a whole after it was durable. Zeros there look like a log that ends
-// earlier; no format can tell. Checksums are of 32 bits, so chance forges one in 4 billion damages.
+//   A log that ends before the place up to which it is known to have been durable is damaged too.
+// Not guaranteed: that nothing was lost behind that place. Zeros there look like a log that ends earlier; no format can tell.
+// Checksums are of 32 bits, so chance forges one in 4 billion damages.
 
 import { crc32c } from '../../runtime/std/index.js'
 import {
@@ -37,6 +38,10 @@ import type { WalTail } from './writer.js'
 export interface WalSegment {
   readonly sequence: number
   readonly bytes: Uint8Array
+}
+export interface WalPlace {
+  readonly sequence: number
+  readonly length: number
 }
 export interface WalRecovered {
   /** After `torn`: cut segment `tail.sequence` to `tail.length`, zero-fill it again, and remove later segments, before appending. */
@@ -65,6 +70,8 @@ interface Scan {
   readonly replay: Replay
   readonly segments: { sequence: number; firstIndex: number }[]
   tail: WalTail
+  /** Where the last whole batch ends. The tail may lie in an empty segment behind it. */
+  reached?: WalPlace
 }
 /** Where the log ends: as it should, or torn. `otherwise`: the verdict if a later segment is not empty. */
 interface End {
@@ -91,13 +98,22 @@ export class Recovery {
     if (this.#stop === undefined) this.#stop = this.#add(sequence, bytes, header)
   }
 
-  finish(): WalRecovered | WalDamaged | WalForeign {
+  /** `durable`: the log is known to have reached that far. */
+  finish(durable?: WalPlace): WalRecovered | WalDamaged | WalForeign {
     if (this.#stop !== undefined) return this.#stop
-    const { replay, tail } = this.#scan
+    const { replay, tail, reached } = this.#scan
+    if (durable !== undefined && isBefore(reached, durable)) return this.#short(durable)
     const wrong = replay.finish()
     if (wrong !== undefined) return damaged(tail.sequence, tail.length, wrong)
     const { hardState, snapshot, entries } = replay
     return { verdict: this.#end?.verdict ?? 'clean', hardState, snapshot, entries, tail, segments: this.#scan.segments }
+  }
+
+  #short({ sequence, length }: WalPlace): WalDamaged {
+    const { reached } = this.#scan
+    if (reached === undefined) return damaged(sequence, 0, this.#next === 0 ? 'the log is missing' : 'the log was emptied')
+    if (reached.sequence < sequence) return damaged(sequence, 0, `segment ${sequence} is missing or empty`)
+    return damaged(sequence, reached.length, `segment ${sequence} was cut short, from ${length} bytes to ${reached.length}`)
   }
 
   #add(sequence: number, bytes: Uint8Array, header: SegmentHeader | string): WalDamaged | undefined {
@@ -121,6 +137,9 @@ export class Recovery {
     return undefined
   }
 }
+
+const isBefore = (a: WalPlace | undefined, b: WalPlace): boolean =>
+  a === undefined || a.sequence < b.sequence || (a.sequence === b.sequence && a.length < b.length)
 
 const torn = (sequence: number, offset: number, otherwise: string): End => ({
   verdict: 'torn',
@@ -201,6 +220,7 @@ function accept(scan: Scan, bytes: Uint8Array, at: number, end: number, header: 
   const wrong = scan.replay.batch(bytes, start, start + header.length, header.records)
   if (wrong !== undefined) return damaged(scan.tail.sequence, at, wrong)
   scan.tail = { sequence: scan.tail.sequence, length: end, nextBatch: header.number + 1, chain: header.bodyChecksum }
+  scan.reached = scan.tail
   return undefined
 }
 

@@ -53,6 +53,20 @@ async function reopen(h: DiskHarness): Promise<Record<number, string>> {
 type Case = (t: import('tap').Test, h: DiskHarness) => Promise<void>
 
 const cases: Readonly<Record<string, Case>> = {
+  async 'the mark says where the last save or repair ended'(t, h) {
+    const mark = async () => (await must(h.call('recover'))).mark
+    t.equal(await mark(), undefined)
+    await h.save(bytes('one'))
+    await h.save(bytes('two'))
+    await h.crash(false)
+    t.strictSame(await mark(), { sequence: 1, length: 6 })
+    await must(h.call('repair', { sequence: 1, length: 3 }))
+    await must(h.call('rotate'))
+    t.strictSame(await mark(), { sequence: 1, length: 3 }, 'an empty segment does not move it')
+    await h.save(bytes('four'))
+    t.strictSame(await mark(), { sequence: 2, length: 4 })
+  },
+
   async 'an empty disk has no journal and no files'(t, h) {
     t.same(await journal(h), {})
     t.same((await must(h.call('recover'))).files, [])
