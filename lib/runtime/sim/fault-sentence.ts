@@ -3,6 +3,7 @@
 import { unreachable } from '../std/index.js'
 import type { Fault } from './fault.js'
 
+const lossTexts = { folder: 'a folder is deleted', missing: 'a file is deleted', cut: 'a file is cut short', emptied: 'a file is emptied' }
 const named = (machine: string): string => (machine === '*' ? 'all others' : machine)
 const percent = (share: number): string => `${share < 0.01 ? Number((share * 100).toPrecision(1)) : Math.round(share * 100)} %`
 const times = (factor: number): string => `${Number(factor.toPrecision(2))} times`
@@ -49,7 +50,7 @@ export function faultSentence(fault: Fault): string {
 
 type Rest = Extract<
   Fault,
-  { from: string } | { fault: 'drift' | 'jump' | 'skew' | 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' }
+  { from: string } | { fault: 'drift' | 'jump' | 'skew' | 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }
 >
 
 function ended(fault: Rest): string {
@@ -100,6 +101,8 @@ function wayOrPart(fault: Rest): string {
       return `what ${fault.machine} saves as its power goes will be torn`
     case 'corruptDisk':
       return `a bit on the disk of ${fault.actor ?? fault.machine} flips`
+    case 'loseFiles':
+      return `on the disk of ${fault.actor ?? fault.machine}, ${lossTexts[fault.loss]}`
     default:
       return unreachable(fault)
   }

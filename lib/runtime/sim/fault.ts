@@ -2,6 +2,7 @@
 
 import { machineOf } from '../actor/index.js'
 import { unreachable } from '../std/index.js'
+import type { Loss } from './disk.js'
 import type { Lane } from './link.js'
 import { rootMachine, type World } from './world.js'
 
@@ -36,6 +37,8 @@ export type Fault =
   | { readonly fault: 'tearDisk'; readonly machine: string }
   /** Flips one bit of what a volume has synced: one machine's own, or the actor's. */
   | { readonly fault: 'corruptDisk'; readonly machine: string; readonly actor?: string }
+  /** Of a machine that is down, one volume loses files: any, or the actor's. */
+  | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: Loss; readonly actor?: string }
 
 export type FaultName = Fault['fault']
 
@@ -117,7 +120,7 @@ export function heal(world: World, behind: readonly string[] = []): void {
 
 type NetworkFault = Extract<Fault, Way>
 type ClockFault = Extract<Fault, { readonly fault: 'drift' | 'jump' | 'skew' }>
-type DiskFault = Extract<Fault, { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' }>
+type DiskFault = Extract<Fault, { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }>
 
 function refuseRoot(machine: string): void {
   if (machine === rootMachine) throw new Error(`machine ${rootMachine} is exempt from faults`)
@@ -194,6 +197,8 @@ function breakDisk(world: World, fault: DiskFault): void {
       return
     case 'corruptDisk':
       return void disk.corrupt(fault.actor)
+    case 'loseFiles':
+      return disk.lose(fault.loss, fault.actor)
     default:
       return unreachable(fault)
   }

@@ -5,11 +5,12 @@
 // same, would never let one fault go far enough.
 
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
+import { type Loss, losses } from './disk.js'
 import { type Fault, heal, inflict } from './fault.js'
 import { chosen, StrikeLog } from './strike.js'
 import { rootMachine, type World } from './world.js'
 
-/** Kinds of trouble. Each but `corrupt` ends by itself after a while. */
+/** Kinds of trouble. Each but `corrupt` and `loseFiles` ends by itself after a while. */
 export const troubles = [
   'crashActor',
   'crashThread',
@@ -31,14 +32,18 @@ export const troubles = [
   'slowDisk',
   'fullDisk',
   'failDisk',
-  'corrupt'
+  'corrupt',
+  'loseFiles'
 ] as const
 export type Trouble = (typeof troubles)[number]
+
+/** It takes from a disk what was synced. */
+export const isDamage = (trouble: string): boolean => trouble === 'corrupt' || trouble === 'loseFiles'
 
 export interface NemesisOptions {
   readonly seed: number
   /**
-   * What may happen at all. Default: everything but `corrupt`, which breaks the promises of a disk, and `duplicate`, which
+   * What may happen at all. Default: everything but `corrupt` and `loseFiles`, which break the promises of a disk, and `duplicate`, which
    * no link of ours does and under which no failure is definite: the copy refused may follow one that was handled.
    */
   readonly troubles?: readonly Trouble[]
@@ -55,7 +60,7 @@ export interface NemesisOptions {
   /** A machine that troubles of one machine are to befall before others, such as the leader's: on that share of them. */
   readonly aim?: () => string | undefined
   readonly aimShare?: number
-  /** Whose disks may decay. A minority, or acknowledged writes are lost and rightly so. */
+  /** Whose disks may decay or lose files. A minority, or acknowledged writes are lost and rightly so. */
   readonly corruptible?: readonly string[]
   /** Numbers the strikes, and says which are inflicted. */
   readonly log?: StrikeLog
@@ -88,7 +93,7 @@ export class Nemesis {
     const random = seededRandom(options.seed)
     this.#random = random
     this.#strandRandom = seededRandom(forkSeed(random))
-    const may = options.troubles ?? troubles.filter(trouble => trouble !== 'corrupt' && trouble !== 'duplicate')
+    const may = options.troubles ?? troubles.filter(trouble => !isDamage(trouble) && trouble !== 'duplicate')
     let on = may.filter(() => random() < onShare)
     while (on.length < Math.min(options.kindsMin ?? 1, may.length)) on = may.filter(trouble => on.includes(trouble) || random() < onShare)
     this.on = on
@@ -247,7 +252,7 @@ export class Nemesis {
   }
 
   #atMachine(trouble: Trouble, random: Random): Draw {
-    const machine = trouble === 'corrupt' ? chosen(random, this.#options.corruptible ?? []) : this.#machine(random)
+    const machine = isDamage(trouble) ? chosen(random, this.#options.corruptible ?? []) : this.#machine(random)
     if (machine === undefined) return nothing
     const chance = random()
     switch (trouble) {
@@ -275,6 +280,10 @@ export class Nemesis {
         return one({ fault: 'fullDisk', machine, full: true }, { fault: 'fullDisk', machine, full: false })
       case 'failDisk':
         return one({ fault: 'failDisk', machine, share: chance ** 2 }, { fault: 'failDisk', machine, share: 0 })
+      case 'loseFiles': {
+        const lose = { fault: 'loseFiles', machine, loss: losses[Math.floor(chance * losses.length)] as Loss } as const
+        return { faults: [{ fault: 'crashMachine', machine, power: false }, lose], ends: [{ fault: 'restartMachine', machine }] }
+      }
       default: {
         // Decay shows when the disk is read: mostly at once, sometimes when more has happened.
         const decay = { fault: 'corruptDisk', machine } as const

@@ -3,7 +3,7 @@
 // Rates and limits differ between seeds by orders of magnitude; half of what could happen does not happen in a run at
 // all, since a mixture of everything never lets one thing go far. What a workload asks is its own; the rest is drawn here.
 
-import { diskDefaults, type Trouble, troubles } from '../../../runtime/sim/index.js'
+import { diskDefaults, isDamage, type Trouble, troubles } from '../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { AuthDemand } from '../auth/script.js'
 import { allowed, between, pick } from '../draw.js'
@@ -133,7 +133,7 @@ export function storePlan(seed: number, salt: number, demand: (random: Random) =
   const strands = minority > 0 && (options.faults?.includes(strand) ?? drawn)
   const may = allowed(storeTroubles, options.faults).filter(trouble => {
     if (asked.leaseReads === true && (trouble === 'drift' || trouble === 'jump')) return false
-    return trouble !== 'corrupt' || minority > 0
+    return !isDamage(trouble) || minority > 0
   })
   return {
     ...asked,

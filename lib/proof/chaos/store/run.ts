@@ -2,7 +2,7 @@
 // all must find their way back; then the verdict.
 
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
-import { type LogRecord, Nemesis, type Pending, rootMachine, StrikeLog, World } from '../../../runtime/sim/index.js'
+import { isDamage, type LogRecord, Nemesis, type Pending, rootMachine, StrikeLog, World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
 import {
@@ -233,6 +233,7 @@ export class StoreRun {
       case 'membership changed':
         return this.#count(changeEvents[fields.kind as string] as StoreEventName)
       case 'corruptDisk':
+      case 'loseFiles':
         this.#decayed.add(String(fields.machine))
         return
       case 'log damaged':
@@ -284,7 +285,7 @@ export class StoreRun {
       everyMs: movesEveryMs,
       random: seededRandom(seed ^ (salt * 7)),
       replacing: { share: replaceShare, random: seededRandom(seed ^ (salt * 11)) },
-      votersMin: corruptible.length > 0 && troubles.includes('corrupt') ? 3 : 1,
+      votersMin: corruptible.length > 0 && troubles.some(isDamage) ? 3 : 1,
       start: address => this.#world.start(address, cast.store, { ...args, members })
     })
   }
