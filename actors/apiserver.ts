@@ -194,7 +194,9 @@ function* listen(
       return { address, port: listened.value.port }
     }
     if (listened.error.code !== 'EADDRINUSE' || tries === listenTriesMax) {
-      ctx.stop(`cannot listen on ${address}:${port}: ${listened.error.code} ${listened.error.detail}`)
+      const problem = `cannot listen on ${address}:${port}: ${listened.error.code} ${listened.error.detail}`
+      ctx.show({ ready: false, fatal: true, problem: `${ctx.self} ${problem}. Free that port, or choose another with --port` })
+      ctx.stop(problem)
       return undefined
     }
     yield* sleep('real', listenRetryMs)

@@ -99,7 +99,9 @@ function* listen(ctx: EtcdContext, args: EtcdArgs, descriptor: Descriptor): Flow
       return listened.value.port
     }
     if (listened.error.code !== 'EADDRINUSE' || tries === listenTriesMax) {
-      ctx.stop(`cannot listen on ${address}:${port}: ${listened.error.code} ${listened.error.detail}`)
+      const problem = `cannot listen on ${address}:${port}: ${listened.error.code} ${listened.error.detail}`
+      ctx.show({ ready: false, fatal: true, problem: `${ctx.self} ${problem}. Free that port, or choose another with --etcd-port` })
+      ctx.stop(problem)
       return undefined
     }
     yield* sleep('real', listenRetryMs)

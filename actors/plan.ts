@@ -46,6 +46,8 @@ export type { ChildSpec, SupervisorProtocol } from './supervisor.js'
 /** What the process provides. */
 export interface ClusterGround extends AddressGround {
   readonly clusterId: string
+  /** The members of the store that have saved something before. */
+  readonly knownMembers?: readonly string[]
   readonly manyLoopbacks: boolean
   /** All machines go by one clock, as in one process: then a leader may count on time. */
   readonly hasOneClock?: boolean
@@ -179,6 +181,7 @@ function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number)
     const args: StoreArgs = {
       clusterId: ground.clusterId,
       members: stores,
+      knownMembers: ground.knownMembers ?? [],
       supervisor: clusterSupervisor,
       beside,
       leaseReads: ground.hasOneClock === true,

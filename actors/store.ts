@@ -68,7 +68,7 @@ import {
   watchHandlers,
   watchPeers
 } from '../lib/store/member/index.js'
-import { type Decided, type LeaseReads, membersOf } from '../lib/store/raft/index.js'
+import { type Decided, foundedBy, type LeaseReads, membersOf } from '../lib/store/raft/index.js'
 
 export type StoreArgs = Omit<RecoveryArgs, 'raft'> & {
   readonly tickMs?: number
@@ -302,6 +302,7 @@ function leave(ctx: StoreContext, state: StoreState, told?: Decided): void {
   const { replica, placer } = state
   state.isLeaving = true
   state.replica = undefined
+  ctx.show({ role: 'removed', term: 0, leader: '' })
   function* end(): Flow<void> {
     const members = yield* sayGoodbye(ctx, replica, told)
     const known = { voters: members.filter(member => member !== ctx.self), learners: [], removed: [ctx.self] }
@@ -318,6 +319,8 @@ function* recoverFlow(ctx: StoreContext, state: StoreState): Flow<void> {
   const electionMs = (raft.electionTicks + raft.electionJitterTicks) * tickMs
   const lost = (): void => {
     state.isLost = true
+    // Only founders are started with the cluster. If they all lost their past, nobody else would start those that can help.
+    if (state.placer !== undefined) placeMembers(ctx, state.placer, foundedBy(args.knownMembers ?? []))
   }
   const replica = yield* begin(ctx, { ...args, raft }, lost, state.heard)
   if (typeof replica === 'string') {

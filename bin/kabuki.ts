@@ -126,8 +126,9 @@ program
 
 store
   .command('save')
-  .description('write a backup of the store, of a running or a stopped cluster')
+  .description('write a backup of the store, of a running or a stopped cluster; volumes are not in it')
   .argument('<file>', 'where it goes', filePath)
+  .option('--accept-loss', 'if members of a stopped store have lost files, save what is left')
   .addOption(dataDir())
   .addOption(output())
   .action(async (file, options) => (await import('./commands/store.js')).saveStore(file, options))

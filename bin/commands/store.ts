@@ -8,34 +8,48 @@ import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import type { FreshSnapshot, SnapshotPartReply } from '../../lib/kubernetes/cluster/index.js'
+import { type FreshSnapshot, foundersOf, readStoredCluster, type SnapshotPartReply } from '../../lib/kubernetes/cluster/index.js'
 import { kabukiCommand } from '../../lib/runtime/cli/index.js'
 import {
   callControl,
   controlSocketPath,
   holdDataDir,
   Journal,
+  markFileOf,
   NotRunning,
-  readFacts,
+  readMark,
   syncedBytes,
   writeFacts
 } from '../../lib/runtime/host/index.js'
+import { someMark } from '../../lib/runtime/ports/index.js'
 import {
   isSnapshotFault,
   readParts,
   restoredMember,
   type SnapshotContent,
   SnapshotReader,
+  type StoppedDisk,
   stateOfStopped
 } from '../../lib/store/member/index.js'
 import { writeError } from '../output.js'
 import { type CommandOptions, call, print } from './call.js'
 import { addressesOf, keysOf } from './store-state.js'
 
+export interface SaveOptions extends CommandOptions {
+  /** Of a stopped cluster that has lost files, what is left is saved. */
+  readonly acceptLoss?: boolean
+}
+
+interface Saved {
+  readonly content: SnapshotContent
+  readonly loss?: string | undefined
+}
+
 export interface RestoreOptions extends CommandOptions {
   readonly stores: number
 }
 
+const withoutVolumes = 'Volumes are not in a backup: it has the objects of claims, but not their files.'
 const partBytes = 1 << 20
 const freshTimeoutMs = 70_000
 const pingTimeoutMs = 2_000
@@ -43,12 +57,12 @@ const sha256Bytes = 32
 const paddedTo = 512
 const progressEveryBytes = 16 << 20
 
-export async function saveStore(file: string, options: CommandOptions): Promise<void> {
+export async function saveStore(file: string, options: SaveOptions): Promise<void> {
   const temporary = `${file}.part`
   const descriptor = fs.openSync(temporary, 'w', 0o600)
-  let content: SnapshotContent
+  let state: Saved
   try {
-    content = (await isRunning(options)) ? await saveRunning(descriptor, options) : saveStopped(descriptor, options)
+    state = (await isRunning(options)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)
     fs.fsyncSync(descriptor)
   } catch (error) {
     fs.rmSync(temporary, { force: true })
@@ -57,13 +71,16 @@ export async function saveStore(file: string, options: CommandOptions): Promise<
     fs.closeSync(descriptor)
   }
   fs.renameSync(temporary, file)
-  const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, ...factsOf(content) }
-  print(options, saved, `saved revision ${saved.revision} of cluster ${saved.clusterId}: ${saved.keys} keys, ${saved.bytes} bytes, ${file}`)
+  const { content, loss } = state
+  const warnings = [...(loss === undefined ? [] : [`Acknowledged writes may be missing: ${loss}.`]), withoutVolumes]
+  const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, ...factsOf(content), warnings }
+  const done = `saved revision ${saved.revision} of cluster ${saved.clusterId}: ${saved.keys} keys, ${saved.bytes} bytes, ${file}`
+  print(options, saved, [done, ...warnings].join('\n'))
 }
 
 export async function restoreStore(file: string, options: RestoreOptions): Promise<void> {
   const { dataDir, stores } = options
-  const taken = ['cluster.json', 'disks'].find(name => fs.existsSync(path.join(dataDir, name)))
+  const taken = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
   if (taken !== undefined) throw new Error(`${dataDir} has a cluster already (${taken}): name a directory that does not exist, or is empty`)
   if (!fs.statSync(file).isFile()) throw new Error(`${file} is no file that \`kabuki store save\` wrote`)
   const content = readParts(partsOf(file))
@@ -71,19 +88,20 @@ export async function restoreStore(file: string, options: RestoreOptions): Promi
   progress(options, `read revision ${content.mvcc.revision}, ${keysOf(content.mvcc)} keys`)
   const release = await holdDataDir(dataDir, async () => ({ pid: process.pid }))
   const clusterId = nanoid(12)
-  const members = Array.from({ length: stores }, (_, at) => `control-${at}/store`)
+  const members = foundersOf(stores)
   for (const member of members) {
-    writeMember(path.join(dataDir, 'disks', member), restoredMember(clusterId, members, member, content.mvcc))
+    writeMember(dataDir, member, restoredMember(clusterId, members, member, content.mvcc))
     progress(options, `wrote ${member}`)
   }
   const addresses = addressesOf(content.mvcc)
   if (addresses !== undefined) fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
-  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0 }) // Last: without it there is no cluster here.
+  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores }) // Last: without it there is no cluster here.
   await release()
   const from = factsOf(content)
   const restored = { dataDir: path.resolve(dataDir), clusterId, stores, revision: from.revision, keys: from.keys, from: from.clusterId }
   const start = kabukiCommand(stores === 3 ? 'up' : `up --stores ${stores}`, dataDir)
-  print(options, restored, `restored revision ${from.revision} as cluster ${clusterId}; \`${start}\` starts it`)
+  const done = `restored revision ${from.revision} as cluster ${clusterId}; \`${start}\` starts it`
+  print(options, { ...restored, warnings: [withoutVolumes] }, `${done}\n${withoutVolumes}`)
 }
 
 const factsOf = ({ header, mvcc }: SnapshotContent) => ({ clusterId: header.clusterId, revision: mvcc.revision, keys: keysOf(mvcc) })
@@ -129,40 +147,30 @@ function wholeOf(outcome: ReturnType<SnapshotReader['finish']>): SnapshotContent
   return outcome
 }
 
-/** Of the member that could lead: among a majority, its log has everything that was answered. */
-function saveStopped(descriptor: number, options: CommandOptions): SnapshotContent {
+function saveStopped(descriptor: number, options: SaveOptions): Saved {
   const { dataDir } = options
-  const facts = readFacts(dataDir)
-  const disks = path.join(dataDir, 'disks')
-  const members = fs.existsSync(disks) ? fs.readdirSync(disks).filter(machine => fs.existsSync(path.join(disks, machine, 'store'))) : []
-  if (facts === undefined || members.length === 0) throw new Error(`${dataDir} has no cluster with a store of its own`)
-  const unusable: string[] = []
-  let best: SnapshotContent | undefined
-  for (const machine of members) {
-    const member = `${machine}/store`
-    const state = stateOfStopped(facts.id, member, stoppedDisk(path.join(disks, member)))
-    if (typeof state === 'string') unusable.push(`${member}: ${state}`)
-    else if (best === undefined || isLater(state, best)) best = state
-    progress(options, `read ${member}`)
+  const { facts, founders, knownMembers } = readStoredCluster(dataDir)
+  if (knownMembers.length === 0) throw new Error(`${dataDir} has no cluster with a store of its own`)
+  function* disks(): Generator<readonly [string, StoppedDisk]> {
+    for (const member of knownMembers) {
+      yield [member, stoppedDisk(dataDir, member)]
+      progress(options, `read ${member}`)
+    }
   }
-  const { voters: coming, outgoing = [] } = best?.header.membership ?? { voters: [] }
-  const voters = Math.max(members.length, new Set([...coming, ...outgoing]).size)
-  const usable = members.length - unusable.length
-  if (best === undefined || usable * 2 <= voters)
-    throw new Error(`only ${usable} of ${voters} members can be read: what was acknowledged may be missing (${unusable.join('; ')})`)
-  const member = restoredMember(facts.id, best.header.membership.voters, '', best.mvcc)
+  const { content, loss } = stateOfStopped(facts.id, founders, disks())
+  if (content === undefined) throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
+  if (loss !== undefined && options.acceptLoss !== true)
+    throw new Error(`${loss}: what was acknowledged may be missing. Put the files back, or save what is left with --accept-loss`)
+  const member = restoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
   let offset = 0
   for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)
-  return best
+  return { content, loss }
 }
 
-/** Raft §5.4.1. */
-const isLater = ({ header: a }: SnapshotContent, { header: b }: SnapshotContent): boolean =>
-  a.term > b.term || (a.term === b.term && a.index > b.index)
-
-function stoppedDisk(directory: string): Parameters<typeof stateOfStopped>[2] {
+function stoppedDisk(dataDir: string, member: string): StoppedDisk {
+  const directory = path.join(dataDir, 'disks', member)
   function* segments(): Generator<{ sequence: number; bytes: Uint8Array }> {
-    for (const name of fs.readdirSync(directory).sort()) {
+    for (const name of fs.existsSync(directory) ? fs.readdirSync(directory).sort() : []) {
       const sequence = /^segment-(\d{8})$/.exec(name)?.[1]
       if (sequence !== undefined) yield { sequence: Number(sequence), bytes: new Uint8Array(fs.readFileSync(path.join(directory, name))) }
     }
@@ -171,7 +179,7 @@ function stoppedDisk(directory: string): Parameters<typeof stateOfStopped>[2] {
     const file = path.join(directory, name)
     return fs.existsSync(file) ? partsOf(file) : undefined
   }
-  return { segments: segments(), readFile }
+  return { segments: segments(), mark: readMark(markFileOf(dataDir, member)) ?? someMark, readFile }
 }
 
 /** Without the SHA-256 that etcdctl appends to what it saves, which has to be right. */
@@ -198,8 +206,8 @@ function* partsOf(file: string): Generator<Uint8Array> {
   }
 }
 
-function writeMember(directory: string, { fileName, pieces, log }: ReturnType<typeof restoredMember>): void {
-  const journal = new Journal(directory, new SharedArrayBuffer(syncedBytes))
+function writeMember(dataDir: string, member: string, { fileName, pieces, log }: ReturnType<typeof restoredMember>): void {
+  const journal = new Journal(path.join(dataDir, 'disks', member), new SharedArrayBuffer(syncedBytes), markFileOf(dataDir, member))
   journal.beginFile(fileName)
   let offset = 0
   for (const piece of pieces) {

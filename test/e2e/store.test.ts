@@ -1,7 +1,7 @@
 // The store as a user keeps it: its state saved, and restored as another cluster; moved to other machines; a real disk that fills up under it.
 
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
@@ -67,6 +67,18 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   t.equal((await create(copy, 'later')).code, 0)
   t.ok(Number((await copy.get('configmap', 'later')).metadata.resourceVersion) > saved.revision, 'revisions go on')
   await copy.end()
+  for (const { warnings } of [saved, JSON.parse(restored.stdout)]) t.match(warnings.join(), /^Volumes are not in a backup/)
+
+  await t.test('files that are lost are told at once, and only who accepts the loss saves what is left', async t => {
+    truncateSync(path.join(dataDir, 'disks/control-0/store/segment-00000001'), 1_000)
+    await t.rejects(up(t, dataDir), /the store cannot start\. control-0\/store: .*segment 1 was cut short.*--accept-loss/)
+    for (const machine of ['control-0', 'control-2']) rmSync(path.join(source.dataDir, 'disks', machine), { recursive: true })
+    const save = (...flags: string[]) => runNode([command, 'store', 'save', broken, '--data-dir', source.dataDir, ...flags])
+    const whole = await save()
+    t.equal(whole.code, 1)
+    t.match(whole.stderr, /only 1 of 3 members can be read whole \(control-0\/store: the log is missing; control-2/)
+    t.match((await save('--accept-loss')).stdout, /^saved revision .*\nAcknowledged writes may be missing/)
+  })
 })
 
 t.test('the store moves to other machines while it serves, and is there when the cluster starts again', { timeout: 600_000 }, async t => {

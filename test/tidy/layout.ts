@@ -163,6 +163,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/cli',
       'lib/runtime/host',
       'lib/store/member',
+      'lib/store/wal',
       'lib/proof/check',
       'lib/page/deeds',
       'lib/kubernetes/gates',

@@ -325,6 +325,20 @@ export const habitats = {
     },
     what: 'stores of which one has a disk that decays, while the others come and go'
   },
+  losses: {
+    runner: 'store',
+    overrides: {
+      members: ['control-0/store', 'control-1/store', 'control-2/store'],
+      stranded: 0,
+      corruptible: ['control-2'],
+      safetyMs: 8000,
+      troubles: ['loseFiles', 'isolate', 'crashMachine'],
+      troubleEveryMs: 250,
+      troubleLastsMsMax: 1000,
+      restartMs: 50
+    },
+    what: 'stores of which one loses files, while the others come and go'
+  },
   leases: {
     runner: 'lease',
     overrides: {

@@ -1,7 +1,6 @@
 // Cluster: a whole cluster in this process: addresses, certificates, clock, plan and supervisors put together.
 
 import * as path from 'node:path'
-import { nanoid } from 'nanoid'
 import {
   type ChildSpec,
   type ClusterPlan,
@@ -35,9 +34,10 @@ import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { NodeFaults } from './node-faults.js'
 import { DeedLog, pageToken } from './page.js'
-import { Readiness } from './readiness.js'
 import type { Remembered } from './reset.js'
 import { storesOf } from './store-members.js'
+import { readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
+import { untilReady } from './until-ready.js'
 
 export interface ClusterOptions extends Partial<ClusterShape> {
   /** Undefined: a temporary directory that goes with the cluster. */
@@ -93,6 +93,7 @@ export class Cluster {
   readonly #pki: Pki | undefined
   readonly #stopping: AbortController
   readonly #entrance: Entrance
+  #stored: StoredCluster
   #stopped: Promise<void> | undefined
   #ended: () => void = () => undefined
   /** Resolves when the cluster has stopped, for whatever reason. */
@@ -101,7 +102,7 @@ export class Cluster {
   })
 
   private constructor(parts: {
-    id: string
+    stored: StoredCluster
     ground: Ground
     pki: Pki | undefined
     token: string
@@ -112,7 +113,8 @@ export class Cluster {
     stopping: AbortController
   }) {
     const { dataDir, port, pagePort } = parts.ground
-    this.id = parts.id
+    this.id = parts.stored.facts.id
+    this.#stored = parts.stored
     this.dataDir = dataDir
     this.apiUrl = `https://127.0.0.1:${port}`
     this.pageUrl = pagePort === undefined ? undefined : `http://127.0.0.1:${pagePort}/${parts.token}/`
@@ -156,7 +158,10 @@ export class Cluster {
     if (options.signal?.aborted === true) stop()
     options.signal?.addEventListener('abort', stop, { once: true })
     const given: ClusterShape = { ...defaultShape, ...definedOf(options) }
-    const shape: ClusterShape = { ...given, images: withFolders(given.images) }
+    const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
+    const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
+    if (shape.stores !== given.stores)
+      options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
     const { refused, idle } = decideGates(shape)
     for (const why of [...refused, ...idle]) throw new Error(why)
     let exists: (cluster: Cluster) => void = () => undefined
@@ -191,7 +196,8 @@ export class Cluster {
     if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
     if (addresses.loopback === 'one')
       progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
-    const facts = readFacts(dataDir) ?? { id: nanoid(12), clockOffsetMs: 0, clusterMs: 0 }
+    const stored = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
+    const { facts, knownMembers } = stored
     const apiAddress = serviceAddress(addresses, shape.serviceCidr, 1)
     const { tls, rootCaPem, signingKeyPem, issuers, pki } = await credentialsOf(options.credentials ?? {}, dataDir, [apiAddress])
     progress('certificates ready')
@@ -199,6 +205,7 @@ export class Cluster {
     const token = pki === undefined ? '' : pageToken(pki)
     const made = plan(shape, {
       clusterId: facts.id,
+      knownMembers,
       podOctet: addresses.podOctet,
       serviceOctet: addresses.serviceOctet,
       manyLoopbacks: addresses.loopback === 'many',
@@ -236,7 +243,7 @@ export class Cluster {
     for (const place of made.places) runtime.addresses.place(place)
     if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
     const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
-    return new Cluster({ id: facts.id, ground, pki, token, keptIn, runtime, plan: made, isInCloud: shape.zones.length > 0, stopping })
+    return new Cluster({ stored, ground, pki, token, keptIn, runtime, plan: made, isInCloud: shape.zones.length > 0, stopping })
   }
 
   async #begin(): Promise<void> {
@@ -248,9 +255,9 @@ export class Cluster {
       thread: 'root/main',
       ...(late.has(name) && { onDemand: true })
     }))
+    this.keepFacts() // First: a log must never be there without the name of its cluster.
     await this.#unlessStopped(this.runtime.startActor(clusterSupervisor, 'supervisor', { children }))
     this.#entrance.open()
-    this.keepFacts()
   }
 
   /** Rejects as soon as the cluster is told to stop. */
@@ -266,50 +273,27 @@ export class Cluster {
 
   /**
    * Resolves when the API serves, controllers and scheduler have leaders, and every node is Ready; tells progress on the way.
-   * Gives up after `timeoutMs` without any: many clusters that start at once are slow, not stuck.
+   * Rejects at once if a component knows that it cannot start. Gives up after `timeoutMs` without progress: many clusters that start at once are slow, not stuck.
    */
   async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
-    const startedMs = performance.now()
-    const { signal } = this.#stopping
-    const { facts } = this.runtime
     const machines = this.plan.machines.filter(({ name }) => !this.nodeFaults.isGone(name))
-    const readiness = new Readiness(
-      { machines },
-      address => facts.of(address),
-      () => storesOf(this)
-    )
-    await new Promise<void>((resolve, reject) => {
-      const look = (): void => {
-        for (const name of readiness.news()) {
-          timer.refresh()
-          onProgress(`${name} (${Math.round(performance.now() - startedMs)} ms)`)
-        }
-        const { fatal } = readiness
-        if (readiness.isWhole) finish(resolve)
-        else if (fatal !== undefined) finish(() => reject(new Error(fatal)))
-      }
-      const changed = (address: string): void => {
-        if (readiness.changed(address)) timer.refresh()
-        look()
-      }
-      const stopped = (): void => finish(() => reject(new ClusterStopped()))
-      const late = (): void => {
-        this.#ground.keepLogs()
-        const seconds = Math.round((performance.now() - startedMs) / 1000)
-        finish(() => reject(new Error(`not ready after ${seconds} s: ${readiness.missing}; the logs are in ${this.#ground.logs}`)))
-      }
-      const finish = (then: () => void): void => {
-        clearTimeout(timer)
-        signal.removeEventListener('abort', stopped)
-        stopListening()
-        then()
-      }
-      const timer = setTimeout(late, timeoutMs)
-      const stopListening = facts.listen(changed)
-      signal.addEventListener('abort', stopped)
-      if (signal.aborted) stopped()
-      else look()
-    })
+    const { knownMembers } = this.#stored
+    const waiting = { board: this.runtime.facts, machines, knownMembers, stores: () => storesOf(this), onProgress, timeoutMs }
+    const failure = await untilReady({ ...waiting, signal: this.#stopping.signal })
+    if (this.isStopping) throw new ClusterStopped()
+    if (failure === undefined) return this.#served()
+    if (failure.kind === 'store') throw new Error(`${failure.text} ${storeAdvice(this.dataDir, this.#stored)}`)
+    if (failure.kind === 'refused') throw new Error(failure.text)
+    this.#ground.keepLogs()
+    throw new Error(`${failure.text}; the logs are in ${this.#ground.logs}`)
+  }
+
+  /** From now on a founder without files has lost them. */
+  #served(): void {
+    const { isNew, ...facts } = this.#stored.facts
+    if (isNew !== true || facts.stores === 0) return
+    this.#stored = { ...this.#stored, facts }
+    setImmediate(() => void (this.isStopping || this.#tryToKeepFacts())) // Nobody has to wait for that sync.
   }
 
   /** For a server of its user's, such as a webhook. */
@@ -322,7 +306,15 @@ export class Cluster {
   /** Cluster time's distance to the machine's clock survives restarts. */
   keepFacts(): void {
     const clusterMs = this.runtime.clock.nowMs()
-    writeFacts(this.dataDir, { id: this.id, clockOffsetMs: clusterMs - Date.now(), clusterMs })
+    writeFacts(this.dataDir, { ...this.#stored.facts, clockOffsetMs: clusterMs - Date.now(), clusterMs })
+  }
+
+  #tryToKeepFacts(): void {
+    try {
+      this.keepFacts()
+    } catch {
+      // The directory was removed, or its disk is full. What was written at the start is still true.
+    }
   }
 
   /** Ends it cleanly; a temporary data directory goes too. Once begun, further calls wait for the same end. */
@@ -336,11 +328,7 @@ export class Cluster {
     this.chaos.stop()
     this.nodeFaults.stop()
     this.#entrance.close()
-    try {
-      this.keepFacts()
-    } catch {
-      // The directory was removed, or its disk is full: it ends all the same.
-    }
+    this.#tryToKeepFacts()
     await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')
     await this.runtime.stop()
     await this.#ground.release()

@@ -3,14 +3,13 @@
 // A change costs the same for three nodes and for thousands: of the kubelets only the one that changed is looked at.
 
 import type { ChildSpec, ClusterPlan } from '../../../actors/plan.js'
-import { type Facts, machineOf } from '../../runtime/actor/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
+import type { FactsOf } from './obstacles.js'
 
 interface Need {
   readonly name: string
   readonly isMet: boolean
 }
-
-type FactsOf = (address: string) => Facts | undefined
 
 const namedMax = 10 // Of more nodes their number is told, as many times.
 
@@ -21,8 +20,6 @@ export class Readiness {
   readonly #kubelets: readonly string[]
   readonly #late: Set<string> // Of the kubelets.
   readonly #told = new Set<string>()
-  /** What no waiting helps against, in the words of who found it. */
-  fatal: string | undefined
 
   /** `stores`: those of now; the plan has the founders only. */
   constructor({ machines }: Pick<ClusterPlan, 'machines'>, factsOf: FactsOf, stores: () => readonly string[]) {
@@ -32,7 +29,6 @@ export class Readiness {
     this.#control = children.filter(({ actor }) => actor !== 'kubelet')
     this.#kubelets = children.filter(({ actor }) => actor === 'kubelet').map(({ address }) => address)
     this.#late = new Set(this.#kubelets.filter(address => !this.#isReady(address)))
-    for (const { address } of children) this.#judge(address)
   }
 
   /** What is there for the first time, in the order it usually comes. */
@@ -45,7 +41,6 @@ export class Readiness {
 
   /** That actor shows something new. Answers whether it is a node that is ready now. */
   changed(address: string): boolean {
-    this.#judge(address)
     if (!address.endsWith('/kubelet')) return false
     if (this.#isReady(address)) return this.#late.delete(address)
     if (this.#kubelets.includes(address)) this.#late.add(address)
@@ -94,10 +89,5 @@ export class Readiness {
 
   #isReady(address: string): boolean {
     return this.#factsOf(address)?.ready === true
-  }
-
-  #judge(address: string): void {
-    const facts = this.#factsOf(address)
-    if (facts?.fatal === true && facts.problem !== undefined) this.fatal ??= String(facts.problem)
   }
 }

@@ -15,6 +15,10 @@ export interface ClusterFacts {
   readonly clockOffsetMs: number
   /** Cluster time never runs backwards, whatever the machine's clock does. */
   readonly clusterMs: number
+  /** How many members founded its store; 0: a real etcd keeps it. Earlier releases did not write this. */
+  readonly stores?: number
+  /** Its store has not served yet, so a founder without files may be new. */
+  readonly isNew?: true
 }
 
 const factsFile = 'cluster.json'
@@ -103,15 +107,17 @@ function makeDirectory(directory: string): void {
 
 export function readFacts(dataDir: string): ClusterFacts | undefined {
   try {
-    return JSON.parse(fs.readFileSync(path.join(dataDir, factsFile), 'utf8')) as ClusterFacts
+    const facts = JSON.parse(fs.readFileSync(path.join(dataDir, factsFile), 'utf8')) as Partial<ClusterFacts>
+    return typeof facts.id === 'string' ? { clockOffsetMs: 0, clusterMs: 0, ...facts, id: facts.id } : undefined
   } catch {
     return undefined
   }
 }
 
+/** Synced before it replaces the last, so that a loss of power leaves one of them whole. */
 export function writeFacts(dataDir: string, facts: ClusterFacts): void {
   const file = path.join(dataDir, factsFile)
-  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(facts)}\n`, { mode: 0o600 })
+  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(facts)}\n`, { mode: 0o600, flush: true })
   fs.renameSync(`${file}.tmp`, file)
 }
 

@@ -6,6 +6,7 @@ import type { Facts } from '../actor/index.js'
 export class FactsBoard {
   readonly #facts = new Map<string, Facts>()
   readonly #listeners = new Set<(address: string, facts: Facts) => void>()
+  readonly #endListeners = new Set<(address: string, reason: string) => void>()
 
   show(address: string, facts: Facts): void {
     this.#facts.set(address, facts)
@@ -16,8 +17,16 @@ export class FactsBoard {
     return this.#facts.get(address)
   }
 
-  forget(address: string): void {
+  /** That actor has ended, or did not begin. */
+  forget(address: string, reason: string): void {
     this.#facts.delete(address)
+    for (const listener of this.#endListeners) listener(address, reason)
+  }
+
+  /** Calls `listener` whenever an actor ends; returns how to stop. */
+  listenToEnds(listener: (address: string, reason: string) => void): () => void {
+    this.#endListeners.add(listener)
+    return () => this.#endListeners.delete(listener)
   }
 
   /** Calls `listener` at every change; returns how to stop. */

@@ -175,7 +175,7 @@ export class Runtime implements Directory {
     this.#archive?.ended(address, reason, atUs)
     const handle = this.#where.thread(thread)
     if (handle === undefined) return
-    this.#forget(handle, address)
+    this.#forget(handle, address, reason)
     this.#stopChildren(new Set([address]), handle)
   }
 
@@ -354,7 +354,7 @@ export class Runtime implements Directory {
         const over = await Promise.race([handle.remote.start(request), handle.ended.then(() => handle)])
         if (over !== handle) return over as string | undefined
       } catch (error) {
-        this.#forget(handle, address)
+        this.#forget(handle, address, error instanceof Error ? error.message : String(error))
         throw error
       }
       if (handle.reason !== 'empty') return handle.reason
@@ -362,8 +362,8 @@ export class Runtime implements Directory {
     }
   }
 
-  #forget(handle: ThreadHandle, address: string): void {
-    if (this.#where.forget(handle, address)) this.facts.forget(address)
+  #forget(handle: ThreadHandle, address: string, reason: string): void {
+    if (this.#where.forget(handle, address)) this.facts.forget(address, reason)
   }
 
   #threadEnded(handle: ThreadHandle): void {
@@ -374,7 +374,7 @@ export class Runtime implements Directory {
     this.#archive?.threadEnded(handle.ordinal, reason, dead.keys())
     this.#epitaphs.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
     if (this.#epitaphs.size > epitaphsKept) this.#epitaphs.delete(this.#epitaphs.keys().next().value as number)
-    for (const address of dead.keys()) this.#forget(handle, address)
+    for (const address of dead.keys()) this.#forget(handle, address, reason)
     if (this.#stopping || reason === 'empty') return
     for (const [address, { parent }] of dead) {
       const home = this.#where.of(parent)

@@ -2,13 +2,15 @@
 
 import type { Context } from '../../runtime/actor/index.js'
 import { foundedBy, type RaftConfig } from '../raft/index.js'
-import type { WalIdentity, WalWriterOptions } from '../wal/index.js'
+import type { WalDamaged, WalIdentity, WalWriterOptions } from '../wal/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
 
 export interface RecoveryArgs {
   readonly clusterId: string
   /** Of the store as it was founded: the same for each member, ever. Who is a member now is in the state. */
   readonly members: readonly string[]
+  /** Those that had saved something when the cluster was started. None of them is new, whatever its disk says. */
+  readonly knownMembers?: readonly string[]
   readonly raft: Omit<RaftConfig, 'random' | 'membership'>
   readonly segmentBytesMax?: number
   /** What is set aside on the disk for the log to grow. */
@@ -25,6 +27,8 @@ export const raftConfigOf = (ctx: Context<StoreMemberProtocol, any>, { raft, mem
   membership: foundedBy(members),
   random: ctx.random
 })
+
+export const lossOf = ({ reason }: WalDamaged): string => (reason.startsWith('the log ') ? reason : `the log is damaged (${reason})`)
 
 /** No other life of any member proposes under this name. */
 export const lifeOf = (ctx: Context<StoreMemberProtocol, any>): string =>

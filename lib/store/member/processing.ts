@@ -139,7 +139,7 @@ function show(ctx: MemberContext, replica: Replica): void {
   const alarms = ownAlarms(ctx.self, replica)
   const isLearner = !raft.isVoter
   const isSame = term === shown.term && leader === shown.leader && isLearner === shown.isLearner
-  if (isSame && alarms === shown.alarms) return
+  if (isSame && alarms === shown.alarms && (leader !== null || raft.membership === shown.membership)) return
   showNow(ctx, replica, alarms)
   if (isSame) return
   standingChanged(replica)
@@ -150,9 +150,10 @@ function showNow(ctx: MemberContext, replica: Replica, alarms: string): void {
   const { term, leader, lastIndex: logIndex, commit: commitIndex } = replica.raft.status()
   const isLearner = !replica.raft.isVoter
   const appliedIndex = replica.applied.index
-  replica.shown = { term, leader, isLearner, alarms, logIndex, commitIndex, atMs: ctx.nowMs }
+  replica.shown = { term, leader, membership: replica.raft.membership, isLearner, alarms, logIndex, commitIndex, atMs: ctx.nowMs }
   const role = replica.raft.isLeader ? 'leader' : isLearner ? 'learner' : 'follower'
-  ctx.show({ role, term, leader: leader ?? '', logIndex, commitIndex, appliedIndex, ...(alarms === '' ? {} : { alarms }) })
+  const needed = leader === null && { voters: replica.raft.membership.voters.join(' ') } // An election needs a majority of them.
+  ctx.show({ role, term, leader: leader ?? '', logIndex, commitIndex, appliedIndex, ...needed, ...(alarms === '' ? {} : { alarms }) })
 }
 
 const indexesEveryMs = 1_000

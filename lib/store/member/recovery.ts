@@ -1,12 +1,12 @@
-// Recovery: how a member begins: from its log, or, if that is damaged, from the others (rejoining.ts).
+// Recovery: how a member begins: from its log, or, if that is damaged, cut or gone, from the others (rejoining.ts).
 
 import { ask, type Context, type Flow } from '../../runtime/actor/index.js'
-import { disk, type Segment } from '../../runtime/ports/index.js'
+import { disk, type Mark, type Segment, someMark } from '../../runtime/ports/index.js'
 import { Mvcc } from '../mvcc/index.js'
 import type { SnapshotMeta } from '../raft/index.js'
 import { Recovery, type WalIdentity, type WalRecovered, WalWriter } from '../wal/index.js'
 import { readInParts } from './file-parts.js'
-import { diskTimeoutMs, lifeOf, optionsOf, type RecoveryArgs, raftConfigOf } from './life.js'
+import { diskTimeoutMs, lifeOf, lossOf, optionsOf, type RecoveryArgs, raftConfigOf } from './life.js'
 import { isRemoved } from './membership.js'
 import type { StoreMemberProtocol } from './protocol.js'
 import { rejoin } from './rejoining.js'
@@ -22,10 +22,10 @@ type MemberContext = Context<StoreMemberProtocol, any>
 export function* begin(ctx: MemberContext, args: RecoveryArgs, lost: () => void, heard: ReadonlySet<string>): Flow<Replica | string> {
   const found = yield* ask(ctx.port(disk), diskTimeoutMs, 'recover')
   if (!found.ok) return `the disk cannot be read: ${found.error.detail}`
-  const { segments, files } = found.value
+  const { segments, files, mark = args.knownMembers?.includes(ctx.self) === true ? someMark : undefined } = found.value
   if (files.some(isRemovalNote)) return removedReason
   const identity: WalIdentity = { clusterId: args.clusterId, memberId: ctx.self }
-  const log = yield* readLog(ctx, segments, identity)
+  const log = yield* readLog(ctx, segments, identity, mark)
   if (typeof log === 'string') return log
   if (log.verdict === 'foreign')
     return `segment ${log.sequence} of the log is not this member's: ${log.reason}. Nothing was changed: start it with the data directory of its own, with the kabuki that wrote it or a later one`
@@ -33,29 +33,34 @@ export function* begin(ctx: MemberContext, args: RecoveryArgs, lost: () => void,
     const { sequence, offset, reason } = log
     ctx.log('log damaged', { segment: sequence, offset, reason, next: 'rejoins from the other members' })
     lost()
-    return yield* rejoin(ctx, args, identity, heard)
+    return yield* rejoin(ctx, args, identity, heard, lossOf(log))
   }
   if (log.verdict === 'torn') ctx.log('torn tail cut', { segment: log.tail.sequence, length: log.tail.length })
   const replica = yield* fromLog(ctx, args, identity, segments, log)
-  if (replica === 'snapshot lost') {
-    lost()
-    return yield* rejoin(ctx, args, identity, heard)
-  }
   if (typeof replica === 'string') return replica
+  if ('loss' in replica) {
+    lost()
+    return yield* rejoin(ctx, args, identity, heard, replica.loss)
+  }
   if (isRemoved(ctx.self, replica)) return removedReason
   yield* removeOldFiles(ctx, files, replica.applied.snapshotIndex)
   return replica
 }
 
 /** One segment at a time is in memory. */
-function* readLog(ctx: MemberContext, segments: readonly Segment[], identity: WalIdentity): Flow<ReturnType<Recovery['finish']> | string> {
+function* readLog(
+  ctx: MemberContext,
+  segments: readonly Segment[],
+  identity: WalIdentity,
+  mark: Mark | undefined
+): Flow<ReturnType<Recovery['finish']> | string> {
   const recovery = new Recovery(identity)
   for (const { sequence } of segments) {
     const read = yield* ask(ctx.port(disk), diskTimeoutMs, 'readSegment', { sequence })
     if (!read.ok) return `the log cannot be read: ${read.error.detail}`
     if (read.value !== null) recovery.add({ sequence, bytes: read.value })
   }
-  return recovery.finish()
+  return recovery.finish(mark)
 }
 
 function* fromLog(
@@ -64,7 +69,7 @@ function* fromLog(
   identity: WalIdentity,
   segments: readonly Segment[],
   log: WalRecovered
-): Flow<Replica | string> {
+): Flow<Replica | { readonly loss: string } | string> {
   if (segments.length > 0) {
     const repaired = yield* ask(ctx.port(disk), diskTimeoutMs, 'repair', { sequence: log.tail.sequence, length: log.tail.length })
     if (!repaired.ok) return `the log cannot be repaired: ${repaired.error.detail}`
@@ -79,7 +84,7 @@ function* fromLog(
     if (misfit?.fault === 'newer') return `the snapshot cannot be read: ${misfit.reason}`
     if (misfit !== undefined) {
       ctx.log('snapshot damaged', { file: log.snapshot.fileName, reason: misfit.reason, next: 'rejoins from the other members' })
-      return 'snapshot lost'
+      return { loss: `${log.snapshot.fileName} is damaged (${misfit.reason})` }
     }
     if (!isSnapshotFault(content)) {
       mvcc = content.mvcc

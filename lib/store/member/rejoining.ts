@@ -1,6 +1,6 @@
 // Rejoining: how a member begins that lost its past.
 //
-// A member whose log is damaged may have forgotten votes it gave and entries it acknowledged. So it takes no part, and asks its leader to
+// A member whose log is damaged, cut or gone may have forgotten votes it gave and entries it acknowledged. So it takes no part, and asks its leader to
 // make it a learner. That is decided by a majority of the voters without it, for it acknowledges nothing. Then it begins anew, with the
 // leader's state of that very entry or a later one, in the leader's term with its vote given to that leader; and once it has nearly all
 // that the leader has, the leader makes it a voter again.
@@ -11,7 +11,7 @@
 // See docs/store.md.
 //
 // The damaged log is released only once the new one is durable, in a segment behind it: a crash in between finds the
-// damage again. An empty log would be that of a member that never voted.
+// damage again.
 
 import { ask, type Context, type Flow, refuse, sleep, type Turn } from '../../runtime/actor/index.js'
 import { disk } from '../../runtime/ports/index.js'
@@ -55,13 +55,19 @@ function* prepare(ctx: MemberContext, replica: Replica): Flow<void> {
   yield* freshSnapshot(ctx, replica)
 }
 
-/** `heard`: who has spoken to this member in this life. */
-export function* rejoin(ctx: MemberContext, args: RecoveryArgs, identity: WalIdentity, heard: ReadonlySet<string>): Flow<Replica | string> {
-  ctx.show({ role: 'rejoining', term: 0, leader: '' })
-  const others = args.members.filter(member => member !== ctx.self)
+/** `heard`: who has spoken to this member in this life. `loss`: what became of its files. */
+export function* rejoin(
+  ctx: MemberContext,
+  args: RecoveryArgs,
+  identity: WalIdentity,
+  heard: ReadonlySet<string>,
+  loss: string
+): Flow<Replica | string> {
+  ctx.show({ role: 'rejoining', term: 0, leader: '', problem: loss })
+  const others = [...new Set([...args.members, ...(args.knownMembers ?? [])])].filter(member => member !== ctx.self)
   if (others.length === 0) {
     for (let waitedMs = 0; heard.size === 0 && waitedMs < companyTimeoutMs; waitedMs += retryMs) yield* sleep('real', retryMs)
-    if (heard.size === 0) return 'the log is damaged and there is no other member to rejoin from: restore a backup'
+    if (heard.size === 0) return `${loss}, and there is no other member to rejoin from: restore a backup`
   }
   const room = newRoom(args.roomBytes ?? roomBytesDefault)
   yield* waitForRoom(ctx, room) // A new log that cannot be written would be begun again and again.

@@ -6,7 +6,7 @@
 
 import type { Context, Later } from '../../runtime/actor/index.js'
 import { type CommandResult, CommandWriter, type Mvcc } from '../mvcc/index.js'
-import { type Message, Raft, type RaftConfig, type Recovered } from '../raft/index.js'
+import { type Membership, type Message, Raft, type RaftConfig, type Recovered } from '../raft/index.js'
 import type { WalBatch, WalSnapshot, WalWriter } from '../wal/index.js'
 import type { FullDisks } from './full-disks.js'
 import { type Leasing, newLeasing } from './leasing.js'
@@ -57,6 +57,7 @@ export interface Replica {
 export interface Shown {
   readonly term: number
   readonly leader: string | null
+  readonly membership?: Membership
   readonly isLearner: boolean
   readonly alarms: string
   readonly logIndex: number

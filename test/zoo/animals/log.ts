@@ -2,6 +2,8 @@
 
 import type { Animal } from '../animal.js'
 
+const withoutMark = ['if (durable !== undefined && isBefore(reached, durable))', 'if (durable === null)'] as const
+
 export const logAnimals: readonly Animal[] = [
   {
     name: 'a torn record is accepted',
@@ -24,11 +26,22 @@ export const logAnimals: readonly Animal[] = [
     modelledOn:
       'etcd [#6191](https://github.com/etcd-io/etcd/issues/6191), a checksum that does not fit: data was lost, and cutting it off would lose acknowledged entries',
     file: 'lib/store/wal/recover.ts',
-    replace: [['const cut = last < end && isTornBody(bytes, at, end)', 'const cut = last < bytes.length']],
+    replace: [['const cut = last < end && isTornBody(bytes, at, end)', 'const cut = last < bytes.length'], withoutMark],
     habitat: 'decay',
-    caught: { seeds: 5, of: 20 },
+    caught: { seeds: 12, of: 30 },
     seedsMax: 50,
     caughtBy: ['no member fails by a fault of its own']
+  },
+  {
+    name: 'a log that is cut or gone counts as whole',
+    modelledOn:
+      '[Raft thesis](https://github.com/ongardie/dissertation) §3.8: a server that lost its persistent state may not rejoin as it was',
+    file: 'lib/store/wal/recover.ts',
+    replace: [withoutMark],
+    habitat: 'losses',
+    caught: { seeds: 27, of: 30 },
+    seedsMax: 10,
+    caughtBy: ['no member fails by a fault of its own', 'a term has at most one leader']
   },
   {
     name: 'the log is released before the snapshot is marked in it',
