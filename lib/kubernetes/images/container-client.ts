@@ -1,7 +1,14 @@
 // ContainerClient: how a program reaches others: by name, as resolv.conf has names searched, and from the address of its pod.
 
 import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
-import { type FetchResponse, namesToTry, readResolvConf, type SocketsProtocol, type Transport } from '../../runtime/ports/index.js'
+import {
+  type FetchResponse,
+  namesToTry,
+  readResolvConf,
+  type SentHeaders,
+  type SocketsProtocol,
+  type Transport
+} from '../../runtime/ports/index.js'
 
 export interface ProgramRequest {
   readonly scheme?: 'http' | 'https' // Certificates are not verified.
@@ -9,7 +16,7 @@ export interface ProgramRequest {
   readonly port: number
   readonly method: string
   readonly path: string
-  readonly headers: Readonly<Record<string, string>>
+  readonly headers: SentHeaders
   readonly body?: Uint8Array
   readonly timeoutMs: number
   /** The answer is cut there, and given at once. */

@@ -2,6 +2,7 @@
 // it has what is in `paths`.
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
+import { fieldValues } from '../../runtime/ports/index.js'
 import { Arguments } from './arguments.js'
 import type { Answer, Image, Process, Running } from './program.js'
 import { answering, json, text } from './web/answering.js'
@@ -34,7 +35,8 @@ function begin(process: Process): Running {
   let isReady = true
   const port = flags.number('port', Number(process.env.PODINFO_PORT ?? 9898))
   process.err(JSON.stringify({ level: 'info', msg: 'Starting HTTP Server.', addr: `:${port}` }))
-  return answering(process, port, ({ path, headers, body }): Answer | Flow<Answer> => {
+  return answering(process, port, (request): Answer | Flow<Answer> => {
+    const { path, headers, body } = request
     const [, name = '', value = ''] = (path.split('?', 1)[0] ?? '').split('/')
     switch (name) {
       case '':
@@ -44,7 +46,7 @@ function begin(process: Process): Running {
       case 'env':
         return json(Object.entries(process.env).map(([variable, its]) => `${variable}=${its}`))
       case 'headers':
-        return json(Object.fromEntries(Object.entries(headers).map(([header, its]) => [header, [its]])))
+        return json(Object.fromEntries(Object.keys(headers).map(header => [header, fieldValues(request, header)])))
       case 'echo':
       case 'api':
         return text(202, new TextDecoder().decode(body))

@@ -15,6 +15,7 @@ import type {
   IssuedCertificate,
   IssueOrder,
   PodIdentity,
+  SentHeaders,
   ShellEntry,
   ShellFiles,
   ShellResult,
@@ -106,7 +107,7 @@ export interface Process {
 export interface Answer {
   readonly status: number
   readonly contentType?: string
-  readonly headers?: Readonly<Record<string, string>>
+  readonly headers?: SentHeaders
   readonly body: string | Uint8Array
 }
 

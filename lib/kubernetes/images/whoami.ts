@@ -1,5 +1,6 @@
 // whoami: says who answered and what it was asked: the usual backend of examples of ingresses and load balancers.
 
+import { fieldValues } from '../../runtime/ports/index.js'
 import { Arguments } from './arguments.js'
 import type { Image, Process, Running } from './program.js'
 import { answering, json, parametersOf, text } from './web/answering.js'
@@ -24,9 +25,10 @@ function begin(process: Process): Running {
   const name = flags.text('name', env.WHOAMI_NAME ?? '')
   process.err(`Starting up on port ${port}`)
   let health = 200
-  return answering(process, port, ({ method, path, headers, body, remoteAddress }) => {
+  return answering(process, port, request => {
+    const { method, path, headers, body, remoteAddress } = request
     const { host = '', ...others } = headers
-    const sent = Object.entries(others).map(([header, value]) => [titleCase(header), value] as const)
+    const sent = Object.keys(others).flatMap(header => fieldValues(request, header).map(value => [titleCase(header), value] as const))
     const showsEnv = parametersOf(path).env === 'true'
     switch (path.split('?', 1)[0]) {
       case '/health':
@@ -38,7 +40,7 @@ function begin(process: Process): Running {
         const seen = {
           hostname: pod.hostname,
           ip: ['127.0.0.1', pod.ip],
-          headers: Object.fromEntries(sent.map(([header, value]) => [header, [value]]))
+          headers: Object.fromEntries(Object.keys(others).map(header => [titleCase(header), fieldValues(request, header)]))
         }
         return json({
           ...seen,

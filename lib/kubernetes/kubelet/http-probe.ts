@@ -77,11 +77,13 @@ function judged({ status, body }: FetchResponse): HandlerOutcome {
 export function probeHeaders(
   given: readonly { readonly name: string; readonly value: string }[],
   purpose: 'probe' | 'lifecycle'
-): Record<string, string> {
-  const headers: Record<string, string> = {}
+): Record<string, string | readonly string[]> {
+  const headers: Record<string, string | readonly string[]> = {}
   for (const { name, value } of given) {
     const key = name.toLowerCase()
-    headers[key] = headers[key] === undefined ? value : `${headers[key]}, ${value}`
+    if (!Object.hasOwn(headers, key)) headers[key] = value
+    // Go's client sends each value as a field of its own, but only the first of these two.
+    else if (key !== 'host' && key !== 'user-agent') headers[key] = [headers[key] ?? [], value].flat()
   }
   headers['user-agent'] ??= `kube-${purpose}/1.34`
   headers.accept ??= '*/*'

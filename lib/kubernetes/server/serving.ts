@@ -1,7 +1,7 @@
 // Serving: what every verb needs of the server, and one call of it.
 
 import type { Context, JoinProtocol, Joins } from '../../runtime/actor/index.js'
-import type { HttpOwner } from '../../runtime/ports/index.js'
+import type { HttpOwner, SentHeaders } from '../../runtime/ports/index.js'
 import type { StoreRef } from '../../store/storage/index.js'
 import type { ApiProtocol } from '../client/index.js'
 import type { Gates } from '../gates/index.js'
@@ -192,5 +192,5 @@ export interface Reply {
   readonly body: Uint8Array
   /** Instead of `body`: it may be long. */
   readonly pieces?: Pieces
-  readonly headers?: Readonly<Record<string, string>>
+  readonly headers?: SentHeaders
 }

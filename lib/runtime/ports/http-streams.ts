@@ -5,7 +5,8 @@
 // A conversation is an address: whoever knows the port and the id may hear and say, in whatever thread he is.
 
 import type { Ref } from '../actor/index.js'
-import type { Destination, SentHeaders, Trust } from './sockets.js'
+import type { SentHeaders } from './header-fields.js'
+import type { Destination, Trust } from './sockets.js'
 
 export interface HttpStreamsProtocol {
   /**
@@ -29,6 +30,7 @@ export interface HttpRelay extends Destination {
   readonly scheme: 'http' | 'https'
   readonly method: string
   readonly path: string
+  /** Those for the other server (`endToEnd`); the port adds those of the connection. */
   readonly headers: SentHeaders
   readonly body: Uint8Array
   /** Who must answer over TLS, and how the port shows who it is. Absent: anybody. */

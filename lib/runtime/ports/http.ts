@@ -4,6 +4,7 @@
 // The port keeps at most `bufferedBytesMax` a stream; a stream over it is told as stalled, once, and may be aborted.
 
 import type { PortKind } from '../actor/index.js'
+import type { HeaderFields, SentHeaders } from './header-fields.js'
 import type { HttpStreamsProtocol } from './http-streams.js'
 import type { ListeningProtocol, ServerOptions } from './listening.js'
 import type { SocketAddress } from './sockets.js'
@@ -30,14 +31,16 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
 /** With `clientCaPem`, client certificates are asked for, and accepted if one of these signed them. */
 export interface HttpListenOptions extends ServerOptions {
   readonly bodyBytesMax: number
-  /** A request may ask to go on in another protocol: its owner answers it, or takes its streams. Default: such a wish is overheard. */
+  /** A request without a body may ask to go on in another protocol: its owner answers it, or takes its streams. Default: such a wish is overheard. */
   readonly upgrades?: true
 }
 
 export interface HttpResponse {
   readonly id: number
   readonly status: number
-  readonly headers: Readonly<Record<string, string>>
+  readonly headers: SentHeaders
+  /** The port compresses the body, and says so in the head. */
+  readonly encoding?: 'gzip'
   /** Several pieces stand one after the other. */
   readonly body: Uint8Array | readonly Uint8Array[]
 }
@@ -51,11 +54,10 @@ export interface HttpOwner {
   httpStalled(stream: { readonly id: number; readonly bufferedBytes: number }): void
 }
 
-export interface HttpRequest {
+export interface HttpRequest extends HeaderFields {
   readonly id: number
   readonly method: string
   readonly path: string // With its query, as sent.
-  readonly headers: Readonly<Record<string, string>> // Lower-case names; repeated ones joined by ', '.
   readonly body: Uint8Array
   /** The subject of a verified client certificate: common name and organizations; and the SHA-256 of the certificate, in hex. */
   readonly client: { readonly commonName: string; readonly organizations: readonly string[]; readonly digest?: string } | null

@@ -66,6 +66,7 @@ export {
   grpcStreamsMax
 } from './grpc-client.js'
 export { type GrpcHealthAnswer, type GrpcHealthProtocol, type GrpcHealthQuery, grpcChecksMax, grpcHealthPort } from './grpc-health.js'
+export { endToEnd, fieldValues, type HeaderFields, type SentHeaders } from './header-fields.js'
 export { hostPorts, movedBy, movedText, strandedText } from './host-port.js'
 export {
   bufferedBytesMax,
@@ -178,7 +179,6 @@ export {
   type Listener,
   type ListenOptions,
   type RangePlace,
-  type SentHeaders,
   type SocketAddress,
   type SocketsHearer,
   type SocketsMetrics,

@@ -63,7 +63,7 @@ export function routeOf(
   host: string,
   url: string
 ): { readonly path: RoutedPath; readonly isSecure: boolean } | undefined {
-  const path = url.split('?')[0] as string
+  const path = normalPath(url)
   const named = closest(hosts, host)
   for (const group of [named, hosts.filter(one => one.host === '')]) {
     const found = group
@@ -74,12 +74,31 @@ export function routeOf(
   return undefined
 }
 
+/**
+ * The path as a backend will read it, and as nginx matches it: else `/open/../admin` would get to `/admin` without its password. Only escapes
+ * that need not be there are undone.
+ */
+function normalPath(url: string): string {
+  const path = (url.split(/[?#]/)[0] as string).replace(/%[2-7][\da-f]/gi, escaped => {
+    const character = String.fromCharCode(Number.parseInt(escaped.slice(1), 16))
+    return /[\w.~/-]/.test(character) ? character : escaped
+  })
+  if (!path.startsWith('/')) return path
+  const segments: string[] = []
+  for (const segment of path.split('/')) {
+    if (segment === '..') segments.pop()
+    else if (segment !== '.' && segment !== '') segments.push(segment)
+  }
+  return `/${segments.join('/')}${segments.length > 0 && /\/\.{0,2}$/.test(path) ? '/' : ''}`
+}
+
 /** What is asked of whoever stands behind: the same, or another path with the same query. */
 export function askedOf(routed: RoutedPath, url: string): string {
   const { rewrite } = routed
   if (rewrite === undefined) return url
   const query = url.indexOf('?')
-  const groups = routed.isPattern === true ? matched(routed, url.slice(0, query < 0 ? undefined : query)) : null
+  const groups =
+    routed.isPattern === true ? (matched(routed, url.slice(0, query < 0 ? undefined : query)) ?? matched(routed, normalPath(url))) : null
   const path = rewrite.replace(/\$(\d)/g, (_, number: string) => groups?.[Number(number)] ?? '')
   return query < 0 ? path : path + url.slice(query)
 }

@@ -8,6 +8,7 @@
 
 import type { PortKind } from '../actor/index.js'
 import type { Fences } from './fences.js'
+import type { HeaderFields, SentHeaders } from './header-fields.js'
 
 export const socketsPort: PortKind<SocketsProtocol> = { name: 'sockets' }
 
@@ -139,12 +140,8 @@ export interface Trust {
   readonly client?: { readonly certPem: string; readonly keyPem: string }
 }
 
-/** A field that is there several times has a list. */
-export type SentHeaders = Readonly<Record<string, string | readonly string[]>>
-
-export interface FetchResponse {
+export interface FetchResponse extends HeaderFields {
   readonly status: number
-  readonly headers: Readonly<Record<string, string>> // Lower-case names.
   readonly body: Uint8Array
 }
 

@@ -36,7 +36,7 @@ t.test('where a redirect leads', async t => {
 })
 
 t.test('headers: those given, and kubelet’s own unless they are given', async t => {
-  const cases: [given: [string, string][], headers: Record<string, string>][] = [
+  const cases: [given: [string, string][], headers: object][] = [
     [[], { 'user-agent': 'kube-probe/1.34', accept: '*/*' }],
     [
       [
@@ -46,7 +46,7 @@ t.test('headers: those given, and kubelet’s own unless they are given', async 
         ['x-a', '2'],
         ['Host', 'shop.example']
       ],
-      { 'user-agent': 'me', 'x-a': '1, 2', host: 'shop.example' }
+      { 'user-agent': 'me', 'x-a': ['1', '2'], host: 'shop.example' }
     ]
   ]
   for (const [given, headers] of cases) {

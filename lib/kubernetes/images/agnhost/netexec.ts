@@ -1,7 +1,7 @@
 // netexec: the server with which tests ask a pod to do something: to say who it is, to dial others, to run a command, to end.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { HttpRequest, SocketAddress } from '../../../runtime/ports/index.js'
+import { fieldValues, type HttpRequest, type SocketAddress } from '../../../runtime/ports/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { Arguments, durationMs } from '../arguments.js'
 import type { Answer, Heard, Process, Running } from '../program.js'
@@ -148,8 +148,8 @@ function* sendDatagram(process: Process, host: string, port: string, request: st
 }
 
 /** As Go writes their names, each with a list. */
-const headersOf = ({ headers }: HttpRequest): Record<string, string[]> =>
-  Object.fromEntries(Object.entries(headers).map(([name, value]) => [titleCase(name), [value]]))
+const headersOf = (request: HttpRequest): Record<string, readonly string[]> =>
+  Object.fromEntries(Object.keys(request.headers).map(name => [titleCase(name), fieldValues(request, name)]))
 
 /** The field `file` of a form; it is written where a program can be run from. */
 function* upload(process: Process, { headers, body }: HttpRequest): Flow<Answer> {

@@ -1,24 +1,15 @@
 // Proxy: `proxy_pass http://HOST[:PORT][URI]`, HOST a name, an address or an upstream, whose servers take turns.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { endToEnd } from '../../../runtime/ports/index.js'
 import { splitHostPort } from '../../../runtime/std/index.js'
 import type { Answer } from '../program.js'
 import type { Configuration, Location } from './configuration.js'
 import { expand, type Visit } from './variables.js'
 
 const timeoutMs = 60_000 // As proxy_read_timeout.
-const ownHeaders = new Set([
-  'connection',
-  'keep-alive',
-  'transfer-encoding',
-  'content-length',
-  'upgrade',
-  'te',
-  'trailer',
-  'host',
-  'date',
-  'server'
-])
+/** nginx says these by itself. */
+const isOwn = (name: string): boolean => ['content-length', 'host', 'date', 'server'].includes(name)
 
 export interface Destination {
   readonly host: string // An IPv6 address is in brackets.
@@ -43,8 +34,8 @@ export function* pass(
   const to = destinationOf(expand(location.proxy ?? '', visit, groups))
   if (to === undefined) return undefined
   const servers = upstreams.get(to.host) ?? [`${to.host}:${to.port}`]
-  const headers: Record<string, string> = { host: to.host + (to.port === 80 || upstreams.has(to.host) ? '' : `:${to.port}`) }
-  for (const [name, value] of Object.entries(request.headers)) if (!ownHeaders.has(name)) headers[name] = value
+  const headers = endToEnd(request, isOwn)
+  headers.host = to.host + (to.port === 80 || upstreams.has(to.host) ? '' : `:${to.port}`)
   for (const { name, value } of location.scope.proxyHeaders) {
     const text = expand(value, visit, groups)
     if (text === '') delete headers[name]
@@ -57,8 +48,8 @@ export function* pass(
     const [host, port] = splitHostPort(servers[(visit.turn + i) % servers.length] as string)
     const answer = yield* process.fetch({ host, port: Number(port || 80), method: request.method, path, headers, timeoutMs, ...body })
     if (answer === undefined) continue
-    const passed = Object.entries(answer.headers).filter(([name]) => !ownHeaders.has(name))
-    const { 'content-type': contentType = 'text/plain', ...others } = Object.fromEntries(passed)
+    const others = endToEnd(answer, name => isOwn(name) || name === 'content-type')
+    const contentType = answer.headers['content-type'] ?? 'text/plain'
     return { status: answer.status, contentType, headers: others, body: answer.body, isPassed: true }
   }
   return undefined

@@ -234,10 +234,12 @@ const redirect = (code: number, location: string, version: string, scope: Scope)
 function dressed(answer: Answer, scope: Scope, version: string, visit: Visit): Answer {
   const isKept = headersGoWith.has(answer.status)
   const expiry = isKept ? expiryHeaders(scope.expiry, visit.process.nowMs, formatTime) : {}
-  const headers: Record<string, string> = { server: nameOf(scope, version), ...answer.headers, ...expiry }
+  const headers: Record<string, string | readonly string[]> = { server: nameOf(scope, version), ...answer.headers, ...expiry }
   for (const { name, value, always } of scope.headers) {
     const text = expand(value, visit)
-    if (text !== '' && (always || isKept)) headers[name.toLowerCase()] = text
+    if (text === '' || !(always || isKept)) continue
+    const key = name.toLowerCase()
+    headers[key] = Object.hasOwn(headers, key) ? [headers[key] ?? [], text].flat() : text // It adds a field, and replaces none.
   }
   return { ...answer, headers }
 }

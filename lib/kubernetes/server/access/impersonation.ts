@@ -2,27 +2,26 @@
 //
 // Whoever asks must be allowed to `impersonate` each thing it claims: the user, its groups, uid and extra fields. From there on it is that user.
 
-import type { HttpRequest } from '../../../runtime/ports/index.js'
+import { fieldValues, type HeaderFields } from '../../../runtime/ports/index.js'
 import { errors } from '../../object/index.js'
 import type { Serving } from '../serving.js'
 import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from './authentication.js'
 import { type Attributes, requireAllowed } from './authorizer.js'
-
-type Headers = HttpRequest['headers']
 
 const prefix = 'impersonate-'
 const extraPrefix = 'impersonate-extra-'
 const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
 
 /** The user that a request is to be served as: `user` itself if it claims to be nobody else. */
-export function impersonated(serving: Serving, user: User, headers: Headers): User {
+export function impersonated(serving: Serving, user: User, fields: HeaderFields): User {
+  const { headers } = fields
   let claims = false
   for (const name in headers) claims ||= name.startsWith(prefix)
   if (!claims) return user
-  const name = headers['impersonate-user'] ?? ''
-  const uid = headers['impersonate-uid'] ?? ''
-  const groups = valuesOf(headers['impersonate-group'])
-  const extra = extraOf(headers)
+  const [name = ''] = fieldValues(fields, 'impersonate-user')
+  const [uid = ''] = fieldValues(fields, 'impersonate-uid')
+  const groups = valuesOf(fields, 'impersonate-group')
+  const extra = extraOf(fields)
   if (name === '') {
     if (uid === '' && groups.length === 0 && extra === undefined) return user
     throw errors.internalError('a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)')
@@ -56,18 +55,17 @@ function withLogin(name: string, groups: readonly string[]): readonly string[] {
   return groups.includes(authenticated) || groups.includes(unauthenticated) ? groups : [...groups, authenticated]
 }
 
-function extraOf(headers: Headers): Record<string, readonly string[]> | undefined {
+function extraOf(fields: HeaderFields): Record<string, readonly string[]> | undefined {
   let extra: Record<string, readonly string[]> | undefined
-  for (const [name, value] of Object.entries(headers)) {
+  for (const name of Object.keys(fields.headers)) {
     if (!name.startsWith(extraPrefix)) continue
     extra ??= {}
-    extra[unescaped(name.slice(extraPrefix.length))] = valuesOf(value)
+    extra[unescaped(name.slice(extraPrefix.length))] = valuesOf(fields, name)
   }
   return extra
 }
 
-/** The port joins fields that are repeated; a comma inside a name cannot be told from that. */
-const valuesOf = (text: string | undefined): readonly string[] => (text === undefined || text === '' ? [] : text.split(', '))
+const valuesOf = (fields: HeaderFields, name: string): readonly string[] => fieldValues(fields, name).filter(value => value !== '')
 
 function unescaped(key: string): string {
   try {

@@ -4,7 +4,7 @@
 // whatever a client writes into these fields is taken out.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { fetchFault, httpPort, type SentHeaders, type Trust } from '../../../runtime/ports/index.js'
+import { endToEnd, fetchFault, httpPort, type SentHeaders, type Trust } from '../../../runtime/ports/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
 import type { User } from '../access/authentication.js'
@@ -38,7 +38,7 @@ export function* relayRemote(serving: Serving, remote: Remote, incoming: Incomin
     if (error instanceof StatusError) return refused(unavailable)
     throw error
   }
-  const { method, url: path, body, headers } = incoming
+  const { method, url: path, body } = incoming
   const relayed = yield* trusting(serving, configOf(remote), trustOf(serving, remote), trust =>
     ask(serving.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', {
       ...place,
@@ -46,7 +46,11 @@ export function* relayRemote(serving: Serving, remote: Remote, incoming: Incomin
       scheme: 'https',
       method,
       path,
-      headers: { ...withoutIdentity(headers), ...identityOf(incoming.user as User), host: joinHostPort(place.address, place.port) },
+      headers: {
+        ...endToEnd(incoming, name => said.test(name)),
+        ...identityOf(incoming.user as User),
+        host: joinHostPort(place.address, place.port)
+      },
       body,
       trust,
       marks,
@@ -123,9 +127,6 @@ const plain = (status: number, text: string): Reply => ({
 export const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] }
 
 const said = /^(?:authorization$|impersonate-|x-remote-(?:user|uid|group)$|x-remote-extra-)/
-
-const withoutIdentity = (headers: Incoming['headers']): Record<string, string> =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !said.test(name)))
 
 /** Header fields as requestheader-client-ca-file has them believed (client-go, transport/round_trippers.go). */
 export function identityOf({ name, uid = '', groups, extra = {} }: Pick<User, 'name' | 'uid' | 'groups' | 'extra'>): SentHeaders {

@@ -1,7 +1,7 @@
 // ProxiedUser: who asks by a proxy that says whom it speaks for: `X-Remote-User` and the like, believed if the proxy shows a certificate of the authority
 // that `--requestheader-client-ca-file` names (apiserver, pkg/authentication/request/headerrequest).
 
-import type { HttpRequest } from '../../../runtime/ports/index.js'
+import { fieldValues, type HttpRequest } from '../../../runtime/ports/index.js'
 import type { User } from '../access/authentication.js'
 
 export interface ProxySettings {
@@ -15,22 +15,21 @@ export interface ProxySettings {
 }
 
 /** Undefined: no proxy that counts speaks for anybody. */
-export function proxiedUser(settings: ProxySettings, { proxy, headers }: HttpRequest): User | undefined {
+export function proxiedUser(settings: ProxySettings, request: HttpRequest): User | undefined {
+  const { proxy, headers } = request
   if (proxy === undefined || (settings.allowedNames.length > 0 && !settings.allowedNames.includes(proxy))) return undefined
-  const first = (names: readonly string[]): string => names.map(name => headers[name.toLowerCase()] ?? '').find(text => text !== '') ?? ''
+  const valuesOf = (name: string): readonly string[] => fieldValues(request, name.toLowerCase()).filter(value => value !== '')
+  const first = (names: readonly string[]): string => names.flatMap(valuesOf)[0] ?? ''
   const name = first(settings.userHeaders)
   if (name === '') return undefined
-  const groups = settings.groupHeaders.flatMap(header => valuesOf(headers[header.toLowerCase()]))
+  const groups = settings.groupHeaders.flatMap(valuesOf)
   const uid = first(settings.uidHeaders)
   const extra: Record<string, readonly string[]> = {}
   for (const prefix of settings.extraPrefixes.map(one => one.toLowerCase()))
-    for (const [header, value] of Object.entries(headers))
-      if (header.startsWith(prefix)) extra[unescaped(header.slice(prefix.length))] = valuesOf(value)
+    for (const header of Object.keys(headers))
+      if (header.startsWith(prefix)) extra[unescaped(header.slice(prefix.length))] = valuesOf(header)
   return { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) }
 }
-
-/** The port joins fields that are repeated. */
-const valuesOf = (text = ''): readonly string[] => text.split(', ').filter(value => value !== '')
 
 function unescaped(key: string): string {
   try {

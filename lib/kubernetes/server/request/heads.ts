@@ -1,6 +1,7 @@
 // Heads: the header fields of answers, and the form in which a stream is refused.
 
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
+import type { SentHeaders as Headers } from '../../../runtime/ports/index.js'
 import type { Reply } from '../serving.js'
 
 const baseHeaders = { 'cache-control': 'no-cache, private' }
@@ -12,8 +13,6 @@ const warningCharactersMax = 256
 export type Marks = Readonly<Record<string, string>>
 
 const noMarks: Marks = {}
-
-type Headers = Readonly<Record<string, string>>
 
 /** The last ones without anything of their own: one answer after the other has the same, and who writes them need not do it anew. */
 let last: { readonly contentType: string; readonly marks: Marks; readonly headers: Headers } | undefined
@@ -28,7 +27,7 @@ export function headersOf(reply: Pick<Reply, 'contentType' | 'headers'>, warning
 }
 
 function newHeaders(reply: Pick<Reply, 'contentType' | 'headers'>, warnings: readonly string[], marks: Marks): Headers {
-  const headers: Record<string, string> = { 'content-type': reply.contentType, ...baseHeaders, ...marks, ...reply.headers }
+  const headers: Record<string, Headers[string]> = { 'content-type': reply.contentType, ...baseHeaders, ...marks, ...reply.headers }
   if (warnings.length > 0) headers.warning = warningsOf(warnings)
   return headers
 }

@@ -19,6 +19,7 @@ export interface Incoming {
   readonly accept: string | undefined
   /** Over HTTP: all fields, names in lower case. */
   readonly headers: HttpRequest['headers']
+  readonly repeated?: HttpRequest['repeated']
   /** It came by message. */
   readonly inside: boolean
   /** Then: whether the metadata of large objects is enough, and whether only tied objects matter. */
@@ -44,7 +45,7 @@ export function incomingOfHttp(
   audited: AuditedRequest | undefined
 ): Incoming {
   const { headers } = request
-  const asked = user && impersonated(serving, user, headers)
+  const asked = user && impersonated(serving, user, request)
   if (asked !== undefined && asked !== user) audited?.impersonates(asked)
   return {
     method: request.method,
@@ -53,6 +54,7 @@ export function incomingOfHttp(
     contentType: headers['content-type'],
     accept: headers.accept,
     headers,
+    repeated: request.repeated,
     inside: false,
     agent: (headers['user-agent'] ?? 'unknown').split('/')[0] as string,
     user: asked,

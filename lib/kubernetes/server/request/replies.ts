@@ -7,7 +7,7 @@ import type { Reply, ServerContext } from '../serving.js'
 import { concat } from './events.js'
 import { headersOf, type Marks } from './heads.js'
 import { eachOf, type Piece, type Pieces } from './list-pieces.js'
-import { type Form, isForPeople, prefersProtobuf } from './negotiation.js'
+import { type Form, isForPeople, isUpgrade, prefersProtobuf } from './negotiation.js'
 import { indented, inProtobuf, statusReply } from './presentation.js'
 import type { ProtobufForm } from './protobuf.js'
 import type { ResourceRequest } from './request.js'
@@ -45,17 +45,45 @@ export function* deliver(
   const reply = formed(request, answer, protobuf)
   const response = responseOf(request, reply, warnings, marks)
   const first = request.method === 'HEAD' ? undefined : reply.pieces?.next()
-  if (first?.done === false) return yield* deliverPieces(stream, reply, first.value, warnings, marks)
+  if (first?.done === false) {
+    const mayCompress = takesGzip(request, answer)
+    const begin = (bytes: number): void => stream.begin(reply, warnings, marks, mayCompress && bytes > largeBytes ? 'gzip' : undefined)
+    return yield* deliverPieces(stream, reply.pieces as Pieces, first.value, mayCompress ? largeBytes : -1, begin)
+  }
   const whole = first === undefined ? response : { ...response, body: first.value }
-  if (bytesIn(first?.value ?? [reply.body]) < largeBytes) ctx.tell(ctx.port(httpPort), 'respond', whole)
-  else yield* ask(ctx.port(httpPort), takenTimeoutMs, 'respond', whole)
+  if (bytesIn(first?.value ?? [reply.body]) <= largeBytes || request.method === 'HEAD') ctx.tell(ctx.port(httpPort), 'respond', whole)
+  else yield* ask(ctx.port(httpPort), takenTimeoutMs, 'respond', takesGzip(request, answer) ? { ...whole, encoding: 'gzip' } : whole)
 }
 
-/** Others have their turn after each. */
-function* deliverPieces(stream: StreamedAnswer, reply: Reply, first: Piece, warnings: readonly string[], marks: Marks): Flow<void> {
-  stream.begin(reply, warnings, marks)
-  if (!(yield* delivered(stream, first))) return
-  for (const piece of eachOf(reply.pieces as Pieces)) if (!(yield* delivered(stream, piece))) return
+/**
+ * As upstream (endpoints/handlers/responsewriters): objects are compressed for a client that names `gzip` without a weight. What is forwarded
+ * stays as it is, and documents of OpenAPI have rules of their own.
+ */
+const takesGzip = ({ headers, path }: HttpRequest, { form }: Answer): boolean =>
+  form !== 'forwarded' &&
+  !path.startsWith('/openapi/') &&
+  !isUpgrade(headers) &&
+  (headers['accept-encoding'] ?? '').split(',').some(coding => coding.trim() === 'gzip')
+
+/** Others have their turn after each. The head waits until more than `heldBytes` are there, or all. */
+function* deliverPieces(
+  stream: StreamedAnswer,
+  pieces: Pieces,
+  first: Piece,
+  heldBytes: number,
+  begin: (bytes: number) => void
+): Flow<void> {
+  let held = first
+  let isAll = false
+  while (!isAll && bytesIn(held) <= heldBytes) {
+    yield* sleep('real', 0)
+    const next = pieces.next()
+    held = held.concat(next.value)
+    isAll = next.done === true
+  }
+  begin(bytesIn(held))
+  if (!(yield* delivered(stream, held))) return
+  for (const piece of isAll ? [] : eachOf(pieces)) if (!(yield* delivered(stream, piece))) return
   stream.end()
 }
 
@@ -86,7 +114,7 @@ export function* gathered(reply: Reply): Flow<Reply> {
   return { ...whole, body: concat(parts) }
 }
 
-/** A socket takes less at once. */
+/** A socket takes less at once, and upstream compresses what is more. */
 const largeBytes = 128 << 10
 const takenTimeoutMs = 60_000
 

@@ -3,7 +3,7 @@
 // Bytes do not pass through turns: once the request has its way, the port pipes.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { type HttpRelay, httpPort } from '../../../runtime/ports/index.js'
+import { endToEnd, type HttpRelay, httpPort, type SentHeaders } from '../../../runtime/ports/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
 import { errors } from '../../object/index.js'
@@ -41,17 +41,22 @@ export function kubeletOf(serving: Serving, name: string): Omit<Way, 'path'> {
   return { ...place, trust: { serverName: kubeletName, caPem, client } }
 }
 
+/** Who asks was decided here: the other server is not told of it. */
+export const onwardHeaders = (incoming: Incoming, { address, port }: Pick<Way, 'address' | 'port'>): SentHeaders => ({
+  ...endToEnd(incoming, name => name === 'authorization' || name.startsWith('impersonate-')),
+  host: joinHostPort(address, port)
+})
+
 /** Sends the request on its way. Throws a StatusError as long as nobody has answered it. */
-export function* relay(serving: Serving, call: Call, { method, headers, body }: Incoming, id: number, way: Way): Flow<void> {
+export function* relay(serving: Serving, call: Call, incoming: Incoming, id: number, way: Way): Flow<void> {
+  const { method, body } = incoming
   yield* admitWhole(serving, { operation: 'CONNECT', call, object: connectOptionsOf(call), old: undefined, dryRun: false })
-  // Who asks was decided here: the other server hears from us.
-  const { authorization: _authorization, ...passed } = headers
   const request = {
     ...way,
     id,
     method,
     body,
-    headers: { ...passed, host: joinHostPort(way.address, way.port) },
+    headers: onwardHeaders(incoming, way),
     timeoutMs: answerTimeoutMs
   }
   const relayed = yield* ask(serving.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', request)

@@ -4,7 +4,7 @@
 // Answers pass through it whole, since links in them are changed; a connection that is upgraded goes past it.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { type FetchResponse, prefixOf, socketsPort } from '../../../runtime/ports/index.js'
+import { endToEnd, type FetchResponse, prefixOf, socketsPort } from '../../../runtime/ports/index.js'
 import { joinHostPort, parseIp } from '../../../runtime/std/index.js'
 import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
@@ -13,15 +13,11 @@ import type { Entry } from '../cache/entry.js'
 import { coreObject, placeOfService, portNumber } from '../remote/service-place.js'
 import type { Incoming } from '../request/incoming.js'
 import type { Call, Reply, Serving } from '../serving.js'
-import type { Way } from './kubelets.js'
+import { onwardHeaders, type Way } from './kubelets.js'
 import { awaitRevision } from './revision.js'
 
 const answerBytesMax = 16 << 20
 const addressed = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)([^?]*)(\?.*)?$/s
-/** Of one connection alone, or the caller's business with this server. */
-const ownHeaders = new Set(
-  'authorization connection content-length host keep-alive proxy-authorization te trailer transfer-encoding upgrade'.split(' ')
-)
 
 interface Place {
   readonly scheme: 'http' | 'https'
@@ -29,7 +25,8 @@ interface Place {
   readonly port: number
 }
 
-export function* proxy(serving: Serving, call: Call, { method, url, headers, body }: Incoming): Flow<Reply> {
+export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<Reply> {
+  const { method, url, body } = incoming
   const [, prefix = '', path = '', query = ''] = addressed.exec(url) ?? []
   yield* awaitRevision(serving, '')
   const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
@@ -40,7 +37,7 @@ export function* proxy(serving: Serving, call: Call, { method, url, headers, bod
     ...place,
     method,
     path: `${path || '/'}${query}`,
-    headers: { ...passed(headers), host: joinHostPort(place.address, place.port) },
+    headers: onwardHeaders(incoming, place),
     ...(body.length > 0 && { body }),
     timeoutMs,
     bodyBytesMax: answerBytesMax
@@ -116,9 +113,6 @@ const networksOf = ({ status }: Node): readonly string[] =>
 
 // There and back -----------------------------------------------------------------------------------------
 
-const passed = (headers: Incoming['headers']): Record<string, string> =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !ownHeaders.has(name) && !name.startsWith(':')))
-
 function movedTo(location: string): Reply {
   const body = new TextEncoder().encode(`<a href="${location}">Moved Permanently</a>.\n\n`)
   return { status: 301, contentType: 'text/html; charset=utf-8', headers: { location }, body }
@@ -127,8 +121,10 @@ function movedTo(location: string): Reply {
 const links = /(<[^>]*?\s(?:action|background|cite|data|href|longdesc|src)\s*=\s*["']?)(\/(?!\/)[^"'\s>]*)/gi
 
 /** What a page says of its own server's paths is said of the proxy's. */
-function replyOf({ status, headers, body }: FetchResponse, prefix: string): Reply {
-  const { 'content-type': contentType = '', location, ...rest } = passed(headers)
+function replyOf(response: FetchResponse, prefix: string): Reply {
+  const { status, headers, body } = response
+  const { 'content-type': contentType = '', location } = headers
+  const rest = endToEnd(response, name => name === 'content-length' || name === 'content-type')
   const isPage = contentType.startsWith('text/html') && headers['content-encoding'] === undefined
   const text = isPage ? new TextDecoder().decode(body).replace(links, `$1${prefix.replaceAll('$', '$$$$')}$2`) : undefined
   return {

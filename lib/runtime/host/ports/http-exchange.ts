@@ -3,9 +3,10 @@
 // It knows nothing of its owner: what happens is told to `events`. Bodies are read up to a limit and then thrown away.
 
 import type { EventEmitter } from 'node:events'
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { HttpRequest } from '../../ports/index.js'
+import type { SentHeaders as Head, HttpRequest } from '../../ports/index.js'
+import { encoded, fieldsOf } from './http-fields.js'
 import type { Guest, Intake } from './intake.js'
 import type { Leftovers } from './leftovers.js'
 import { type Bytes, Parts, pieceBytesMax } from './parts.js'
@@ -16,7 +17,7 @@ export interface ExchangeEvents {
 }
 
 /** What is asked for, but for its body. */
-export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers'>
+export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'>
 
 /** What all bodies that are not yet whole may take together. */
 export interface BodyBudget {
@@ -29,8 +30,11 @@ export interface BodyBudget {
 /** More than this makes a body a large one. Half of what a stream of HTTP/2 takes unasked. */
 export const largeBodyBytes = 64 << 10
 
-type Head = Readonly<Record<string, string>>
+/** Where the pieces of an answer's body go. */
+export type BodyWriter = Pick<Exchange, 'write' | 'end' | 'onDrained' | 'bufferedBytes'>
 
+/** So many pieces of a body are joined: a client may send it byte by byte, and each piece is an object. */
+const loosePiecesMax = 256
 const none = new Uint8Array(0)
 
 export abstract class Exchange implements Guest {
@@ -45,11 +49,14 @@ export abstract class Exchange implements Guest {
   answered = false
   closed = false
   stalled = false
+  /** The exchange itself, unless its answer is compressed. */
+  writer: BodyWriter = this
   readonly #events: ExchangeEvents
   #leaving: (() => void)[] = []
   readonly #bodyBytesMax: number
   readonly #budget: BodyBudget
   #chunks: Uint8Array[] = []
+  #joinedCount = 0
   #bytes = 0
   #isGuest = false
 
@@ -87,6 +94,8 @@ export abstract class Exchange implements Guest {
     this.#bytes += bytes.length
     this.#budget.leftBytes -= bytes.length
     this.#chunks.push(bytes)
+    if (this.#chunks.length - this.#joinedCount === loosePiecesMax)
+      this.#chunks.push(Buffer.concat(this.#chunks.splice(this.#joinedCount++)))
     if (this.#bytes > largeBodyBytes && !this.#isGuest) this.#enter()
   }
 
@@ -162,7 +171,7 @@ export class Http1Exchange extends Exchange {
     budget: BodyBudget,
     events: ExchangeEvents
   ) {
-    super(id, { method: request.method ?? '', path: request.url ?? '', headers: headersOf(request.headers) }, bodyBytesMax, budget, events)
+    super(id, { method: request.method ?? '', path: request.url ?? '', ...fieldsOf(request) }, bodyBytesMax, budget, events)
     this.#request = request
     this.#response = response
     response.sendDate = false
@@ -180,7 +189,8 @@ export class Http1Exchange extends Exchange {
 
   respond(status: number, headers: Head, body: Bytes): void {
     // Of an answer that may have no body the length would be that of another one.
-    if (!this.#head(status, headers, status === 304 ? undefined : body.length)) return
+    const isBodiless = status === 204 || status === 304 || (this.asked.method === 'HEAD' && body.length === 0)
+    if (!this.#head(status, headers, isBodiless ? undefined : body.length)) return
     if (body instanceof Parts) this.#sendFrom(body, 0)
     else this.#response.end(body)
   }
@@ -250,34 +260,4 @@ function linger(socket: Socket): void {
     const timer = setTimeout(() => socket.destroy(), lingerMs)
     socket.once('close', () => clearTimeout(timer))
   }
-}
-
-// Node knows a header field as bytes, a character for each.
-
-/**
- * Text as the bytes of its UTF-8, as Go's server sends it; what would end the field is a space, and none is at its ends. Node refuses all else, and
- * the client would wait, or its HTTP/2 would drop the field.
- */
-function encoded(headers: Head): Head {
-  let bytes: Record<string, string> | undefined
-  for (const name in headers) {
-    const text = headers[name] as string
-    if (!/[^\t\x20-\x7e]|^\s|\s$/.test(text)) continue
-    bytes ??= { ...headers }
-    bytes[name] = Buffer.from(text.replace(/\p{Cc}/gu, ' ').trim()).toString('latin1')
-  }
-  return bytes ?? headers
-}
-
-const decoded = (value: string): string => (/[\x80-\xff]/.test(value) ? Buffer.from(value, 'latin1').toString() : value)
-
-/** Header fields as the owner sees them: repeated ones joined. */
-export function headersOf(headers: IncomingHttpHeaders): HttpRequest['headers'] {
-  const fields: Record<string, string> = {}
-  for (const name in headers) {
-    const value = headers[name]
-    if (value === undefined) continue
-    if (name !== '__proto__') fields[name] = decoded(Array.isArray(value) ? value.join(', ') : value)
-  }
-  return fields
 }

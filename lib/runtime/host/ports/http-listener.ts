@@ -2,7 +2,7 @@
 //
 // Bounds: connections, time for the handshake, the head and the body of a request, idle time. Over them connections are closed.
 
-import { constants as tlsConstants, X509Certificate } from 'node:crypto'
+import { constants, X509Certificate } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
 import type { Socket } from 'node:net'
@@ -15,6 +15,7 @@ import { Intake } from './intake.js'
 import { Leftovers } from './leftovers.js'
 import { acceptedBy, closed, opened } from './listening.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
+import { OfferingRequest } from './upgrade-offer.js'
 
 export interface ListenerEvents {
   /** By which the cluster knows who has that address. */
@@ -24,6 +25,8 @@ export interface ListenerEvents {
   request(exchange: Exchange, request: HttpRequest): void
   closed(exchange: Exchange): void
 }
+
+const tlsConstants = constants as typeof constants & { readonly SSL_OP_NO_RENEGOTIATION: number } // Node's types lack it.
 
 const handshakeTimeoutMs = 10_000
 const headTimeoutMs = 32_000 // As kube-apiserver.
@@ -61,6 +64,7 @@ export class HttpListener {
   readonly #options: HttpListenOptions
   readonly #events: ListenerEvents
   readonly #sockets: ReadonlySet<Socket>
+  readonly #http2Connections = new Set<Http2Connection>()
   readonly #incomplete = new Set<Exchange>()
   readonly #leftovers = new Leftovers()
   readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, intake: new Intake(largeBodiesBytesMax), leftovers: this.#leftovers }
@@ -70,7 +74,7 @@ export class HttpListener {
   constructor(options: HttpListenOptions, events: ListenerEvents) {
     this.#options = options
     this.#events = events
-    this.server = options.tls === undefined ? createServer() : secureServer(options.tls)
+    this.server = options.tls === undefined ? createServer({ IncomingMessage: OfferingRequest }) : secureServer(options.tls)
     this.#sockets = acceptedBy(this.server)
     this.#prepare()
     this.#sweep = setInterval(() => {
@@ -90,6 +94,7 @@ export class HttpListener {
     closed(this)
     clearInterval(this.#sweep)
     this.server.close()
+    for (const connection of this.#http2Connections) connection.close() // GOAWAY tells a client which requests it may send again.
     for (const socket of this.#sockets) socket.destroy()
   }
 
@@ -138,6 +143,8 @@ export class HttpListener {
       }
     }
     const connection = new Http2Connection(socket, host, peer.events)
+    this.#http2Connections.add(connection)
+    socket.on('close', () => this.#http2Connections.delete(connection))
     socket.setTimeout(idleTimeoutMs, () => {
       if (connection.isIdle) connection.close()
     })
@@ -200,12 +207,13 @@ export class HttpListener {
 }
 
 function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined, peer: Peer): HttpRequest {
-  const { method, path, headers } = exchange.asked
+  const { method, path, headers, repeated } = exchange.asked
   const { client, remoteAddress, remotePort, localAddress, localPort } = peer
   const request = { id: exchange.id, method, path, headers, body, client, remoteAddress, remotePort, localAddress, localPort }
-  if (fault === undefined && !peer.refusedCertificate && peer.proxy === undefined) return request
+  if (fault === undefined && !peer.refusedCertificate && peer.proxy === undefined && repeated === undefined) return request
   return {
     ...request,
+    ...(repeated !== undefined && { repeated }),
     ...(peer.proxy !== undefined && { proxy: peer.proxy }),
     ...(peer.refusedCertificate && { refusedCertificate: true }),
     ...(fault !== undefined && { fault })
@@ -214,6 +222,7 @@ function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | un
 
 function secureServer(tls: NonNullable<HttpListenOptions['tls']>): SecureServer {
   const server = createSecureServer({
+    IncomingMessage: OfferingRequest,
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: handshakeTimeoutMs,
     ...contextOf(tls),
@@ -229,7 +238,8 @@ const contextOf = (tls: NonNullable<HttpListenOptions['tls']>): SecureContextOpt
   cert: tls.certPem,
   key: tls.keyPem,
   minVersion: 'TLSv1.2',
-  secureOptions: tlsConstants.SSL_OP_NO_TICKET, // A resumed session would bring no certificate.
+  // A resumed session would bring no certificate, and HTTP/2 forbids to renegotiate (RFC 9113, 9.2.1).
+  secureOptions: tlsConstants.SSL_OP_NO_TICKET | tlsConstants.SSL_OP_NO_RENEGOTIATION,
   ...(tls.clientCaPem !== undefined && { ca: [tls.clientCaPem, tls.proxyCaPem ?? []].flat() })
 })
 

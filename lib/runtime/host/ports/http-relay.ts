@@ -3,15 +3,13 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Duplex } from 'node:stream'
-import type { HttpRelay } from '../../ports/index.js'
-import { type Exchange, headersOf } from './http-exchange.js'
+import { endToEnd, type HttpRelay } from '../../ports/index.js'
+import type { Exchange } from './http-exchange.js'
+import { encoded, fieldsOf } from './http-fields.js'
 import { faultOf, type Network, socketError } from './sockets-network.js'
 import { distrustOf, trusting } from './sockets-trust.js'
 import { join } from './streams/forwarding.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
-
-/** Of one connection alone. */
-const ownHeaders = ['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade', 'content-length']
 
 /** `done` is called once: the other server has begun to answer, or cannot be reached. */
 export function relay(
@@ -24,14 +22,15 @@ export function relay(
   const { scheme, method, path, headers, body, trust, marks, timeoutMs } = way
   const to = network.wayTo('TCP', way, undefined, machine)
   if (typeof to === 'string') return done(faultOf(to, way))
-  const passed = Object.fromEntries(Object.entries(headers).filter(([name]) => !ownHeaders.includes(name)))
   const upgrade =
-    exchange instanceof UpgradeExchange ? { connection: 'Upgrade', upgrade: String(headers.upgrade) } : { connection: 'close' }
+    exchange instanceof UpgradeExchange
+      ? { connection: 'Upgrade', upgrade: String(exchange.request.headers.upgrade) }
+      : { connection: 'close' }
   const options: https.RequestOptions & { located: true } = {
     ...to,
     method,
     path,
-    headers: { ...passed, ...upgrade, ...(body.length > 0 && { 'content-length': body.length }) },
+    headers: { ...encoded(headers), ...upgrade, ...(body.length > 0 && { 'content-length': body.length }) },
     agent: false,
     located: true,
     ...(scheme === 'https' && trusting(trust))
@@ -47,16 +46,18 @@ export function relay(
   const timer = setTimeout(() => call.destroy(socketError('ETIMEDOUT', `no answer within ${timeoutMs} ms`)), timeoutMs)
   call.on('error', error => answered(distrustOf(error)))
   call.on('upgrade', (response: http.IncomingMessage, socket: Duplex, head: Buffer) => {
-    answered({ status: response.statusCode ?? 101 })
-    if (!(exchange instanceof UpgradeExchange)) return void socket.destroy()
-    const client = exchange.take(response.statusCode ?? 101, response.rawHeaders)
+    if (!(exchange instanceof UpgradeExchange)) {
+      socket.destroy()
+      return answered(socketError('EPROTO', 'it switched protocols unasked'))
+    }
+    answered({ status: 101 })
+    const client = exchange.take(response.rawHeaders)
     if (head.length > 0) socket.unshift(head)
     join(client, socket)
   })
   call.on('response', (response: http.IncomingMessage) => {
     answered({ status: response.statusCode ?? 502 })
-    const answer = Object.entries(headersOf(response.headers)).filter(([name]) => !ownHeaders.includes(name) || name === 'content-length')
-    exchange.begin(response.statusCode ?? 502, { ...Object.fromEntries(answer), ...marks })
+    exchange.begin(response.statusCode ?? 502, { ...endToEnd(fieldsOf(response)), ...marks })
     response.on('data', (chunk: Buffer) => {
       if (exchange.write(chunk)) return
       response.pause()

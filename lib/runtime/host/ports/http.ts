@@ -1,4 +1,4 @@
-// http: the real http port, on node:http and node:http2. What it promises stands with its protocol (lib/runtime/ports/http.ts).
+// http: the real http port, on node:http and an HTTP/2 of our own. What it promises stands with its protocol (lib/runtime/ports/http.ts).
 
 import { type Actor, type AnyActor, type Later, machineOf, type PortFactory, type Ref, type Refusal, refuse } from '../../actor/index.js'
 import {
@@ -12,6 +12,7 @@ import {
   type SocketAddress
 } from '../../ports/index.js'
 import type { PortServices } from '../port-services.js'
+import { GzippedBody } from './gzipped-body.js'
 import type { Exchange } from './http-exchange.js'
 import { HttpListener } from './http-listener.js'
 import { httpStreams } from './http-streams.js'
@@ -71,8 +72,8 @@ export const http =
           const isAwaited = exchange !== undefined && !exchange.closed && ctx.leftMs !== Number.POSITIVE_INFINITY
           return isAwaited ? over(exchange, ctx.defer(), post) : undefined
         },
-        begin(_ctx, state, { id, status, headers }) {
-          state.exchanges.get(id)?.begin(status, headers)
+        begin(_ctx, state, head) {
+          begin(state.exchanges.get(head.id), head)
         },
         write(ctx, state, { ids, bytes }) {
           if (ctx.leftMs !== Number.POSITIVE_INFINITY) return writeAsked(state, ids, bytes, ctx.defer(), post)
@@ -83,7 +84,7 @@ export const http =
             const exchange = take(state, id)
             if (exchange === undefined) continue
             exchange.answered = true
-            exchange.end()
+            exchange.writer.end()
           }
         },
         abort(_ctx, state, { ids }) {
@@ -143,11 +144,24 @@ function listen(
   })
 }
 
-function respond(state: State, { id, status, headers, body }: HttpResponse): Exchange | undefined {
+function begin(exchange: Exchange | undefined, { status, headers, encoding }: Omit<HttpResponse, 'body'>): void {
+  if (exchange === undefined || encoding === undefined) return exchange?.begin(status, headers)
+  const vary = [headers.vary ?? [], 'Accept-Encoding'].flat()
+  exchange.begin(status, { ...headers, 'content-encoding': encoding, vary })
+  if (!exchange.closed) exchange.writer = new GzippedBody(exchange)
+}
+
+function respond(state: State, response: HttpResponse): Exchange | undefined {
+  const { id, status, headers, body, encoding } = response
   const exchange = take(state, id)
   if (exchange === undefined) return undefined
   exchange.answered = true
-  exchange.respond(status, headers, bytesOf(body))
+  if (encoding === undefined) exchange.respond(status, headers, bytesOf(body))
+  else {
+    begin(exchange, response)
+    for (const part of body instanceof Uint8Array ? [body] : body) exchange.writer.write(part)
+    exchange.writer.end()
+  }
   return exchange
 }
 
@@ -166,9 +180,10 @@ function writeTold(
   const stalled: { readonly id: number; readonly bufferedBytes: number }[] = []
   for (const id of ids) {
     const exchange = state.exchanges.get(id)
-    if (exchange === undefined || exchange.write(bytes) || exchange.bufferedBytes <= bufferedBytesMax || exchange.stalled) continue
+    if (exchange === undefined || exchange.writer.write(bytes) || exchange.writer.bufferedBytes <= bufferedBytesMax || exchange.stalled)
+      continue
     exchange.stalled = true
-    stalled.push({ id, bufferedBytes: exchange.bufferedBytes })
+    stalled.push({ id, bufferedBytes: exchange.writer.bufferedBytes })
   }
   return stalled
 }
@@ -184,11 +199,11 @@ function writeAsked(
   const full: Exchange[] = []
   for (const id of ids) {
     const exchange = state.exchanges.get(id)
-    if (exchange !== undefined && !exchange.write(bytes) && !exchange.closed) full.push(exchange)
+    if (exchange !== undefined && !exchange.writer.write(bytes) && !exchange.closed) full.push(exchange)
   }
   const draining: Draining = { later, waiting: full.length }
   if (full.length === 0) post('drained', Object.assign(draining, { waiting: 1 }))
-  for (const exchange of full) exchange.onDrained(() => post('drained', draining))
+  for (const exchange of full) exchange.writer.onDrained(() => post('drained', draining))
   return later
 }
 

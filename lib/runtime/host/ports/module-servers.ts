@@ -101,7 +101,7 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
     )
     const body = method === 'GET' || method === 'HEAD' ? null : Buffer.concat(chunks)
     const result = await serve(new Request(`http://${headers.host ?? 'localhost'}${url}`, { method, headers: pairs, body }))
-    response.writeHead(result.status, Object.fromEntries(result.headers))
+    response.writeHead(result.status, [...result.headers].flat()) // Each cookie is a field of its own.
     response.end(Buffer.from(await result.arrayBuffer()))
   } catch (error) {
     response.writeHead(500, { 'content-type': 'text/plain' })

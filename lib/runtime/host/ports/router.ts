@@ -13,6 +13,8 @@ import {
   closest,
   cookieOf,
   corsHeaders,
+  type Destination,
+  endToEnd,
   isForCanary,
   type Manners,
   type OwnAnswer,
@@ -26,9 +28,12 @@ import {
 } from '../../ports/index.js'
 import { joinHostPort } from '../../std/index.js'
 import type { PortServices } from '../port-services.js'
+import { encoded, fieldsOf } from './http-fields.js'
 import { isPassword } from './passwords.js'
 import { bind } from './sockets-bind.js'
 import { faultOf, Network, refusalOf } from './sockets-network.js'
+import { join } from './streams/forwarding.js'
+import { lastResponseOn, OfferingRequest, switchProtocols } from './upgrade-offer.js'
 
 interface RouterEvents {
   routed(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
@@ -38,8 +43,6 @@ const connectionsMax = 4_096
 const answerMs = 60_000 // As nginx waits for what it passes on (proxy_read_timeout).
 const plainPort = 80
 const securePort = 443
-/** Of one connection alone (RFC 9110, 7.6.1). */
-const hopHeaders = ['connection', 'keep-alive', 'proxy-connection', 'te', 'trailer', 'transfer-encoding', 'upgrade']
 
 export const router =
   (services: PortServices): PortFactory =>
@@ -70,7 +73,7 @@ export const router =
 
 /** Where a request goes on to, and what is added to its answer. */
 interface Onward {
-  readonly to: SocketAddress
+  readonly to: Destination
   readonly path: RoutedPath
   readonly asked: string
   readonly headers: http.OutgoingHttpHeaders
@@ -88,6 +91,7 @@ class Router {
   readonly #services: PortServices
   readonly #network: Network
   readonly #listening = new Map<number, Listening>()
+  readonly #upgraded = new Set<Duplex>() // Node's servers no longer know these connections.
   readonly #turns = new Map<string, number>()
   #table: RouteTable = { address: '', hosts: [], certificates: [] }
   #contexts = new Map<RoutedCertificate, SecureContext>()
@@ -111,9 +115,11 @@ class Router {
     this.#contexts = new Map()
     if (table.hosts.length === 0 || isElsewhere) this.close()
     if (table.hosts.length > 0) {
-      await this.#listen(plainPort, () => http.createServer())
+      await this.#listen(plainPort, () => http.createServer({ IncomingMessage: OfferingRequest }))
       if (table.certificates.length > 0)
-        await this.#listen(securePort, () => https.createServer({ SNICallback: (name, done) => this.#identify(name, done) }))
+        await this.#listen(securePort, () =>
+          https.createServer({ IncomingMessage: OfferingRequest, SNICallback: (name, done) => this.#identify(name, done) })
+        )
     }
     const moved = [...this.#listening].flatMap(([from, { at }]) => (at.moved ? [{ from, to: { address: at.address, port: at.port } }] : []))
     return { moved }
@@ -133,7 +139,13 @@ class Router {
     server.on('error', () => undefined)
     server.on('clientError', (_error, socket) => void socket.destroy())
     server.on('request', (request, response) => this.#pass(request, response, isSecure))
-    server.on('upgrade', (request, socket, head) => this.#join(request, socket, head, isSecure))
+    server.on('upgrade', (request, socket, head) => {
+      socket.on('error', () => undefined)
+      this.#upgraded.add(socket)
+      socket.on('close', () => this.#upgraded.delete(socket))
+      if (head.length > 0) socket.unshift(head)
+      this.#pass(request, lastResponseOn(socket, request), isSecure, socket)
+    })
     this.#listening.set(port, { server, at })
   }
 
@@ -175,57 +187,54 @@ class Router {
     return { to, path, added, asked: askedOf(path, url), headers: onwardHeaders(request, asked, manners) }
   }
 
-  #pass(request: http.IncomingMessage, response: http.ServerResponse, isSecure: boolean): void {
+  /** `socket`: the request offers an upgrade. Nothing more of its connection is passed on unless the backend has answered 101. */
+  #pass(request: http.IncomingMessage, response: http.ServerResponse, isSecure: boolean, socket?: Duplex): void {
     const decision = this.#decide(request, isSecure)
     if (!('to' in decision)) return say(response, decision)
     const { to, path, added } = decision
-    const { answerMs: timeout = answerMs, isTls = false } = path.manners ?? {}
+    const { answerMs: timeout = answerMs, isTls = false, bodyBytesMax = 0 } = path.manners ?? {}
     const way = this.#network.wayTo('TCP', to, this.#table.address)
     if (typeof way === 'string') return say(response, { status: 502, text: `${faultOf(way, to).message}\n` })
-    const options = { ...way, agent: false, method: request.method, path: decision.asked, headers: decision.headers, timeout }
-    const onward = isTls ? https.request({ ...options, rejectUnauthorized: false }) : http.request(options)
+    const headers = { ...decision.headers, ...connectionHeaders(request, socket !== undefined) }
+    const options = { ...way, agent: false, method: request.method, path: decision.asked, headers, timeout }
+    const onward = requestOf(isTls, options)
+    if (onward instanceof Error) return say(response, { status: 400, text: `${onward.message}\n` })
+    const fail = (status: number, why: string): void => {
+      if (response.headersSent) response.destroy()
+      else say(response, { status, text: `${why}\n` })
+      onward.removeAllListeners('error').on('error', () => undefined)
+      onward.destroy()
+      request.unpipe().resume()
+    }
+    const backend = joinHostPort(to.address, to.port)
     onward.on('response', answer => {
-      const headers = Object.entries(answer.headers).filter(([name]) => !hopHeaders.includes(name))
-      const cookies = [answer.headers['set-cookie'] ?? [], added['set-cookie'] ?? []].flat()
-      const given = { ...Object.fromEntries(headers), ...added, ...(cookies.length > 0 && { 'set-cookie': cookies }) }
-      response.writeHead(answer.statusCode ?? 502, given as http.OutgoingHttpHeaders)
+      const { statusCode = 0 } = answer
+      if (statusCode < 200) return fail(502, `${backend}: it answered with the status ${statusCode}`)
+      response.writeHead(statusCode, answerHeaders(answer, added))
       answer.pipe(response)
       answer.on('error', () => response.destroy())
     })
-    let status = 502
-    onward.on('timeout', () => {
-      status = 504
-      onward.destroy(new Error('no answer in time'))
+    onward.on('upgrade', (answer: http.IncomingMessage, upstream: net.Socket, head: Buffer) => {
+      if (socket === undefined) {
+        upstream.destroy()
+        return fail(502, `${backend}: it switched protocols unasked`)
+      }
+      response.detachSocket(socket as net.Socket)
+      switchProtocols(socket, [...answer.rawHeaders, ...Object.entries(added).flat()])
+      if (head.length > 0) upstream.unshift(head)
+      join(socket, upstream.setTimeout(0))
     })
-    onward.on('error', ({ message }) =>
-      response.headersSent ? response.destroy() : say(response, { status, text: `${joinHostPort(to.address, to.port)}: ${message}\n` })
-    )
+    onward.on('timeout', () => fail(504, `${backend}: no answer in time`))
+    onward.on('error', ({ message }) => fail(502, `${backend}: ${message}`))
     response.on('close', () => onward.destroy())
-    request.pipe(onward)
-  }
-
-  /** A request that becomes something else, as a WebSocket does: its head as it was, then bytes both ways. */
-  #join(request: http.IncomingMessage, socket: Duplex, head: Buffer, isSecure: boolean): void {
-    const decision = this.#decide(request, isSecure)
-    socket.on('error', () => undefined)
-    if (!('to' in decision)) {
-      const { status, headers = {} } = decision
-      const lines = Object.entries({ ...headers, connection: 'close', 'content-length': '0' }).map(
-        ([name, value]) => `${name}: ${value}\r\n`
-      )
-      return void socket.end(`HTTP/1.1 ${status} ${http.STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n`)
-    }
-    const upstream = this.#network.connect(decision.to, this.#table.address, undefined, answerMs, error => {
-      if (error !== undefined) return void socket.destroy()
-      const headers = { ...decision.headers, connection: 'upgrade', upgrade: request.headers.upgrade ?? '' }
-      const lines = Object.entries(headers).flatMap(([name, value]) => [value ?? []].flat().map(one => `${name}: ${one}`))
-      upstream.write(`${request.method} ${decision.asked} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`)
-      upstream.write(head)
-      upstream.on('error', () => socket.destroy())
-      upstream.on('close', () => socket.destroy())
-      socket.on('close', () => upstream.destroy())
-      socket.pipe(upstream).pipe(socket)
+    if (socket !== undefined) return void onward.end()
+    let bodyBytes = 0 // A body that comes in chunks has announced no length.
+    request.on('data', ({ length }: Buffer) => {
+      const wasWithin = bodyBytes <= bodyBytesMax
+      bodyBytes += length
+      if (bodyBytesMax > 0 && wasWithin && bodyBytes > bodyBytesMax) fail(413, `a request has at most ${bodyBytesMax} bytes`)
     })
+    request.pipe(onward)
   }
 
   /** How often that was asked before. */
@@ -243,11 +252,12 @@ class Router {
       this.#services.addresses.note('TCP', this.#table.address, port, null)
     }
     this.#listening.clear()
+    for (const socket of this.#upgraded) socket.destroy()
   }
 }
 
-function say(response: http.ServerResponse, { status, headers, text = '' }: OwnAnswer): void {
-  response.writeHead(status, { ...(text !== '' && { 'content-type': 'text/plain' }), ...headers })
+function say(response: http.ServerResponse, { status, headers = {}, text = '' }: OwnAnswer): void {
+  response.writeHead(status, { ...(text !== '' && { 'content-type': 'text/plain' }), ...encoded(headers) })
   response.end(text)
 }
 
@@ -265,16 +275,42 @@ function cookieText(
   return `${name}=${keyOf(to)}${age}; Path=${at}${isSecure ? '; Secure' : ''}; HttpOnly`
 }
 
-function onwardHeaders({ headers }: http.IncomingMessage, { client, isSecure }: Asked, manners: Manners): http.OutgoingHttpHeaders {
-  const kept = Object.entries(headers).filter(([name]) => !hopHeaders.includes(name))
+/** Node throws at a path or a field that it cannot send, and annotations may name such. */
+function requestOf(isTls: boolean, options: http.RequestOptions): http.ClientRequest | Error {
+  try {
+    return isTls ? https.request({ ...options, rejectUnauthorized: false }) : http.request(options)
+  } catch (error) {
+    return error as Error
+  }
+}
+
+/** Byte for byte. */
+const passedOf = (message: http.IncomingMessage): http.OutgoingHttpHeaders =>
+  endToEnd(fieldsOf(message, bytes => bytes)) as http.OutgoingHttpHeaders
+
+/** A body must say where it ends, whatever its method and its client's `Connection`: else the backend takes it for the next request. */
+function connectionHeaders({ headers }: http.IncomingMessage, isUpgrade: boolean): http.OutgoingHttpHeaders {
+  const { upgrade, 'content-length': length, 'transfer-encoding': coding } = headers
+  if (isUpgrade) return { connection: 'upgrade', upgrade }
+  return coding !== undefined ? { 'transfer-encoding': coding } : length !== undefined ? { 'content-length': length } : {}
+}
+
+function answerHeaders(answer: http.IncomingMessage, added: Onward['added']): http.OutgoingHttpHeaders {
+  const cookies = [answer.headers['set-cookie'] ?? [], added['set-cookie'] ?? []].flat()
+  return { ...passedOf(answer), ...encoded(added), ...(cookies.length > 0 && { 'set-cookie': cookies }) }
+}
+
+function onwardHeaders(request: http.IncomingMessage, { client, isSecure }: Asked, manners: Manners): http.OutgoingHttpHeaders {
+  const { headers } = request
   const before = headers['x-forwarded-for']
   return {
-    ...Object.fromEntries(kept),
+    ...passedOf(request),
+    ...(headers.host !== undefined && { host: headers.host }),
     ...(manners.sentHost !== undefined && { host: manners.sentHost }),
     ...(manners.sentPrefix !== undefined && { 'x-forwarded-prefix': manners.sentPrefix }),
     'x-real-ip': client,
     'x-forwarded-for': before === undefined ? client : `${before}, ${client}`,
-    'x-forwarded-host': headers.host,
+    'x-forwarded-host': headers.host ?? '',
     'x-forwarded-proto': isSecure ? 'https' : 'http',
     'x-forwarded-port': String(isSecure ? securePort : plainPort)
   }

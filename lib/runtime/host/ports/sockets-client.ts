@@ -5,6 +5,7 @@ import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../../ports/index.js'
 import { joinHostPort } from '../../std/index.js'
+import { encoded, fieldsOf } from './http-fields.js'
 import { faultOf, type Network, socketError } from './sockets-network.js'
 import { distrustOf, trusting } from './sockets-trust.js'
 import { familyOf } from './sockets-udp.js'
@@ -39,17 +40,27 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
       ...way,
       method,
       path,
-      headers: { host: hostHeader(request, secure), ...headers, connection: 'close' },
+      // Node says no length of its own for the body of a GET or a DELETE.
+      headers: {
+        host: hostHeader(request, secure),
+        ...encoded(headers),
+        ...(body && { 'content-length': body.length }),
+        connection: 'close'
+      },
       agent: false,
       ...(secure && trusting(trust)),
       located: true
     }
     const call = (secure ? https : http).request(options)
     call.on('error', error => finish(trust === undefined ? error : distrustOf(error)))
+    call.on('upgrade', (response, socket) => {
+      socket.destroy()
+      finish(undefined, { status: 101, ...fieldsOf(response), body: new Uint8Array(0) })
+    })
     call.on('response', response => {
       const chunks: Buffer[] = []
       let left = bodyBytesMax
-      const complete = (): void => finish(undefined, { status: response.statusCode ?? 0, headers: flat(response), body: joined(chunks) })
+      const complete = (): void => finish(undefined, { status: response.statusCode ?? 0, ...fieldsOf(response), body: joined(chunks) })
       response.on('data', (chunk: Buffer) => {
         chunks.push(chunk.subarray(0, left))
         left -= chunk.length
@@ -142,8 +153,12 @@ function once<T>(timeoutMs: number, what: string, start: (finish: (error?: Error
       end()
       done(error, value)
     }
-    release = start(finish)
-    if (over) release()
+    try {
+      release = start(finish)
+    } catch (error) {
+      finish(error as Error) // Node throws at a path, a name of a field or a port that it cannot send.
+    }
+    if (over) release?.()
     return () => {
       if (!over) end()
     }
@@ -154,9 +169,3 @@ const hostHeader = ({ address, port }: SocketAddress, secure: boolean): string =
   port === (secure ? 443 : 80) ? address : joinHostPort(address, port)
 
 const joined = (chunks: readonly Buffer[]): Uint8Array => new Uint8Array(Buffer.concat(chunks))
-
-function flat(response: http.IncomingMessage): Record<string, string> {
-  const headers: Record<string, string> = {}
-  for (const [name, value] of Object.entries(response.headers)) headers[name] = Array.isArray(value) ? value.join(', ') : (value ?? '')
-  return headers
-}

@@ -1,11 +1,13 @@
 // UpgradeExchange: a request that asks to go on in another protocol. It is answered as any other, or its connection is taken. An answer that comes
 // bit by bit, a watch or a log, goes over WebSocket if that was asked for: a message for each piece, or for each line of JSON (apiserver's wsstream).
 
-import { type IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import type { SentHeaders } from '../../ports/index.js'
 import { type ExchangeEvents, Http1Exchange } from './http-exchange.js'
 import { Messages } from './streams/messages.js'
+import { lastResponseOn, switchProtocols } from './upgrade-offer.js'
 
 export class UpgradeExchange extends Http1Exchange {
   readonly request: IncomingMessage
@@ -15,10 +17,7 @@ export class UpgradeExchange extends Http1Exchange {
 
   /** `head`: what the client sent after its request. */
   constructor(id: number, request: IncomingMessage, socket: Duplex, head: Buffer, events: ExchangeEvents) {
-    const response = new ServerResponse(request)
-    response.shouldKeepAlive = false
-    response.assignSocket(socket as Socket)
-    response.on('finish', () => socket.end())
+    const response = lastResponseOn(socket, request)
     super(id, request, response, 0, { leftBytes: 0 }, events)
     this.request = request
     this.#response = response
@@ -29,9 +28,9 @@ export class UpgradeExchange extends Http1Exchange {
     this.received()
   }
 
-  override begin(status: number, headers: Readonly<Record<string, string>>): void {
+  override begin(status: number, headers: SentHeaders): void {
     if (status !== 200 || this.request.headers.upgrade?.toLowerCase() !== 'websocket') return super.begin(status, headers)
-    this.#messages = new Messages(this.request, this.bare(), headers['content-type']?.startsWith('application/json') === true)
+    this.#messages = new Messages(this.request, this.bare(), String(headers['content-type']).startsWith('application/json'))
   }
 
   override get bufferedBytes(): number {
@@ -60,10 +59,9 @@ export class UpgradeExchange extends Http1Exchange {
   }
 
   /** The connection, once the client was told that it goes on as these fields say (names and values in turn). */
-  take(status: number, fields: readonly string[]): Duplex {
+  take(fields: readonly string[]): Duplex {
     const socket = this.bare()
-    const lines = Array.from({ length: fields.length / 2 }, (_, i) => `${fields[2 * i]}: ${fields[2 * i + 1]}\r\n`)
-    socket.write(`HTTP/1.1 ${status} Switching Protocols\r\n${lines.join('')}\r\n`)
+    switchProtocols(socket, fields)
     return socket
   }
 }

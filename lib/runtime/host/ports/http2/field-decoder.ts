@@ -1,16 +1,25 @@
 // FieldDecoder: reads the header fields of one connection (HPACK, RFC 7541): what was sent before may be named by its place in a table.
 //
-// Bounds: the table is as large as every client may take it to be, 4 KiB. Who wants other bounds counts what he is told.
+// Bounds: the table is as large as every client may take it to be, 4 KiB. The work is in proportion to the bytes of the block, however large the
+// fields are that it names. The caller bounds what it keeps, by the sizes that it is told.
 
 import { ConnectionFault, codes } from './frames.js'
 import { unpacked } from './huffman.js'
 
-const tableBytesMax = 4096
+export const tableBytesMax = 4096
 const entryBytes = 32 // Of each entry, besides its text.
 const numberMax = 1 << 24
 
+interface Entry {
+  readonly name: string
+  readonly value: string
+  /** As they were sent: bytes that are no UTF-8 cannot be counted in the text. */
+  readonly nameBytes: number
+  readonly bytes: number
+}
+
 // Appendix A.
-const fixed: readonly (readonly [name: string, value: string])[] = [
+const fixed: readonly Entry[] = [
   ':authority|:method GET|:method POST|:path /|:path /index.html|:scheme http|:scheme https|:status 200|:status 204|:status 206|:status 304|:status 400',
   ':status 404|:status 500|accept-charset|accept-encoding gzip, deflate|accept-language|accept-ranges|accept|access-control-allow-origin|age|allow',
   'authorization|cache-control|content-disposition|content-encoding|content-language|content-length|content-location|content-range|content-type|cookie',
@@ -22,46 +31,35 @@ const fixed: readonly (readonly [name: string, value: string])[] = [
   .split('|')
   .map(text => {
     const space = text.indexOf(' ')
-    return space < 0 ? [text, ''] : [text.slice(0, space), text.slice(space + 1)]
+    const [name, value] = space < 0 ? [text, ''] : [text.slice(0, space), text.slice(space + 1)]
+    return { name, value, nameBytes: name.length, bytes: name.length + value.length + entryBytes }
   })
 
 const fault = (why: string): ConnectionFault => new ConnectionFault(codes.compression, why)
 
+const none = Buffer.alloc(0)
+
 export class FieldDecoder {
-  readonly #names: string[] = [] // The latest last.
-  readonly #values: string[] = []
+  readonly #table: Entry[] = [] // The latest last.
   #tableBytes = 0
   #limitBytes = tableBytesMax
-  #bytes: Buffer = Buffer.alloc(0)
+  #bytes: Buffer = none
   #at = 0
+  #textBytes = 0 // Of the text that was read last.
 
-  /** Tells each field of a block, in order. The table follows, whatever is made of them. */
-  decode(block: Buffer, field: (name: string, value: string) => void): void {
+  /** Tells each field of a block, in order, with its size (4.1). The table follows, whatever is made of them. */
+  decode(block: Buffer, field: (name: string, value: string, bytes: number) => void): void {
     this.#bytes = block
     this.#at = 0
-    for (let isFirst = true; this.#at < block.length; ) {
+    while (((block[this.#at] ?? 0) & 0xe0) === 0x20) this.#resize(this.#number(5))
+    while (this.#at < block.length) {
       const lead = block[this.#at] as number
-      if (lead >= 0x80) {
-        const index = this.#number(7)
-        field(this.#name(index), this.#value(index))
-      } else if (lead >= 0x40) {
-        const name = this.#named(6)
-        const value = this.#text()
-        this.#keep(name, value)
-        field(name, value)
-      } else if (lead >= 0x20) {
-        if (!isFirst) throw fault('the table changes its size among the fields')
-        this.#limitBytes = this.#number(5)
-        if (this.#limitBytes > tableBytesMax) throw fault('a larger table than was allowed')
-        this.#shrink(this.#limitBytes)
-        continue
-      } else {
-        const name = this.#named(4)
-        field(name, this.#text())
-      }
-      isFirst = false
+      if ((lead & 0xe0) === 0x20) throw fault('the table changes its size among the fields')
+      const entry = lead >= 0x80 ? this.#entry(this.#number(7)) : this.#literal(lead >= 0x40 ? 6 : 4)
+      if ((lead & 0xc0) === 0x40) this.#keep(entry)
+      field(entry.name, entry.value, entry.bytes)
     }
-    this.#bytes = Buffer.alloc(0)
+    this.#bytes = none
   }
 
   /** In the lower bits of a byte, and those that follow if it is larger (5.1). */
@@ -86,47 +84,39 @@ export class FieldDecoder {
     this.#at += length
     if (this.#at > this.#bytes.length) throw fault('it ends within a text')
     const bytes = isPacked ? unpacked(this.#bytes, from, this.#at) : this.#bytes.subarray(from, this.#at)
+    this.#textBytes = bytes.length
     const text = bytes.toString('latin1')
     return /[\x80-\xff]/.test(text) ? bytes.toString() : text
   }
 
-  #named(bits: number): string {
+  #literal(bits: number): Entry {
     const index = this.#number(bits)
-    return index === 0 ? this.#text() : this.#name(index)
+    const known = index === 0 ? undefined : this.#entry(index)
+    const name = known?.name ?? this.#text()
+    const nameBytes = known?.nameBytes ?? this.#textBytes
+    const value = this.#text()
+    return { name, value, nameBytes, bytes: nameBytes + this.#textBytes + entryBytes }
   }
 
-  #name(index: number): string {
-    return this.#entry(index, this.#names, 0)
+  #entry(index: number): Entry {
+    if (index === 0 || index > fixed.length + this.#table.length) throw fault(`nothing stands at ${index}`)
+    return (index > fixed.length ? this.#table[this.#table.length + fixed.length - index] : fixed[index - 1]) as Entry
   }
 
-  #value(index: number): string {
-    return this.#entry(index, this.#values, 1)
+  #keep(entry: Entry): void {
+    this.#shrink(this.#limitBytes - entry.bytes)
+    if (entry.bytes > this.#limitBytes) return
+    this.#table.push(entry)
+    this.#tableBytes += entry.bytes
   }
 
-  #entry(index: number, texts: readonly string[], part: 0 | 1): string {
-    const place = index - fixed.length
-    const text =
-      place > 0 ? (place > texts.length ? undefined : texts[texts.length - place]) : index > 0 ? fixed[index - 1]?.[part] : undefined
-    if (text === undefined) throw fault(`nothing stands at ${index}`)
-    return text
-  }
-
-  #keep(name: string, value: string): void {
-    const bytes = sizeOf(name, value)
-    this.#shrink(this.#limitBytes - bytes)
-    if (bytes > this.#limitBytes) return
-    this.#names.push(name)
-    this.#values.push(value)
-    this.#tableBytes += bytes
+  #resize(bytes: number): void {
+    if (bytes > tableBytesMax) throw fault('a larger table than was allowed')
+    this.#limitBytes = bytes
+    this.#shrink(bytes)
   }
 
   #shrink(bytes: number): void {
-    while (this.#tableBytes > bytes && this.#names.length > 0)
-      this.#tableBytes -= sizeOf(this.#names.shift() as string, this.#values.shift() as string)
+    while (this.#tableBytes > bytes && this.#table.length > 0) this.#tableBytes -= (this.#table.shift() as Entry).bytes
   }
 }
-
-/** As the client counts it: in bytes. */
-export const sizeOf = (name: string, value: string): number => byteLength(name) + byteLength(value) + entryBytes
-
-const byteLength = (text: string): number => (/[\x80-\uffff]/.test(text) ? Buffer.byteLength(text) : text.length)

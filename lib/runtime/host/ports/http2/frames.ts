@@ -4,6 +4,9 @@ export const frameHeadBytes = 9
 /** Without a word from the other side no frame is longer; we ask for no longer ones. */
 export const frameBytesMax = 16_384
 
+/** Also the highest number of a stream. */
+export const windowMax = 2 ** 31 - 1
+
 export const frames = {
   data: 0,
   headers: 1,
@@ -31,7 +34,7 @@ export const codes = {
   calm: 11
 } as const
 
-export const settings = { initialWindow: 4, frameBytesMax: 5, headBytesMax: 6, streamsMax: 3, push: 2 } as const
+export const settings = { tableBytesMax: 1, initialWindow: 4, frameBytesMax: 5, headBytesMax: 6, streamsMax: 3, push: 2 } as const
 
 /** What ends a whole connection. */
 export class ConnectionFault extends Error {
@@ -42,6 +45,8 @@ export class ConnectionFault extends Error {
     this.code = code
   }
 }
+
+export const misplaced = (why: string): ConnectionFault => new ConnectionFault(codes.protocol, why)
 
 /** A frame's head, with room for `more` bytes behind it. */
 export function frameHead(length: number, type: number, flag: number, id: number, more = 0): Buffer {

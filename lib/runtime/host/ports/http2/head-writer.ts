@@ -1,8 +1,7 @@
 // HeadWriter: writes the header fields of an answer, each as it is: nothing of them depends on what a connection has seen before (RFC 7541, 6.2.2).
 
+import type { SentHeaders as Head } from '../../../ports/index.js'
 import { frameHeadBytes } from './frames.js'
-
-export type Head = Readonly<Record<string, string>>
 
 const lengthMax = 127 // What one byte can say.
 const numberBytesMax = 5
@@ -36,6 +35,10 @@ export function headBlock(status: number, headers: Head, nowMs: number): Buffer 
   return block
 }
 
+/** The same block, after word that the table holds nothing from now on (RFC 7541, 6.3): that fits whatever size a client allows. */
+export const withEmptyTable = (block: Buffer): Buffer =>
+  Buffer.concat([block.subarray(0, frameHeadBytes), Buffer.of(0x20), block.subarray(frameHeadBytes)])
+
 function copied(bytes: Buffer): Buffer {
   const copy = Buffer.allocUnsafe(bytes.length)
   copy.set(bytes)
@@ -53,16 +56,16 @@ function writeBlock(status: number, headers: Head): number {
   }
   for (const name in headers) {
     if (ofConnection.has(name)) continue
-    page[at++] = 0
-    at = write(name.toLowerCase(), at)
-    at = write(headers[name] as string, at)
+    const value = headers[name] as Head[string]
+    if (typeof value === 'string') at = writeField(name, value, at)
+    else for (const one of value) at = writeField(name, one, at)
   }
-  if (headers.date === undefined) {
-    page[at++] = 0
-    at = write('date', at)
-    at = write(dated.text, at)
-  }
-  return at
+  return headers.date === undefined ? writeField('date', dated.text, at) : at
+}
+
+function writeField(name: string, value: string, at: number): number {
+  page[at] = 0
+  return write(value, write(name.toLowerCase(), at + 1))
 }
 
 /** A length and the text; answers where the next one goes, with room for another byte. */
@@ -102,4 +105,4 @@ function grow(bytes: number): void {
 }
 
 /** What would end a field is a space, and none is at its ends. */
-export const sendable = (text: string): string => text.replace(/\p{Cc}/gu, ' ').trim()
+const sendable = (text: string): string => text.replace(/\p{Cc}/gu, ' ').trim()

@@ -2,12 +2,14 @@
 // costs more than most answers; here a stream is an Exchange and nothing else.
 //
 // Guarantee: answers written in one turn leave together. Nobody takes more than his window: what he does not take waits in his stream.
-// Bounds: streams, header fields, windows, streams that are given up. Who breaks the protocol loses his stream or the connection.
+// Bounds: streams, header fields, windows, and work that serves no request. Who breaks the protocol loses his stream or the connection.
 
 import type { Socket } from 'node:net'
-import { type Asked, type BodyBudget, type ExchangeEvents, largeBodyBytes } from '../http-exchange.js'
+import type { SentHeaders } from '../../../ports/index.js'
+import { type BodyBudget, type ExchangeEvents, largeBodyBytes } from '../http-exchange.js'
 import type { Bytes } from '../parts.js'
-import { FieldDecoder } from './field-decoder.js'
+import { FieldDecoder, tableBytesMax } from './field-decoder.js'
+import { FrameReader } from './frame-reader.js'
 import {
   ConnectionFault,
   codes,
@@ -17,15 +19,18 @@ import {
   frameHeadBytes,
   frames,
   goawayFrame,
+  misplaced,
   numberFrame,
   settings,
-  settingsFrame
+  settingsFrame,
+  windowMax
 } from './frames.js'
-import { type Head, headBlock } from './head-writer.js'
+import { headBlock, withEmptyTable } from './head-writer.js'
 import { type Carrier, Http2Exchange } from './http2-exchange.js'
 import { Outbox } from './outbox.js'
 import { RequestHead } from './request-head.js'
-import { ResetBudget } from './reset-budget.js'
+import { ResetStreams } from './reset-streams.js'
+import { WorkBudget } from './work-budget.js'
 
 /** What a connection needs of its listener. */
 export interface Http2Host {
@@ -36,17 +41,23 @@ export interface Http2Host {
   began(exchange: Http2Exchange): void
 }
 
-const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n')
 // client-go opens all its watches on one connection.
 const streamsMax = 4096
 const streamWindowBytes = 2 * largeBodyBytes // As kube-apiserver: nearly all bodies fit.
 const connectionWindowBytes = 1 << 24
 const windowDefault = 65_535
-const windowMax = 2 ** 31 - 1
+/** Of a frame that we send, however large ones a client takes: other streams wait for it. */
+const sentFrameBytesMax = 1 << 20
+/** Header fields of more bytes count as work, and against `largeHeadsBytesMax`: a few bytes can name a megabyte of them. */
+const largeHeadBytes = 16 << 10
+const largeHeadsBytesMax = 16 << 20
+/** To change the windows of so many streams is a unit of work. */
+const windowsPerUnit = 64
 /** Of a body whose answer has left. */
 const unreadBytesMax = 1 << 26
 const lingerMs = 1000
 const tooLong = 431
+const none = Buffer.alloc(0)
 
 export class Http2Connection implements Carrier {
   readonly #socket: Socket
@@ -56,13 +67,14 @@ export class Http2Connection implements Carrier {
   readonly #streams = new Map<number, Http2Exchange>()
   readonly #waiting = new Set<Http2Exchange>()
   readonly #fields = new FieldDecoder()
-  readonly #resets = new ResetBudget()
-  #rest: Buffer | undefined // Of a frame that is not whole yet.
-  #hasPreface = false
-  #hasSettings = false
+  readonly #resets = new ResetStreams()
+  readonly #work = new WorkBudget()
+  readonly #reader: FrameReader
   #isOver = false
   #lastId = 0
-  #block: { readonly id: number; readonly isLast: boolean; readonly parts: Buffer[]; bytes: number } | undefined // It goes on.
+  #largeHeadsBytes = 0
+  #hasMoreRoom = false // Windows grew by the frames that are being read.
+  #theirTable: 'default' | 'lowered' | 'empty' = 'default'
   #theirWindow = windowDefault // Of the whole connection.
   #theirStreamWindow = windowDefault
   #theirFrameMax = frameBytesMax
@@ -73,6 +85,19 @@ export class Http2Connection implements Carrier {
     this.#host = host
     this.#events = events
     this.#outbox = new Outbox(socket, () => this.#resume())
+    this.#reader = new FrameReader(
+      {
+        isOver: () => this.#isOver || socket.destroyed,
+        data: (id, bytes, sentBytes, isLast) => this.#data(id, bytes, sentBytes, isLast),
+        headers: (id, block, isLast, isFaulty) => this.#headers(id, block, isLast, isFaulty),
+        faultyPriority: (id, code) => this.#faultyPriority(id, code),
+        reset: id => this.#reset(id),
+        settings: values => this.#settings(values),
+        ping: payload => this.#outbox.add(Buffer.concat([frameHead(8, frames.ping, flags.ack, 0), payload])),
+        windowGrew: (id, bytes) => this.#windowGrew(id, bytes)
+      },
+      2 * host.headBytesMax
+    )
     socket.on('data', (chunk: Buffer) => this.#read(chunk))
     socket.on('close', () => {
       this.#isOver = true
@@ -105,8 +130,12 @@ export class Http2Connection implements Carrier {
 
   // Carrier -----------------------------------------------------------------------------------------
 
-  sendHead({ streamId }: Http2Exchange, status: number, headers: Head, isAll: boolean): void {
-    const block = headBlock(status, headers, performance.now())
+  sendHead({ streamId }: Http2Exchange, status: number, headers: SentHeaders, isAll: boolean): void {
+    let block = headBlock(status, headers, performance.now())
+    if (this.#theirTable === 'lowered') {
+      block = withEmptyTable(block) // 4.3.1: the next block must say so, though it names nothing of the table.
+      this.#theirTable = 'empty'
+    }
     const last = isAll ? flags.endStream : 0
     const length = block.length - frameHeadBytes
     if (length <= this.#theirFrameMax) {
@@ -153,7 +182,7 @@ export class Http2Connection implements Carrier {
   }
 
   over(exchange: Http2Exchange, code: number | undefined): void {
-    if (code !== undefined) this.#outbox.add(numberFrame(frames.reset, exchange.streamId, code))
+    if (code !== undefined) this.#sendReset(exchange.streamId, code)
     if (code !== undefined || exchange.isAsked) return this.#forget(exchange)
     // Who is answered before he has said all may go on: told to stop, curl loses the answer.
     this.#waiting.delete(exchange)
@@ -162,7 +191,7 @@ export class Http2Connection implements Carrier {
   }
 
   #forget(exchange: Http2Exchange): void {
-    this.#streams.delete(exchange.streamId)
+    if (this.#streams.delete(exchange.streamId)) this.#largeHeadsBytes -= exchange.largeHeadBytes
     this.#waiting.delete(exchange)
     exchange.leave()
   }
@@ -181,188 +210,137 @@ export class Http2Connection implements Carrier {
 
   #read(chunk: Buffer): void {
     if (this.#isOver) return
-    let bytes = this.#rest === undefined ? chunk : Buffer.concat([this.#rest, chunk])
-    this.#rest = undefined
     try {
-      if (!this.#hasPreface) {
-        const known = Math.min(bytes.length, preface.length)
-        if (!bytes.subarray(0, known).equals(preface.subarray(0, known))) throw new ConnectionFault(codes.protocol, 'no preface')
-        if (known === preface.length) {
-          this.#hasPreface = true
-          bytes = bytes.subarray(known)
-        }
-      }
-      const read = this.#hasPreface ? this.#frames(bytes) : 0
-      if (read < bytes.length && !this.#isOver) this.#rest = bytes.subarray(read)
+      this.#reader.read(chunk)
+      // Once for all frames: each of thousands could else make thousands of streams look for room.
+      if (this.#hasMoreRoom) this.#resume()
+      this.#hasMoreRoom = false
     } catch (error) {
       this.close(error instanceof ConnectionFault ? error.code : codes.internal)
     }
   }
 
-  /** Answers how many bytes the whole ones had. */
-  #frames(bytes: Buffer): number {
-    let at = 0
-    while (bytes.length - at >= frameHeadBytes && !this.#isOver) {
-      const length = ((bytes[at] as number) << 16) | ((bytes[at + 1] as number) << 8) | (bytes[at + 2] as number)
-      if (length > frameBytesMax) throw new ConnectionFault(codes.frameSize, 'a frame too long')
-      const begin = at + frameHeadBytes
-      if (bytes.length < begin + length) break
-      const id = bytes.readUInt32BE(at + 5) & windowMax
-      this.#frame(bytes[at + 3] as number, bytes[at + 4] as number, id, bytes.subarray(begin, begin + length))
-      at = begin + length
-    }
-    return at
+  /** Undefined: it is closed. Of a stream that was never opened only HEADERS and PRIORITY may come (5.1). */
+  #stream(id: number): Http2Exchange | undefined {
+    if (this.#isUnopened(id)) throw misplaced('a frame of a stream that was not opened')
+    return this.#streams.get(id)
   }
 
-  #frame(type: number, flag: number, id: number, body: Buffer): void {
-    if (!this.#hasSettings && (type !== frames.settings || (flag & flags.ack) !== 0)) throw misplaced('settings come first')
-    if (this.#block !== undefined && (type !== frames.continuation || id !== this.#block.id)) throw misplaced('header fields go on')
-    switch (type) {
-      case frames.data:
-        return this.#data(flag, id, body)
-      case frames.headers:
-        return this.#headers(flag, id, body)
-      case frames.continuation:
-        return this.#continuation(flag, body)
-      case frames.priority:
-        if (id === 0) throw misplaced('a priority of nothing')
-        return body.length === 5 ? this.#checkParent(id, body) : this.#refuse(id, codes.frameSize)
-      case frames.reset:
-        return this.#reset(id, body)
-      case frames.settings:
-        return this.#settings(flag, id, body)
-      case frames.push:
-        throw misplaced('a client that pushes')
-      case frames.ping:
-        if (id !== 0) throw misplaced('a ping of a stream')
-        if (body.length !== 8) throw new ConnectionFault(codes.frameSize, 'a ping of another length')
-        if ((flag & flags.ack) === 0) this.#outbox.add(Buffer.concat([frameHead(8, frames.ping, flags.ack, 0), body]))
-        return
-      case frames.goaway:
-        if (id !== 0) throw misplaced('a stream goes away')
-        return
-      case frames.window:
-        return this.#windowGrew(id, body)
-      default: // As the protocol says: what is not known is passed over.
-    }
+  #isUnopened(id: number): boolean {
+    return id > this.#lastId || id % 2 === 0
   }
 
-  #data(flag: number, id: number, body: Buffer): void {
-    if (id === 0 || id > this.#lastId) throw misplaced('data of no stream')
-    this.#ourWindow -= body.length
-    if (this.#ourWindow < 0) throw new ConnectionFault(codes.flowControl, 'more than the connection takes')
+  #data(id: number, bytes: Buffer, sentBytes: number, isLast: boolean): void {
+    const exchange = this.#stream(id)
+    this.#ourWindow -= sentBytes
     if (this.#ourWindow < connectionWindowBytes / 2) {
       this.#outbox.add(numberFrame(frames.window, 0, connectionWindowBytes - this.#ourWindow))
       this.#ourWindow = connectionWindowBytes
     }
-    const bytes = (flag & flags.padded) === 0 ? body : unpadded(body, 0)
-    const exchange = this.#streams.get(id)
     if (exchange === undefined || exchange.isAsked) return this.#refuse(id, codes.streamClosed)
-    exchange.bodyWindowBytes -= body.length
-    exchange.untoldBytes += body.length
+    exchange.bodyWindowBytes -= sentBytes
+    exchange.untoldBytes += sentBytes
     if (exchange.bodyWindowBytes < 0) return this.#refuse(id, codes.flowControl)
-    const isLast = (flag & flags.endStream) !== 0
+    this.#take(exchange, bytes, isLast)
+  }
+
+  #take(exchange: Http2Exchange, bytes: Buffer, isLast: boolean): void {
+    const id = exchange.streamId
     if (!exchange.take(bytes, isLast)) return this.#refuse(id, codes.protocol)
-    if (exchange.closed && isLast) this.#streams.delete(id)
+    if (isLast) return exchange.closed ? this.#forget(exchange) : undefined
     if (exchange.closed && exchange.bodyBytes > unreadBytesMax) return this.#refuse(id, codes.none)
-    if (!isLast && !exchange.isHeld && exchange.untoldBytes >= streamWindowBytes / 2) this.takeMore(exchange)
+    if (!exchange.isHeld && exchange.untoldBytes >= streamWindowBytes / 2 && this.#streams.has(id)) this.takeMore(exchange)
   }
 
-  #headers(flag: number, id: number, body: Buffer): void {
-    if (id % 2 === 0) throw misplaced('header fields of no stream')
-    const known = this.#streams.get(id)
-    if (id <= this.#lastId && (known === undefined || known.isAsked)) throw new ConnectionFault(codes.streamClosed, 'the stream is over')
-    this.#lastId = Math.max(this.#lastId, id)
-    let part = (flag & flags.padded) === 0 ? body : unpadded(body, (flag & flags.priority) === 0 ? 0 : 5)
-    if ((flag & flags.priority) !== 0) {
-      if (part.length < 5) throw new ConnectionFault(codes.frameSize, 'no room for its priority')
-      if ((part.readUInt32BE(0) & windowMax) === id) return this.#refuse(id, codes.protocol)
-      part = part.subarray(5)
-    }
-    const isLast = (flag & flags.endStream) !== 0
-    if ((flag & flags.endHeaders) !== 0) this.#asked(id, isLast, part)
-    else this.#block = { id, isLast, parts: [part], bytes: part.length }
-  }
-
-  #continuation(flag: number, body: Buffer): void {
-    const block = this.#block
-    if (block === undefined) throw misplaced('nothing goes on')
-    block.parts.push(body)
-    block.bytes += body.length + frameHeadBytes // Empty ones count, too.
-    if (block.bytes > 2 * this.#host.headBytesMax) throw new ConnectionFault(codes.calm, 'endless header fields')
-    if ((flag & flags.endHeaders) === 0) return
-    this.#block = undefined
-    this.#asked(block.id, block.isLast, Buffer.concat(block.parts))
-  }
-
-  /** A request, or the fields after a body, which nobody reads. */
-  #asked(id: number, isLast: boolean, block: Buffer): void {
+  #headers(id: number, block: Buffer, isLast: boolean, isFaulty: boolean): void {
     const head = new RequestHead()
-    const { headBytesMax, bodyBytesMax, bodies } = this.#host
-    this.#fields.decode(block, (name, value) => head.add(name, value, headBytesMax))
-    const known = this.#streams.get(id)
-    if (known !== undefined) {
-      if (!isLast || !known.take(block.subarray(0, 0), true)) this.#refuse(id, codes.protocol)
-      else if (known.closed) this.#streams.delete(id)
-      return
-    }
-    if (this.#streams.size >= streamsMax) return this.#refuse(id, codes.refused)
-    if (head.bytes <= headBytesMax && !head.isWhole) return this.#refuse(id, codes.protocol)
-    const windows = { theirs: this.#theirStreamWindow, ours: streamWindowBytes }
-    const asked: Asked = head
-    const exchange = new Http2Exchange(this.#host.exchangeId(), id, asked, this, windows, bodyBytesMax, bodies, this.#events)
-    this.#streams.set(id, exchange)
-    this.#host.began(exchange)
+    const { headBytesMax } = this.#host
+    // 4.3: also of a stream that is over, or the table would no longer be the client's.
+    this.#fields.decode(block, (name, value, bytes) => head.add(name, value, bytes, headBytesMax))
+    const largeBytes = head.bytes > largeHeadBytes ? Math.min(head.bytes, headBytesMax) : 0
+    if (largeBytes > 0) this.#work.take(largeBytes / largeHeadBytes, performance.now())
+    if (id <= this.#lastId) return this.#trailer(id, isLast && !isFaulty && head.isTrailer)
+    this.#lastId = id
+    if (isFaulty || (head.bytes <= headBytesMax && !head.isRequest)) return this.#refuse(id, codes.protocol)
+    if (this.#streams.size >= streamsMax || this.#largeHeadsBytes + largeBytes > largeHeadsBytesMax) return this.#refuse(id, codes.refused)
+    const exchange = this.#open(id, head, largeBytes)
     if (head.bytes > headBytesMax) {
       exchange.isAsked = isLast
       exchange.respond(tooLong, { 'content-type': 'text/plain; charset=utf-8' }, Buffer.from(tooLongText(headBytesMax)))
-    } else if (isLast && !exchange.take(block.subarray(0, 0), true)) this.#refuse(id, codes.protocol)
+    } else if (isLast) this.#take(exchange, none, true)
+    // RFC 9110, 10.1.1. A body that was announced as too large is answered without it.
+    else if (!exchange.complete && head.headers.expect?.toLowerCase() === '100-continue') this.sendHead(exchange, 100, {}, false)
   }
 
-  #reset(id: number, body: Buffer): void {
-    if (id === 0 || id > this.#lastId) throw misplaced('no stream is over')
-    if (body.length !== 4) throw new ConnectionFault(codes.frameSize, 'a reset of another length')
+  #open(id: number, head: RequestHead, largeBytes: number): Http2Exchange {
+    const { bodyBytesMax, bodies } = this.#host
+    const windows = { theirs: this.#theirStreamWindow, ours: streamWindowBytes }
+    const exchange = new Http2Exchange(this.#host.exchangeId(), id, head, this, windows, bodyBytesMax, bodies, this.#events)
+    exchange.largeHeadBytes = largeBytes
+    this.#largeHeadsBytes += largeBytes
+    this.#streams.set(id, exchange)
+    this.#host.began(exchange)
+    return exchange
+  }
+
+  /** The fields after a body, which nobody reads. */
+  #trailer(id: number, isWellFormed: boolean): void {
     const exchange = this.#streams.get(id)
+    if (exchange === undefined && this.#resets.by(id) === undefined) throw misplaced('a stream that is not new') // 5.1.1
+    if (exchange === undefined || exchange.isAsked) this.#refuse(id, codes.streamClosed)
+    else if (isWellFormed) this.#take(exchange, none, true)
+    else this.#refuse(id, codes.protocol)
+  }
+
+  #faultyPriority(id: number, code: number): void {
+    if (this.#isUnopened(id)) throw new ConnectionFault(code, 'a faulty priority') // 6.4: no such stream may be reset.
+    this.#refuse(id, code)
+  }
+
+  #reset(id: number): void {
+    const exchange = this.#stream(id)
     if (exchange === undefined) return
-    if (!this.#resets.take(performance.now())) throw new ConnectionFault(codes.calm, 'too many streams are given up')
+    this.#work.take(1, performance.now())
+    this.#resets.note(id, 'client')
     this.#forget(exchange)
   }
 
-  #settings(flag: number, id: number, body: Buffer): void {
-    if (id !== 0) throw misplaced('settings of a stream')
-    const isAck = (flag & flags.ack) !== 0
-    if (body.length % 6 !== 0 || (isAck && body.length > 0)) throw new ConnectionFault(codes.frameSize, 'settings of another length')
-    if (isAck) return
-    this.#hasSettings = true
-    for (let at = 0; at < body.length; at += 6) this.#setting(body.readUInt16BE(at), body.readUInt32BE(at + 2))
+  #settings(values: Buffer): void {
+    const before = this.#theirStreamWindow
+    for (let at = 0; at < values.length; at += 6) this.#setting(values.readUInt16BE(at), values.readUInt32BE(at + 2))
+    const grown = this.#theirStreamWindow - before
+    if (grown !== 0) {
+      this.#work.take(this.#streams.size / windowsPerUnit, performance.now())
+      for (const exchange of this.#streams.values()) {
+        exchange.windowBytes += grown
+        if (exchange.windowBytes > windowMax) throw windowTooLarge() // 6.9.2
+      }
+      this.#hasMoreRoom ||= grown > 0
+    }
     this.#outbox.add(frameHead(0, frames.settings, flags.ack, 0))
   }
 
   #setting(setting: number, value: number): void {
     if (setting === settings.push && value > 1) throw misplaced('push is on or off')
+    if (setting === settings.tableBytesMax && value < tableBytesMax && this.#theirTable === 'default') this.#theirTable = 'lowered'
     if (setting === settings.frameBytesMax) {
       if (value < frameBytesMax || value >= 1 << 24) throw misplaced('frames of such a length')
-      this.#theirFrameMax = value
+      this.#theirFrameMax = Math.min(value, sentFrameBytesMax)
     }
     if (setting !== settings.initialWindow) return
-    if (value > windowMax) throw new ConnectionFault(codes.flowControl, 'a window too large')
-    const grown = value - this.#theirStreamWindow
+    if (value > windowMax) throw windowTooLarge()
     this.#theirStreamWindow = value
-    for (const exchange of this.#streams.values()) exchange.windowBytes += grown
-    if (grown > 0) this.#resume()
   }
 
-  #windowGrew(id: number, body: Buffer): void {
-    if (body.length !== 4) throw new ConnectionFault(codes.frameSize, 'a window of another length')
-    if (id > this.#lastId) throw misplaced('a window of no stream')
-    const grown = body.readUInt32BE(0) & windowMax
+  #windowGrew(id: number, grown: number): void {
     if (id === 0) {
       if (grown === 0) throw misplaced('a window that does not grow')
       this.#theirWindow += grown
-      if (this.#theirWindow > windowMax) throw new ConnectionFault(codes.flowControl, 'a window too large')
-      return this.#resume()
+      if (this.#theirWindow > windowMax) throw windowTooLarge()
+      this.#hasMoreRoom = true
+      return
     }
-    const exchange = this.#streams.get(id)
+    const exchange = this.#stream(id)
     if (exchange === undefined) return
     exchange.windowBytes += grown
     if (grown === 0) return this.#refuse(id, codes.protocol)
@@ -370,24 +348,20 @@ export class Http2Connection implements Carrier {
     if (this.#waiting.delete(exchange)) exchange.resume()
   }
 
-  #checkParent(id: number, body: Buffer): void {
-    if ((body.readUInt32BE(0) & windowMax) === id) this.#refuse(id, codes.protocol)
-  }
-
-  /** Ends one stream, if it is still there. */
+  /** Ends one stream for its client's fault. What comes after that is passed over (5.1). */
   #refuse(id: number, code: number): void {
     const exchange = this.#streams.get(id)
-    if (exchange === undefined) this.#outbox.add(numberFrame(frames.reset, id, code))
+    if (exchange === undefined && this.#resets.by(id) === 'server') return
+    this.#work.take(1, performance.now())
+    if (exchange === undefined) this.#sendReset(id, code)
     else this.over(exchange, code)
+  }
+
+  #sendReset(id: number, code: number): void {
+    this.#resets.note(id, 'server')
+    this.#outbox.add(numberFrame(frames.reset, id, code))
   }
 }
 
-const misplaced = (why: string): ConnectionFault => new ConnectionFault(codes.protocol, why)
+const windowTooLarge = (): ConnectionFault => new ConnectionFault(codes.flowControl, 'a window too large')
 const tooLongText = (bytes: number): string => `the path and the header fields of a request have at most ${bytes} bytes`
-
-/** Without what only makes it longer. `kept`: what must be left. */
-function unpadded(body: Buffer, kept: number): Buffer {
-  const padding = body[0]
-  if (padding === undefined || padding + kept >= body.length) throw misplaced('more padding than there is')
-  return body.subarray(1, body.length - padding)
-}

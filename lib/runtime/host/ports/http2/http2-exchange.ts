@@ -1,9 +1,9 @@
 // Http2Exchange: one stream of an HTTP/2 connection: a request and its answer. What its client does not take yet waits here.
 
+import type { SentHeaders as Head } from '../../../ports/index.js'
 import { type Asked, type BodyBudget, Exchange, type ExchangeEvents } from '../http-exchange.js'
 import type { Bytes } from '../parts.js'
 import { codes } from './frames.js'
-import type { Head } from './head-writer.js'
 
 /** What a stream asks of its connection. */
 export interface Carrier {
@@ -19,6 +19,8 @@ export interface Carrier {
 }
 
 const bodiless: ReadonlySet<number> = new Set([204, 205, 304])
+/** A smaller piece of a body is copied: it would keep all that was read with it. */
+const copiedBytesMax = 4096
 const none = new Uint8Array(0)
 
 export class Http2Exchange extends Exchange {
@@ -32,11 +34,14 @@ export class Http2Exchange extends Exchange {
   bodyBytes = 0
   /** The client has said all. */
   isAsked = false
+  /** Of its header fields, if they are large. */
+  largeHeadBytes = 0
   readonly #carrier: Carrier
   readonly #announcedBytes: number // By the client, of the body.
   #waiting: Bytes[] = []
   #waitingBytes = 0
   #hasHead = false
+  #takesBody = false
   #isEnding = false
   #drained: (() => void)[] | undefined
 
@@ -70,7 +75,7 @@ export class Http2Exchange extends Exchange {
   take(bytes: Uint8Array, isLast: boolean): boolean {
     this.bodyBytes += bytes.length
     if (this.bodyBytes > this.#announcedBytes || (isLast && this.bodyBytes < this.#announcedBytes)) return false
-    if (bytes.length > 0 && !this.closed) this.chunk(bytes)
+    if (bytes.length > 0 && !this.closed) this.chunk(isLast || bytes.length >= copiedBytesMax ? bytes : Buffer.from(bytes))
     if (isLast) {
       this.isAsked = true
       this.received()
@@ -105,11 +110,11 @@ export class Http2Exchange extends Exchange {
   }
 
   begin(status: number, headers: Head): void {
-    if (!this.closed && !this.#hasHead) this.#head(status, headers, false)
+    if (!this.closed && !this.#hasHead) this.#head(status, headers, this.asked.method === 'HEAD')
   }
 
   write(bytes: Uint8Array): boolean {
-    return this.closed || this.#isEnding || bytes.length === 0 || this.#send(bytes)
+    return this.closed || this.#isEnding || !this.#takesBody || bytes.length === 0 || this.#send(bytes)
   }
 
   end(): void {
@@ -147,6 +152,7 @@ export class Http2Exchange extends Exchange {
 
   #head(status: number, headers: Head, isAll: boolean): void {
     this.#hasHead = true
+    this.#takesBody = !bodiless.has(status)
     this.#carrier.sendHead(this, status, headers, isAll)
     if (isAll) this.#carrier.over(this, undefined)
   }

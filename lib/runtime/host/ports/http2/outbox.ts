@@ -12,6 +12,9 @@ const waitingBytesMax = 1 << 22
 /** Of answers to frames that nobody reads. */
 const unreadBytesMax = 1 << 24
 
+/** What a part costs besides its bytes: a million answers to pings are few bytes, and much memory. */
+const partBytes = 128
+
 const now = Promise.resolve() // queueMicrotask makes an object for node's hooks each time.
 
 export class Outbox {
@@ -30,7 +33,7 @@ export class Outbox {
   }
 
   get isFull(): boolean {
-    if (this.#bytes < waitingBytesMax) return false
+    if (this.#heldBytes < waitingBytesMax) return false
     this.#wasFull = true
     return true
   }
@@ -58,8 +61,12 @@ export class Outbox {
     this.#socket.end()
   }
 
+  get #heldBytes(): number {
+    return this.#bytes + this.#parts.length * partBytes
+  }
+
   #flush(): void {
-    if (this.#bytes > unreadBytesMax) this.#socket.destroy()
+    if (this.#heldBytes > unreadBytesMax) this.#socket.destroy()
     if (this.#isWriting || this.#parts.length === 0) return
     const { parts, bytes } = this.#piece()
     this.#bytes -= bytes
@@ -93,7 +100,7 @@ export class Outbox {
 
   readonly #written = (): void => {
     this.#isWriting = false
-    if (this.#wasFull && this.#bytes < waitingBytesMax / 2) {
+    if (this.#wasFull && this.#heldBytes < waitingBytesMax / 2) {
       this.#wasFull = false
       this.#drained()
     }

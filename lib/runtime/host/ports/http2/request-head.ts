@@ -1,50 +1,75 @@
 // RequestHead: what the header fields of one request say, and whether they may say it (RFC 9113, 8.2 and 8.3).
-
-import { sizeOf } from './field-decoder.js'
+//
+// As Go's server, it takes a value with spaces at its ends, which 8.2.1 would refuse: Go's client sends them as it is given them.
 
 const pseudo = 58 // `:`
 const singles: ReadonlySet<string> = new Set(['authorization', 'content-length', 'content-type', 'host', 'user-agent', 'from', 'referer'])
 const ofConnection: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'proxy-connection', 'transfer-encoding', 'upgrade'])
+const fieldName = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/
+const methodName = /^[!#$%&'*+\-.^_`|~\w]+$/
+const control = /[^\t\x20-\x7e\x80-\uffff]/
 
 export class RequestHead {
   method = ''
   path = ''
-  /** Lower-case names; repeated ones joined. */
+  /** As `HeaderFields` has them. */
   readonly headers: Record<string, string> = {}
-  isMalformed = false
+  repeated: Record<string, string[]> | undefined
   bytes = 0
   #scheme = ''
+  #hasAuthority = false
   #hasFields = false
+  #isMalformed = false
 
-  get isWhole(): boolean {
-    return !this.isMalformed && this.method !== '' && (this.method === 'CONNECT' || (this.path !== '' && this.#scheme !== ''))
+  get isRequest(): boolean {
+    const { method, path } = this
+    if (this.#isMalformed || !methodName.test(method)) return false
+    if (method === 'CONNECT') return path === '' && this.#scheme === '' && this.#hasAuthority // 8.5
+    return this.#scheme !== '' && (path.startsWith('/') || (path === '*' && method === 'OPTIONS'))
   }
 
-  add(name: string, value: string, bytesMax: number): void {
-    this.bytes += sizeOf(name, value)
+  /** Whether they may follow a body (8.1). */
+  get isTrailer(): boolean {
+    return !this.#isMalformed && this.method === '' && this.path === '' && this.#scheme === '' && !this.#hasAuthority
+  }
+
+  /** Fields beyond `bytesMax` are only counted. */
+  add(name: string, value: string, bytes: number, bytesMax: number): void {
+    this.bytes += bytes
     if (this.bytes > bytesMax) return
+    if (control.test(value)) this.#isMalformed = true
     if (name.charCodeAt(0) === pseudo) return this.#addPseudo(name, value)
     this.#hasFields = true
-    if (!/^[!#$%&'*+\-.^_`|~0-9a-z]+$/.test(name) || /[\0\r\n]/.test(value) || ofConnection.has(name)) this.isMalformed = true
-    else if (name === 'te' && value !== 'trailers') this.isMalformed = true
+    if (!fieldName.test(name) || ofConnection.has(name) || (name === 'te' && value !== 'trailers')) this.#isMalformed = true
+    else if (name === 'content-length' && (!/^\d+$/.test(value) || (this.headers[name] ?? value) !== value)) this.#isMalformed = true
     else if (name !== '__proto__') this.#put(name, value)
   }
 
   #put(name: string, value: string): void {
     const { headers } = this
     const known = headers[name]
-    if (known === undefined) headers[name] = value
-    else if (!singles.has(name)) headers[name] = `${known}${name === 'cookie' ? ';' : ','} ${value}`
+    // Every object has a `constructor`.
+    if (typeof known !== 'string') headers[name] = value
+    else if (name === 'cookie')
+      headers[name] = `${known}; ${value}` // 8.2.3
+    else if (!singles.has(name)) {
+      headers[name] = `${known}, ${value}`
+      this.repeated ??= {}
+      const values = this.repeated[name]
+      if (Array.isArray(values)) values.push(value)
+      else this.repeated[name] = [known, value]
+    }
   }
 
   /** They come first, once each. */
   #addPseudo(name: string, value: string): void {
-    if (this.#hasFields || /[\0\r\n]/.test(value)) this.isMalformed = true
+    if (this.#hasFields || (value === '' && name !== ':authority')) this.#isMalformed = true
     else if (name === ':method' && this.method === '') this.method = value
     else if (name === ':path' && this.path === '') this.path = value
     else if (name === ':scheme' && this.#scheme === '') this.#scheme = value
-    else if (name === ':authority' && this.headers.host === undefined) this.headers.host = value
-    else this.isMalformed = true
-    if (value === '' && name !== ':authority') this.isMalformed = true
+    else if (name === ':authority' && !this.#hasAuthority) {
+      this.#hasAuthority = true
+      this.headers.host = value
+    } else this.#isMalformed = true
   }
 }

@@ -55,4 +55,4 @@ function agreed(exchange: UpgradeExchange, known: readonly string[]): string | u
 }
 
 const spdy = (exchange: UpgradeExchange, protocol: string): Duplex =>
-  exchange.take(101, ['Connection', 'Upgrade', 'Upgrade', 'SPDY/3.1', ...(protocol === '' ? [] : [versionHeader, protocol])])
+  exchange.take(['Connection', 'Upgrade', 'Upgrade', 'SPDY/3.1', ...(protocol === '' ? [] : [versionHeader, protocol])])

@@ -1,0 +1,23 @@
+// ResetStreams: which streams of a connection were reset, and by whom. Frames that were on their way then are no fault (RFC 9113, 5.1).
+
+type Side = 'client' | 'server'
+
+const rememberedMax = 1024
+
+export class ResetStreams {
+  readonly #sides = new Map<number, Side>() // The oldest first.
+  #forgottenUpTo = 0
+
+  note(id: number, side: Side): void {
+    this.#sides.set(id, side)
+    if (this.#sides.size <= rememberedMax) return
+    const oldest = this.#sides.keys().next().value as number
+    this.#sides.delete(oldest)
+    this.#forgottenUpTo = Math.max(this.#forgottenUpTo, oldest)
+  }
+
+  /** Of a stream that is closed. Undefined: it was not reset. In doubt it was the server, so that no client loses its connection by it. */
+  by(id: number): Side | undefined {
+    return this.#sides.get(id) ?? (id <= this.#forgottenUpTo ? 'server' : undefined)
+  }
+}

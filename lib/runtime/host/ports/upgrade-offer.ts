@@ -1,0 +1,41 @@
+// UpgradeOffer: a request of HTTP/1.1 whose `Upgrade` a server may decline, and must then serve as any other (RFC 9110, 7.8).
+//
+// A Node server that has a listener for upgrades gives it the connection at every offer, with the body unread. Node 20 has no option to choose,
+// but its parser goes by what the request says in `upgrade`.
+
+import { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+
+/** For a server's option `IncomingMessage`. */
+export class OfferingRequest extends IncomingMessage {
+  /** Only declared: Node's constructor sets it before fields of this class would be there. */
+  declare isOffered: boolean
+
+  get upgrade(): boolean {
+    return this.isOffered && (this.method === 'CONNECT' || isTaken(this.headers))
+  }
+
+  set upgrade(isOffered: boolean | null) {
+    this.isOffered = isOffered === true
+  }
+}
+
+/** HTTP/2 is agreed on by TLS (RFC 9113, 3.1). Passed on, `h2c` would carry further requests past whoever checks them. */
+const isTaken = ({ upgrade = '', 'content-length': length = '0', 'transfer-encoding': coding }: IncomingMessage['headers']): boolean =>
+  Number(length) === 0 && coding === undefined && !/\bh2c?\b/i.test(upgrade)
+
+/** For an answer other than 101 to a request whose connection Node has given away. It is the last on that connection. */
+export function lastResponseOn(socket: Duplex, request: IncomingMessage): ServerResponse {
+  const response = new ServerResponse(request)
+  response.shouldKeepAlive = false
+  response.assignSocket(socket as Socket)
+  response.on('finish', () => socket.end().resume()) // Unread, the socket would never learn that its client has closed.
+  return response
+}
+
+/** `fields`: names and values in turn, as bytes. */
+export function switchProtocols(socket: Duplex, fields: readonly string[]): void {
+  const lines = Array.from({ length: fields.length / 2 }, (_, i) => `${fields[2 * i]}: ${fields[2 * i + 1]}\r\n`)
+  socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('')}\r\n`, 'latin1')
+}
