@@ -21,7 +21,10 @@ export const commandProtocols: readonly string[] = ['v5', 'v4', 'v3', 'v2']
 export const lastWord = (protocol: string, status: object, text: string): string =>
   /^v[45]\./.test(protocol) ? JSON.stringify(status) : text
 
+const sizeCharactersMax = 256
+
 export const resized = (text: string): { readonly kind: 'resize'; readonly columns: number; readonly rows: number } | undefined => {
+  if (text.length > sizeCharactersMax) return undefined
   try {
     const { Width = 0, Height = 0 } = JSON.parse(text) as { Width?: number; Height?: number }
     return { kind: 'resize', columns: Number(Width) || 0, rows: Number(Height) || 0 }

@@ -3,6 +3,7 @@
 
 import type { Duplex } from 'node:stream'
 import type { WebSocket } from 'ws'
+import { onceDrained } from '../http-exchange.js'
 import { SpdySession, type SpdyStream } from './spdy.js'
 import { decoded, isBase64 } from './web-socket-conversation.js'
 
@@ -15,7 +16,10 @@ export interface Forwarding {
 
 const connectionsMax = 512
 const normalClosure = 1000
+const policyViolation = 1008
 const waitingBytesMax = 1 << 20
+const messageBytes = 64 // What a message that waits costs besides its bytes.
+const channelPortsMax = 128 // Each has two channels, and a channel is a byte.
 
 const failure = (pod: string, port: number, error: unknown): string =>
   `error forwarding port ${port} to pod ${pod}, uid : failed to execute portforward in network namespace: ${(error as Error).message}`
@@ -72,6 +76,7 @@ export function join(one: Duplex, other: Duplex): void {
 }
 
 export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: Forwarding): Promise<void> {
+  if (ports.length > channelPortsMax) return socket.close(policyViolation, `at most ${channelPortsMax} ports are forwarded at once`)
   const send = (channel: number, bytes: Uint8Array): Promise<void> => {
     const binary = !isBase64(socket)
     const data = binary
@@ -87,13 +92,14 @@ export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: F
     const index = (message[0] as number) >> 1
     const connection = connections[index]
     const body = message.subarray(1)
+    if (body.length === 0) return
     if (connection === undefined) {
-      earlyBytes += body.length
+      earlyBytes += body.length + messageBytes
       if (earlyBytes > waitingBytesMax) return socket.terminate()
       early[index]?.push(body)
-    } else if (!connection.write(body)) {
+    } else if (!connection.write(body) && !socket.isPaused) {
       socket.pause()
-      connection.once('drain', () => socket.resume())
+      onceDrained(connection, () => socket.resume())
     }
   })
   socket.on('error', () => undefined)

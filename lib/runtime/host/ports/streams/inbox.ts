@@ -2,11 +2,16 @@
 
 import { type Heard, heardBytesMax } from '../../../ports/index.js'
 
+/** What an item costs besides its bytes. */
+const itemBytes = 64
+const costOf = (item: Heard): number => itemBytes + (item.kind === 'bytes' ? item.bytes.length : 0)
+
 export class Inbox {
   readonly #items: Heard[] = []
   #bytes = 0
   #hearer: ((item: Heard) => void) | undefined
   #full: (() => void) | undefined
+  #room: Promise<void> | undefined // One for all who wait.
   #gone = false
 
   /** Resolves when there is room for more. */
@@ -18,11 +23,12 @@ export class Inbox {
       return undefined
     }
     this.#items.push(item)
-    if (item.kind === 'bytes') this.#bytes += item.bytes.length
+    this.#bytes += costOf(item)
     if (this.#bytes < heardBytesMax) return undefined
-    return new Promise(resolve => {
+    this.#room ??= new Promise(resolve => {
       this.#full = resolve
     })
+    return this.#room
   }
 
   /** Of the client, nothing more comes; what it sent is still to be heard. */
@@ -40,10 +46,11 @@ export class Inbox {
         this.#hearer = resolve
       })
     }
-    if (item.kind === 'bytes') this.#bytes -= item.bytes.length
+    this.#bytes -= costOf(item)
     if (this.#bytes < heardBytesMax) {
       this.#full?.()
       this.#full = undefined
+      this.#room = undefined
     }
     return Promise.resolve(item)
   }

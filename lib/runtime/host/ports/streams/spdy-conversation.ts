@@ -71,12 +71,15 @@ export class SpdyConversation implements Conversation {
   }
 
   async #hearSizes(stream: SpdyStream): Promise<void> {
-    stream.on('data', (chunk: Buffer) => {
-      for (const line of chunk.toString().split('\n')) {
-        const size = line === '' ? undefined : resized(line)
-        if (size !== undefined) void this.inbox.put(size)
+    try {
+      for await (const chunk of stream.iterator({ destroyOnReturn: false })) {
+        // Of those that come at once only the last matters.
+        const size = resized((chunk as Buffer).toString().trimEnd().split('\n').at(-1) ?? '')
+        if (size !== undefined) await this.inbox.put(size)
       }
-    })
+    } catch {
+      // It was reset: nothing more comes of it.
+    }
   }
 }
 

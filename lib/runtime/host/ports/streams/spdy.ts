@@ -1,18 +1,23 @@
 // Spdy: the server's side of a SPDY/3.1 connection, as far as Kubernetes' clients use it: streams that they open, each both ways.
 //
 // There are no windows: clients of Kubernetes neither send nor heed them. Who does not read a stream holds up its connection, and no other.
+// Bounds: frames, streams, headers before and after they are inflated, and answers that are not read. Beyond them the connection ends.
 
 import { Duplex } from 'node:stream'
 import { createInflate, type Inflate } from 'node:zlib'
 
 export type SpdyHeaders = ReadonlyMap<string, string>
 
-const frameTypes = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7 } as const
+const frameTypes = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7, headers: 8 } as const
 const finFlag = 1
 const headBytes = 8
 const frameBytesMax = 4 << 20
+const partsMax = 1 << 16 // In which one frame comes.
 const dataBytes = 64 << 10 // Of a frame that we send.
 const headerBytesMax = 8 << 10 // Compressed.
+const inflatedBytesMax = 64 << 10
+/** Of answers to frames, which a client does not read. */
+const unreadBytesMax = 1 << 20
 const streamsMax = 1024
 const cancelled = 5 // RST_STREAM's CANCEL.
 
@@ -39,6 +44,7 @@ export class SpdyStream extends Duplex {
   readonly headers: SpdyHeaders
   readonly #session: SpdySession
   #waiting: (() => void) | undefined
+  #hasEnded = false
 
   constructor(session: SpdySession, id: number, headers: SpdyHeaders) {
     super({ allowHalfOpen: true, readableHighWaterMark: 256 << 10 })
@@ -50,7 +56,9 @@ export class SpdyStream extends Duplex {
 
   /** Resolves when its reader has room for more. */
   received(bytes: Buffer | null): Promise<void> | undefined {
-    if (this.destroyed || this.readableEnded || this.push(bytes) || bytes === null) return undefined
+    if (this.destroyed || this.#hasEnded) return undefined
+    this.#hasEnded = bytes === null
+    if (this.push(bytes) || bytes === null) return undefined
     return new Promise(resolve => {
       this.#waiting = resolve
     })
@@ -82,6 +90,8 @@ export class SpdySession {
   readonly #streams = new Map<number, SpdyStream>()
   readonly #inflate: Inflate = createInflate({ dictionary })
   #headers: Buffer[] = []
+  #headersBytes = 0
+  #unreadBytes = 0
   #isFirstReply = true
 
   /** `closed`: once, when the connection is over. */
@@ -90,7 +100,11 @@ export class SpdySession {
     this.#opened = opened
     wire.on('error', () => undefined)
     this.#inflate.on('error', () => wire.destroy())
-    this.#inflate.on('data', (chunk: Buffer) => this.#headers.push(chunk))
+    this.#inflate.on('data', (chunk: Buffer) => {
+      this.#headersBytes += chunk.length
+      if (this.#headersBytes > inflatedBytesMax) this.#inflate.destroy(new Error('headers too long'))
+      else this.#headers.push(chunk)
+    })
     void this.#read()
       .catch(() => undefined)
       .then(() => {
@@ -122,20 +136,37 @@ export class SpdySession {
 
   gone(stream: SpdyStream, isBroken: boolean): void {
     if (this.#streams.delete(stream.id) && isBroken && this.#wire.writable)
-      this.#wire.write(control(frameTypes.reset, 0, uint32(stream.id), uint32(cancelled)))
+      this.#answer(control(frameTypes.reset, 0, uint32(stream.id), uint32(cancelled)))
+  }
+
+  #answer(frame: Buffer): void {
+    this.#unreadBytes += frame.length
+    if (this.#unreadBytes > unreadBytesMax) this.#wire.destroy()
+    else
+      this.#wire.write(frame, () => {
+        this.#unreadBytes -= frame.length
+      })
   }
 
   async #read(): Promise<void> {
-    let buffer: Buffer = Buffer.alloc(0)
+    let parts: Buffer[] = []
+    let bytes = 0
+    let wanted = headBytes // Parts are joined once these are there, and not for each that comes.
     for await (const chunk of this.#wire) {
-      buffer = buffer.length === 0 ? (chunk as Buffer) : Buffer.concat([buffer, chunk as Buffer])
-      while (buffer.length >= headBytes) {
-        const length = buffer.readUIntBE(5, 3)
-        if (length > frameBytesMax) return
-        if (buffer.length < headBytes + length) break
-        await this.#frame(buffer.subarray(0, headBytes), buffer.subarray(headBytes, headBytes + length))
-        buffer = buffer.subarray(headBytes + length)
+      parts.push(chunk as Buffer)
+      bytes += (chunk as Buffer).length
+      if (parts.length > partsMax) return
+      if (bytes < wanted) continue
+      let buffer = parts.length === 1 ? (chunk as Buffer) : Buffer.concat(parts)
+      for (;;) {
+        wanted = headBytes + (buffer.length < headBytes ? 0 : buffer.readUIntBE(5, 3))
+        if (wanted > headBytes + frameBytesMax) return
+        if (buffer.length < wanted) break
+        await this.#frame(buffer.subarray(0, headBytes), buffer.subarray(headBytes, wanted))
+        buffer = buffer.subarray(wanted)
       }
+      parts = buffer.length === 0 ? [] : [buffer]
+      bytes = buffer.length
     }
   }
 
@@ -149,8 +180,11 @@ export class SpdySession {
         this.#resetByClient(body.readUInt32BE(0))
         return
       case frameTypes.ping:
-        this.#wire.write(control(frameTypes.ping, 0, body))
-        return
+        if (body.length !== 4) throw new Error('a ping of another length')
+        return this.#answer(control(frameTypes.ping, 0, body))
+      case frameTypes.headers:
+        await this.#headersOf(body.subarray(4)) // Nobody reads them, but those of the next stream are compressed against them.
+        return this.#received(body.readUInt32BE(0), Buffer.alloc(0), isLast)
       default: // Settings, windows, and a farewell that the end of the connection follows.
     }
   }
@@ -174,16 +208,24 @@ export class SpdySession {
     if (this.#streams.size >= streamsMax || this.#streams.has(id)) throw new Error('too many streams')
     const stream = new SpdyStream(this, id, headers)
     this.#streams.set(id, stream)
-    this.#wire.write(control(frameTypes.synReply, 0, uint32(id), this.#noHeaders()))
+    this.#answer(control(frameTypes.synReply, 0, uint32(id), this.#noHeaders()))
     this.#opened(stream)
     if (isLast) stream.received(null)
   }
 
   async #headersOf(block: Buffer): Promise<SpdyHeaders> {
-    if (block.length > headerBytesMax) throw new Error('headers too long')
-    await new Promise<void>((resolve, reject) => this.#inflate.write(block, error => (error ? reject(error) : resolve())))
+    if (block.length > headerBytesMax || this.#inflate.destroyed) throw new Error('headers too long')
+    await new Promise<void>((resolve, reject) => {
+      this.#inflate.once('close', reject) // At bytes that are no deflate, zlib does not call back.
+      this.#inflate.write(block, error => {
+        this.#inflate.off('close', reject)
+        if (error || this.#inflate.destroyed) reject(error)
+        else resolve()
+      })
+    })
     const text = Buffer.concat(this.#headers)
     this.#headers = []
+    this.#headersBytes = 0
     const headers = new Map<string, string>()
     let at = 4
     const next = (): string => {

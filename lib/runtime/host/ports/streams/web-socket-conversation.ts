@@ -1,6 +1,7 @@
 // WebSocketConversation: a remote command over WebSocket: each message begins with its channel, as a byte or, in the base64 protocols, as a digit.
 
 import type { WebSocket } from 'ws'
+import type { Heard } from '../../../ports/index.js'
 import { type Conversation, lastWord, resized, type WantedStreams } from './conversation.js'
 import { Inbox } from './inbox.js'
 
@@ -33,16 +34,17 @@ export class WebSocketConversation implements Conversation {
   #heard(message: Buffer, wanted: WantedStreams): void {
     const [channel] = message
     const body = message.subarray(1)
-    if (channel === channels.stdin && wanted.stdin && body.length > 0) {
-      const full = this.inbox.put({ kind: 'bytes', bytes: new Uint8Array(body) })
-      if (full === undefined) return
-      this.#socket.pause()
-      void full.then(() => this.#socket.resume())
-    } else if (channel === channels.close && body[0] === channels.stdin) void this.inbox.put({ kind: 'end' })
-    else if (channel === channels.resize) {
-      const size = resized(body.toString())
-      if (size !== undefined) void this.inbox.put(size)
-    }
+    const size = channel === channels.resize ? resized(body.toString()) : undefined
+    if (size !== undefined) this.#put(size)
+    else if (channel === channels.stdin && wanted.stdin && body.length > 0) this.#put({ kind: 'bytes', bytes: new Uint8Array(body) })
+    else if (channel === channels.close && body[0] === channels.stdin) this.#put({ kind: 'end' })
+  }
+
+  #put(item: Heard): void {
+    const room = this.inbox.put(item)
+    if (room === undefined || this.#socket.isPaused) return
+    this.#socket.pause()
+    void room.then(() => this.#socket.resume())
   }
 
   #send(channel: number, bytes: Uint8Array): Promise<void> {

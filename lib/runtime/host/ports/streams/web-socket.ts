@@ -16,11 +16,34 @@ export async function webSocket(request: IncomingMessage, connection: Duplex, kn
     [...protocols].map(name => name.replaceAll(slash, '/')).find(name => known.includes(name)) ?? false
   const asked = request.headers[protocolHeader]
   if (asked !== undefined) request.headers[protocolHeader] = asked.replaceAll('/', slash)
-  const server = new WebSocketServer({ noServer: true, maxPayload: messageBytesMax, perMessageDeflate: false, handleProtocols })
+  const server = new WebSocketServer({
+    noServer: true,
+    maxPayload: messageBytesMax,
+    autoPong: false,
+    perMessageDeflate: false,
+    handleProtocols
+  })
   return new Promise(resolve =>
     server.handleUpgrade(request, connection, Buffer.alloc(0), socket => {
       socket.on('error', () => undefined) // `close` follows.
+      answerPings(socket)
       resolve(socket)
     })
   )
+}
+
+/** One pong at a time, for the latest ping (RFC 6455, 5.5.3): those for a client that does not read would pile up. */
+function answerPings(socket: WebSocket): void {
+  let isSending = false
+  let latest: Buffer | undefined
+  const send = (): void => {
+    const payload = latest
+    latest = undefined
+    isSending = payload !== undefined
+    if (payload !== undefined) socket.pong(payload, false, send)
+  }
+  socket.on('ping', (payload: Buffer) => {
+    latest = payload
+    if (!isSending) send()
+  })
 }

@@ -7,7 +7,8 @@ declare module 'ws' {
 
   export class WebSocket extends EventEmitter {
     readonly protocol: string
-    readonly bufferedAmount: number
+    readonly isPaused: boolean
+    pong(data: Uint8Array, isMasked: false, sent: () => void): void
     send(data: Uint8Array | string, options: { binary: boolean }, sent: (error?: Error) => void): void
     close(code: number, reason?: string): void
     terminate(): void
@@ -18,6 +19,7 @@ declare module 'ws' {
     constructor(options: {
       noServer: true
       maxPayload: number
+      autoPong: false
       perMessageDeflate: false
       handleProtocols(protocols: Set<string>): string | false
     })
