@@ -207,8 +207,7 @@ function namesOf({ services, slices }: KubeProxyState): NameSource | undefined {
   return {
     service: key => services.store.get(key),
     slices: key => slices.store.byIndex('service', key),
-    services: () => services.store.values(),
-    allSlices: () => slices.store.values()
+    services: () => services.store.values()
   }
 }
 

@@ -1,7 +1,7 @@
 // dns: a port that speaks DNS (RFC 1035), over UDP and TCP, for an owner who knows names.
 //
 // The port reads and writes the messages; the owner is asked one question at a time and answers with records as plain data.
-// An answer that is too long for a datagram is cut, and its client asks again over TCP.
+// An answer that is too long for a datagram is cut after a whole record, and its client asks again over TCP.
 
 import type { PortKind } from '../actor/index.js'
 import { formatIp, type Ip, isFour, parseIp } from '../std/index.js'
@@ -28,13 +28,16 @@ export interface DnsAnswer {
   /** NXDOMAIN: there is no such name. Without records NOERROR says that it has none of that type. */
   readonly status: 'NOERROR' | 'NXDOMAIN' | 'REFUSED' | 'SERVFAIL'
   readonly records: readonly DnsRecord[]
+  /** Of an answer that has nothing for the name or type: the SOA of the zone, which says how long that may be remembered (RFC 2308, 3). */
+  readonly authority?: readonly DnsRecord[]
   /** What its client would ask next. */
   readonly additional: readonly DnsRecord[]
 }
 
 export type DnsRecord =
   | { readonly type: 'A' | 'AAAA'; readonly name: string; readonly address: string }
-  | { readonly type: 'CNAME' | 'PTR'; readonly name: string; readonly target: string }
+  | { readonly type: 'CNAME' | 'NS' | 'PTR'; readonly name: string; readonly target: string }
+  | { readonly type: 'SOA'; readonly name: string; readonly target: string; readonly mailbox: string }
   | { readonly type: 'SRV'; readonly name: string; readonly target: string; readonly port: number; readonly weight: number }
   | { readonly type: 'TXT'; readonly name: string; readonly text: string }
 
@@ -60,5 +63,7 @@ const hexOf = (ip: Ip): string => ip.map(word => word.toString(16).padStart(8, '
 
 /** As kubeadm sets it for CoreDNS. */
 export const dnsTtlSeconds = 30
+/** Serial, refresh, retry, expire, and how long a negative answer holds. The times are CoreDNS's; nobody copies the zone, so the serial stays. */
+export const dnsSoaTimes: readonly number[] = [1, 7200, 1800, 86_400, dnsTtlSeconds]
 /** As CoreDNS gives every SRV record. */
 export const dnsPriority = 0

@@ -36,6 +36,7 @@ export {
   type DnsRecord,
   dnsPort,
   dnsPriority,
+  dnsSoaTimes,
   dnsTtlSeconds,
   reverseNameOf
 } from './dns.js'

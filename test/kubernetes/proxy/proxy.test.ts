@@ -321,6 +321,8 @@ const named = <T extends { metadata: object }>(key: string, object: T): T => {
 }
 
 t.test('names of services', t => {
+  const ports = [{ name: 'sql', port: 5432 }]
+  const twin = (address: string) => slice([], { ports, endpoints: [{ addresses: [address], hostname: 'twin', conditions: {} }] })
   const objects = new Map<string, [Service, EndpointSlice[]]>([
     ['default/web', [service({}), [slice(two)]]],
     ['default/named', [service({ clusterIP: '127.9.0.11', clusterIPs: ['127.9.0.11'], ports: [{ name: 'http', port: 80 }] }), []]],
@@ -328,6 +330,9 @@ t.test('names of services', t => {
     ['default/none', [service({ clusterIP: 'None', clusterIPs: ['None'] }), []]],
     ['default/outside', [service({ type: 'ExternalName', externalName: 'example.com', clusterIPs: [] }), []]],
     ['default/alias', [service({ type: 'ExternalName', externalName: 'peers.db.svc.cluster.local.', clusterIPs: [] }), []]],
+    ['default/dangling', [service({ type: 'ExternalName', externalName: 'gone.db.svc.cluster.local', clusterIPs: [] }), []]],
+    ['kube-system/kube-dns', [service({ clusterIPs: ['127.9.0.53'] }), []]],
+    ['db/twins', [service({ clusterIP: 'None', clusterIPs: ['None'] }), ['127.8.3.1', 'fd00::31'].map(twin)]],
     ['default/circle', [service({ type: 'ExternalName', externalName: 'circle.default.svc.cluster.local', clusterIPs: [] }), []]],
     [
       'db/peers',
@@ -343,8 +348,7 @@ t.test('names of services', t => {
   const source = {
     service: (key: string) => (objects.has(key) ? named(key, objects.get(key)[0]) : undefined),
     slices: (key: string) => objects.get(key)?.[1] ?? [],
-    services: () => [...objects].map(([key, [one]]) => named(key, one)),
-    allSlices: () => [...objects].flatMap(([key, [, slices]]) => slices.map(one => named(key, one)))
+    services: () => [...objects].map(([key, [one]]) => named(key, one))
   }
   const names: [name: string, addresses: string[]][] = [
     ['web.default.svc.cluster.local', ['127.9.0.10']],
@@ -378,7 +382,29 @@ t.test('names of services', t => {
     ['PTR', `a.${'0.'.repeat(27)}0.0.d.f.ip6.arpa`, 'NOERROR both.default.svc.cluster.local'],
     ['PTR', '1.ip6.arpa', 'NXDOMAIN'],
     ['A', 'nobody.default.svc.cluster.local', 'NXDOMAIN'],
-    ['A', 'none.default.svc.cluster.local', 'NOERROR'],
+    ['A', 'none.default.svc.cluster.local', 'NXDOMAIN'],
+    ['SRV', 'none.default.svc.cluster.local', 'NXDOMAIN'],
+    ['A', 'default.svc.cluster.local', 'NOERROR'],
+    ['A', 'nowhere.svc.cluster.local', 'NXDOMAIN'],
+    ['A', 'default.pod.cluster.local', 'NOERROR'],
+    ['A', '_tcp.named.default.svc.cluster.local', 'NOERROR'],
+    ['A', '_udp.named.default.svc.cluster.local', 'NXDOMAIN'],
+    ['A', 'local', 'NOERROR'],
+    ['SOA', 'cluster.local', 'NOERROR ns.dns.cluster.local'],
+    ['NS', 'Cluster.Local', 'NOERROR ns.dns.cluster.local'],
+    ['A', 'ns.dns.cluster.local', 'NOERROR 127.9.0.53'],
+    ['ANY', 'both.default.svc.cluster.local', 'NOERROR 127.9.0.12 fd00::a'],
+    ['A', '127-8-1-5.web.default.svc.cluster.local', 'NOERROR 127.8.1.5'],
+    ['A', 'dangling.default.svc.cluster.local', 'NXDOMAIN gone.db.svc.cluster.local'],
+    ['A', 'circle.default.svc.cluster.local', 'SERVFAIL'],
+    ['SRV', '_._tcp.web.default.svc.cluster.local', 'NXDOMAIN'],
+    ['SRV', '_SQL._TCP.twins.db.svc.cluster.local', 'NOERROR 5432 twin.twins.db.svc.cluster.local +127.8.3.1 +fd00::31'],
+    ['SRV', 'peer-0.peers.db.svc.cluster.local', 'NOERROR 8080 peer-0.peers.db.svc.cluster.local +127.8.1.7'],
+    ['SRV', 'nobody.peers.db.svc.cluster.local', 'NXDOMAIN'],
+    ['PTR', '5.2.8.127.in-addr.arpa', 'NOERROR 127-8-2-5.peers.db.svc.cluster.local'],
+    ['PTR', '6.1.8.127.in-addr.arpa', 'NXDOMAIN'], // It is not ready.
+    ['PTR', '8.127.IN-ADDR.ARPA', 'NOERROR'],
+    ['A', '10.0.9.127.in-addr.arpa', 'NOERROR'],
     ['A', 'cluster.local', 'NOERROR'],
     ['A', 'example.com', 'NXDOMAIN'],
     ['TXT', 'dns-version.cluster.local', 'NOERROR 1.1.0'],
@@ -400,5 +426,16 @@ t.test('names of services', t => {
     const more = additional.map(one => ('address' in one ? `+${one.address}` : ''))
     t.equal([status, ...texts, ...more].join(' '), expected, `${type} ${name}`)
   }
+
+  const zones: [type: string, name: string, zone?: string][] = [
+    ['A', 'web.default.svc.cluster.local'],
+    ['A', 'outside.default.svc.cluster.local'],
+    ['AAAA', 'web.default.svc.cluster.local', 'cluster.local'],
+    ['AAAA', 'alias.default.svc.cluster.local', 'cluster.local'],
+    ['A', 'nobody.default.svc.cluster.local', 'cluster.local'],
+    ['PTR', '99.1.8.127.in-addr.arpa', 'in-addr.arpa']
+  ]
+  for (const [type, name, zone] of zones)
+    t.equal(answerTo({ name, type }, source).authority?.[0]?.name, zone, `the SOA for ${type} ${name}`)
   t.end()
 })

@@ -1,19 +1,11 @@
-// dns: the real DNS port, on node:dgram and node:net; dns-packet reads and writes the messages. See lib/runtime/ports/dns.ts.
+// dns: the real DNS port, on node:dgram and node:net. See lib/runtime/ports/dns.ts.
 
 import type * as dgram from 'node:dgram'
 import type * as net from 'node:net'
-import { type Answer, type DecodedPacket, decode, encode, type Packet } from 'dns-packet'
 import { type Actor, type AnyActor, ask, type Flow, type Later, type Ref, Refusal } from '../../actor/index.js'
-import {
-  type DnsAnswer,
-  type DnsOwner,
-  type DnsProtocol,
-  type DnsRecord,
-  dnsPriority,
-  dnsTtlSeconds,
-  type SocketAddress
-} from '../../ports/index.js'
+import type { DnsAnswer, DnsOwner, DnsProtocol, DnsQuestion, SocketAddress } from '../../ports/index.js'
 import type { PortLoader, PortServices } from '../port-services.js'
+import { datagramBytesOf, messageBytesMax, type Query, readQuery, responseTo } from './dns-message.js'
 import { openTcp } from './sockets.js'
 import { bind } from './sockets-bind.js'
 import { refusalOf } from './sockets-network.js'
@@ -23,37 +15,43 @@ const answerMs = 2_000 // Resolvers ask again after 5 s.
 const waitingMax = 4_096 // Questions of one owner; over it they are dropped, and asked again.
 const connectionsMax = 256
 const idleMs = 10_000 // Of a connection.
-const plainDatagramBytes = 512 // RFC 1035; EDNS names more.
-const datagramBytesMax = 4_096
-const messageBytesMax = 65_535
-const authoritative = 1 << 10
-const truncated = 1 << 9
-const recursionDesired = 1 << 8
-const codes = { NOERROR: 0, SERVFAIL: 2, NXDOMAIN: 3, REFUSED: 5 } as const
+const pipelinedMax = 16 // Questions of one connection that wait for their answers; the next is read after them.
 
 interface Asked {
-  readonly packet: DecodedPacket
-  reply(message: Packet): void
+  readonly question: DnsQuestion
+  reply(answer: DnsAnswer | 'SERVFAIL'): void
 }
+
+/** Sends the response to a query, at once or later. False: there will be none. */
+type Answering = (query: Query, bytesMax: number, send: (response: Buffer) => void) => boolean
 
 interface DnsEvents {
   asked(asked: Asked): void
   opened(event: { readonly later: Later<unknown>; readonly outcome: (SocketAddress & { readonly moved: boolean }) | Refusal }): void
 }
 
-type Post = (type: keyof DnsEvents & string, body: unknown) => void
-
 export const loadDns: PortLoader = async () => services => (owner, post) => {
   const servers = new Set<{ close(): unknown }>()
   let waiting = 0
+  const answering: Answering = (query, bytesMax, send) => {
+    const { asked } = query
+    if (waiting >= waitingMax) return false
+    if (typeof asked === 'string') send(responseTo(query, asked, bytesMax))
+    else {
+      waiting++
+      post('asked', { question: asked, reply: answer => send(responseTo(query, answer, bytesMax)) } satisfies Asked)
+    }
+    return true
+  }
   const port: Actor<DnsProtocol & DnsEvents, undefined, undefined> = {
     name: 'dns',
     guarded: true,
+    mailboxMax: 2 * waitingMax,
     init: () => undefined,
     on: {
       serve(ctx, _state, at) {
         const later = ctx.defer()
-        open(services, at, servers, post).then(
+        open(services, at, servers, answering).then(
           outcome => post('opened', { later, outcome }),
           (error: Error) => {
             const { code, detail } = refusalOf(error)
@@ -63,17 +61,10 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
         return later
       },
       opened: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome),
-      *asked(_ctx, _state, { packet, reply }): Flow<void> {
-        const question = packet.questions?.[0]
-        if (question === undefined || waiting >= waitingMax) return
-        waiting++
-        try {
-          const { name, type } = question
-          const answer = yield* ask(owner as Ref<DnsOwner>, answerMs, 'question', { name, type })
-          reply(messageOf(packet, answer.ok ? answer.value : { status: 'SERVFAIL', records: [], additional: [] }))
-        } finally {
-          waiting--
-        }
+      *asked(_ctx, _state, { question, reply }): Flow<void> {
+        const answer = yield* ask(owner as Ref<DnsOwner>, answerMs, 'question', question)
+        waiting--
+        reply(answer.ok ? answer.value : 'SERVFAIL')
       }
     },
     stopping() {
@@ -84,10 +75,10 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
 }
 
 /** UDP and TCP at one place: that of the first holds for the second. */
-async function open({ addresses }: PortServices, at: SocketAddress, servers: Set<{ close(): unknown }>, post: Post) {
+async function open({ addresses }: PortServices, at: SocketAddress, servers: Set<{ close(): unknown }>, answering: Answering) {
   const { socket, ...place } = await bind(addresses, { ...at, transport: 'UDP' }, openUdp)
   servers.add(closing(socket, () => addresses.note('UDP', at.address, at.port, null)))
-  socket.on('message', (bytes, client) => datagram(bytes, client, socket, post))
+  socket.on('message', (bytes, client) => datagram(bytes, client, socket, answering))
   const port = at.port === 0 ? place.port : at.port
   const tcp = await bind(addresses, { ...at, port, transport: 'TCP' }, openTcp)
   servers.add(closing(tcp.socket, () => addresses.note('TCP', at.address, at.port, null)))
@@ -96,7 +87,7 @@ async function open({ addresses }: PortServices, at: SocketAddress, servers: Set
   tcp.socket.on('connection', socket => {
     open.add(socket)
     socket.on('close', () => open.delete(socket))
-    connection(socket, post)
+    connection(socket, answering)
   })
   servers.add({ close: () => open.forEach(socket => void socket.destroy()) })
   return place
@@ -109,80 +100,38 @@ const closing = (socket: { close(): unknown }, closed: () => void) => ({
   }
 })
 
-/** What is no DNS message gets no answer: the next that came from there may be one. */
-function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, post: Post): void {
-  const packet = decoded(bytes)
-  if (packet === undefined) return
-  const edns = packet.additionals?.find(one => one.type === 'OPT')
-  const bytesMax = Math.min(datagramBytesMax, Math.max(plainDatagramBytes, edns?.type === 'OPT' ? edns.udpPayloadSize : 0))
-  const reply = (message: Packet): void => {
-    let answer = encode(message)
-    if (answer.length > bytesMax) answer = encode({ ...message, flags: (message.flags ?? 0) | truncated, answers: [], additionals: [] })
-    socket.send(answer, client.port, client.address, () => undefined)
-  }
-  post('asked', { packet, reply } satisfies Asked)
+function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, answering: Answering): void {
+  const query = readQuery(bytes)
+  if (query === undefined || client.port === 0) return
+  answering(query, datagramBytesOf(query), response => socket.send(response, client.port, client.address, () => undefined))
 }
 
-/** Messages with their length before them (RFC 1035, 4.2.2). */
-function connection(socket: net.Socket, post: Post): void {
-  let bytes = Buffer.alloc(0)
+/** Messages with their length before them (RFC 1035, 4.2.2). A client that has said all still gets its answers, and one that reads none waits. */
+function connection(socket: net.Socket, answering: Answering): void {
+  let length: number | undefined // Of the message that comes next.
+  let unanswered = 0
+  const send = (response: Buffer): void => {
+    socket.write(Buffer.concat([Buffer.of(response.length >> 8, response.length & 255), response]), () => {
+      unanswered--
+      read()
+    })
+  }
+  const read = (): void => {
+    while (unanswered < pipelinedMax && !socket.destroyed) {
+      const bytes: Buffer | null = socket.read(length ?? 2)
+      if (bytes === null) break
+      const isWhole = bytes.length === (length ?? 2) // At the end Node gives what there is.
+      const query = length === undefined ? undefined : readQuery(bytes)
+      if (isWhole && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
+      else if (isWhole && query !== undefined && answering(query, messageBytesMax, send)) {
+        length = undefined
+        unanswered++
+      } else socket.destroy()
+    }
+    if (unanswered === 0 && socket.readableEnded) socket.end()
+  }
   socket.setTimeout(idleMs, () => socket.destroy())
   socket.on('error', () => undefined)
-  socket.on('end', () => socket.end())
-  socket.on('data', chunk => {
-    bytes = Buffer.concat([bytes, chunk])
-    while (bytes.length >= 2 && bytes.length >= 2 + bytes.readUInt16BE(0)) {
-      const end = 2 + bytes.readUInt16BE(0)
-      const packet = decoded(bytes.subarray(2, end))
-      bytes = bytes.subarray(end)
-      if (packet === undefined) return void socket.destroy()
-      post('asked', { packet, reply: message => void (socket.writable && socket.write(framed(message))) } satisfies Asked)
-    }
-  })
-}
-
-function framed(message: Packet): Buffer {
-  let answer = encode(message)
-  if (answer.length > messageBytesMax)
-    answer = encode({ ...message, flags: (message.flags ?? 0) | truncated, answers: [], additionals: [] })
-  const length = Buffer.alloc(2)
-  length.writeUInt16BE(answer.length)
-  return Buffer.concat([length, answer])
-}
-
-function decoded(bytes: Buffer): DecodedPacket | undefined {
-  try {
-    const packet = decode(bytes)
-    return packet.type === 'query' ? packet : undefined
-  } catch {
-    return undefined
-  }
-}
-
-function messageOf({ id = 0, flags = 0, questions = [] }: DecodedPacket, { status, records, additional }: DnsAnswer): Packet {
-  return {
-    type: 'response',
-    id,
-    flags: authoritative | (flags & recursionDesired) | codes[status],
-    questions: questions.slice(0, 1),
-    answers: records.map(written),
-    additionals: additional.map(written)
-  }
-}
-
-function written(record: DnsRecord): Answer {
-  const common = { name: record.name, ttl: dnsTtlSeconds, class: 'IN' } as const
-  switch (record.type) {
-    case 'A':
-    case 'AAAA':
-      return { ...common, type: record.type, data: record.address }
-    case 'TXT':
-      return { ...common, type: 'TXT', data: record.text }
-    case 'SRV': {
-      const { target, port, weight } = record
-      return { ...common, type: 'SRV', data: { target, port, weight, priority: dnsPriority } }
-    }
-    default:
-      return { ...common, type: record.type, data: record.target }
-  }
+  socket.on('readable', read)
+  socket.on('end', read)
 }

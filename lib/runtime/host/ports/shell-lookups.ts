@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import type { Command, ExecResult, IFileSystem, ResolvedCommandContext } from 'just-bash'
-import { type DnsAnswer, type DnsRecord, dnsPriority, dnsTtlSeconds, reverseNameOf } from '../../ports/index.js'
+import { type DnsAnswer, type DnsRecord, dnsPriority, dnsSoaTimes, dnsTtlSeconds, reverseNameOf } from '../../ports/index.js'
 import { joinHostPort } from '../../std/index.js'
 import { resolve, type ShellNetwork, search } from './shell-network.js'
 
@@ -81,7 +81,9 @@ const phrases: Readonly<Record<DnsRecord['type'], string>> = {
   A: 'has address',
   AAAA: 'has IPv6 address',
   CNAME: 'is an alias for',
+  NS: 'name server',
   PTR: 'domain name pointer',
+  SOA: 'has SOA record',
   SRV: 'has SRV record',
   TXT: 'descriptive text'
 }
@@ -130,6 +132,8 @@ function textOf(record: DnsRecord): string {
       return record.address
     case 'TXT':
       return JSON.stringify(record.text)
+    case 'SOA':
+      return `${record.target}. ${record.mailbox}. ${dnsSoaTimes.join(' ')}`
     case 'SRV':
       return `${dnsPriority} ${record.weight} ${record.port} ${record.target}.`
     default:
