@@ -1,28 +1,19 @@
-// The real etcdctl, pointed at a cluster; installed from Debian's packages when that is possible.
+// The real etcdctl, pointed at a cluster.
 
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import * as path from 'node:path'
 import { canListen } from '../../lib/runtime/host/free-port.js'
+import { findProgram } from '../store/storage/etcd-programs.js'
 import { type Output, run, type TestCluster } from './cluster.js'
+
+let program = 'etcdctl'
 
 /** Undefined: it is there. Otherwise the reason why not, which a test is skipped with. */
 export function etcdctlMissing(): string | undefined {
-  const found = (): boolean => {
-    try {
-      execFileSync('etcdctl', ['version'], { env: { ...process.env, ETCDCTL_API: '3' }, stdio: 'ignore' })
-      return true
-    } catch {
-      return false
-    }
-  }
-  if (found()) return undefined
-  if (process.getuid?.() !== 0) return 'NO ETCDCTL ON THE PATH, and only root can install it: apt-get install etcd-client etcd-server'
-  try {
-    execFileSync('apt-get', ['install', '-y', 'etcd-client', 'etcd-server'], { stdio: 'ignore' })
-  } catch (error) {
-    return `NO ETCDCTL ON THE PATH, and apt-get install -y etcd-client etcd-server failed: ${error}`
-  }
-  return found() ? undefined : 'NO ETCDCTL ON THE PATH, though its package is installed'
+  const found = findProgram('etcdctl')
+  if ('missing' in found) return found.missing
+  program = found.path
+  return undefined
 }
 
 /** The first of so many ports beside each other that are free. Clusters have theirs from 20,000 on, their Services from 30,000 on. */
@@ -54,7 +45,7 @@ export class Etcdctl {
 
   /** Never rejects for what the command says. */
   run(args: readonly string[], endpoints = this.endpoints): Promise<Output> {
-    return run('etcdctl', ['--endpoints', endpoints.join(','), ...this.#flags, ...args], { ETCDCTL_API: '3' })
+    return run(program, ['--endpoints', endpoints.join(','), ...this.#flags, ...args], { ETCDCTL_API: '3' })
   }
 
   /** The standard output, without its last line's end, of what must succeed. */
@@ -89,7 +80,7 @@ export class Etcdctl {
 
   /** One that goes on; `lines` grows. */
   start(...args: string[]): Started {
-    const child = spawn('etcdctl', ['--endpoints', this.endpoints.join(','), ...this.#flags, ...args], {
+    const child = spawn(program, ['--endpoints', this.endpoints.join(','), ...this.#flags, ...args], {
       env: { ...process.env, ETCDCTL_API: '3' },
       stdio: ['pipe', 'pipe', 'pipe']
     })

@@ -1,27 +1,21 @@
 // A real etcd: Debian's etcd-server, members on loopback in a temporary directory, each ended by its pid.
 
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { canListen } from '../../../lib/runtime/host/free-port.js'
+import { findProgram } from './etcd-programs.js'
 
-const installTimeoutMs = 300_000
 const startTimeoutMs = 60_000
 const statusTimeoutMs = 1_000
 const pollMs = 20
 
-/** Which etcd to run: the one that `KABUKI_TEST_ETCD` names, or Debian's, which is installed where that is possible. Otherwise why there is none. */
+/** Which etcd to run: the one that `KABUKI_TEST_ETCD` names, or the one that is found. Otherwise why there is none. */
 export function findEtcd(): { readonly etcd: string } | { readonly missing: string } {
-  const etcd = process.env.KABUKI_TEST_ETCD || 'etcd'
-  const isThere = (): boolean => spawnSync(etcd, ['--version']).status === 0
-  if (isThere()) return { etcd }
-  if (process.getuid?.() !== 0) return { missing: 'NO ETCD ON THE PATH, and only root can install it: apt-get install etcd-server' }
-  const options = { encoding: 'utf8', timeout: installTimeoutMs, env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } } as const
-  const installed = spawnSync('apt-get', ['install', '--yes', '--no-install-recommends', 'etcd-server'], options)
-  if (isThere()) return { etcd }
-  return { missing: `NO ETCD ON THE PATH, and apt-get install etcd-server failed: ${installed.stderr || installed.error}` }
+  const found = process.env.KABUKI_TEST_ETCD ? { path: process.env.KABUKI_TEST_ETCD } : findProgram('etcd')
+  return 'path' in found ? { etcd: found.path } : found
 }
 
 export interface EtcdTls {
@@ -138,6 +132,23 @@ export class RealEtcd {
 
   restart(url: string): void {
     this.#run(this.#memberAt(url))
+  }
+
+  /** Copies a member's files, for which it is stopped. Gives what puts them back. Over plain HTTP. */
+  async backUp(url: string): Promise<() => Promise<void>> {
+    const files = path.join(this.#directory, this.#memberAt(url).name)
+    const stopped = async (work: () => void): Promise<void> => {
+      await this.kill(url)
+      work()
+      this.restart(url)
+      await this.leader()
+    }
+    await stopped(() => cpSync(files, `${files}.copy`, { recursive: true }))
+    return () =>
+      stopped(() => {
+        rmSync(files, { recursive: true })
+        renameSync(`${files}.copy`, files)
+      })
   }
 
   /** Holds it still, or lets it go on. */
