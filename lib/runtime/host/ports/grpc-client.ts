@@ -1,5 +1,7 @@
 // grpc-client: the real implementation, on grpc-js, with a channel of its own for each endpoint. See lib/runtime/ports/grpc-client.ts.
 
+import { isIP } from 'node:net'
+import { checkServerIdentity } from 'node:tls'
 import * as grpc from '@grpc/grpc-js'
 import { type Actor, type AnyActor, doubt, type Later, type PortFactory, type Refusal, refuse, type Sink } from '../../actor/index.js'
 import {
@@ -141,8 +143,12 @@ function connect(state: State, { endpoints, tls = {}, metadata = {} }: GrpcConne
     for (const endpoint of endpoints) {
       const { protocol, hostname, port } = new URL(endpoint)
       if (protocol !== 'http:' && protocol !== 'https:') throw new Error(`${endpoint} is not http://host:port or https://host:port`)
-      const [credentials, portDefault] = protocol === 'http:' ? [grpc.credentials.createInsecure(), '80'] : [secure(tls), '443']
-      clients.set(endpoint, new grpc.Client(`${hostname}:${port || portDefault}`, credentials, channelOptions))
+      const isPlain = protocol === 'http:'
+      const target = `${hostname}:${port || (isPlain ? 80 : 443)}`
+      clients.set(
+        endpoint,
+        isPlain ? new grpc.Client(target, grpc.credentials.createInsecure(), channelOptions) : secure(target, hostname, tls)
+      )
     }
   } catch (error) {
     for (const client of clients.values()) client.close()
@@ -154,8 +160,19 @@ function connect(state: State, { endpoints, tls = {}, metadata = {} }: GrpcConne
   return undefined
 }
 
-const secure = ({ caPem, certPem, keyPem }: NonNullable<GrpcConnectOptions['tls']>): grpc.ChannelCredentials =>
-  grpc.credentials.createSsl(bufferOf(caPem), bufferOf(keyPem), bufferOf(certPem))
+/**
+ * grpc-js always sends a server name, and an address is none (RFC 6066 §3): Node refuses it from release 25 on. So a name is sent that no
+ * server has, and the certificate is checked against the address.
+ */
+function secure(target: string, hostname: string, { caPem, certPem, keyPem }: NonNullable<GrpcConnectOptions['tls']>): grpc.Client {
+  const host = hostname.replace(/^\[|\]$/g, '')
+  const verify: grpc.VerifyOptions = { checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate) }
+  const credentials = grpc.credentials.createSsl(bufferOf(caPem), bufferOf(keyPem), bufferOf(certPem), verify)
+  return new grpc.Client(target, credentials, {
+    ...channelOptions,
+    ...(isIP(host) !== 0 && { 'grpc.ssl_target_name_override': 'address.invalid' })
+  })
+}
 
 function close(state: State): void {
   for (const { call } of state.streams.values()) call.cancel()
