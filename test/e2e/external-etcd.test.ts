@@ -3,6 +3,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { readCredentials } from '../../bin/chaos/credentials.js'
 import { ensurePki } from '../../lib/runtime/host/pki/index.js'
@@ -124,6 +125,39 @@ else {
     await findGears(t, cluster)
   })
 
+  t.test('an etcd that holds still is waited for; after a restore nothing is served from before', { timeout: timeoutMs }, async t => {
+    const etcd = await RealEtcd.start(found.etcd, 1)
+    t.teardown(() => etcd.stop())
+    const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
+    const cluster = await TestCluster.up({ dataDir: path.join(t.testdir(), 'data'), args })
+    t.teardown(() => cluster.end())
+    const session = connectHttp2(readCredentials(cluster.kubeconfig))
+    t.teardown(() => session.destroy())
+    const headers = { 'content-type': 'application/json' }
+    const post = (name: string) =>
+      overHttp2(session, { method: 'POST', path: configMaps, headers, body: JSON.stringify({ metadata: { name } }) })
+    const get = (path: string) => overHttp2(session, { method: 'GET', path })
+    const [url] = etcd.urls as [string]
+    const restore = await etcd.backUp(url)
+    await until('it is used again', async () => (await get(configMaps)).status === 200)
+
+    etcd.pause(url, true)
+    const asked = Promise.all([post('slow'), get(configMaps)])
+    await sleep(3_500) // Longer than a read or a write waits for a member of kabuki's own store.
+    etcd.pause(url, false)
+    t.strictSame(
+      (await asked).map(({ status }) => status),
+      [201, 200]
+    )
+
+    await restore()
+    await until('it is not ready', async () => (await get('/readyz')).status !== 200)
+    for (const { status, text } of [await post('fresh'), await get(`${configMaps}/slow`), await get(`${configMaps}?resourceVersion=0`)]) {
+      t.equal(status, 503)
+      t.match(text, /etcd was restored or replaced under the running cluster/)
+    }
+  })
+
   t.test('an etcd that wants certificates', { timeout: timeoutMs }, async t => {
     const directory = t.testdir()
     const nowMs = Date.now()
@@ -161,6 +195,7 @@ else {
     }
     const cluster = await started
     t.teardown(() => cluster.end())
+    t.notMatch(cluster.output, /DEP0123/, 'an address is not sent as the name of the server, which Node 25 refuses')
     t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
   })
 

@@ -189,7 +189,7 @@ export class Informer<T extends ApiObject> {
   #replace(items: readonly T[], revision: string): void {
     const present = new Set(items.map(item => objectKey(item.metadata)))
     for (const key of [...this.#store.keys()]) if (!present.has(key)) this.#forget(key, undefined)
-    for (const item of items) this.#take(item, !this.#listed)
+    for (const item of items) this.#take(item, !this.#listed, true)
     this.#revision = revision
     for (const handler of this.#handlers) handler.listed?.()
     if (this.#listed) return
@@ -274,10 +274,11 @@ export class Informer<T extends ApiObject> {
 
   // The store and its handlers ------------------------------------------------------------------------
 
-  #take(object: T, initial: boolean): void {
+  /** What is listed counts even if it is older: an etcd that is restored with its revision bumped brings older objects back. */
+  #take(object: T, initial: boolean, isListed = false): void {
     const key = objectKey(object.metadata)
     const old = this.#store.get(key)
-    if (old !== undefined && !isNewer(object, old)) return
+    if (old !== undefined && !isNewer(object, old) && !(isListed && isNewer(old, object))) return
     const isKept = this.#options.tiedOnly !== true || isTied(object)
     if (isKept) this.#store.set(object)
     else this.#store.delete(key)

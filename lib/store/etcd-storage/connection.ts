@@ -1,17 +1,18 @@
 // Connection: the members of an etcd cluster, and calls to whichever of them answers.
 //
-// Guarantee: a member is asked for its cluster and version before it is used, and again after it failed; one of another cluster, or too
-// old, gets nothing from us. A call goes to the next member when it is known that nothing happened, a read after any failure of a
-// member. A write that may have happened is told so, and never sent twice.
+// Guarantee: a member is verified before it is used, and again after it failed (verification.ts); one that is not fit gets nothing from
+// us. A call goes to the next member when it is known that nothing happened, a read after any failure of a member. A write that may have
+// happened is told so, and never sent twice. Once the etcd is found restored from a backup, everything is refused as `restored`.
 
-import { ask, type Context, doubt, type Failure, type Flow, type Outcome, Refusal, sleep } from '../../runtime/actor/index.js'
+import { ask, type Context, doubt, type Flow, type Outcome, Refusal, refuse, sleep } from '../../runtime/actor/index.js'
 import { type GrpcConnectOptions, grpcClientPort } from '../../runtime/ports/index.js'
 import { Codec, type Descriptor } from '../../runtime/protobuf/index.js'
-import type { StorageProtocol } from '../storage/index.js'
-import { isOfMember, isOfTls, refusalOf } from './failures.js'
-import { everyKey, KeyPrefix } from './key-prefix.js'
-import { type EtcdHeader, type EtcdStatusResponse, etcdMethods, isKey } from './messages.js'
-import { misfitOfVersion, progressIsReliable } from './version.js'
+import { restoredText, type StorageProtocol } from '../storage/index.js'
+import { isOfMember, isSilence, refusalOf } from './failures.js'
+import { History } from './history.js'
+import { KeyPrefix } from './key-prefix.js'
+import { type EtcdHeader, isKey } from './messages.js'
+import { type Call, findRights, type Trouble, verify } from './verification.js'
 
 export interface EtcdConfig {
   readonly servers: readonly string[]
@@ -24,51 +25,58 @@ export interface EtcdMember {
   readonly endpoint: string
   /** Asked, and fit to be used; until it fails. */
   isVerified: boolean
-  /** What it says when asked for progress is true. */
-  hasProgress: boolean
+  /** When it was last asked, it was of another cluster. */
+  isOther: boolean
+  /** Empty: it is not known. */
+  version: string
 }
 
+/** A member without a leader turns such a call away, and ends such a stream, instead of saying nothing. */
+const requireLeader = { hasleader: 'true' }
+
 const connectTimeoutMs = 5_000
+/** Of each call of a verification, where another member could be tried instead. */
 const verifyTimeoutMs = 2_000
+/** As etcd's own limit for a request. */
+const soleVerifyTimeoutMs = 7_000
 const retryMs = 200
-/** A cluster that is being started with us may not be there yet. */
-const startPatienceMs = 5_000
+/** How long a start waits: an etcd that is started with us may not be there yet, and one that is there may be electing. */
+const startPatienceMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
 /** A member that holds still is passed over after this, if the read can wait for another. */
 const readPatienceMs = 1_000
 /** Who gave up on a call that was under way for so long takes the member for one that holds still. */
 const suspectMs = 800
 
-/** Why a member cannot be used. `permanent`: waiting does not help. */
-interface Trouble {
-  readonly error: Failure
-  readonly problem: string
-  readonly permanent: boolean
-}
-
 export class EtcdConnection {
   readonly codec: Codec
+  readonly history = new History()
+  readonly prefix: KeyPrefix
+  /** Whether our user may read keys outside the prefix. */
+  mayReadAll = false
   readonly #ctx: EtcdContext
   readonly #config: EtcdConfig
   readonly #methods: Descriptor['methods']
   readonly #members: readonly EtcdMember[]
   #at = 0
   #clusterId: bigint | undefined
-  #version = ''
   #isUsed = false // Until then `start` says how it stands.
   #problem = '' // As shown: no member answered the last call that tried them all.
+  #restored: Refusal | undefined
 
   constructor(ctx: EtcdContext, config: EtcdConfig, descriptor: Descriptor) {
     this.codec = new Codec(descriptor, { isKey })
+    this.prefix = new KeyPrefix(config.prefix)
     this.#ctx = ctx
     this.#config = config
     this.#methods = descriptor.methods
-    this.#members = config.servers.map(endpoint => ({ endpoint, isVerified: false, hasProgress: false }))
+    this.#members = config.servers.map(endpoint => ({ endpoint, isVerified: false, isOther: false, version: '' }))
   }
 
   /** Returns once a member may be used; says meanwhile why none may. False: never. */
   *start(): Flow<boolean> {
     const { servers, tls } = this.#config
-    const connected = yield* ask(this.#port, connectTimeoutMs, 'connect', { endpoints: servers, ...(tls === undefined ? {} : { tls }) })
+    const options = { endpoints: servers, metadata: requireLeader, ...(tls === undefined ? {} : { tls }) }
+    const connected = yield* ask(this.#port, connectTimeoutMs, 'connect', options)
     if (!connected.ok) {
       this.#ctx.show({ ready: false, fatal: true, problem: `etcd: ${connected.error.detail}` })
       return false
@@ -76,65 +84,57 @@ export class EtcdConnection {
     const startedMs = this.#ctx.nowMs
     for (;;) {
       const troubles: Trouble[] = []
-      let isDenied = false
       for (const member of this.#members) {
-        const trouble = yield* this.#verify(member, verifyTimeoutMs)
-        if (trouble !== undefined) {
-          troubles.push(trouble)
+        const found = (yield* this.#verify(member)) ?? (yield* findRights(member.endpoint, this.#callAt(member), this.prefix))
+        if ('problem' in found) {
+          troubles.push(found)
           continue
         }
+        this.mayReadAll = found.mayReadAll
         this.#at = this.#members.indexOf(member)
-        if (yield* this.#mayRead(member)) return true
-        isDenied = true
-        break
+        this.#isUsed = true
+        this.#show()
+        return true
       }
-      if (!isDenied) this.#showTroubles(troubles, this.#ctx.nowMs - startedMs)
+      const isOver = troubles.every(({ kind }) => this.#ctx.nowMs - startedMs >= startPatienceMs[kind])
+      this.#ctx.show({ ready: false, problem: troubles.map(({ problem }) => problem).join('; '), ...(isOver ? { fatal: true } : {}) })
       yield* sleep('real', retryMs)
     }
   }
 
-  #showTroubles(troubles: readonly Trouble[], forMs: number): void {
-    const isOver = forMs >= startPatienceMs || troubles.every(({ permanent }) => permanent)
-    const problem = troubles.map(({ problem }) => problem).join('; ')
-    this.#ctx.show({ ready: false, problem, ...(isOver ? { fatal: true } : {}) })
-  }
-
-  /** What is watched must be allowed to be read, or the apiserver would ask in vain for ever. */
-  *#mayRead({ endpoint, hasProgress }: EtcdMember): Flow<boolean> {
-    const { key, end } = hasProgress ? new KeyPrefix(this.#config.prefix).all : everyKey
-    const request = { key, rangeEnd: end, limit: 1, keysOnly: true }
-    const answer = yield* this.call(etcdMethods.range, request, verifyTimeoutMs, true)
-    const isDenied = answer instanceof Refusal && answer.code === 'denied'
-    if (!isDenied) {
-      this.#isUsed = true
-      this.#show()
-    } else {
-      const what = hasProgress ? `keys from ${key} to ${end}` : `all keys, as is needed with its version ${this.#version}`
-      this.#ctx.show({ ready: false, fatal: true, problem: `etcd at ${endpoint} does not let us read ${what}: ${answer.detail}` })
-    }
-    return !isDenied
-  }
-
   /** One request and its answer, decoded. A read may be sent again. */
-  *call<T>(method: string, request: object, timeoutMs: number, isRead: boolean): Flow<T | Refusal> {
-    const { request: name, response } = this.#methods[method] as Descriptor['methods'][string]
-    const message = this.codec.encode(name, request)
+  *call<T extends { readonly header?: EtcdHeader }>(
+    method: string,
+    request: object,
+    timeoutMs: number,
+    isRead: boolean
+  ): Flow<T | Refusal> {
     const deadlineMs = this.#ctx.nowMs + timeoutMs
     for (let tries = 1; ; tries++) {
       const member = this.current
       const isLast = tries >= this.#members.length
-      const leftMs = Math.max(1, deadlineMs - this.#ctx.nowMs)
-      const patienceMs = isRead && !isLast ? Math.min(leftMs, readPatienceMs) : leftMs
-      const answer = yield* this.#watched(member, this.#ask(member, method, message, patienceMs))
-      if (answer.ok) {
-        if (this.#problem !== '') this.#show('')
-        return this.decoded(response, answer.value)
+      const patienceMs = (): number => Math.min(Math.max(1, deadlineMs - this.#ctx.nowMs), isRead && !isLast ? readPatienceMs : timeoutMs)
+      const unfit = yield* this.#watched(member, this.verified(member, patienceMs()))
+      if (this.#restored !== undefined) return this.#restored
+      let refusal = unfit
+      if (refusal !== undefined) this.leave(member)
+      else {
+        const answer = yield* this.#watched(member, this.#unary<T>(member, method, request, patienceMs()))
+        if (answer.ok) return this.#answered(answer.value)
+        refusal = refusalOf(answer.error)
+        if (!isOfMember(answer.error)) return refusal
+        if (isSilence(answer.error)) this.#suspect(member)
+        else this.leave(member)
       }
-      if (!isOfMember(answer.error)) return refusalOf(answer.error)
-      this.leave(member)
-      if (isLast) this.#show(`${answer.error.code} ${answer.error.detail}`)
-      if (isLast || this.#ctx.nowMs >= deadlineMs || !(isRead || answer.error.definite)) return refusalOf(answer.error)
+      if (isLast) this.#show(refusal.detail)
+      if (isLast || this.#ctx.nowMs >= deadlineMs || !(isRead || refusal.definite)) return refusal
     }
+  }
+
+  #answered<T extends { readonly header?: EtcdHeader }>(answer: T): T {
+    if (this.#problem !== '') this.#show('')
+    this.history.told(answer.header?.revision ?? 0)
+    return answer
   }
 
   decoded<T>(name: string, bytes: Uint8Array): T | Refusal {
@@ -158,14 +158,19 @@ export class EtcdConnection {
     this.#show()
   }
 
-  /** Fit to be used, or why not. */
-  *verified(member: EtcdMember): Flow<Refusal | undefined> {
-    const trouble = member.isVerified ? undefined : yield* this.#verify(member, verifyTimeoutMs)
-    return trouble === undefined ? undefined : refusalOf(trouble.error)
+  /** Fit to be used, or why not. Nothing of the caller's was sent, so the refusal is definite. */
+  *verified(member: EtcdMember, timeoutMs?: number): Flow<Refusal | undefined> {
+    const trouble = member.isVerified || this.#restored !== undefined ? undefined : yield* this.#verify(member, timeoutMs)
+    return this.#restored ?? (trouble && refuse(trouble.isDenied === true ? 'denied' : 'unavailable', trouble.problem))
   }
 
   get #port() {
     return this.#ctx.port(grpcClientPort)
+  }
+
+  /** It is silent. Where there is no other member, it is waited for: to verify it again would only slow it down further. */
+  #suspect(member: EtcdMember): void {
+    if (this.#members.length > 1) this.leave(member)
   }
 
   /** Who asked may give up, and this flow end with it, before the member was found to hold still: then it is left here. */
@@ -177,59 +182,51 @@ export class EtcdConnection {
       isOver = true
       return answer
     } finally {
-      if (!isOver && this.#ctx.nowMs - startMs >= suspectMs) this.leave(member)
+      if (!isOver && this.#ctx.nowMs - startMs >= suspectMs) this.#suspect(member)
     }
   }
 
-  *#ask(member: EtcdMember, method: string, message: Uint8Array, timeoutMs: number): Flow<Outcome<Uint8Array>> {
-    if (!member.isVerified) {
-      const trouble = yield* this.#verify(member, Math.min(timeoutMs, verifyTimeoutMs))
-      // What was asked for was not sent.
-      if (trouble !== undefined) return { ok: false, error: { ...trouble.error, definite: true } }
-    }
-    return yield* ask(this.#port, timeoutMs, 'unary', { endpoint: member.endpoint, method, message })
+  *#unary<T>({ endpoint }: EtcdMember, method: string, request: object, timeoutMs: number): Flow<Outcome<T>> {
+    const names = this.#methods[method] as Descriptor['methods'][string]
+    const answer = yield* ask(this.#port, timeoutMs, 'unary', { endpoint, method, message: this.codec.encode(names.request, request) })
+    if (!answer.ok) return answer
+    const value = this.decoded<T>(names.response, answer.value)
+    return value instanceof Refusal ? { ok: false, error: value } : { ok: true, value }
   }
 
-  *#verify(member: EtcdMember, timeoutMs: number): Flow<Trouble | undefined> {
-    const { endpoint } = member
-    const { request, response } = this.#methods[etcdMethods.status] as Descriptor['methods'][string]
-    const message = this.codec.encode(request, {})
-    const answer = yield* ask(this.#port, timeoutMs, 'unary', { endpoint, method: etcdMethods.status, message })
-    if (!answer.ok) {
-      const { error } = answer
-      if (refusalOf(error).code === 'denied')
-        return { error, problem: `etcd at ${endpoint} does not let us in: ${error.detail}`, permanent: true }
-      const ofTls = isOfTls(error)
-      const what = ofTls ? 'the certificates and etcd do not fit' : 'cannot reach etcd'
-      return { error, problem: `${what} at ${endpoint}: ${error.code} ${error.detail}`, permanent: ofTls }
+  #callAt(member: EtcdMember, timeoutMs = Number.POSITIVE_INFINITY): Call {
+    const limitMs = Math.min(timeoutMs, this.#members.length > 1 ? verifyTimeoutMs : soleVerifyTimeoutMs)
+    return (method, request) => this.#unary(member, method, request, limitMs)
+  }
+
+  *#verify(member: EtcdMember, timeoutMs?: number): Flow<Trouble | undefined> {
+    const known = { prefix: this.prefix, clusterId: this.#clusterId, history: this.history }
+    const found = yield* verify(member.endpoint, this.#callAt(member, timeoutMs), known)
+    member.isOther = 'problem' in found && found.kind === 'other'
+    if ('problem' in found) {
+      if (found.kind === 'restored') this.#giveUp(found.problem)
+      else if (this.#isUsed && this.#members.every(({ isOther }) => isOther)) this.#giveUp('it has become another cluster')
+      return found
     }
-    const status = this.decoded<EtcdStatusResponse>(response, answer.value)
-    const misfit = status instanceof Refusal ? status.detail : this.#misfitOf(status)
-    if (misfit !== undefined || status instanceof Refusal) {
-      const problem = `etcd at ${endpoint} cannot be used: ${misfit}`
-      this.#ctx.log('a member of etcd cannot be used', { endpoint, reason: misfit ?? '' })
-      return { error: { code: 'UNAVAILABLE', detail: problem, definite: true }, problem, permanent: true }
-    }
-    this.#clusterId = (status.header as EtcdHeader).clusterId
-    this.#version = status.version
-    member.hasProgress = progressIsReliable(status.version)
+    this.#clusterId = found.clusterId
+    member.version = found.version
     member.isVerified = true
     if (member === this.current) this.#show()
     return undefined
   }
 
-  #misfitOf({ header, version, leader }: EtcdStatusResponse): string | undefined {
-    const misfit = misfitOfVersion(version)
-    if (misfit !== undefined) return misfit
-    if (header === undefined) return 'it does not say which cluster it is of'
-    if (this.#clusterId !== undefined && header.clusterId !== this.#clusterId) return 'it is of another cluster'
-    return leader === 0n ? 'it knows no leader' : undefined
+  #giveUp(sign: string): void {
+    if (this.#restored !== undefined) return
+    this.#restored = refuse('restored', restoredText(sign))
+    this.#ctx.log('etcd was restored', { sign })
+    this.#show()
   }
 
   #show(problem = this.#problem): void {
-    this.#problem = problem
+    this.#problem = this.#restored?.detail ?? problem
     if (!this.#isUsed) return
-    const facts = { endpoint: this.current.endpoint, version: this.#version }
-    this.#ctx.show(problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem })
+    const facts = { endpoint: this.current.endpoint, version: this.current.version }
+    const fatal = this.#restored !== undefined && { fatal: true }
+    this.#ctx.show(this.#problem === '' ? { ready: true, ...facts } : { ready: false, ...facts, problem: this.#problem, ...fatal })
   }
 }

@@ -34,16 +34,19 @@ const codeOf = (detail: string): string | undefined => codes[detail] ?? (tooLarg
 
 export function refusalOf({ code, detail, definite }: Failure): Refusal {
   const known = codeOf(detail)
-  if (known !== undefined) return refuse(known, detail)
+  // The write that takes etcd over its quota is applied, and still answered so (quotaApplierV3 of etcdserver/apply.go).
+  if (known !== undefined) return known === 'no space' ? doubt(known, detail) : refuse(known, detail)
   if (detail === noLeader) return refuse('no leader', detail)
   if (code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED') return refuse('denied', detail)
   return definite ? refuse('unavailable', `${code}: ${detail}`) : doubt('unavailable', `${code}: ${detail}`)
 }
 
+export const isSilence = ({ code }: Failure): boolean => code === 'DEADLINE_EXCEEDED' || code === 'timeout'
+
 /** The member asked could not, and another may. */
-export function isOfMember({ code, detail }: Failure): boolean {
-  if (codeOf(detail) !== undefined) return false
-  return code === 'UNAVAILABLE' || code === 'DEADLINE_EXCEEDED' || code === 'timeout' || code === 'UNKNOWN' || code === 'INTERNAL'
+export function isOfMember(failure: Failure): boolean {
+  if (codeOf(failure.detail) !== undefined) return false
+  return isSilence(failure) || ['UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'CANCELLED'].includes(failure.code)
 }
 
 /** What node's TLS says of a certificate that does not fit, and of a server that speaks no TLS, or only TLS. */

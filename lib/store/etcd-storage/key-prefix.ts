@@ -25,6 +25,11 @@ export class KeyPrefix {
     return `${this.#prefix}/health`
   }
 
+  /** Written so that a watch of our keys reaches the newest revision, where etcd cannot be asked for that. */
+  get progressKey(): string {
+    return `${this.#prefix}/progress`
+  }
+
   /** Every key that is ours. */
   get all(): EtcdRange {
     return { key: `${this.#prefix}/`, end: `${this.#prefix}0` }

@@ -2,9 +2,10 @@
 //
 // Guarantee: what etcd's watch guarantees, and that a watch of every key reaches each revision that was told by `reached`: on an etcd
 // that can be relied on, by asking for progress on the same stream while it is behind, as upstream does (KEP-2340); on an older one by
-// watching every key of etcd, ours or not, where each revision is an event.
+// watching every key of etcd, ours or not, where each revision is an event; and if our user may not, by writing a key of our own while
+// it is behind.
 
-import { credit, type Flow, open, Refusal, refuse, type Source, type Stream, type Turn } from '../../runtime/actor/index.js'
+import { credit, type Flow, open, Refusal, refuse, type Source, type Stream, sleep, type Turn } from '../../runtime/actor/index.js'
 import { grpcClientPort } from '../../runtime/ports/index.js'
 import type { Descriptor } from '../../runtime/protobuf/index.js'
 import type { StorageProtocol, StoreWatch, StoreWatchBatch } from '../storage/index.js'
@@ -13,20 +14,23 @@ import { refusalOf } from './failures.js'
 import { everyKey } from './key-prefix.js'
 import { type EtcdWatchResponse, etcdMethods } from './messages.js'
 import type { Translation } from './translation.js'
+import { keepsDeletions, progressIsReliable } from './version.js'
 
 /** As upstream's interval between requests for progress while somebody waits. */
 const progressEveryMs = 100
 const idleMs = 500
 const openTimeoutMs = 5_000
 const window = 64
-/** So that a member that lost its leader ends its streams, instead of saying nothing. */
-const requireLeader = { hasleader: 'true' }
+/** An event of our own keys that is on its way comes within this time, and spares a write. */
+const writeAfterMs = 20
 
 interface Open {
   readonly stream: number
   readonly member: EtcdMember
-  /** It can be asked for progress, and somebody may wait for it. */
-  readonly isFollowed: boolean
+  /** How it is brought to a revision that somebody waits for. Undefined: it gets there by itself, or nobody waits for it. */
+  readonly progress: 'asked' | 'written' | undefined
+  /** Events before this revision are not told. */
+  readonly from: number
   told: number
   readonly packed: boolean | undefined
 }
@@ -39,6 +43,7 @@ export class EtcdWatches {
   readonly #open = new Set<Open>()
   #streamLast = 0
   #wanted = 0
+  #isWriting = false
 
   constructor(ctx: EtcdContext, connection: EtcdConnection, translation: Translation, methods: Descriptor['methods']) {
     this.#ctx = ctx
@@ -51,7 +56,7 @@ export class EtcdWatches {
   reached(revision: number): void {
     if (revision <= this.#wanted) return
     this.#wanted = revision
-    for (const one of this.#open) if (one.isFollowed && one.told < revision) this.#askProgress(one)
+    for (const one of this.#open) if (this.#isBehind(one)) this.#bringOn(one)
   }
 
   *serve(ctx: Turn<StorageProtocol, never, Stream<StoreWatchBatch>>, watch: StoreWatch): Flow<Refusal | undefined> {
@@ -63,7 +68,12 @@ export class EtcdWatches {
       return misfit
     }
     const isEvery = watch.key === everyKey.key && watch.end === everyKey.end
-    const request = this.#translation.watchRequest(watch, isEvery && !member.hasProgress)
+    const isWhole = isEvery && !progressIsReliable(member.version) && connection.mayReadAll
+    const progress = !isEvery || isWhole ? undefined : progressIsReliable(member.version) ? 'asked' : 'written'
+    // One revision earlier, an etcd that would leave out a deletion says that it is compacted.
+    const from = watch.startRevision
+    const startRevision = isEvery && from > 1 && !keepsDeletions(member.version) ? from - 1 : from
+    const request = this.#translation.watchRequest({ ...watch, startRevision }, isWhole)
     if (request instanceof Refusal) return request
     const stream = ++this.#streamLast
     const opened = yield* open(
@@ -74,14 +84,13 @@ export class EtcdWatches {
         stream,
         endpoint: member.endpoint,
         method: etcdMethods.watch,
-        message: connection.codec.encode(this.#names.request, request),
-        metadata: requireLeader
+        message: connection.codec.encode(this.#names.request, request)
       },
       window
     )
     if (!opened.ok) return refusalOf(opened.error)
     const source = opened.value
-    const one: Open = { stream, member, isFollowed: isEvery && member.hasProgress, told: 0, packed: watch.packed }
+    const one: Open = { stream, member, progress, from, told: 0, packed: watch.packed }
     try {
       const created = yield* source.next(openTimeoutMs)
       if (created.kind !== 'items') {
@@ -112,18 +121,20 @@ export class EtcdWatches {
         if (response instanceof Refusal) return response
         if (response.canceled) return reasonOf(response)
         if (response.created) continue
-        const batch = this.#translation.watchBatch(response, one.packed)
+        this.#connection.history.watched(response)
+        const events = response.events.filter(({ kv }) => (kv?.modRevision ?? 0) >= one.from)
+        if (events.length === 0 && response.events.length > 0) continue
+        const batch = this.#translation.watchBatch({ ...response, events }, one.packed)
         while (!sink.push(batch)) if (!(yield* credit(sink))) return undefined
         one.told = Math.max(one.told, batch.revision)
       }
-      const isBehind = one.isFollowed && one.told < this.#wanted
-      const batch = yield* source.next(isBehind ? progressEveryMs : idleMs)
+      const batch = yield* source.next(this.#isBehind(one) ? progressEveryMs : idleMs)
       items = batch.kind === 'items' ? batch.items : []
       if (batch.kind === 'idle') {
         // Calls were in vain at that member: it may hold still, and its connection not tell for long.
         const misfit = yield* this.#connection.verified(one.member)
         if (misfit !== undefined) return misfit
-        if (one.isFollowed && one.told < this.#wanted) this.#askProgress(one)
+        if (this.#isBehind(one)) this.#bringOn(one)
       }
       if (batch.kind === 'end') return refuse('unavailable', 'etcd ended the watch')
       if (batch.kind === 'failed') return refusalOf(batch.error)
@@ -134,8 +145,24 @@ export class EtcdWatches {
     return this.#ctx.port(grpcClientPort)
   }
 
-  #askProgress({ stream }: Open): void {
-    this.#ctx.tell(this.#port, 'send', { stream, message: this.#connection.codec.encode(this.#names.request, { progressRequest: {} }) })
+  #isBehind({ progress, from, told }: Open): boolean {
+    return progress !== undefined && Math.max(told, from - 1) < this.#wanted
+  }
+
+  #bringOn(one: Open): void {
+    if (one.progress === 'written') return void (this.#isWriting || this.#ctx.run(this.#writeProgress(one)))
+    const message = this.#connection.codec.encode(this.#names.request, { progressRequest: {} })
+    this.#ctx.tell(this.#port, 'send', { stream: one.stream, message })
+  }
+
+  *#writeProgress(one: Open): Flow<void> {
+    this.#isWriting = true
+    const wanted = this.#wanted
+    yield* sleep('real', writeAfterMs)
+    const success = [{ requestPut: { key: this.#connection.prefix.progressKey } }]
+    if (one.told < wanted) yield* this.#connection.call(etcdMethods.txn, { success }, openTimeoutMs, false)
+    this.#isWriting = false
+    if (this.#wanted > wanted) for (const other of this.#open) if (this.#isBehind(other)) this.#bringOn(other)
   }
 }
 

@@ -1,5 +1,6 @@
 // storage: what the apiserver needs of a store.
 
+export { restoredText } from './restored.js'
 export type {
   StoreAccess,
   StoreAsked,

@@ -63,7 +63,7 @@ t.test('failures: what they are called, whether anything may have happened, whet
   const table: readonly (readonly [code: string, detail: string, sent: boolean, called: string, definite: boolean, another: boolean])[] = [
     ['OUT_OF_RANGE', 'etcdserver: mvcc: required revision has been compacted', true, 'compacted', true, false],
     ['INVALID_ARGUMENT', 'etcdserver: request is too large', true, 'request too large', true, false],
-    ['RESOURCE_EXHAUSTED', 'etcdserver: mvcc: database space exceeded', true, 'no space', true, false],
+    ['RESOURCE_EXHAUSTED', 'etcdserver: mvcc: database space exceeded', true, 'no space', false, false],
     ['PERMISSION_DENIED', 'etcdserver: permission denied', true, 'denied', true, false],
     ['UNAVAILABLE', 'etcdserver: no leader', true, 'no leader', true, true],
     ['UNAVAILABLE', 'etcdserver: leader changed', true, 'unavailable', false, true],

@@ -2,11 +2,13 @@
 //
 // Guarantee: a watch stream's end, its member's death or a cut costs no event and repeats none: the stream is opened again, at another
 // member, after the last revision applied. If the store has compacted that away, the cache is loaded anew and its watchers are told.
+// If the store has gone back to a backup, nobody is answered from the cache any more, and its watchers are told.
 //
 // At the start the cache is loaded as of some revisions ago and brought up to date by the watch, so that watches of clients that come
 // from another apiserver, or from this one's previous life, find the history they need.
 
-import { type Flow, type Later, open, refuse, sleep } from '../../../runtime/actor/index.js'
+import { type Failure, type Flow, type Later, open, refuse, sleep } from '../../../runtime/actor/index.js'
+import { restoredText } from '../../../store/storage/index.js'
 import { registryRoot } from '../catalogue.js'
 import type { StoreClient } from './store-client.js'
 import { type CacheEvent, prefixEnd, type Shelf, type WatchCache } from './watch-cache.js'
@@ -22,6 +24,10 @@ const loadDeadlineMs = 10_000
 const watchWindow = 1024
 /** How long a read waits for the cache to reach the store's revision. */
 export const freshTimeoutMs = 3_000
+/** How long it waits for a real etcd to tell that revision, as upstream waits out an election or a slow disk. */
+const slowStoreTimeoutMs = 30_000
+
+export const freshTimeoutMsOf = ({ isWaitedFor }: StoreClient): number => (isWaitedFor ? slowStoreTimeoutMs : freshTimeoutMs)
 
 export interface Reached {
   readonly revision: number
@@ -57,7 +63,7 @@ export class Feed {
   }
 
   get ready(): boolean {
-    return this.#cache.revision >= this.#readyRevision
+    return this.#cache.revision >= this.#readyRevision && this.#store.restored === undefined
   }
 
   start(): void {
@@ -83,27 +89,42 @@ export class Feed {
 
   awaitRevision(revision: number, later: Later<Reached>): void {
     if (this.ready && this.#cache.revision >= revision) return this.#events.answer(later, { revision: this.#cache.revision })
+    if (this.#store.restored !== undefined) return this.#events.answer(later, refuse('restored', this.#store.restored.detail))
     this.#waiting.push({ revision, later, untilMs: this.#events.nowMs + freshTimeoutMs })
   }
 
   *#ask(): Flow<void> {
     const asking = this.#fresh
     this.#fresh = []
-    const outcome = yield* this.#store.revision(this.#events.nowMs + freshTimeoutMs)
+    const known = this.#cache.revision
+    const outcome = yield* this.#store.revision(this.#events.nowMs + freshTimeoutMsOf(this.#store))
     this.#asking = false
+    if (!outcome.ok) this.#notice(outcome.error)
+    // The storage notices this first, unless it has started again meanwhile.
+    else if (outcome.value.revision < known && this.#store.isWaitedFor)
+      this.#notice(refuse('restored', restoredText(`its revision went back from ${known} to ${outcome.value.revision}`)))
     for (const later of asking) {
       if (outcome.ok) {
         this.#knownRevision = Math.max(this.#knownRevision, outcome.value.revision)
         this.awaitRevision(outcome.value.revision, later)
-      } else this.#events.answer(later, refuse('store', outcome.error.detail))
+      } else this.#events.answer(later, refuse(outcome.error.code === 'restored' ? 'restored' : 'store', outcome.error.detail))
     }
+  }
+
+  #notice({ code, definite, detail }: Failure): void {
+    if (code !== 'restored' || this.#store.restored !== undefined) return
+    this.#store.restored = { code, definite, detail }
+    this.#events.log('the store has gone back: nothing is served any more', { reason: detail })
+    this.#events.loaded(true)
+    for (const { later } of this.#waiting.splice(0)) this.#events.answer(later, refuse(code, detail))
   }
 
   *#follow(): Flow<void> {
     for (;;) {
       const history = this.#cache.revision === 0 ? historyRevisions : 0
-      while (!(yield* this.#load(history))) yield* sleep('real', reopenDelayMs)
+      while (this.#store.restored === undefined && !(yield* this.#load(history))) yield* sleep('real', reopenDelayMs)
       yield* this.#watch()
+      if (this.#store.restored !== undefined) return
       const why = this.#isOutdated ? 'objects are decrypted in another way' : 'the store compacted what it had not seen'
       this.#events.log(`watch cache is loaded anew: ${why}`)
       this.#isOutdated = false
@@ -114,7 +135,10 @@ export class Feed {
   *#load(history: number): Flow<boolean> {
     const deadlineMs = this.#events.nowMs + loadDeadlineMs
     const current = yield* this.#store.revision(deadlineMs)
-    if (!current.ok) return false
+    if (!current.ok) {
+      this.#notice(current.error)
+      return false
+    }
     let at = Math.max(1, current.value.revision - history)
     let kvs = yield* this.#store.all(objects, at, deadlineMs)
     if (kvs === 'compacted') {
@@ -132,12 +156,13 @@ export class Feed {
 
   /** Until the history it would need is gone. */
   *#watch(): Flow<void> {
-    for (;;) {
+    while (this.#store.restored === undefined) {
       const store = this.#store.current
       const startRevision = this.#cache.revision + 1
       const opened = yield* open(store, openTimeoutMs, 'watch', { ...everyKey, startRevision, packed: true }, watchWindow)
       if (!opened.ok) {
         if (opened.error.code === 'compacted') return
+        this.#notice(opened.error)
         this.#store.leave(store, opened.error.code)
         yield* sleep('real', reopenDelayMs)
         continue
@@ -145,7 +170,7 @@ export class Feed {
       const source = opened.value
       for (;;) {
         const batch = yield* source.next(idleMs)
-        if (this.#isOutdated) return source.close()
+        if (this.#isOutdated || this.#store.restored !== undefined) return source.close()
         if (batch.kind === 'items') {
           this.#apply(yield* this.#store.batches(batch.items))
           if (this.#store.current === store) continue
@@ -163,6 +188,8 @@ export class Feed {
         } else {
           if (batch.kind === 'failed' && batch.error.code === 'compacted') return
           this.#store.leave(store, batch.kind === 'failed' ? batch.error.code : batch.kind)
+          // An etcd may open a watch and cancel it at once, again and again.
+          if (this.#store.isWaitedFor) yield* sleep('real', reopenDelayMs)
           break
         }
       }

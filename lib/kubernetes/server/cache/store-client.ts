@@ -5,6 +5,7 @@
 // Objects are encrypted and decrypted here (sealing/sealer.ts), and large ones are packed on their way there (lib/runtime/std/packed.ts).
 // Where members come and go, it finds out which there are by now when none of those it knows answers.
 // It asks the member that leads, once one that does not has named it.
+// Once the store is found to have gone back to a backup, everything is refused.
 
 import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
 import { packed } from '../../../runtime/std/index.js'
@@ -25,7 +26,7 @@ import { faultText, type Sealer } from '../sealing/sealer.js'
 
 /** Failures that say something of the request; any member would answer the same. */
 const final = new Set([
-  ...['compacted', 'future revision', 'no space', 'corrupt', 'invalid', 'unknown message'],
+  ...['compacted', 'future revision', 'no space', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
   ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
 ])
 
@@ -60,6 +61,8 @@ export class StoreClient {
   readonly #find: FindStores | undefined
   readonly #sealer: Sealer | undefined
   #stores: readonly StoreRef[]
+  /** Set for good once the store has lost revisions that it had told. */
+  restored: Failure | undefined
   #at = 0
   #isFinding = false
   readonly #avoided = new Map<StoreRef, number>() // Until when.
@@ -69,6 +72,11 @@ export class StoreClient {
     this.#stores = stores
     this.#around = around
     this.#find = find
+  }
+
+  /** A real etcd is behind one storage, which turns to other members itself. Here nothing is left but to wait for it. */
+  get isWaitedFor(): boolean {
+    return this.#stores.length === 1 && this.#find === undefined
   }
 
   /** The member that answered last. */
@@ -172,14 +180,18 @@ export class StoreClient {
     const sealed: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true }
     for (let tries = 1; ; tries++) {
       const store = this.current
-      const outcome = yield* ask(store, this.#attemptMs(tries, deadlineMs), 'txn', sealed)
+      if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
+      // What cannot be sent again, and could go to no other member anyway, is not given up before its deadline.
+      const isOnlyAttempt = !repeatable && this.#stores.length === 1
+      const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#around.nowMs) : this.#attemptMs(tries, deadlineMs)
+      const outcome = yield* ask(store, timeoutMs, 'txn', sealed)
       if (outcome.ok) {
         const { succeeded, revision, leader } = outcome.value
         if (leader !== undefined) this.#follow(leader)
         return { outcome: { ok: true, value: { succeeded, revision, results: yield* this.#results(outcome.value) } }, uncertain }
       }
-      if (final.has(outcome.error.code)) return { outcome, uncertain }
       uncertain ||= !outcome.error.definite
+      if (final.has(outcome.error.code)) return { outcome, uncertain }
       this.leave(store, outcome.error.code)
       if (uncertain && !repeatable) return { outcome, uncertain }
       if (!(yield* this.#pause(tries, deadlineMs))) return { outcome, uncertain }
@@ -196,6 +208,7 @@ export class StoreClient {
   *#read<T>(deadlineMs: number, attempt: (store: StoreRef, timeoutMs: number) => Flow<Outcome<T>>): Flow<Outcome<T>> {
     for (let tries = 1; ; tries++) {
       const store = this.current
+      if (this.restored !== undefined) return { ok: false, error: this.restored }
       const outcome: Outcome<T> = yield* attempt(store, this.#attemptMs(tries, deadlineMs))
       if (outcome.ok || final.has(outcome.error.code)) return outcome
       this.leave(store, outcome.error.code)

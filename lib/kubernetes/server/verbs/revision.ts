@@ -3,7 +3,7 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
-import { freshTimeoutMs } from '../cache/feed.js'
+import { freshTimeoutMs, freshTimeoutMsOf } from '../cache/feed.js'
 import { failureText } from '../cache/store-client.js'
 import type { Serving } from '../serving.js'
 
@@ -11,12 +11,14 @@ import type { Serving } from '../serving.js'
 export function* awaitRevision(serving: Serving, version: string | undefined): Flow<void> {
   const { ctx, cache } = serving
   if (version === undefined || version === '') {
-    const fresh = yield* ask(ctx.self, freshTimeoutMs, 'fresh')
+    const fresh = yield* ask(ctx.self, freshTimeoutMsOf(serving.store), 'fresh')
+    if (!fresh.ok && fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
     if (!fresh.ok) throw errors.timeout(`the store does not answer: ${failureText(fresh.error)}`)
     return
   }
   const revision = parseRevision(version)
   const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision })
+  if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
   if (!reached.ok) throw errors.tooLargeResourceVersion(revision, cache.revision)
 }
 

@@ -92,7 +92,8 @@ export function* watch(serving: Serving, broadcast: Broadcast, call: Call, chann
 function* awaitPosition(serving: Serving, revision: number, endsMs: number): Flow<boolean> {
   while (revision > serving.cache.revision) {
     if (serving.ctx.nowMs >= endsMs) return false
-    yield* ask(serving.ctx.self, freshTimeoutMs, 'reach', { revision })
+    const reached = yield* ask(serving.ctx.self, freshTimeoutMs, 'reach', { revision })
+    if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
   }
   return true
 }

@@ -65,6 +65,7 @@ function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
     }
     if (outcome.error.code === 'request too large') throw errors.requestEntityTooLarge(outcome.error.detail)
     if (outcome.error.definite && !uncertain) throw errors.serviceUnavailable(`the store is not available: ${failureText(outcome.error)}`)
+    if (outcome.error.code === 'no space') throw errors.internalError(outcome.error.detail)
     throw errors.timeout('request did not complete within the allotted timeout')
   }
   if (outcome.value.succeeded) return { ok: true, revision: outcome.value.revision }

@@ -1,0 +1,128 @@
+// What a real etcd may do to its client: go back to a backup, let it use one prefix only, have no leader.
+
+import { execFileSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import * as path from 'node:path'
+import t from 'tap'
+import { ensurePki } from '../../../lib/runtime/host/pki/index.js'
+import { findProgram } from './etcd-programs.js'
+import { linesOf, must, put, write } from './harness.js'
+import { hostStorage } from './host-storage.js'
+import { findEtcd, RealEtcd } from './real-etcd.js'
+
+type Test = import('tap').Test
+type Storage = Awaited<ReturnType<typeof hostStorage>>
+
+const [found, etcdctl] = [findEtcd(), findProgram('etcdctl')]
+const options = { timeout: 600_000, skip: ('missing' in found && found.missing) || ('missing' in etcdctl && etcdctl.missing) }
+const address = 'control-0/etcd-storage'
+const everyKey = { key: '\0', end: '\0', startRevision: 0 }
+
+async function etcdOf(t: Test, ...args: [count: number, tls?: Parameters<typeof RealEtcd.start>[2]]): Promise<RealEtcd> {
+  const etcd = await RealEtcd.start('etcd' in found ? found.etcd : '', ...args)
+  t.teardown(() => etcd.stop())
+  return etcd
+}
+
+async function storageOf(t: Test, servers: readonly string[], more: object = {}): Promise<Storage> {
+  const storage = await hostStorage([
+    { address, actor: 'etcd-storage', args: { servers, prefix: '/registry', compactEveryMs: 0, ...more } }
+  ])
+  t.teardown(() => storage.close())
+  return storage
+}
+
+const factsOf = (storage: Storage) => storage.runtime.facts.of(address) ?? {}
+const isReady = (storage: Storage): Promise<void> => storage.until('it is ready', async () => factsOf(storage).ready === true)
+const commit = async (storage: Storage, key: string, value: string): Promise<number> =>
+  (await must(storage, ...write(put(key, value)))).revision
+const control = (...args: string[]): string =>
+  execFileSync('path' in etcdctl ? etcdctl.path : '', args, {
+    env: { PATH: process.env.PATH, ETCDCTL_API: '3' },
+    encoding: 'utf8',
+    stdio: 'pipe'
+  })
+
+t.test(
+  'an etcd that starts again is used again; one that went back to a backup is not, even if others have moved it on',
+  options,
+  async t => {
+    const etcd = await etcdOf(t, 1)
+    const url = await etcd.leader()
+    const [plain, overtaken] = await Promise.all([storageOf(t, etcd.urls), storageOf(t, etcd.urls)])
+    await Promise.all([isReady(plain), isReady(overtaken)])
+    await commit(plain, '/registry/kept', '1')
+    const restore = await etcd.backUp(url)
+    await plain.until('it answers again', async () => (await plain.ask('revision')).ok)
+    await overtaken.until('it watches again', async () => (await overtaken.watch('all', everyKey)).ok)
+    await plain.watch('all', everyKey)
+    const lost = await commit(plain, '/registry/lost', '1')
+    await overtaken.until('the event', async () => linesOf(await overtaken.seen('all')).length > 0)
+    await restore()
+
+    await plain.until('a verdict', async () => !(await plain.ask('revision')).ok && factsOf(plain).fatal === true)
+    t.match(factsOf(plain).problem, new RegExp(`went back from ${lost} to ${lost - 1}.*Stop the cluster and start it again`))
+    t.hasStrict(await plain.ask(...write(put('/registry/a', '1'))), { ok: false, error: { code: 'restored', definite: true } })
+
+    for (const key of ['/other/a', '/other/b']) control('--endpoints', url, 'put', key, '1')
+    t.hasStrict(await overtaken.ask(...write(put('/registry/a', '1'))), { ok: false, error: { code: 'restored', definite: true } })
+    t.match(factsOf(overtaken).problem, new RegExp(`its revision ${lost} is not what it was`))
+    t.equal(control('--endpoints', url, 'get', '/registry/a'), '', 'nothing was written')
+  }
+)
+
+t.test('a user needs to read and write the prefix, and nothing else', options, async t => {
+  const directory = t.testdir()
+  const pki = await ensurePki({ directory: path.join(directory, 'pki'), hosts: ['127.0.0.1'], nowMs: Date.now() })
+  const file = (name: string, pem: string): string => {
+    writeFileSync(path.join(directory, name), pem)
+    return path.join(directory, name)
+  }
+  const files = { caFile: file('ca', pki.caPem), certFile: file('cert', pki.server.certPem), keyFile: file('key', pki.server.keyPem) }
+  const etcd = await etcdOf(t, 1, files)
+  const flags = ['--cacert', files.caFile, '--cert', file('admin', pki.admin.certPem), '--key', file('admin-key', pki.admin.keyPem)]
+  const as = (...args: string[]): string => control('--endpoints', etcd.urls.join(), ...flags, ...args)
+  await etcd.until('it serves', () =>
+    Promise.resolve()
+      .then(() => as('endpoint', 'health'))
+      .then(
+        () => true,
+        () => false
+      )
+  )
+  for (const words of [
+    'user add root:secret',
+    'user add kubernetes-admin --no-password',
+    'role add cluster',
+    'role grant-permission cluster readwrite --prefix /registry/',
+    'role grant-permission cluster read --prefix /readable/',
+    'role grant-permission cluster write /foreign',
+    'user grant-role kubernetes-admin cluster',
+    'auth enable'
+  ])
+    as(...words.split(' '))
+  const tls = { caPem: pki.caPem, ...pki.admin }
+  const [storage, reader] = await Promise.all([storageOf(t, etcd.urls, { tls }), storageOf(t, etcd.urls, { tls, prefix: '/readable' })])
+  await isReady(storage)
+  await storage.watch('all', everyKey)
+  const own = await commit(storage, '/registry/a', '1')
+  as('put', '/foreign', '1')
+  const { revision } = await must(storage, 'revision')
+  t.equal(revision, own + 1)
+  await storage.until('the watch is there too', async () => ((await storage.seen('all')).batches.at(-1)?.revision ?? 0) >= revision)
+  t.equal(linesOf(await storage.seen('all'))[0], `put /registry/a 1 @${own}`)
+  await reader.until('a verdict', async () => factsOf(reader).fatal === true)
+  t.match(factsOf(reader).problem, /does not let us write the keys under \/readable\/: .*Grant readwrite/)
+})
+
+t.test('an etcd without a leader is waited for', options, async t => {
+  const etcd = await etcdOf(t, 2)
+  await etcd.whole()
+  const [own, other] = etcd.urls as [string, string]
+  etcd.pause(other, true)
+  const storage = await storageOf(t, [own])
+  await storage.until('it says why it waits', async () => /a majority of its members/.test(String(factsOf(storage).problem)))
+  t.equal(factsOf(storage).fatal, undefined)
+  etcd.pause(other, false)
+  await isReady(storage)
+})
