@@ -322,9 +322,11 @@ function* patchStatus(ctx: SchedulerContext, { client }: SchedulerState, pod: Po
 function* evict(ctx: SchedulerContext, state: SchedulerState, pod: PodInfo, victim: PodInfo, nodeName: string): Flow<void> {
   const { scheduler: core, client } = state
   if (victim.terminating) return
+  const { generation } = victim.pod.metadata
   const wanted: Condition = {
     type: 'DisruptionTarget',
     status: 'True',
+    ...(generation === undefined ? {} : { observedGeneration: generation }),
     reason: 'PreemptionByScheduler',
     message: `${pod.pod.spec.schedulerName ?? defaultSchedulerName}: preempting to accommodate a higher priority pod`
   }

@@ -2,12 +2,14 @@
 // `kube-root-ca.crt`, by which they know the API. One controller here, two upstream (serviceaccount, root-ca-certificate-publisher).
 
 import type { Flow } from '../../runtime/actor/index.js'
-import { type Result, resources } from '../client/index.js'
+import { isNamespaceTerminating, type Result, resources } from '../client/index.js'
 import type { Namespace } from '../kinds/index.js'
+import { semanticEqual } from '../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from './controller.js'
 
 const rootCa = 'kube-root-ca.crt'
 const rootCaKey = 'ca.crt'
+const descriptionAnnotation = 'kubernetes.io/description'
 
 export const serviceAccountController: ControllerDefinition = {
   name: 'serviceaccount-controller',
@@ -53,19 +55,24 @@ class ServiceAccountController {
     const { client, options } = this.#scope
     const { rootCaPem } = options
     const known = this.#authorities.store.get(`${name}/${rootCa}`)
-    if (rootCaPem === '' || known?.data?.[rootCaKey] === rootCaPem) return true
     const data = { [rootCaKey]: rootCaPem }
+    const isDescribed = (known?.metadata.annotations?.[descriptionAnnotation] ?? '') !== ''
+    if (rootCaPem === '' || (semanticEqual(known?.data, data) && isDescribed)) return true
     const written = yield* known === undefined
       ? client.create(resources.configMaps, { metadata: { namespace: name, name: rootCa, annotations: described }, data })
-      : client.update(resources.configMaps, { ...known, data })
+      : client.update(resources.configMaps, {
+          ...known,
+          metadata: { ...known.metadata, annotations: { ...known.metadata.annotations, ...described } },
+          data
+        })
     return isSettled(written)
   }
 }
 
-const described = { 'kubernetes.io/description': 'Contains a CA bundle that can be used to verify the kube-apiserver of this cluster.' }
+const described = { [descriptionAnnotation]: 'Contains a CA bundle that can be used to verify the kube-apiserver of this cluster.' }
 
 const stays = (namespace: Namespace | undefined): boolean =>
   namespace !== undefined && namespace.status?.phase !== 'Terminating' && namespace.metadata.deletionTimestamp === undefined
 
 const isSettled = (result: Result<unknown>): boolean =>
-  result.ok || result.error.reason === 'AlreadyExists' || result.error.message.includes('being terminated')
+  result.ok || result.error.reason === 'AlreadyExists' || isNamespaceTerminating(result.error)

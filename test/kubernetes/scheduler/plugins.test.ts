@@ -93,7 +93,7 @@ const rows: readonly Row[] = [
     want: { x: "node(s) didn't match the requested node name!", y: '' }
   },
   {
-    what: 'taints: the first untolerated one is named; PreferNoSchedule keeps nobody away',
+    what: 'taints: none is named; PreferNoSchedule keeps nobody away',
     plugin: 'TaintToleration',
     pod: { spec: { tolerations: [{ key: 'k', value: 'v', effect: 'NoSchedule' }] } },
     nodes: [
@@ -101,7 +101,7 @@ const rows: readonly Row[] = [
       node('y', { spec: { taints: [taint('k', 'NoSchedule', 'w')] } }),
       node('z', { spec: { taints: [taint('p', 'PreferNoSchedule')] } })
     ],
-    want: { x: 'node(s) had untolerated taint {m: }!', y: 'node(s) had untolerated taint {k: w}!', z: '' }
+    want: { x: 'node(s) had untolerated taint(s)!', y: 'node(s) had untolerated taint(s)!', z: '' }
   },
   {
     what: 'tolerations without key, effect or value',

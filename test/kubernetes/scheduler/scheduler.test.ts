@@ -62,7 +62,7 @@ t.test('the words of FailedScheduling', async t => {
     [
       'reasons are counted and sorted as text',
       messageOf({ requests: { cpu: '1' } }, [node('x'), tainted('y', 'k'), tainted('z', 'k')], { x: [big] }),
-      `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint {k: v}. ${afterwards(
+      `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) had untolerated taint(s). ${afterwards(
         '1 No preemption victims found for incoming pod, 2 Preemption is not helpful for scheduling'
       )}`
     ],

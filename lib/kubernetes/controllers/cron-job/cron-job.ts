@@ -1,7 +1,7 @@
 // CronJob controller: makes a Job whenever a CronJob's schedule says so, by the cluster's clock. The flows around cron-plan.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { indexers, type Recorder, referenceOf, resources } from '../../client/index.js'
+import { indexers, isNamespaceTerminating, type Recorder, referenceOf, resources } from '../../client/index.js'
 import type { CronJob, Job } from '../../kinds/index.js'
 import { controllerOf, formatTime, isControlledBy, type ObjectReference, objectKey, parseTime, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
@@ -40,7 +40,7 @@ class CronJobController {
       const controller = controllerOf(job)
       if (controller?.kind === 'CronJob') this.#queue.add(`${job.metadata.namespace}/${controller.name}`)
     }
-    this.#jobs.addHandler({ add: jobChanged, update: (_, job) => jobChanged(job), delete: jobChanged })
+    this.#jobs.addHandler({ add: jobChanged, update: (old, job) => [old, job].forEach(jobChanged), delete: jobChanged })
   }
 
   /** Times of the new schedule that are past are not made up for. */
@@ -60,8 +60,12 @@ class CronJobController {
     const { startMs, nextMs, notes } = planCronJob({ ...cronJob, status: seen }, this.#scope.ctx.clusterMs)
     for (const { type, reason, message } of notes) this.#recorder.event(cronJob, type, reason, message)
     if (nextMs !== undefined) this.#queue.addAfter(key, nextMs - this.#scope.ctx.clusterMs, 'cluster')
-    const status = startMs === undefined ? seen : yield* this.#start(cronJob, seen, startMs)
-    return status !== undefined && (yield* this.#store(cronJob, status)) ? 'done' : 'retry'
+    // What was seen and deleted is written even if the new Job cannot be made.
+    const replaces = startMs !== undefined && cronJob.spec.concurrencyPolicy === 'Replace'
+    const before = replaces ? yield* this.#replace(cronJob, seen) : seen
+    const isBlocked = replaces && (before.active ?? []).length > 0
+    const status = startMs === undefined || isBlocked ? before : yield* this.#start(cronJob, before, startMs)
+    return (yield* this.#store(cronJob, status ?? before)) && status !== undefined && !isBlocked ? 'done' : 'retry'
   }
 
   /** What its Jobs have come to. Undefined: somebody could not be asked. */
@@ -97,17 +101,19 @@ class CronJobController {
     return found.ok ? found.value.metadata.uid === reference.uid : found.error.reason !== 'NotFound'
   }
 
+  /** Deletes the active Jobs. Those that are left in the status could not be deleted. */
+  *#replace(cronJob: CronJob, { active = [], ...status }: Status): Flow<Status> {
+    for (const [index, reference] of active.entries()) {
+      const found = yield* this.#scope.client.get(resources.jobs, reference)
+      if (found.ok ? yield* this.#delete(cronJob, found.value) : found.error.reason === 'NotFound') continue
+      if (!found.ok) this.#recorder.event(cronJob, 'Warning', 'FailedGet', `Get job: ${found.error.message}`)
+      return { ...status, active: active.slice(index) }
+    }
+    return status
+  }
+
   /** The status with the new Job. Undefined: try again. */
   *#start(cronJob: CronJob, status: Status, startMs: number): Flow<Status | undefined> {
-    let { active = [] } = status
-    if (cronJob.spec.concurrencyPolicy === 'Replace') {
-      for (const reference of active) {
-        const found = yield* this.#scope.client.get(resources.jobs, reference)
-        if (!found.ok && found.error.reason !== 'NotFound') return undefined
-        if (found.ok && !(yield* this.#delete(cronJob, found.value))) return undefined
-      }
-      active = []
-    }
     const wanted = jobOf(cronJob, startMs)
     const made = yield* this.#scope.client.create(resources.jobs, wanted)
     let job: Job
@@ -121,11 +127,11 @@ class CronJobController {
       if (!isControlledBy(found.value, cronJob)) return status
       job = found.value
     } else {
-      if (made.error.message.includes('being terminated')) return status
+      if (isNamespaceTerminating(made.error)) return status
       this.#recorder.event(cronJob, 'Warning', 'FailedCreate', `Error creating job: ${made.error.message}`)
       return undefined
     }
-    return { ...status, active: [...active, referenceOf(job)], lastScheduleTime: formatTime(startMs) }
+    return { ...status, active: [...(status.active ?? []), referenceOf(job)], lastScheduleTime: formatTime(startMs) }
   }
 
   *#delete(cronJob: CronJob, job: Job): Flow<boolean> {

@@ -2,7 +2,7 @@
 
 import { type CronJob, type Job, parseSchedule } from '../../kinds/index.js'
 import { controllerReference, formatTime, parseTime, zoneOffsetMinutes } from '../../object/index.js'
-import { createdMs } from '../pods/pod-state.js'
+import { compareText, createdMs } from '../pods/pod-state.js'
 import { nextRunMs } from './next-run.js'
 
 export interface CronPlan {
@@ -56,7 +56,10 @@ export function planCronJob(cronJob: CronJob, nowMs: number): CronPlan {
   return { ...next, startMs, notes }
 }
 
-/** The last run that is due, and about how many are. Long gaps are leapt over. */
+/**
+ * The last run that is due, and about how many are. As upstream, it is looked for only within the last two intervals, taking the first interval
+ * for all. So an uneven schedule makes up for no run that is long past.
+ */
 function mostRecent(
   after: (ms: number) => number | undefined,
   fromMs: number,
@@ -64,13 +67,12 @@ function mostRecent(
 ): { readonly startMs?: number; readonly missed: number } {
   const firstMs = after(fromMs)
   if (firstMs === undefined || firstMs > nowMs) return { missed: 0 }
-  const intervalMs = (after(firstMs) ?? nowMs) - firstMs
+  const intervalMs = (after(firstMs) ?? Number.POSITIVE_INFINITY) - firstMs
   const missed = Math.floor((nowMs - firstMs) / Math.max(1000, intervalMs)) + 1
-  let startMs = firstMs
-  // One interval less than fit: schedules need not be even.
-  const leapMs = firstMs + (missed - 2) * intervalMs
-  for (let ms = missed > 2 ? after(leapMs) : firstMs; ms !== undefined && ms <= nowMs; ms = after(ms)) startMs = ms
-  return { startMs, missed }
+  if (missed === 1) return { startMs: firstMs, missed }
+  let startMs: number | undefined
+  for (let ms = after(firstMs + (missed - 2) * intervalMs); ms !== undefined && ms <= nowMs; ms = after(ms)) startMs = ms
+  return startMs === undefined ? { missed } : { startMs, missed }
 }
 
 /** One name for each time: no Job is made twice. */
@@ -104,7 +106,9 @@ export function surplusJobs({ spec }: CronJob, jobs: readonly Job[]): readonly J
   const surplus = (type: string, limit = jobs.length): readonly Job[] => {
     const over = jobs.filter(({ status }) => status?.conditions?.some(one => one.type === type && one.status === 'True'))
     const startedMs = ({ status }: Job): number => parseTime(status?.startTime ?? '') ?? Number.POSITIVE_INFINITY
-    return over.sort((a, b) => startedMs(a) - startedMs(b) || 0).slice(0, Math.max(0, over.length - limit))
+    return over
+      .sort((a, b) => startedMs(a) - startedMs(b) || compareText(a.metadata.name, b.metadata.name))
+      .slice(0, Math.max(0, over.length - limit))
   }
   return [...surplus('Complete', spec.successfulJobsHistoryLimit), ...surplus('Failed', spec.failedJobsHistoryLimit)]
 }

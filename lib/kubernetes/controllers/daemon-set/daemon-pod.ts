@@ -76,7 +76,9 @@ const troubles: readonly (readonly [key: string, effect: string])[] = [
 function withDaemonTolerations(own: readonly Toleration[] = [], isOnHostNetwork: boolean): Toleration[] {
   const all = isOnHostNetwork ? [...troubles, ['network-unavailable', 'NoSchedule'] as const] : troubles
   const added = all.map(([key, effect]) => ({ key: `node.kubernetes.io/${key}`, operator: 'Exists', effect }))
-  const isReplaced = (one: Toleration): boolean =>
-    added.some(({ key, effect }) => one.key === key && one.effect === effect && (one.value ?? '') === '' && one.operator === 'Exists')
-  return [...own.filter(one => !isReplaced(one)), ...added]
+  const isSame = (one: Toleration, { key, effect }: Toleration): boolean =>
+    one.key === key && one.effect === effect && (one.value ?? '') === '' && one.operator === 'Exists'
+  // One that the template has keeps its place, and loses its time limit.
+  const replaced = own.map(one => added.find(other => isSame(one, other)) ?? one)
+  return [...replaced, ...added.filter(one => !replaced.includes(one))]
 }

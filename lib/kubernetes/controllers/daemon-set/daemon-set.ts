@@ -56,6 +56,7 @@ class DaemonSetController {
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels),
       queue: this.#queue
     })
+    this.#history.wake(this.#sets, this.#queue)
     const enqueue = (set: DaemonSet): void => this.#queue.add(objectKey(set.metadata))
     const enqueueAll = (): void => {
       for (const set of this.#sets.store.values()) enqueue(set)

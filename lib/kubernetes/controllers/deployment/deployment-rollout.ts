@@ -1,10 +1,11 @@
 // Rollout: one look at a deployment and its replica sets, and the next step. The flows around deployment-plan and -status.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Recorder, resources, type WorkQueue } from '../../client/index.js'
+import { isNamespaceTerminating, type Recorder, resources, type WorkQueue } from '../../client/index.js'
 import type { Deployment, DeploymentStatus, ReplicaSet } from '../../kinds/index.js'
 import { apiVersionOf, controllerReference, findCondition, isControlledBy, objectKey, semanticEqual } from '../../object/index.js'
 import type { ControllerScope, Reconciled } from '../controller.js'
+import { planClaim } from '../pods/claim.js'
 import { byCreation } from '../pods/pod-state.js'
 import { hashLabel, sameTemplate, templateHash } from '../pods/template-hash.js'
 import {
@@ -39,6 +40,8 @@ import {
 /** A write that failed: the look is given up, and the deployment looked at again. */
 class GivenUp extends Error {}
 
+const nameMax = 253
+
 const progressingReason = { created: 'NewReplicaSetCreated', found: 'FoundNewReplicaSet', failed: 'ReplicaSetCreateError' } as const
 
 export class Rollout {
@@ -72,6 +75,7 @@ export class Rollout {
 
   *syncStatusOnly(): Flow<Reconciled> {
     try {
+      yield* this.#revise(false)
       yield* this.#syncCounts()
       return 'done'
     } catch (error) {
@@ -102,7 +106,7 @@ export class Rollout {
     yield* this.#revise(false)
     const down = this.#old().filter(isActive)
     for (const replicaSet of down) yield* this.#scale({ replicaSet, replicas: 0 })
-    if (down.length === 0 && podsGone(this.#old())) {
+    if (down.length === 0 && this.#old().every(({ status }) => (status?.replicas ?? 0) === 0) && podsGone(this.#old())) {
       const newest = this.#newest() ?? (yield* this.#revise(true))
       if (newest === undefined) return
       yield* this.#scale({ replicaSet: newest, replicas: this.#deployment.spec.replicas ?? 1 })
@@ -157,7 +161,7 @@ export class Rollout {
       if (size > 0) this.#event('ScalingReplicaSet', `Scaled up replica set ${name} from 0 to ${size}`)
     } else if (result.error.reason === 'AlreadyExists') newest = yield* this.#collided(name)
     else {
-      if (result.error.message.includes('being terminated')) return undefined
+      if (isNamespaceTerminating(result.error)) return undefined
       const message = `Failed to create new replica set "${name}": ${result.error.message}`
       this.#recorder.event(this.#deployment, 'Warning', progressingReason.failed, message)
       if (hasProgressDeadline(this.#deployment)) {
@@ -181,7 +185,7 @@ export class Rollout {
       apiVersion: apiVersionOf(resources.replicaSets),
       kind: 'ReplicaSet',
       metadata: {
-        name: `${deployment.metadata.name}-${hash}`,
+        name: `${deployment.metadata.name?.slice(0, nameMax - hash.length - 1)}-${hash}`,
         namespace: deployment.metadata.namespace ?? '',
         labels,
         annotations: newReplicaSetAnnotations(deployment, {}, revision, false),
@@ -196,12 +200,13 @@ export class Rollout {
     }
   }
 
-  /** There is one of that name. Ours, made before we knew: then it is the one. Otherwise the hash must change. */
+  /** There is one of that name. Ours, made before we knew: then it is the one. An orphan is adopted at the next look. Otherwise the hash must change. */
   *#collided(name: string): Flow<ReplicaSet> {
     const found = yield* this.#scope.client.get(resources.replicaSets, { namespace: this.#deployment.metadata.namespace, name })
     if (!found.ok) throw new GivenUp()
     const { template } = this.#deployment.spec
     if (isControlledBy(found.value, this.#deployment) && sameTemplate(found.value.spec.template, template)) return found.value
+    if (planClaim(this.#deployment, [found.value]).adopt.length > 0) throw new GivenUp()
     yield* this.#setStatus({ collisionCount: (this.#deployment.status?.collisionCount ?? 0) + 1 })
     throw new GivenUp()
   }

@@ -59,7 +59,15 @@ class DisruptionController {
       }
       if (staleAtMs(pod) !== undefined) this.#stale.add(objectKey(pod.metadata))
     }
-    this.#pods.addHandler({ add: podChanged, update: (_, pod) => podChanged(pod), delete: podChanged })
+    this.#pods.addHandler({
+      add: podChanged,
+      update: (old, pod) => {
+        // A pod that is selected no more counts no more.
+        if (!semanticEqual(old.metadata.labels, pod.metadata.labels)) this.#budgetsOf(old).forEach(enqueue)
+        podChanged(pod)
+      },
+      delete: podChanged
+    })
   }
 
   #budgetsOf(pod: Pod): readonly PodDisruptionBudget[] {
@@ -93,7 +101,13 @@ class DisruptionController {
   /** Whatever is not known might be missed: no eviction is granted. */
   #forbid(budget: PodDisruptionBudget, message: string): Flow<boolean> {
     const status = budget.status ?? { currentHealthy: 0, desiredHealthy: 0, expectedPods: 0, disruptionsAllowed: 0 }
-    const failed = { type: 'DisruptionAllowed', status: 'False', reason: 'SyncFailed', message }
+    const failed = {
+      type: 'DisruptionAllowed',
+      status: 'False',
+      reason: 'SyncFailed',
+      message,
+      ...observed(budget.status?.observedGeneration)
+    }
     const conditions = [...setCondition(status.conditions, failed, this.#scope.ctx.clusterMs)]
     return this.#store(budget, { ...status, disruptionsAllowed: 0, conditions })
   }
@@ -162,9 +176,17 @@ class DisruptionController {
       this.#stale.addAfter(key, atMs - ctx.clusterMs, 'cluster')
       return 'done'
     }
-    const conditions = [...setCondition(pod.status?.conditions, { type: 'DisruptionTarget', status: 'False' }, ctx.clusterMs)]
+    const conditions = [
+      ...setCondition(
+        pod.status?.conditions,
+        { type: 'DisruptionTarget', status: 'False', ...observed(pod.metadata.generation) },
+        ctx.clusterMs
+      )
+    ]
     return doneIf(yield* client.updateStatus(resources.pods, { ...pod, status: { ...pod.status, conditions } }))
   }
 }
+
+const observed = (observedGeneration = 0): { observedGeneration?: number } => (observedGeneration === 0 ? {} : { observedGeneration })
 
 const selects = ({ spec }: PodDisruptionBudget, pod: Pod): boolean => matchesLabels(selectorOf(spec.selector), pod.metadata.labels)

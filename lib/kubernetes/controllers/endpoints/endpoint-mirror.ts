@@ -12,11 +12,12 @@ import { type AddressType, type DesiredGroup, managedByLabel, planSlices, servic
 import { endpointsManagedByLabel, endpointsManager } from './endpoint-subsets.js'
 import { isOfServer } from './own-services.js'
 import { bySliceService, removeSlices, type SliceTraits, serviceKeyOf, writeSlices } from './slice-writer.js'
+import { triggerTimeAnnotation } from './trigger-times.js'
 
 const mirrorManager = 'endpointslicemirroring-controller.k8s.io'
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror'
 const electionAnnotation = 'control-plane.alpha.kubernetes.io/leader'
-const notCopied = ['endpoints.kubernetes.io/last-change-trigger-time', 'kubectl.kubernetes.io/last-applied-configuration']
+const notCopied = [triggerTimeAnnotation, 'kubectl.kubernetes.io/last-applied-configuration']
 const endpointsPerSliceMax = 1000 // As --mirroring-max-endpoints-per-subset; what is more gets a slice of its own.
 
 const isMirrored = (endpoints: ApiObject): boolean => !isOfServer(endpoints) && isWished(endpoints)

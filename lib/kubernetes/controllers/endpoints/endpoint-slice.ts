@@ -4,7 +4,7 @@
 // deleted service go with it by their owner reference; its Endpoints are deleted here, as upstream does.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { indexers, resources } from '../../client/index.js'
+import { indexers, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { Endpoint, EndpointSlice, Endpoints, Pod, Service } from '../../kinds/index.js'
 import { controllerReference, isBeingDeleted, matchesLabels, objectKey, selectorOfMap, semanticEqual } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
@@ -23,6 +23,7 @@ import {
 import { endpointSubsets, endpointsManagedByLabel, endpointsManager, overCapacityAnnotation } from './endpoint-subsets.js'
 import { isOfServer } from './own-services.js'
 import { bySliceService, removeSlices, type SliceTraits, serviceKeyOf, writeSlices } from './slice-writer.js'
+import { TriggerTimes, withTriggerTime } from './trigger-times.js'
 import { wantsZoneHints, zoneShares, zonesOf } from './zone-hints.js'
 
 export const endpointSliceController: ControllerDefinition = {
@@ -47,11 +48,16 @@ class EndpointSliceController {
   readonly #sliceQueue
   readonly #endpointsQueue
   readonly #recorder
+  readonly #endpointsRecorder
+  readonly #sliceTimes = new TriggerTimes()
+  readonly #endpointsTimes = new TriggerTimes()
+  readonly #deleted = new Map<string, number>() // Services, with the revision of their deletion.
   #zones: ReadonlyMap<string, number> | undefined
 
   constructor(scope: ControllerScope) {
     this.#scope = scope
     this.#recorder = scope.recorder('endpoint-slice-controller')
+    this.#endpointsRecorder = scope.recorder('endpoint-controller')
     this.#sliceQueue = scope.loop({ reconcile: key => this.#reconcileSlices(key) })
     this.#endpointsQueue = scope.loop({ reconcile: key => this.#reconcileEndpoints(key) })
     this.#services = scope.informer({ resource: resources.services, indexers: { namespace: indexers.namespace } })
@@ -62,7 +68,7 @@ class EndpointSliceController {
     this.#services.addHandler({
       add: service => this.#enqueue(service),
       update: (_, service) => this.#enqueue(service),
-      delete: service => this.#enqueue(service)
+      delete: service => this.#serviceDeleted(service)
     })
     this.#pods.addHandler({
       add: pod => this.#podChanged(pod),
@@ -92,7 +98,7 @@ class EndpointSliceController {
         const key = objectKey(metadata)
         if (this.#services.store.get(key) === undefined) this.#endpointsQueue.add(key)
       },
-      // What was compared may have been the state before this controller's own last write: it is compared again when that is seen.
+      // A write whose answer was lost may show only now.
       update: (_, { metadata }) => this.#endpointsQueue.add(objectKey(metadata)),
       delete: ({ metadata }) => this.#endpointsQueue.add(objectKey(metadata))
     })
@@ -105,6 +111,14 @@ class EndpointSliceController {
     if (semanticEqual([...(shares ?? [])], [...(this.#zones ?? [])])) return
     this.#zones = shares
     for (const service of hinted) this.#enqueue(service)
+  }
+
+  #serviceDeleted(service: Service): void {
+    const key = objectKey(service.metadata)
+    this.#sliceTimes.forget(key)
+    this.#endpointsTimes.forget(key)
+    this.#deleted.set(key, Number(service.metadata.resourceVersion))
+    this.#enqueue(service)
   }
 
   #enqueue(service: Service): void {
@@ -126,7 +140,7 @@ class EndpointSliceController {
 
   #selected(service: Service): Pod[] | undefined {
     const { selector, type } = service.spec
-    if (type === 'ExternalName' || selector === undefined || Object.keys(selector).length === 0 || isBeingDeleted(service)) return undefined
+    if (type === 'ExternalName' || selector === undefined || Object.keys(selector).length === 0) return undefined
     return this.#pods.store.byIndex('namespace', service.metadata.namespace ?? '').filter(pod => this.#selects(service, pod))
   }
 
@@ -142,14 +156,16 @@ class EndpointSliceController {
     // Those of a service of that name that was before go with it: the garbage collector is about to delete them.
     const isUsable = ({ addressType, metadata }: EndpointSlice): boolean =>
       types.includes(addressType as AddressType) && metadata.ownerReferences?.some(({ uid }) => uid === service.metadata.uid) === true
-    const traits = this.#traitsOf(service)
+    const traits = { ...this.#traitsOf(service), triggerTime: this.#sliceTimes.next(service, pods) }
     const { client } = this.#scope
     const faults: string[] = []
     for (const type of types) {
       const slices = own.filter(slice => slice.addressType === type && isUsable(slice) && !isBeingDeleted(slice))
       const groups = desiredEndpoints(service, pods, name => this.#nodes.store.get(name), type)
       const plan = planSlices(this.#hinted(service, groups, slices, type), slices, this.#scope.options.endpointsPerSliceMax)
-      faults.push(...(yield* writeSlices(client, plan, slices, type, traits)))
+      // A new slice could be one that the garbage collector has just deleted.
+      const allowed = isBeingDeleted(service) ? { ...plan, create: [] } : plan
+      faults.push(...(yield* writeSlices(client, allowed, slices, type, traits)))
     }
     faults.push(
       ...(yield* removeSlices(
@@ -201,25 +217,30 @@ class EndpointSliceController {
     const { client } = this.#scope
     const service = this.#services.store.get(key)
     const known = this.#endpoints.store.get(key)
-    if (service === undefined) {
-      // Endpoints that somebody wrote by hand, without this controller's label, are theirs.
-      if (known?.metadata.labels?.[endpointsManagedByLabel] !== endpointsManager) return 'done'
+    if (known !== undefined && this.#isLeftOver(key, known)) {
       const result = yield* client.delete(resources.endpoints, known.metadata, { preconditions: { uid: known.metadata.uid ?? '' } })
       return doneIf(result, 'Conflict')
     }
-    const pods = this.#selected(service)
-    if (pods === undefined) return 'done'
-    const wanted = this.#endpointsOf(service, pods, known)
-    if (known !== undefined) {
-      const { metadata } = known
-      const same = semanticEqual(known.subsets, wanted.subsets) && semanticEqual(metadata.labels, wanted.metadata.labels)
-      if (same && semanticEqual(metadata.annotations, wanted.metadata.annotations)) return 'done'
-      const result = yield* client.update(resources.endpoints, wanted)
-      return result.ok ? 'done' : 'retry'
-    }
-    const result = yield* client.create(resources.endpoints, wanted)
-    if (result.ok || result.error.message.includes('being terminated')) return 'done'
+    this.#deleted.delete(key)
+    const pods = service === undefined ? undefined : this.#selected(service)
+    if (service === undefined || pods === undefined) return 'done'
+    const { metadata, ...rest } = this.#endpointsOf(service, pods, known)
+    const annotations = withTriggerTime(metadata.annotations, this.#endpointsTimes.next(service, pods))
+    const isSame = (part: 'labels' | 'annotations'): boolean => semanticEqual(known?.metadata[part], metadata[part])
+    if (known !== undefined && semanticEqual(known.subsets, rest.subsets) && isSame('labels') && isSame('annotations')) return 'done'
+    const wanted = { ...rest, metadata: { ...metadata, annotations } }
+    const result = yield* known === undefined ? client.create(resources.endpoints, wanted) : client.update(resources.endpoints, wanted)
+    if (result.ok || isNamespaceTerminating(result.error)) return 'done'
+    const [reason, what] =
+      known === undefined ? ['FailedToCreateEndpoint', 'create endpoint for service'] : ['FailedToUpdateEndpoint', 'update endpoint']
+    this.#endpointsRecorder.event(wanted, 'Warning', reason, `Failed to ${what} ${key}: ${result.error.message}`)
     return 'retry'
+  }
+
+  /** Endpoints that somebody wrote by hand go with their service, but may come before it. */
+  #isLeftOver(key: string, { metadata }: Endpoints): boolean {
+    if (Number(metadata.resourceVersion) < (this.#deleted.get(key) ?? 0)) return true
+    return this.#services.store.get(key) === undefined && metadata.labels?.[endpointsManagedByLabel] === endpointsManager
   }
 
   #endpointsOf(service: Service, pods: readonly Pod[], known: Endpoints | undefined): Endpoints {

@@ -4,7 +4,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiClient, isNamespaceTerminating, resources } from '../../client/index.js'
 import type { EndpointSlice } from '../../kinds/index.js'
 import { type OwnerReference, semanticEqual } from '../../object/index.js'
-import { type AddressType, type SlicePlan, serviceNameLabel } from './endpoint-plan.js'
+import { type AddressType, type DesiredGroup, type SlicePlan, serviceNameLabel } from './endpoint-plan.js'
+import { withTriggerTime } from './trigger-times.js'
 
 /** What all slices of one service have in common. */
 export interface SliceTraits {
@@ -14,6 +15,8 @@ export interface SliceTraits {
   /** Left as they are if undefined. */
   readonly annotations?: Readonly<Record<string, string>>
   readonly owner: OwnerReference
+  /** Noted on the slices that are written, and no reason to write one. */
+  readonly triggerTime?: string | undefined
 }
 
 /** The key of its service. */
@@ -29,27 +32,41 @@ export function* writeSlices(
   addressType: AddressType,
   traits: SliceTraits
 ): Flow<string[]> {
-  const { namespace, service, labels, annotations, owner } = traits
+  const { namespace, service, labels, annotations, owner, triggerTime } = traits
   const updates = new Map(plan.update.map(slice => [slice.metadata.name, slice]))
   for (const slice of existing) {
     const { name, labels: old, annotations: oldAnnotations } = slice.metadata
     const isRight = semanticEqual(old, labels) && (annotations === undefined || semanticEqual(oldAnnotations, annotations))
     if (!isRight && !plan.remove.includes(slice) && !updates.has(name)) updates.set(name, slice)
   }
-  const common = { labels: { ...labels }, ...(annotations === undefined ? {} : { annotations: { ...annotations } }) }
+  const common = (own?: Readonly<Record<string, string>>) => ({
+    labels: { ...labels },
+    annotations: withTriggerTime(annotations ?? own, triggerTime)
+  })
   const faults: string[] = []
   for (const { ports, endpoints } of plan.create) {
-    const metadata = { ...common, generateName: `${service}-`, namespace, ownerReferences: [owner] }
-    const result = yield* client.create(resources.endpointSlices, { metadata, addressType, endpoints: [...endpoints], ports: [...ports] })
+    const metadata = { ...common(), generateName: `${service}-`, namespace, ownerReferences: [owner] }
+    const result = yield* client.create(resources.endpointSlices, { metadata, addressType, ...listsOf({ endpoints, ports }) })
     if (result.ok || isNamespaceTerminating(result.error)) continue
     faults.push(`failed to create EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
-  for (const [name, slice] of updates) {
-    const result = yield* client.update(resources.endpointSlices, { ...slice, metadata: { ...slice.metadata, ...common } })
+  for (const [name, { endpoints = [], ports = [], ...slice }] of updates) {
+    const result = yield* client.update(resources.endpointSlices, {
+      ...slice,
+      ...listsOf({ endpoints, ports }),
+      metadata: { ...slice.metadata, ...common(slice.metadata.annotations) }
+    })
     if (!result.ok) faults.push(`failed to update ${name} EndpointSlice for Service ${namespace}/${service}: ${result.error.message}`)
   }
   return [...faults, ...(yield* removeSlices(client, plan.remove))]
 }
+
+/** Upstream's empty lists arrive as none, by protobuf. */
+const listsOf = ({ endpoints, ports }: DesiredGroup) =>
+  ({
+    ...(endpoints.length === 0 ? {} : { endpoints: [...endpoints] }),
+    ...(ports.length === 0 ? {} : { ports: [...ports] })
+  }) as Pick<EndpointSlice, 'endpoints' | 'ports'>
 
 export function* removeSlices(client: ApiClient, slices: readonly EndpointSlice[]): Flow<string[]> {
   const faults: string[] = []

@@ -3,7 +3,7 @@
 
 import type { ContainerStatus, Pod } from '../../kinds/index.js'
 import { findCondition, parseTime } from '../../object/index.js'
-import { createdMs } from '../pods/pod-state.js'
+import { createdMs, sidecarStatuses } from '../pods/pod-state.js'
 
 export interface FailureRecord {
   readonly failures: number // Since the last success.
@@ -34,9 +34,8 @@ export function remainingMs(record: FailureRecord | undefined, nowMs: number): n
 
 /** When its last container ended; of a pod without that news, when it stopped being ready or was to be gone. */
 export function finishedMs(pod: Pod): number {
-  const sidecars = new Set((pod.spec.initContainers ?? []).filter(one => one.restartPolicy === 'Always').map(({ name }) => name))
-  const { containerStatuses = [], initContainerStatuses = [], conditions } = pod.status ?? {}
-  const ended = [...containerStatuses, ...initContainerStatuses.filter(({ name }) => sidecars.has(name))].map(endedMs)
+  const { containerStatuses = [], conditions } = pod.status ?? {}
+  const ended = [...containerStatuses, ...sidecarStatuses(pod)].map(endedMs)
   if (ended.length > 0 && !ended.includes(undefined)) return Math.max(...(ended as number[]))
   const ready = findCondition(conditions, 'Ready')
   const unreadyMs = ready?.status === 'False' ? parseTime(ready.lastTransitionTime ?? '') : undefined

@@ -2,7 +2,7 @@
 
 import type { Job, Pod } from '../../kinds/index.js'
 import { type Condition, findCondition, formatTime, parseTime } from '../../object/index.js'
-import { deletionOrder } from '../pods/pod-state.js'
+import { plainDeletionOrder } from '../pods/pod-state.js'
 import { indexCount, missingIndexes, unite } from './index-set.js'
 import { type FailureRecord, finishedMs, remainingMs } from './job-back-off.js'
 import { failuresOf, hasFailed, indexOf, isSuspended, type JobLook, podIndexes, replacesOnlyFailed } from './job-look.js'
@@ -82,7 +82,7 @@ const burstPods = 500 // As upstream: pods created or deleted in one go.
 export function planPods(look: JobLook, record: FailureRecord | undefined, nowMs: number): PodsPlan {
   const { job, active, terminating } = look
   const wanted = isSuspended(job) ? 0 : wantedActive(look)
-  const remove = surplusPods(look, active.length - wanted, nowMs).slice(0, isSuspended(job) ? undefined : burstPods)
+  const remove = surplusPods(look, active.length - wanted).slice(0, isSuspended(job) ? undefined : burstPods)
   if (remove.length > 0 || isSuspended(job)) return { remove, create: [] }
   const missing = Math.min(burstPods, wanted - active.length - (replacesOnlyFailed(job) ? terminating.length : 0))
   if (missing <= 0) return { remove, create: [] }
@@ -116,8 +116,8 @@ function planIndexes(look: JobLook, missing: number, nowMs: number): Omit<PodsPl
 }
 
 /** At least that many active pods that can go; of an indexed Job also those whose index is none, or another pod's. */
-function surplusPods({ job, active, indexes }: JobLook, atLeast: number, nowMs: number): readonly Pod[] {
-  const ranked = [...active].sort(deletionOrder(() => 0, nowMs))
+function surplusPods({ job, active, indexes }: JobLook, atLeast: number): readonly Pod[] {
+  const ranked = [...active].sort(plainDeletionOrder)
   if (indexes === undefined) return ranked.slice(0, Math.max(0, atLeast))
   const kept = new Map<number, Pod>()
   // The last in the order of deletion is the one to keep.

@@ -33,6 +33,7 @@ export const jobController: ControllerDefinition = {
   start: scope => new JobController(scope)
 }
 
+const retryLimits = { backOffBaseMs: 1_000, backOffMaxMs: 60_000 } // As upstream.
 const ownName = 'kubernetes.io/job-controller'
 
 /** What was done with pods in one look; counts that the informer shows later. */
@@ -59,7 +60,7 @@ class JobController {
     this.#scope = scope
     this.#recorder = scope.recorder('job-controller')
     this.#control = new PodControl(scope, this.#recorder)
-    this.#queue = scope.loop({ reconcile: key => this.#reconcile(key) })
+    this.#queue = scope.loop({ ...retryLimits, reconcile: key => this.#reconcile(key) })
     this.#orphans = scope.loop({ reconcile: key => this.#letGo(key) })
     this.#jobs = scope.informer({ resource: resources.jobs, indexers: { namespace: indexers.namespace } })
     this.#pods = new OwnedPods<Job>(scope, {
@@ -195,7 +196,7 @@ class JobController {
     if ((known?.status === 'True') === suspended) return {}
     const [reason, message] = suspended ? ['JobSuspended', 'Job suspended'] : ['JobResumed', 'Job resumed']
     const condition = { ...jobCondition('Suspended', reason, message, ctx.clusterMs), status: suspended ? 'True' : 'False' }
-    const next = { conditions: [...conditions.filter(one => one !== known), condition] }
+    const next = { conditions: known === undefined ? [...conditions, condition] : conditions.map(one => (one === known ? condition : one)) }
     return suspended ? next : { ...next, startTime: formatTime(ctx.clusterMs) }
   }
 

@@ -12,22 +12,22 @@ export interface ClaimPlan<T> {
   readonly release: readonly T[]
 }
 
-/** `objects` are of the owner's namespace. */
+/** `objects` are of the owner's namespace. `isMember`: what an object must be beside being selected. */
 export function planClaim<T extends ApiObject>(
   owner: ApiObject & { readonly spec: { readonly selector: LabelSelector } },
   objects: Iterable<T>,
-  adoptable: (object: T) => boolean = () => true
+  isMember: (object: T) => boolean = () => true
 ): ClaimPlan<T> {
   const selector = selectorOf(owner.spec.selector)
   const plan = { keep: [] as T[], adopt: [] as T[], release: [] as T[] }
   for (const object of objects) {
     const controller = controllerOf(object)
-    const matches = matchesLabels(selector, object.metadata.labels)
+    const matches = matchesLabels(selector, object.metadata.labels) && isMember(object)
     if (controller !== undefined) {
       if (controller.uid !== owner.metadata.uid) continue
       if (matches) plan.keep.push(object)
       else if (!isBeingDeleted(owner)) plan.release.push(object)
-    } else if (matches && !isBeingDeleted(owner) && !isBeingDeleted(object) && adoptable(object)) plan.adopt.push(object)
+    } else if (matches && !isBeingDeleted(owner) && !isBeingDeleted(object)) plan.adopt.push(object)
   }
   return plan
 }

@@ -27,7 +27,8 @@ export function* disrupt(
 export const fail = (scope: ControllerScope, pod: Pod): Flow<boolean> => patchStatus(scope, pod, { phase: 'Failed' })
 
 function* patchStatus(scope: ControllerScope, pod: Pod, status: Partial<PodStatus>): Flow<boolean> {
-  const patch = { metadata: { uid: pod.metadata.uid }, status }
+  const { uid, generation } = pod.metadata
+  const patch = { metadata: { uid }, status: status.phase === undefined ? status : { ...status, observedGeneration: generation } }
   const result = yield* scope.client.patch(resources.pods, pod.metadata, patch, { type: 'strategic', subresource: 'status' })
   return result.ok || result.error.reason === 'NotFound'
 }

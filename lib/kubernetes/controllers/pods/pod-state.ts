@@ -1,6 +1,6 @@
 // Pod state: what a pod's status means to its controllers, and which of several pods is missed least.
 
-import type { Pod } from '../../kinds/index.js'
+import type { ContainerStatus, Pod } from '../../kinds/index.js'
 import { type ApiObject, findCondition, isBeingDeleted, parseTime } from '../../object/index.js'
 
 export const isPodReady = (pod: Pod): boolean => findCondition(pod.status?.conditions, 'Ready')?.status === 'True'
@@ -52,27 +52,37 @@ const phaseRank: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Ru
  */
 export function deletionOrder(rankOf: (pod: Pod) => number, nowMs: number): (a: Pod, b: Pod) => number {
   return (a, b) => {
-    const assigned = Number(isAssigned(a)) - Number(isAssigned(b))
-    if (assigned !== 0) return assigned
-    const phase = (phaseRank[a.status?.phase ?? ''] ?? 0) - (phaseRank[b.status?.phase ?? ''] ?? 0)
-    if (phase !== 0) return phase
-    const ready = Number(isPodReady(a)) - Number(isPodReady(b))
-    if (ready !== 0) return ready
-    const cost = costOf(a) - costOf(b)
-    if (cost !== 0) return cost
-    const rank = rankOf(b) - rankOf(a)
-    if (rank !== 0) return rank
+    const first = byProgress(a, b) || costOf(a) - costOf(b) || rankOf(b) - rankOf(a)
+    if (first !== 0) return first
     if (isPodReady(a)) {
       const since = newerFirst(readySinceMs(a), readySinceMs(b), nowMs)
       if (since !== undefined) return since !== 0 ? since : compareText(a.metadata.uid, b.metadata.uid)
     }
-    const restarts = restartsOf(b) - restartsOf(a)
-    if (restarts !== 0) return restarts
-    const age = newerFirst(createdMs(a), createdMs(b), nowMs)
-    if (age !== undefined && age !== 0) return age
-    return compareText(a.metadata.uid, b.metadata.uid)
+    return byRestarts(a, b) || newerFirst(createdMs(a), createdMs(b), nowMs) || compareText(a.metadata.uid, b.metadata.uid)
   }
 }
+
+/** The order in which Jobs delete pods (upstream's ActivePods): the same without costs and ranks, and with exact times. */
+export const plainDeletionOrder = (a: Pod, b: Pod): number =>
+  byProgress(a, b) ||
+  (isPodReady(a) ? readySinceMs(b) - readySinceMs(a) : 0) ||
+  byRestarts(a, b) ||
+  createdMs(b) - createdMs(a) ||
+  compareText(a.metadata.uid, b.metadata.uid)
+
+const byProgress = (a: Pod, b: Pod): number =>
+  Number(isAssigned(a)) - Number(isAssigned(b)) ||
+  (phaseRank[a.status?.phase ?? ''] ?? 0) - (phaseRank[b.status?.phase ?? ''] ?? 0) ||
+  Number(isPodReady(a)) - Number(isPodReady(b))
+
+const byRestarts = (a: Pod, b: Pod): number =>
+  mostRestarts(b.status?.containerStatuses) - mostRestarts(a.status?.containerStatuses) ||
+  mostRestarts(sidecarStatuses(b)) - mostRestarts(sidecarStatuses(a))
+
+export const sidecarStatuses = ({ spec, status }: Pod): ContainerStatus[] =>
+  (status?.initContainerStatuses ?? []).filter(({ name }) =>
+    spec.initContainers?.some(one => one.name === name && one.restartPolicy === 'Always')
+  )
 
 const isAssigned = (pod: Pod): boolean => (pod.spec.nodeName ?? '') !== ''
 
@@ -83,7 +93,7 @@ function costOf(pod: Pod): number {
 
 const readySinceMs = (pod: Pod): number => parseTime(findCondition(pod.status?.conditions, 'Ready')?.lastTransitionTime ?? '') ?? 0
 
-const restartsOf = (pod: Pod): number => Math.max(0, ...(pod.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount))
+const mostRestarts = (statuses: readonly ContainerStatus[] = []): number => Math.max(0, ...statuses.map(({ restartCount }) => restartCount))
 
 /** Undefined: the times are equal and the next criterion decides. 0: of the same order of magnitude. */
 function newerFirst(aMs: number, bMs: number, nowMs: number): number | undefined {

@@ -4,9 +4,20 @@
 // Guarantee: a template has one revision, and the newest template has the highest number (upstream's pkg/controller/history).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Informer, indexers, type Resource, resources } from '../../client/index.js'
+import { type Informer, indexers, type Resource, resources, type WorkQueue } from '../../client/index.js'
 import type { ControllerRevision, PodTemplateSpec } from '../../kinds/index.js'
-import { type ApiObject, controllerReference, isControlledBy, type LabelSelector, semanticEqual } from '../../object/index.js'
+import {
+  type ApiObject,
+  apiVersionOf,
+  controllerOf,
+  controllerReference,
+  isBeingDeleted,
+  type LabelSelector,
+  matchesLabels,
+  objectKey,
+  selectorOf,
+  semanticEqual
+} from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 import { claim, planClaim } from './claim.js'
 import { byCreation } from './pod-state.js'
@@ -39,6 +50,22 @@ export class RevisionHistory<T extends Revised> {
     this.informer = scope.informer({ resource: resources.controllerRevisions, indexers: { namespace: indexers.namespace } })
   }
 
+  /** An owner is queued when one of its revisions changes or goes, or an orphan that it selects comes. `owners` is indexed by namespace. */
+  wake(owners: Informer<T>, queue: WorkQueue): void {
+    const changed = (revision: ControllerRevision): void => {
+      const { namespace = '', labels } = revision.metadata
+      // Also who only selects it: a set may use the revision of its namesake until the garbage collector deletes that.
+      for (const { metadata, spec } of owners.store.byIndex('namespace', namespace)) {
+        if (controllerOf(revision)?.uid === metadata.uid || matchesLabels(selectorOf(spec.selector), labels)) queue.add(objectKey(metadata))
+      }
+    }
+    this.informer.addHandler({
+      add: revision => (controllerOf(revision) === undefined ? changed(revision) : undefined),
+      update: (_, revision) => changed(revision),
+      delete: changed
+    })
+  }
+
   /** The owner's, the oldest first. Undefined: try again. */
   *of(owner: T): Flow<readonly ControllerRevision[] | undefined> {
     const inNamespace = this.informer.store.byIndex('namespace', owner.metadata.namespace ?? '')
@@ -50,6 +77,8 @@ export class RevisionHistory<T extends Revised> {
   *current(owner: T, revisions: readonly ControllerRevision[]): Flow<Revision | undefined> {
     const collisionCount = owner.status?.collisionCount
     const { same, number } = planRevision(owner.spec.template, revisions)
+    // Its revisions may be orphans by now, for the next of its name to adopt with its pods. Nothing is written.
+    if (isBeingDeleted(owner)) return { revision: same ?? this.#compose(owner, number, collisionCount), collisionCount }
     if (same === undefined) return yield* this.#create(owner, number, collisionCount)
     if (same.revision === number) return { revision: same, collisionCount }
     const updated = yield* this.#scope.client.update(resources.controllerRevisions, { ...same, revision: number })
@@ -64,34 +93,41 @@ export class RevisionHistory<T extends Revised> {
     return true
   }
 
-  *#create(owner: T, revision: number, collisions: number | undefined): Flow<Revision | undefined> {
-    const { metadata, spec } = owner
+  *#create(owner: T, number: number, collisions: number | undefined): Flow<Revision | undefined> {
     const { client } = this.#scope
     let collisionCount = collisions
     for (let tries = 0; tries < collisionsMax; tries++) {
-      // A status that says 0 names the same revision as one that is not there yet: the informer may not show what was made before it.
-      const hash = templateHash(spec.template, collisionCount === 0 ? undefined : collisionCount)
-      const name = `${(metadata.name ?? '').slice(0, nameMax)}-${hash}`
-      const made = yield* client.create(resources.controllerRevisions, {
-        metadata: {
-          name,
-          namespace: metadata.namespace ?? '',
-          labels: { ...spec.template.metadata?.labels, [this.#hashLabel]: hash },
-          ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
-          ownerReferences: [controllerReference(owner)]
-        },
-        // Clients compare it byte by byte with what Go makes of the template.
-        data: sorted({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
-        revision
-      })
+      const wanted = this.#compose(owner, number, collisionCount)
+      const made = yield* client.create(resources.controllerRevisions, wanted)
       if (made.ok) return { revision: made.value, collisionCount }
       if (made.error.reason !== 'AlreadyExists') return undefined
-      const found = yield* client.get(resources.controllerRevisions, { namespace: metadata.namespace, name })
+      const found = yield* client.get(resources.controllerRevisions, wanted.metadata)
       if (!found.ok) return undefined
-      if (isControlledBy(found.value, owner) && isRevisionOf(found.value, spec.template)) return { revision: found.value, collisionCount }
+      // Whoever controls it: under another name, the pods that carry this one would be replaced.
+      if (isRevisionOf(found.value, owner.spec.template)) return { revision: found.value, collisionCount }
       collisionCount = (collisionCount ?? 0) + 1
     }
     return undefined
+  }
+
+  #compose(owner: T, revision: number, collisionCount: number | undefined): ControllerRevision {
+    const { metadata, spec } = owner
+    // A status that says 0 names the same revision as one that is not there yet.
+    const hash = templateHash(spec.template, collisionCount === 0 ? undefined : collisionCount)
+    return {
+      apiVersion: apiVersionOf(resources.controllerRevisions),
+      kind: resources.controllerRevisions.kind,
+      metadata: {
+        name: `${(metadata.name ?? '').slice(0, nameMax)}-${hash}`,
+        namespace: metadata.namespace ?? '',
+        labels: { ...spec.template.metadata?.labels, [this.#hashLabel]: hash },
+        ...(metadata.annotations === undefined ? {} : { annotations: metadata.annotations }),
+        ownerReferences: [controllerReference(owner)]
+      },
+      // Clients compare it byte by byte with what Go makes of the template.
+      data: sorted({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
+      revision
+    }
   }
 }
 
@@ -105,20 +141,20 @@ export function planRevision(
   return { same, number: same !== undefined && same === latest ? same.revision : (latest?.revision ?? 0) + 1 }
 }
 
-/** Those beyond the history limit that no pod is of, the oldest first. `old`: without the revisions in use, the oldest first. */
+/** Those beyond the history limit that no pod is of, the oldest first. `old`: all that count towards the limit, the oldest first. */
 export function surplusRevisions(
-  { spec }: Revised,
+  { spec: { revisionHistoryLimit: limit = -1 } }: Revised,
   old: readonly ControllerRevision[],
-  isLive: (revision: ControllerRevision) => boolean
+  isLive: (revision: ControllerRevision) => boolean = () => false
 ): readonly ControllerRevision[] {
-  const idle = old.filter(revision => !isLive(revision))
-  return idle.slice(0, Math.max(0, idle.length - (spec.revisionHistoryLimit ?? old.length)))
+  return limit < 0 ? [] : old.filter(revision => !isLive(revision)).slice(0, Math.max(0, old.length - limit))
 }
 
 export const isRevisionOf = (revision: ControllerRevision, template: PodTemplateSpec): boolean =>
   semanticEqual(templateOf(revision), template)
 
 export function templateOf({ data }: ControllerRevision): PodTemplateSpec {
-  const { $patch: _, ...template } = (data as unknown as { spec: { template: PodTemplateSpec & { $patch?: string } } }).spec.template
-  return template
+  // Anybody may make a revision that a set selects, with any data.
+  const { $patch: _, ...template } = (data as { spec?: { template?: { $patch?: string } } } | undefined)?.spec?.template ?? {}
+  return template as PodTemplateSpec
 }

@@ -8,7 +8,7 @@ import { type IntOrString, isBeingDeleted } from '../../object/index.js'
 import { scaled } from '../deployment/rollout-bounds.js'
 import type { NewPod } from '../pods/pod-control.js'
 import { isPodAvailable, isPodReady, isPodTerminal } from '../pods/pod-state.js'
-import { isInRange, ordinalOf, revisionOf, startOf, statefulPod } from './stateful-pod.js'
+import { conformed, isInRange, ordinalOf, revisionOf, startOf, statefulPod } from './stateful-pod.js'
 
 export interface StatefulView {
   readonly set: StatefulSet
@@ -22,46 +22,52 @@ export type Step =
   | { readonly do: 'create'; readonly pod: NewPod } // Its claims first.
   | { readonly do: 'delete'; readonly pod: Pod }
   | { readonly do: 'claim'; readonly pod: Pod } // It waits to run: perhaps a claim is missing.
+  | { readonly do: 'own'; readonly pod: Pod } // Its claims get the owners that the retention policy asks for.
+  | { readonly do: 'update'; readonly pod: Pod } // The same, and the pod gets its labels and volumes.
 
-/**
- * Steps may be taken at once, but no more may be planned before the informer shows what they did. `mayCreate`: whether the pod of that name may
- * come already; a claim of the one before may still go.
- */
-export function planSteps(view: StatefulView, mayCreate: (name: string) => boolean = () => true): readonly Step[] {
-  const { set } = view
-  if (isBeingDeleted(set)) return []
-  const steps: Step[] = []
-  const isOrdered = set.spec.podManagementPolicy !== 'Parallel'
-  const { replicas, condemned } = placesOf(view)
-  for (const [index, pod] of replicas.entries()) {
-    const blocks = planReplica(view, steps, pod, startOf(set) + index, mayCreate)
-    if (blocks && isOrdered) return steps
-  }
-  const isGone = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(view, pod)
-  const firstGone = replicas.some(isGone) ? undefined : condemned.findLast(isGone)
-  for (const pod of condemned) {
-    if (isBeingDeleted(pod)) {
-      if (isOrdered) return steps
-      continue
-    }
-    if (isOrdered && isUnavailable(view, pod) && pod !== firstGone) return steps
-    steps.push({ do: 'delete', pod })
-    if (isOrdered) return steps
-  }
-  return planUpdate(view, steps, replicas)
+/** What the plan needs to know of the claims of pods. */
+export interface ClaimFacts {
+  /** Whether the pod of that name has to wait: a claim of the one before still goes. */
+  isHeld(name: string): boolean
+  hasWrongOwners(pod: Pod): boolean
 }
 
+const noClaims: ClaimFacts = { isHeld: () => false, hasWrongOwners: () => false }
+
+/**
+ * The steps in their phases: pods that should be there, claims of pods that go, pods that go, the update. A phase begins only if no step before
+ * it failed: a set that cannot make or mend a pod takes no other away.
+ */
+export function planSteps(view: StatefulView, claims: ClaimFacts = noClaims): readonly (readonly Step[])[] {
+  const { set } = view
+  if (isBeingDeleted(set)) return []
+  const isOrdered = set.spec.podManagementPolicy !== 'Parallel'
+  const { replicas, condemned } = placesOf(view)
+  const keeping: Step[] = []
+  for (const [index, pod] of replicas.entries()) {
+    const blocks = planReplica(view, keeping, pod, startOf(set) + index, claims)
+    if (blocks && isOrdered) break
+  }
+  const isGone = (pod: Pod | undefined): boolean => pod === undefined || isUnavailable(view, pod)
+  const first = isOrdered ? keeping.map(step => [step]) : [keeping]
+  if (isOrdered && replicas.some(pod => isGone(pod) || (pod !== undefined && isPodTerminal(pod)))) return first
+  const owning = condemned.filter(pod => claims.hasWrongOwners(pod)).map((pod): Step => ({ do: 'own', pod }))
+  const [highest] = condemned
+  if (isOrdered && highest !== undefined) {
+    const waits = isBeingDeleted(highest) || (isGone(highest) && highest !== condemned.findLast(isGone))
+    return [...first, owning, waits ? [] : deletions([highest])]
+  }
+  const updated = planUpdate(view, replicas).filter(pod => !isPodTerminal(pod)) // Those are deleted in the first phase.
+  return [...first, owning, deletions(condemned.filter(pod => !isBeingDeleted(pod))), deletions(updated)]
+}
+
+const deletions = (pods: readonly Pod[]): Step[] => pods.map(pod => ({ do: 'delete', pod }))
+
 /** True: those after it have to wait. */
-function planReplica(
-  view: StatefulView,
-  steps: Step[],
-  pod: Pod | undefined,
-  ordinal: number,
-  mayCreate: (name: string) => boolean
-): boolean {
+function planReplica(view: StatefulView, steps: Step[], pod: Pod | undefined, ordinal: number, claims: ClaimFacts): boolean {
   if (pod === undefined) {
     const made = statefulPod(view.set, ordinal, revisionFor(view, ordinal))
-    if (mayCreate(made.metadata.name ?? '')) steps.push({ do: 'create', pod: made })
+    if (!claims.isHeld(made.metadata.name ?? '')) steps.push({ do: 'create', pod: made })
     return true
   }
   if (isPodTerminal(pod)) {
@@ -70,39 +76,39 @@ function planReplica(
     return true
   }
   if (pod.status?.phase === 'Pending') steps.push({ do: 'claim', pod })
-  return isUnavailable(view, pod)
+  const blocks = isUnavailable(view, pod)
+  const isSettled = !blocks || (view.set.spec.podManagementPolicy === 'Parallel' && !isBeingDeleted(pod))
+  if (conformed(pod, view.set) !== pod && isSettled) steps.push({ do: 'update', pod })
+  else if (claims.hasWrongOwners(pod)) steps.push({ do: isSettled && pod.status?.phase !== 'Pending' ? 'update' : 'own', pod })
+  return blocks
 }
 
-function planUpdate(view: StatefulView, steps: Step[], replicas: readonly (Pod | undefined)[]): readonly Step[] {
+/** The pods that go now, to come back with the new template. */
+function planUpdate(view: StatefulView, replicas: readonly (Pod | undefined)[]): readonly Pod[] {
   const { set, update } = view
-  if (set.spec.updateStrategy?.type === 'OnDelete') return steps
+  if (set.spec.updateStrategy?.type === 'OnDelete') return []
   const { partition: from = 0, maxUnavailable } = set.spec.updateStrategy?.rollingUpdate ?? {}
-  if (maxUnavailable !== undefined) return planWideUpdate(view, steps, replicas, from, maxUnavailable)
+  if (maxUnavailable !== undefined) return planWideUpdate(view, replicas, from, maxUnavailable)
   for (const pod of replicas.slice(from).reverse()) {
-    if (pod === undefined) return steps
-    if (revisionOf(pod) !== update.metadata.name && !isBeingDeleted(pod)) {
-      const isPlanned = steps.some(step => step.do === 'delete' && step.pod === pod)
-      return isPlanned ? steps : [...steps, { do: 'delete', pod }]
-    }
-    if (isUnavailable(view, pod)) return steps
+    if (pod === undefined) return []
+    if (revisionOf(pod) !== update.metadata.name && !isBeingDeleted(pod)) return [pod]
+    if (isUnavailable(view, pod)) return []
   }
-  return steps
+  return []
 }
 
 /** Several at a time, from the highest ordinal down, as long as no more are unavailable than may be. */
 function planWideUpdate(
   view: StatefulView,
-  steps: Step[],
   replicas: readonly (Pod | undefined)[],
   from: number,
   maxUnavailable: IntOrString
-): readonly Step[] {
+): readonly Pod[] {
   const gone = replicas.filter(pod => pod === undefined || isUnavailable(view, pod)).length
   const room = Math.max(0, Math.max(1, scaled(maxUnavailable, replicas.length, Math.floor)) - gone)
   const isOld = (pod: Pod | undefined): pod is Pod =>
     pod !== undefined && revisionOf(pod) !== view.update.metadata.name && !isBeingDeleted(pod)
-  const old = replicas.slice(from).reverse().filter(isOld)
-  return [...steps, ...old.slice(0, room).map((pod): Step => ({ do: 'delete', pod }))]
+  return replicas.slice(from).reverse().filter(isOld).slice(0, room)
 }
 
 /** Below the partition, and where an update has not come yet, a lost pod comes back as it was. */

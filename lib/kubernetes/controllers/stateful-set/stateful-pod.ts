@@ -27,10 +27,13 @@ export function isInRange(pod: Pod, set: StatefulSet): boolean {
 export function statefulPod(set: StatefulSet, ordinal: number, revision: ControllerRevision): NewPod {
   const { metadata, spec } = podOf(set, templateOf(revision))
   const name = `${set.metadata.name}-${ordinal}`
-  const { generateName: _, ...rest } = metadata
   const { serviceName = '' } = set.spec
   return {
-    metadata: { ...rest, name, labels: { ...metadata.labels, ...identity(name, ordinal), [revisionLabel]: revision.metadata.name ?? '' } },
+    metadata: {
+      ...metadata,
+      name,
+      labels: { ...metadata.labels, ...identity(name, ordinal), [revisionLabel]: revision.metadata.name ?? '' }
+    },
     spec: {
       ...spec,
       hostname: name,
@@ -69,12 +72,12 @@ export interface PodClaim {
 
 export const claimsOf = (set: StatefulSet, ordinal: number): readonly PodClaim[] =>
   (set.spec.volumeClaimTemplates ?? []).map(claim => {
-    const { name = '', labels, annotations } = claim.metadata
+    const { name = '', labels } = claim.metadata
     const metadata = {
+      ...claim.metadata,
       name: `${name}-${set.metadata.name}-${ordinal}`,
       namespace: set.metadata.namespace ?? '',
-      labels: { ...labels, ...set.spec.selector.matchLabels },
-      ...(annotations === undefined ? {} : { annotations })
+      labels: { ...labels, ...set.spec.selector.matchLabels }
     }
     const { status: _, ...rest } = claim
     return { template: name, claim: { ...rest, metadata } }

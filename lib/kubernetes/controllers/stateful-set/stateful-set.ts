@@ -1,21 +1,13 @@
 // StatefulSet controller: keeps pods that have a name, an order and volumes of their own. The flows around stateful-plan and stateful-pod.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { indexers, type Recorder, type Result, resources } from '../../client/index.js'
-import type { Pod, StatefulSet } from '../../kinds/index.js'
-import {
-  type ApiObject,
-  isBeingDeleted,
-  matchesLabels,
-  type OwnerReference,
-  objectKey,
-  selectorOf,
-  semanticEqual
-} from '../../object/index.js'
+import { indexers, isConflict, isNamespaceTerminating, type Recorder, type Result, resources } from '../../client/index.js'
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../kinds/index.js'
+import { isBeingDeleted, matchesLabels, objectKey, selectorOf, semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
 import { claim, planClaim } from '../pods/claim.js'
 import { OwnedPods } from '../pods/owned-pods.js'
-import type { NewPod } from '../pods/pod-control.js'
+import { type NewPod, slowStart } from '../pods/pod-control.js'
 import { nextAvailableMs } from '../pods/pod-state.js'
 import { RevisionHistory, surplusRevisions } from '../pods/revisions.js'
 import { aggregate, conflictOf, type Deed, tell } from './stateful-events.js'
@@ -51,35 +43,46 @@ class StatefulSetController {
       selects: ({ spec }, pod) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels),
       queue: this.#queue
     })
+    this.#history.wake(this.#sets, this.#queue)
     const enqueue = (set: StatefulSet): void => this.#queue.add(objectKey(set.metadata))
     this.#sets.addHandler({ add: enqueue, update: (_, set) => enqueue(set), delete: enqueue })
-    // A new pod may have waited for it to go.
     this.#claims.addHandler({
-      delete: ({ metadata }) => {
-        const sets = this.#sets.store.byIndex('namespace', metadata.namespace ?? '')
-        for (const set of sets) if ((set.spec.volumeClaimTemplates ?? []).length > 0) enqueue(set)
-      }
+      // Its owners are given once the pod is there.
+      add: claim => this.#claimChanged(claim),
+      // A new pod may have waited for it to go.
+      delete: claim => this.#claimChanged(claim)
     })
+  }
+
+  #claimChanged({ metadata }: PersistentVolumeClaim): void {
+    for (const set of this.#sets.store.byIndex('namespace', metadata.namespace ?? '')) {
+      const isMeant = (set.spec.volumeClaimTemplates ?? []).some(one =>
+        metadata.name?.startsWith(`${one.metadata.name}-${set.metadata.name}-`)
+      )
+      if (isMeant) this.#queue.add(objectKey(set.metadata))
+    }
   }
 
   *#reconcile(key: string): Flow<Reconciled> {
     const set = this.#sets.store.get(key)
     if (set === undefined) return 'done'
     const plan = planClaim(set, this.#pods.inNamespaceOf(set), pod => ordinalOf(pod, set) !== undefined)
-    const owned = yield* claim(this.#scope, set, resources.statefulSets, resources.pods, plan)
+    const pods = yield* claim(this.#scope, set, resources.statefulSets, resources.pods, plan)
     const revisions = yield* this.#history.of(set)
-    if (owned === undefined || revisions === undefined) return 'retry'
+    if (pods === undefined || revisions === undefined) return 'retry'
     const newest = yield* this.#history.current(set, revisions)
     if (newest === undefined) return 'retry'
     const update = newest.revision
     const current = revisions.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update
-    const pods = owned.filter(pod => ordinalOf(pod, set) !== undefined)
     const view: StatefulView = { set, pods, current, update, nowMs: this.#scope.ctx.clusterMs }
-    const isDone = yield* this.#manage(view)
-    if (!(yield* this.#updateStatus(view, newest.collisionCount)) || !isDone) return 'retry'
+    const isManaged = yield* this.#manage(view)
+    const isTold = yield* this.#updateStatus(view, newest.collisionCount)
     const used = new Set([current.metadata.name, update.metadata.name, ...pods.map(revisionOf)])
-    const surplus = surplusRevisions(set, revisions, ({ metadata }) => used.has(metadata.name))
-    return (yield* this.#history.remove(surplus)) ? 'done' : 'retry'
+    const surplus = surplusRevisions(
+      set,
+      revisions.filter(({ metadata }) => !used.has(metadata.name))
+    )
+    return (yield* this.#history.remove(surplus)) && isManaged && isTold ? 'done' : 'retry'
   }
 
   *#updateStatus(view: StatefulView, collisionCount: number | undefined): Flow<boolean> {
@@ -87,7 +90,9 @@ class StatefulSetController {
     const dueMs = nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs)
     if (dueMs !== undefined) this.#queue.addAfter(objectKey(set.metadata), dueMs - nowMs, 'cluster')
     const status = statefulStatus(view, collisionCount)
-    if (semanticEqual(status, set.status)) return true
+    // Conditions are written by others. As upstream, they are dropped only when something else changes.
+    const { conditions: _, ...known } = set.status ?? {}
+    if (semanticEqual(status, known)) return true
     const result = yield* this.#scope.client.updateStatus(resources.statefulSets, { ...set, status })
     return result.ok || result.error.reason === 'NotFound'
   }
@@ -96,12 +101,19 @@ class StatefulSetController {
 
   /** False: something failed. */
   *#manage(view: StatefulView): Flow<boolean> {
-    const { set, pods } = view
-    if (isBeingDeleted(set)) return true
-    const conforming = yield* this.#scope.all(pods.map(pod => this.#conform(set, pod)))
-    const steps = planSteps(view, name => !this.#isHeld(set, name))
-    const done = yield* this.#scope.all(steps.map(step => this.#take(set, step)))
-    return [...conforming, ...done].every(Boolean)
+    const { set } = view
+    const phases = planSteps(view, {
+      isHeld: name => this.#claimsOf(set, name).some(({ known }) => known !== undefined && isStaleClaim(known, set, name)),
+      hasWrongOwners: pod => this.#misowned(set, pod).length > 0
+    })
+    for (const phase of phases) {
+      const left = [...phase]
+      for (const size of slowStart(left.length)) {
+        const done = yield* this.#scope.all(left.splice(0, size).map(step => this.#take(set, step)))
+        if (!done.every(Boolean)) return false
+      }
+    }
+    return true
   }
 
   #take(set: StatefulSet, step: Step): Flow<boolean> {
@@ -112,6 +124,10 @@ class StatefulSetController {
         return this.#delete(set, step.pod)
       case 'claim':
         return this.#complete(set, step.pod.metadata.name ?? '')
+      case 'own':
+        return this.#own(set, step.pod)
+      case 'update':
+        return this.#update(set, step.pod)
     }
   }
 
@@ -126,7 +142,7 @@ class StatefulSetController {
     // It is there already, and the informer will say so.
     if (!result.ok && result.error.reason === 'AlreadyExists') return false
     this.#tell(set, { verb: 'create', pod: name, fault: faultOf(result) })
-    return result.ok || result.error.message.includes('being terminated')
+    return result.ok || isNamespaceTerminating(result.error)
   }
 
   *#delete(set: StatefulSet, pod: Pod): Flow<boolean> {
@@ -149,8 +165,14 @@ class StatefulSetController {
     return claimsOf(set, ordinal).map(({ claim: wanted }) => ({ wanted, known: this.#claims.store.get(objectKey(wanted.metadata)) }))
   }
 
-  #isHeld(set: StatefulSet, podName: string): boolean {
-    return this.#claimsOf(set, podName).some(({ known }) => known !== undefined && isStaleClaim(known, set, podName))
+  /** The claims of that pod whose owners are wrong, as they should be. */
+  #misowned(set: StatefulSet, pod: Pod): PersistentVolumeClaim[] {
+    return this.#claimsOf(set, pod.metadata.name ?? '').flatMap(({ known }) => {
+      const owners = known === undefined ? undefined : claimOwners(known, set, pod)
+      return known === undefined || owners === undefined
+        ? []
+        : [{ ...known, metadata: { ...known.metadata, ownerReferences: [...owners] } }]
+    })
   }
 
   *#complete(set: StatefulSet, pod: string): Flow<boolean> {
@@ -175,20 +197,32 @@ class StatefulSetController {
     return aggregate(faults)
   }
 
-  /** Its labels and volumes, and whose its claims are. */
-  *#conform(set: StatefulSet, pod: Pod): Flow<boolean> {
-    for (const { known } of this.#claimsOf(set, pod.metadata.name ?? '')) {
-      const owners = known === undefined ? undefined : claimOwners(known, set, pod)
-      if (known === undefined || owners === undefined) continue
-      const metadata = { ...known.metadata, ownerReferences: owners as OwnerReference[] }
-      const result = yield* this.#scope.client.update(resources.persistentVolumeClaims, { ...known, metadata })
-      if (!result.ok && result.error.reason !== 'NotFound') return false
+  *#own(set: StatefulSet, pod: Pod): Flow<boolean> {
+    for (const wanted of this.#misowned(set, pod)) {
+      const result = yield* this.#scope.client.update(resources.persistentVolumeClaims, wanted)
+      if (result.ok || result.error.reason === 'NotFound') continue
+      // The binder writes new claims, too.
+      if (result.error.reason === 'Conflict') return false
+      const fault = `could not update claim ${wanted.metadata.name} for delete policy ownerRefs: ${result.error.message}`
+      this.#tell(set, { verb: 'update', pod: pod.metadata.name ?? '', fault })
+      return false
     }
-    const wanted: ApiObject = conformed(pod, set)
-    if (wanted === pod || isBeingDeleted(pod)) return true
-    const result = yield* this.#scope.client.update(resources.pods, wanted as Pod)
-    this.#tell(set, { verb: 'update', pod: pod.metadata.name ?? '', fault: faultOf(result) })
-    return result.ok
+    return true
+  }
+
+  /** The server refuses other volumes. The pod then stays as it is until somebody deletes it, and its new claims wait for the next. */
+  *#update(set: StatefulSet, pod: Pod): Flow<boolean> {
+    const name = pod.metadata.name ?? ''
+    const wanted = conformed(pod, set)
+    let fault = wanted.spec === pod.spec ? undefined : yield* this.#provide(set, name)
+    if (fault === undefined && !(yield* this.#own(set, pod))) return false
+    if (fault === undefined && wanted !== pod) {
+      const result = yield* this.#scope.client.update(resources.pods, wanted)
+      if (isConflict(result)) return false
+      fault = faultOf(result)
+    }
+    this.#tell(set, { verb: 'update', pod: name, fault })
+    return fault === undefined
   }
 }
 

@@ -25,8 +25,7 @@ class EphemeralVolumeController {
     this.#scope = scope
     this.#recorder = scope.recorder('ephemeral_volume')
     const queue = scope.loop({ reconcile: key => this.#reconcile(key) })
-    // Pods that have a node have their claims as well.
-    this.#pods = scope.informer({ resource: resources.pods, fieldSelector: 'spec.nodeName=' })
+    this.#pods = scope.informer({ resource: resources.pods })
     this.#claims = scope.informer({ resource: resources.persistentVolumeClaims })
     const look = (pod: Pod): void => {
       if (pod.spec.volumes?.some(({ ephemeral }) => ephemeral !== undefined) === true) queue.add(objectKey(pod.metadata))

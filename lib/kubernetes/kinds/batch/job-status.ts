@@ -2,7 +2,7 @@
 //
 // A rule holds when what it is about changes, so that what was stored before it does not refuse other changes.
 
-import { type FieldError, immutableFault, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
+import { type FieldError, findCondition, immutableFault, isConditionTrue, parseTime, semanticEqual } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { commonIndex, parseIndexes } from './indexes.js'
 import type { Job, JobStatus } from './job.js'
@@ -95,7 +95,9 @@ function checkFinished(faults: Faults, change: Change): void {
   const finishes = isFinished !== (change.was('Complete') || change.was('Failed'))
   const concerns = (name: keyof JobStatus): boolean => isFinished && (finishes || change.of(name))
   if (concerns('active') && active > 0) faults.invalid('active', active, 'active>0 is invalid for finished job')
-  if (concerns('startTime') && startTime === undefined) faults.required('startTime', 'startTime is required for finished job')
+  // It is complete without ever having begun.
+  const isEmpty = change.job.spec.suspend === true && change.job.spec.completions === 0
+  if (concerns('startTime') && startTime === undefined && !isEmpty) faults.required('startTime', 'startTime is required for finished job')
   const uncountedPods = (uncounted?.failed ?? []).length + (uncounted?.succeeded ?? []).length
   if (concerns('uncountedTerminatedPods') && uncountedPods > 0) {
     faults.invalid('uncountedTerminatedPods', uncounted, 'must be empty for finished job')
@@ -147,8 +149,10 @@ function checkTransitions(faults: Faults, change: Change): void {
   if (end !== undefined && before.completionTime !== undefined && msOf(end) !== msOf(before.completionTime)) {
     faults.invalid('completionTime', end, immutableFault)
   }
-  if (before.startTime !== undefined && msOf(before.startTime) !== msOf(start) && job.spec.suspend !== true) {
-    faults.invalid('startTime', start, 'field is immutable for unsuspended job once set')
+  // The time of a Job that is resumed begins anew.
+  const resumes = isConditionTrue(before.conditions, 'Suspended') && findCondition(status.conditions, 'Suspended')?.status === 'False'
+  if (before.startTime !== undefined && msOf(before.startTime) !== msOf(start) && job.spec.suspend !== true && !resumes) {
+    faults.required('startTime', 'startTime cannot be removed for unsuspended job')
   }
   if (was('SuccessCriteriaMet') && !is('SuccessCriteriaMet')) {
     faults.wrong('conditions', 'cannot disable the SuccessCriteriaMet=True condition')

@@ -13,7 +13,8 @@ export const taintToleration: Plugin = {
     filter: ({ facts }): Rejection | undefined => {
       if (facts.taints.length === 0) return undefined
       const taint = untoleratedTaint(facts.taints, tolerations)
-      return taint === undefined ? undefined : rejection(`node(s) had untolerated taint {${taint.key}: ${taint.value ?? ''}}`, false)
+      // The taint is not named: whoever reads the pod may have no right to read nodes.
+      return taint === undefined ? undefined : rejection('node(s) had untolerated taint(s)', false)
     }
   }),
   score: (pod, _cluster, nodes) => {

@@ -55,6 +55,8 @@ t.test('whether to run now', async t => {
     ['once', cronJob({}, last), '11:20:00', undefined, '12:00:00'],
     ['the last of some that were missed', cronJob(), '14:20:00', '14:00:00', '15:00:00'],
     ['the last of many', cronJob({ schedule: '* * * * *' }), '18:20:05', '18:20:00', '18:21:00', 'TooManyMissedTimes'],
+    ['an uneven schedule, long after', cronJob({ schedule: '*/10 11 * * *' }), '18:00:00', undefined, '11:00:00'],
+    ['an uneven schedule, soon after', cronJob({ schedule: '*/10 11 * * *' }), '11:55:00', '11:50:00', '11:00:00'],
     ['too late', cronJob({ startingDeadlineSeconds: 60 }), '11:20:00', undefined, '12:00:00'],
     ['not too late', cronJob({ startingDeadlineSeconds: 60 }), '11:00:30', '11:00:00', '12:00:00'],
     ['suspended', cronJob({ suspend: true }), '11:00:00', undefined, undefined],

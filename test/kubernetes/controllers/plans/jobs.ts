@@ -18,6 +18,7 @@ import { endOfJob, isComplete, jobCondition, planPods } from '../../../../lib/ku
 import { jobPod } from '../../../../lib/kubernetes/controllers/job/job-pod.js'
 import { judgeFailure, judgeSuccess } from '../../../../lib/kubernetes/controllers/job/job-policies.js'
 import { expiresMs } from '../../../../lib/kubernetes/controllers/job/ttl-after-finished.js'
+import { validateJobStatus } from '../../../../lib/kubernetes/kinds/batch/job-status.js'
 import type { Job, JobSpec, JobStatus, Pod } from '../../../../lib/kubernetes/kinds/index.js'
 import { ago, nowMs, pod } from './objects.js'
 
@@ -301,4 +302,14 @@ t.test('when a finished job is deleted', async t => {
   t.equal(expiresMs(job({ ttlSecondsAfterFinished: 7 }, over)), nowMs + 2_000)
   t.equal(expiresMs(job({ ttlSecondsAfterFinished: 7 })), undefined)
   t.equal(expiresMs(job({}, over)), undefined)
+})
+
+t.test('the server takes the start times that the controller writes', async t => {
+  const suspended = (status: string, startTime: string): Job => job({}, { startTime, conditions: [{ type: 'Suspended', status }] })
+  const faults = (next: Job, old: Job): string[] => validateJobStatus(next, old).map(({ field }) => field)
+  t.strictSame(faults(suspended('False', ago(0)), suspended('True', ago(10))), [], 'a Job is resumed')
+  t.strictSame(faults(suspended('False', ago(0)), suspended('False', ago(10))), ['status.startTime'], 'but not while it runs')
+  const empty = { ...job({ suspend: true, completions: 0 }), status: {} }
+  const conditions = ['SuccessCriteriaMet', 'Complete'].map(type => ({ type, status: 'True' }))
+  t.strictSame(faults({ ...empty, status: { conditions, completionTime: ago(0) } }, empty), [], 'one without work ends without a start')
 })

@@ -116,16 +116,18 @@ t.test('the steps of a stateful set', async t => {
     ['it is being deleted', { ...set(3), metadata: { ...set(3).metadata, deletionTimestamp: 'now' } }, '0', '']
   ]
   for (const [what, one, pods, want] of table) {
-    const steps = planSteps(view(one, pods)).map(step => {
-      const ordinal = step.pod.metadata.name?.slice(4)
-      return step.do === 'create'
-        ? `+${ordinal}${step.pod.metadata.labels?.['controller-revision-hash']}`
-        : `${step.do === 'claim' ? '?' : '-'}${ordinal}`
-    })
+    const steps = planSteps(view(one, pods))
+      .flat()
+      .map(step => {
+        const ordinal = step.pod.metadata.name?.slice(4)
+        return step.do === 'create'
+          ? `+${ordinal}${step.pod.metadata.labels?.['controller-revision-hash']}`
+          : `${step.do === 'claim' ? '?' : '-'}${ordinal}`
+      })
     t.equal(steps.join(' '), want, what)
   }
-  t.same(
-    planSteps(view(set(1), ''), () => false),
+  t.strictSame(
+    planSteps(view(set(1), ''), { isHeld: () => true, hasWrongOwners: () => false }).flat(),
     [],
     'a claim of the pod before still goes'
   )
@@ -232,5 +234,5 @@ t.test('revisions', async t => {
   }
   const old = ['a', 'b', 'c'].map((name, index) => revision(name, index))
   const surplus = (limit: number) => surplusRevisions(set(1, { revisionHistoryLimit: limit }), old, one => one.metadata.name === 'b')
-  t.same([0, 1, 2].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'a', '']) // biome-ignore format: one thought
+  t.same([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', '']) // biome-ignore format: one thought
 })
