@@ -42,6 +42,7 @@ const resolvable = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map(nam
 
 const integer = /^([-+]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/
 const float = /^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$/
+const integerCharactersMax = 256 // No number of 64 bits needs more, and reading a million digits takes seconds.
 const unsignedMax = 2n ** 64n
 const signedMin = -(2n ** 63n)
 
@@ -52,7 +53,7 @@ function resolved(text: string): ScalarValue {
   const isDot = first === 0x2e
   if (!isDot && first !== 0x2b && first !== 0x2d && !(first >= 0x30 && first <= 0x39)) return textual(text)
   const digits = isDot ? text : text.replaceAll('_', '')
-  const whole = isDot ? null : integer.exec(digits)
+  const whole = isDot || digits.length > integerCharactersMax ? null : integer.exec(digits)
   if (whole !== null) {
     const [, sign, amount = ''] = whole
     const value = BigInt(/^0[0-7]+$/.test(amount) ? `0o${amount.slice(1)}` : amount) * (sign === '-' ? -1n : 1n)

@@ -1,0 +1,167 @@
+// YAML parser: the documents of a text as trees. An alias points to its anchor's node; what a scalar means is not decided here.
+//
+// Guarantee: time and memory grow with the length of the text, and a tree has the limits of any object. The package `yaml`, which writes YAML
+// for us, promises neither: 3 MB take it 12 s and a gigabyte, and it refuses files that go-yaml takes.
+
+import { collectionsMax, nestingMax } from '../object/index.js'
+import { yamlError } from './cursor.js'
+import { Scanner, type Token } from './scanner.js'
+
+export interface ScalarNode {
+  readonly type: 'scalar'
+  readonly line: number
+  readonly text: string
+  readonly isPlain: boolean
+  readonly tag: string | undefined
+}
+
+export interface CollectionNode {
+  readonly type: 'list' | 'map'
+  readonly line: number
+  /** Of a map, keys and values take turns. */
+  readonly items: YamlNode[]
+}
+
+export interface AliasNode {
+  readonly type: 'alias'
+  readonly line: number
+  readonly name: string
+  readonly target: ScalarNode | CollectionNode
+}
+
+export type YamlNode = ScalarNode | CollectionNode | AliasNode
+
+/** Each is read when it is asked for. Throws an Error at the first fault, which says in which line it is. */
+export function* treesOf(text: string): Generator<YamlNode> {
+  const scanner = new Scanner(text)
+  for (let isFirst = true; ; isFirst = false) {
+    while (!isFirst && scanner.peek().type === '...') scanner.take()
+    if (scanner.peek().type === 'end') return
+    const tree = new Parser(scanner).document(isFirst)
+    scanner.peek() // A text that seems to end early often goes on with a fault.
+    yield tree
+  }
+}
+
+/** A longer prefix names no tag that we know, and would be copied into each. */
+const prefixCharactersMax = 64
+
+type Types = readonly Token['type'][]
+
+const documentEnds: Types = ['directive', '---', '...', 'end']
+const itemEnds: Types = ['-', 'outdent']
+const pairEnds: Types = ['?', ':', 'outdent']
+const flushItemEnds: Types = ['-', ...pairEnds]
+const flowEnds: Types = [':', ',', ']', '}']
+
+const empty = (line: number, tag?: string): ScalarNode => ({ type: 'scalar', line, text: '', isPlain: true, tag })
+
+/** `value`: in a block map, where a list need not be indented. */
+type Place = 'flow' | 'block' | 'value'
+
+class Parser {
+  readonly #scanner: Scanner
+  readonly #anchors = new Map<string, ScalarNode | CollectionNode>()
+  readonly #handles = new Map<string, string>()
+  #depth = 0
+  #collections = 0
+
+  constructor(scanner: Scanner) {
+    this.#scanner = scanner
+  }
+
+  /** Only the first may begin without `---`. */
+  document(isFirst: boolean): YamlNode {
+    const { type } = this.#scanner.peek()
+    if (isFirst && type !== 'directive' && type !== '---') return this.#node('block')
+    while (this.#scanner.peek().type === 'directive') this.#directive(this.#scanner.take())
+    this.#expect('---', '<document start>')
+    return this.#optional('block', documentEnds)
+  }
+
+  #directive({ text }: Token): void {
+    const [name, handle, prefix] = text.split(/[ \t]+/, 3)
+    if (name === '%TAG' && handle !== undefined && prefix !== undefined) this.#handles.set(handle, prefix.slice(0, prefixCharactersMax))
+  }
+
+  #node(place: Place): YamlNode {
+    if (this.#scanner.peek().type === 'alias') {
+      const { text: name, line } = this.#scanner.take()
+      const target = this.#anchors.get(name)
+      if (target === undefined) throw new Error(`yaml: unknown anchor '${name}' referenced`)
+      return { type: 'alias', line, name, target }
+    }
+    const before = this.#taken('anchor')
+    const tagged = this.#taken('tag')
+    const anchor = (before ?? this.#taken('anchor'))?.text
+    const tag = tagged && this.#tagOf(tagged)
+    const { type, line, text } = this.#scanner.peek()
+    const isBlock = place !== 'flow' && (type === 'list' || type === 'map')
+    if (isBlock || type === '[' || type === '{' || (type === '-' && place === 'value')) return this.#collection(type, line, anchor)
+    const isScalar = type === 'plain' || type === 'text'
+    if (isScalar) this.#scanner.take()
+    else if (anchor === undefined && tag === undefined) throw yamlError(line, 'did not find expected node content')
+    const node: ScalarNode = isScalar ? { type: 'scalar', line, text, isPlain: type === 'plain', tag } : empty(line, tag)
+    if (anchor !== undefined) this.#anchors.set(anchor, node)
+    return node
+  }
+
+  #tagOf({ text, line }: Token): string {
+    if (text.startsWith('!<')) return text.slice(2, -1)
+    const handle = /^![\w-]*!/.exec(text)?.[0] ?? '!'
+    if (handle !== '!' && text === handle) throw yamlError(line, 'did not find expected tag URI')
+    const prefix = this.#handles.get(handle) ?? (handle === '!!' ? 'tag:yaml.org,2002:' : handle === '!' ? '!' : undefined)
+    if (prefix === undefined) throw yamlError(line, 'found undefined tag handle')
+    return text === '!' ? text : prefix + text.slice(handle.length)
+  }
+
+  /** `opening`: the token that it begins with; `?` for a single pair in a list in brackets. */
+  #collection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
+    if (++this.#depth > nestingMax) throw yamlError(line, `exceeded max depth of ${nestingMax}`)
+    if (++this.#collections > collectionsMax) throw yamlError(line, `exceeded max number of ${collectionsMax} maps and lists`)
+    const items: YamlNode[] = []
+    const node: CollectionNode = { type: opening === 'map' || opening === '{' || opening === '?' ? 'map' : 'list', line, items }
+    if (anchor !== undefined) this.#anchors.set(anchor, node)
+    if (opening !== '-') this.#scanner.take()
+    if (opening === '[' || opening === '{') this.#flow(items, opening === '[' ? ']' : '}')
+    else if (opening === '?') this.#pair(items, 'flow', flowEnds)
+    else if (opening === 'map') {
+      while (this.#taken('?')) this.#pair(items, 'value', pairEnds)
+      this.#expect('outdent', 'key')
+    } else {
+      while (this.#taken('-')) items.push(this.#optional('block', opening === '-' ? flushItemEnds : itemEnds))
+      if (opening === 'list') this.#expect('outdent', "'-' indicator")
+    }
+    this.#depth--
+    return node
+  }
+
+  #flow(items: YamlNode[], closing: ']' | '}'): void {
+    while (!this.#taken(closing)) {
+      const { type, line } = this.#scanner.peek()
+      if (closing === ']') items.push(type === '?' ? this.#collection('?', line, undefined) : this.#node('flow'))
+      else if (this.#taken('?')) this.#pair(items, 'flow', flowEnds)
+      else items.push(this.#node('flow'), empty(line))
+      if (this.#scanner.peek().type !== closing) this.#expect(',', `',' or '${closing}'`)
+    }
+  }
+
+  #pair(items: YamlNode[], place: Place, ends: Types): void {
+    const key = this.#optional(place, ends)
+    items.push(key, this.#taken(':') ? this.#optional(place, ends, key.line) : empty(key.line))
+  }
+
+  /** A node, which is empty if one of `ends` comes first. */
+  #optional(place: Place, ends: Types, emptyLine?: number): YamlNode {
+    const { type, line } = this.#scanner.peek()
+    return ends.includes(type) ? empty(emptyLine ?? line) : this.#node(place)
+  }
+
+  #taken(type: Token['type']): Token | undefined {
+    return this.#scanner.peek().type === type ? this.#scanner.take() : undefined
+  }
+
+  #expect(type: Token['type'], what: string): void {
+    if (this.#taken(type) === undefined) throw yamlError(this.#scanner.peek().line, `did not find expected ${what}`)
+  }
+}

@@ -1,0 +1,216 @@
+// YAML scanner: a text as tokens, in which indentation has become beginnings and ends, and every key is announced.
+//
+// It takes what go-yaml takes, which is more than the specification does: what is in quotes or brackets need not be indented, and a comment
+// needs no blank before it. Faults have go-yaml's words. That something is a key shows only at its colon, so the tokens after a possible key
+// are held back, for one line and 1,024 characters at most.
+
+import { Cursor, isSeparator, yamlError } from './cursor.js'
+
+type Sign = '[' | ']' | '{' | '}' | ',' | '-' | '?' | ':' | '---' | '...'
+
+export interface Token {
+  /** `map`, `list` and `outdent` are the beginnings and the end of what is indented. `text` is a scalar that is not plain. */
+  readonly type: Sign | 'map' | 'list' | 'outdent' | 'plain' | 'text' | 'alias' | 'anchor' | 'tag' | 'directive' | 'end'
+  readonly text: string
+  readonly line: number
+}
+
+interface PossibleKey {
+  /** How many tokens come before it. */
+  readonly index: number
+  readonly at: number
+  readonly line: number
+  readonly column: number
+  /** It stands where a map goes on, so it can be nothing else. */
+  readonly isRequired: boolean
+  readonly level: number
+}
+
+const keyCharactersMax = 1024
+const directive = /%(?:YAML|TAG)[ \t][^\n]*/y
+const anchorName = /[\w-]+(?=[ \t\n?:,\]}%@`]|$)/y
+const tagText = /(?:!<[\w;/?:@&=+$,.!~*'()[\]%-]+>|![\w;/?:@&=+$,.!~*'()[\]%-]*)(?=[ \t\n]|$)/y
+
+export class Scanner {
+  readonly #cursor: Cursor
+  readonly #queue: Token[] = []
+  #taken = 0
+  /** The columns of the maps and lists that are open. */
+  readonly #indents = [-1]
+  /** One for the outside, and one for each open bracket. */
+  readonly #keys: (PossibleKey | undefined)[] = [undefined]
+  readonly #keysByIndex = new Map<number, PossibleKey>()
+  #mayBeKey = true
+
+  constructor(text: string) {
+    this.#cursor = new Cursor(text)
+  }
+
+  peek(): Token {
+    while (this.#queue.length === 0 || this.#isOpen(this.#keysByIndex.get(this.#taken))) this.#scan()
+    return this.#queue[0] as Token
+  }
+
+  take(): Token {
+    this.peek()
+    this.#taken++
+    return this.#queue.shift() as Token
+  }
+
+  get #isInFlow(): boolean {
+    return this.#keys.length > 1
+  }
+
+  get #indent(): number {
+    return this.#indents.at(-1) as number
+  }
+
+  #scan(): void {
+    const cursor = this.#cursor
+    this.#skipBlanks()
+    this.#outdent(cursor.column)
+    const { text, at } = cursor
+    const character = text[at]
+    if (character === undefined || cursor.isAtDocumentMark() || (character === '%' && cursor.column === 0)) return this.#boundary()
+    const isAlone = isSeparator(text[at + 1])
+    if (character === '-' && isAlone) return this.#entry('-', 'list', 'block sequence entries')
+    if (character === '?' && (isAlone || this.#isInFlow)) return this.#entry('?', 'map', 'mapping keys')
+    if (character === ':' && (isAlone || this.#isInFlow)) return this.#colon()
+    if (character === ',' || character === ']' || character === '}') {
+      this.#dropKey(this.#keys.at(-1))
+      if (character !== ',' && this.#isInFlow) this.#keys.pop()
+      return this.#sign(character, character === ',')
+    }
+    if ((character === '|' || character === '>') && !this.#isInFlow) {
+      this.#dropKey(this.#keys.at(-1))
+      return this.#push('text', cursor.line, cursor.block(this.#indent), true)
+    }
+    this.#noteKey()
+    this.#node(character)
+  }
+
+  /** What a node begins with, which may turn out to be a key. */
+  #node(character: string): void {
+    const cursor = this.#cursor
+    const { line } = cursor
+    if (character === '[' || character === '{') {
+      this.#keys.push(undefined)
+      this.#sign(character, true)
+    } else if (character === '"' || character === "'") this.#push('text', line, cursor.quoted(), false)
+    else if (character === '*' || character === '&') {
+      cursor.at++
+      const name = cursor.take(anchorName)?.[0]
+      if (name === undefined) throw cursor.fault('did not find expected alphabetic or numeric character')
+      this.#push(character === '*' ? 'alias' : 'anchor', line, name, false)
+    } else if (character === '!') {
+      const tag = cursor.take(tagText)?.[0]
+      if (tag === undefined) throw cursor.fault('did not find expected whitespace or line break')
+      this.#push('tag', line, tag, false)
+    } else if ('\t|>%@`'.includes(character)) throw cursor.fault('found character that cannot start any token')
+    else {
+      const { text, endsLine } = cursor.plain(this.#indent + 1, this.#isInFlow)
+      this.#push('plain', line, text, endsLine)
+    }
+  }
+
+  #skipBlanks(): void {
+    const cursor = this.#cursor
+    for (;;) {
+      const character = cursor.text[cursor.at]
+      if (character === ' ' || (character === '\t' && (this.#isInFlow || !this.#mayBeKey))) cursor.at++
+      else if (character === '#') cursor.toLineEnd()
+      else if (character === '\n') {
+        cursor.nextLine()
+        this.#mayBeKey ||= !this.#isInFlow
+      } else return
+    }
+  }
+
+  /** The end of the text, of a document, or a directive: all that is indented ends. */
+  #boundary(): void {
+    const cursor = this.#cursor
+    const { text, at, line } = cursor
+    this.#outdent(-1)
+    for (const key of at === text.length ? this.#keys : this.#keys.slice(-1)) this.#dropKey(key)
+    if (at === text.length) this.#push('end', line, '', false)
+    else if (text[at] !== '%') this.#sign(text[at] === '-' ? '---' : '...', false)
+    else {
+      if (cursor.take(directive) === null) throw cursor.fault('found unknown directive name')
+      this.#push('directive', line, text.slice(at, cursor.at), false)
+    }
+  }
+
+  /** A sign that begins a list or a map where none is open at its column. */
+  #entry(sign: '-' | '?' | ':', opens: 'list' | 'map', what: string): void {
+    const { column, line, fault } = this.#cursor
+    if (!this.#isInFlow && !this.#mayBeKey) throw fault(`${what} are not allowed in this context`)
+    if (this.#deepens(column)) this.#queue.push({ type: opens, text: '', line })
+    this.#dropKey(this.#keys.at(-1))
+    this.#sign(sign, sign === '-' || !this.#isInFlow)
+  }
+
+  #colon(): void {
+    const key = this.#keys.at(-1)
+    if (key === undefined || !this.#isOpen(key)) return this.#entry(':', 'map', 'mapping values')
+    const place = key.index - this.#taken
+    this.#queue.splice(place, 0, { type: '?', text: '', line: key.line })
+    if (this.#deepens(key.column)) this.#queue.splice(place, 0, { type: 'map', text: '', line: key.line })
+    this.#forget(key)
+    this.#sign(':', false)
+  }
+
+  /** True: that column is deeper than the last, and counts from here on. */
+  #deepens(column: number): boolean {
+    if (this.#isInFlow || column <= this.#indent) return false
+    this.#indents.push(column)
+    return true
+  }
+
+  #outdent(column: number): void {
+    while (!this.#isInFlow && this.#indent > column) {
+      this.#indents.pop()
+      this.#queue.push({ type: 'outdent', text: '', line: this.#cursor.line })
+    }
+  }
+
+  #sign(type: Sign, mayBeKey: boolean): void {
+    this.#cursor.at += type.length
+    this.#push(type, this.#cursor.line, '', mayBeKey)
+  }
+
+  /** `mayBeKey`: said of what follows it. */
+  #push(type: Token['type'], line: number, text: string, mayBeKey: boolean): void {
+    this.#queue.push({ type, text, line })
+    this.#mayBeKey = mayBeKey
+  }
+
+  // Possible keys -----------------------------------------------------------------------------------
+
+  #noteKey(): void {
+    if (!this.#mayBeKey) return
+    const { at, line, column } = this.#cursor
+    const level = this.#keys.length - 1
+    this.#dropKey(this.#keys[level])
+    const key = { index: this.#taken + this.#queue.length, at, line, column, isRequired: level === 0 && column === this.#indent, level }
+    this.#keys[level] = key
+    this.#keysByIndex.set(key.index, key)
+  }
+
+  /** Whether a colon can still make it a key. */
+  #isOpen(key: PossibleKey | undefined): boolean {
+    if (key === undefined) return false
+    if (key.line === this.#cursor.line && this.#cursor.at - key.at <= keyCharactersMax) return true
+    this.#dropKey(key)
+    return false
+  }
+
+  #dropKey(key: PossibleKey | undefined): void {
+    if (key?.isRequired === true) throw yamlError(key.line, "could not find expected ':'")
+    if (key !== undefined) this.#forget(key)
+  }
+
+  #forget(key: PossibleKey): void {
+    this.#keys[key.level] = undefined
+    this.#keysByIndex.delete(key.index)
+  }
+}
