@@ -20,40 +20,40 @@ export class Faults extends Walk {
   }
 
   required(name: string, detail = ''): void {
-    this.errors.push(field.required(this.path(name), detail))
+    field.addFault(this.errors, () => field.required(this.path(name), detail))
   }
 
   forbidden(name: string, detail: string): void {
-    this.errors.push(field.forbidden(this.path(name), detail))
+    field.addFault(this.errors, () => field.forbidden(this.path(name), detail))
   }
 
   invalid(name: string, value: unknown, detail: string): void {
-    this.errors.push(field.invalid(this.path(name), value, detail))
+    field.addFault(this.errors, () => field.invalid(this.path(name), value, detail))
   }
 
   /** Invalid, where upstream does not show the value. */
   wrong(name: string, detail: string): void {
-    this.errors.push({ reason: 'FieldValueInvalid', field: this.path(name), message: `Invalid value: ${detail}` })
+    field.addFault(this.errors, () => ({ reason: 'FieldValueInvalid', field: this.path(name), message: `Invalid value: ${detail}` }))
   }
 
   duplicate(name: string, value: unknown, detail = ''): void {
-    this.errors.push(detailed(field.duplicate(this.path(name), value), detail))
+    field.addFault(this.errors, () => detailed(field.duplicate(this.path(name), value), detail))
   }
 
   notFound(name: string, value: unknown, detail = ''): void {
-    this.errors.push(detailed(field.notFound(this.path(name), value), detail))
+    field.addFault(this.errors, () => detailed(field.notFound(this.path(name), value), detail))
   }
 
   notSupported(name: string, value: unknown, supported: readonly string[]): void {
-    this.errors.push(field.notSupported(this.path(name), value, supported))
+    field.addFault(this.errors, () => field.notSupported(this.path(name), value, supported))
   }
 
   tooLong(name: string, bytesMax: number): void {
-    this.errors.push(field.tooLong(this.path(name), bytesMax))
+    field.addFault(this.errors, () => field.tooLong(this.path(name), bytesMax))
   }
 
   tooMany(name: string, count: number, max: number): void {
-    this.errors.push(field.tooMany(this.path(name), count, max))
+    field.addFault(this.errors, () => field.tooMany(this.path(name), count, max))
   }
 
   /** What is not there or empty is required. */

@@ -61,6 +61,30 @@ export const tooMany = (field: string, count: number, max: number): FieldError =
 
 export const internal = (field: string, detail: string): FieldError => fieldError('InternalError', field, 'Internal error', detail)
 
+// A megabyte can have a million faults, and each may quote all of it. Upstream lists them all; nobody reads so many.
+const faultsMax = 1000
+const faultCharactersMax = 16 << 10
+
+/** Stands for the faults that are not listed. */
+const unlisted: FieldError = { reason: 'FieldValueTooMany', field: '<nil>', message: 'Too many: further faults are not listed' }
+
+/** Adds a fault. Once there are enough, or one is very long, further ones are counted but not put into words. */
+export function addFault(faults: FieldError[], make: () => FieldError): void {
+  const last = faults.at(-1)
+  const isEnough = last === unlisted || (last !== undefined && last.field.length + last.message.length > faultCharactersMax)
+  faults.push(isEnough || faults.length >= faultsMax ? unlisted : make())
+}
+
+/** Those that a client is told of. */
+export function listed(faults: readonly FieldError[]): readonly FieldError[] {
+  const told: FieldError[] = []
+  for (const fault of faults) {
+    addFault(told, () => fault)
+    if (told.at(-1) === unlisted) break
+  }
+  return told
+}
+
 /** `field: Message` */
 export const fieldErrorText = (error: FieldError): string => `${error.field}: ${error.message}`
 
@@ -84,6 +108,18 @@ export const fieldCauses = (errors: readonly FieldError[]): StatusCause[] => {
 
 /** The path of an element of a list or of a map: `path[0]`, `path[a/b]`. */
 export const at = (path: string, key: number | string): string => `${path}[${key}]`
+
+const pathCharactersMax = 2048
+
+/** `spec.containers[0].name`. A path is cut where it grows too long: one long key may lead to many faults. */
+export function pathText(steps: readonly (string | number)[]): string {
+  let text = ''
+  for (const step of steps) {
+    text += typeof step === 'number' ? `[${step}]` : `${text === '' ? '' : '.'}${step.slice(0, pathCharactersMax)}`
+    if (text.length >= pathCharactersMax) return `${text.slice(0, pathCharactersMax)}...`
+  }
+  return text
+}
 
 export const child = (path: string, ...names: readonly string[]): string => [...(path === '' ? [] : [path]), ...names].join('.')
 

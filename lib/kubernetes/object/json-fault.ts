@@ -1,6 +1,7 @@
 // JSON fault: why a text is not JSON, or not a JSON object, in the words of Go's encoding/json, which upstream's answers carry.
 
 import { readJson } from './exact-json.js'
+import { nestingMax, sizeFault } from './size.js'
 
 const objectType = 'map[string]interface {}'
 const numberForm = /-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?(?:[eE][-+]?[0-9]+)?/y
@@ -10,13 +11,17 @@ const blank = /[ \t\r\n]*/y
 const stringForm = /"(?:[ !#-[\]-\uffff]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y
 const endOfInput = 'unexpected end of JSON input'
 
-/** As JSON.parse, but what it throws says why as Go would. */
+/** As JSON.parse, but what it throws says why as Go would, and it refuses what is too large to work on. */
 export function parseJson(text: string): unknown {
+  let value: unknown
   try {
-    return readJson(text)
+    value = readJson(text)
   } catch {
     throw new SyntaxError(new Scanner(text).fault())
   }
+  const fault = text.length > 2 * nestingMax ? sizeFault(value) : undefined
+  if (fault !== undefined) throw new SyntaxError(fault)
+  return value
 }
 
 /** Undefined: it is an object, or null. */

@@ -4,7 +4,7 @@
 // Faults are upstream's words (k8s.io/apimachinery/pkg/labels, apis/meta/v1/validation).
 
 import type { LabelSelector, LabelSelectorRequirement } from './api-object.js'
-import { aggregateText, at, child, type FieldError, fieldErrorText, forbidden, invalid, required } from './field.js'
+import { addFault, aggregateText, at, child, type FieldError, fieldErrorText, forbidden, invalid, required } from './field.js'
 import { labelValueFaults, qualifiedNameFaults } from './names.js'
 
 export type LabelOperator = '=' | '==' | '!=' | 'in' | 'notin' | 'exists' | '!' | 'gt' | 'lt'
@@ -91,7 +91,7 @@ export function validateLabelSelector(object: LabelSelector | undefined, path: s
   if (object === undefined) return []
   const errors = validateLabels(object.matchLabels, child(path, 'matchLabels'))
   object.matchExpressions?.forEach((expression, index) => {
-    errors.push(...validateExpression(expression, at(child(path, 'matchExpressions'), index)))
+    for (const fault of validateExpression(expression, at(child(path, 'matchExpressions'), index))) addFault(errors, () => fault)
   })
   return errors
 }
@@ -99,8 +99,8 @@ export function validateLabelSelector(object: LabelSelector | undefined, path: s
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): FieldError[] {
   const errors: FieldError[] = []
   for (const [key, value] of Object.entries(labels ?? {})) {
-    for (const fault of qualifiedNameFaults(key)) errors.push(invalid(path, key, fault))
-    for (const fault of labelValueFaults(value)) errors.push(invalid(path, value, fault))
+    for (const fault of qualifiedNameFaults(key)) addFault(errors, () => invalid(path, key, fault))
+    for (const fault of labelValueFaults(value)) addFault(errors, () => invalid(path, value, fault))
   }
   return errors
 }
@@ -112,18 +112,19 @@ function validateExpression(expression: LabelSelectorRequirement, path: string):
   switch (expression.operator) {
     case 'In':
     case 'NotIn':
-      if (values.length === 0) errors.push(required(valuesPath, "must be specified when `operator` is 'In' or 'NotIn'"))
+      if (values.length === 0) addFault(errors, () => required(valuesPath, "must be specified when `operator` is 'In' or 'NotIn'"))
       break
     case 'Exists':
     case 'DoesNotExist':
-      if (values.length > 0) errors.push(forbidden(valuesPath, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
+      if (values.length > 0)
+        addFault(errors, () => forbidden(valuesPath, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
       break
     default:
-      errors.push(invalid(child(path, 'operator'), expression.operator, 'not a valid selector operator'))
+      addFault(errors, () => invalid(child(path, 'operator'), expression.operator, 'not a valid selector operator'))
   }
-  for (const fault of qualifiedNameFaults(expression.key ?? '')) errors.push(invalid(child(path, 'key'), expression.key, fault))
+  for (const fault of qualifiedNameFaults(expression.key ?? '')) addFault(errors, () => invalid(child(path, 'key'), expression.key, fault))
   values.forEach((value, index) => {
-    for (const fault of labelValueFaults(value)) errors.push(invalid(at(valuesPath, index), value, fault))
+    for (const fault of labelValueFaults(value)) addFault(errors, () => invalid(at(valuesPath, index), value, fault))
   })
   return errors
 }
@@ -331,10 +332,10 @@ function check(key: string, operator: LabelOperator, values: readonly string[]):
   const errors: FieldError[] = []
   values.forEach((value, index) => {
     if ((operator === 'gt' || operator === 'lt') && !isInteger(value)) {
-      errors.push(invalid(at('values', index), value, "for 'Gt', 'Lt' operators, the value must be an integer"))
+      addFault(errors, () => invalid(at('values', index), value, "for 'Gt', 'Lt' operators, the value must be an integer"))
     }
     const faults = labelValueFaults(value)
-    if (faults.length > 0) errors.push(invalid(at(at('values', index), key), value, faults.join('; ')))
+    if (faults.length > 0) addFault(errors, () => invalid(at(at('values', index), key), value, faults.join('; ')))
   })
   if (errors.length > 0) throw new SelectorFault(aggregateText(errors))
 }

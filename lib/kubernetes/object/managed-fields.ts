@@ -4,7 +4,7 @@
 // unless forced (application.ts). Nobody owns an object's identity. (k8s.io/apimachinery/pkg/util/managedfields)
 
 import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
-import { at, child, type FieldError, invalid, tooLong } from './field.js'
+import { addFault, at, child, type FieldError, invalid, tooLong } from './field.js'
 import { deepEqual } from './meta.js'
 import { byteLength } from './names.js'
 import type { Schemas } from './schema.js'
@@ -158,22 +158,26 @@ export function statedEntries(stated: ManagedFieldsEntry[] | undefined, live: Ma
 }
 
 export function validateManagedFields(entries: readonly ManagedFieldsEntry[], path: string): FieldError[] {
-  return entries.flatMap(({ manager = '', subresource = '' }, index) => [
-    ...validateFieldManager(manager, child(at(path, index), 'manager')),
-    ...(byteLength(subresource) > subresourceBytesMax ? [tooLong(child(at(path, index), 'subresource'), subresourceBytesMax)] : [])
-  ])
+  const faults: FieldError[] = []
+  for (const [index, { manager = '', subresource = '' }] of entries.entries()) {
+    validateFieldManager(manager, child(at(path, index), 'manager'), faults)
+    if (byteLength(subresource) <= subresourceBytesMax) continue
+    addFault(faults, () => tooLong(child(at(path, index), 'subresource'), subresourceBytesMax))
+  }
+  return faults
 }
 
 const plainAgent = /^[ -.0-~]{1,128}$/ // Nearly all of them.
 /** As Go's unicode.IsPrint. */
 const unprintable = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu
 
-export function validateFieldManager(manager: string, path: string): FieldError[] {
-  if (plainAgent.test(manager)) return []
-  const faults: FieldError[] = byteLength(manager) > managerBytesMax ? [tooLong(path, managerBytesMax)] : []
+/** `faults`: those found before, to which it adds. */
+export function validateFieldManager(manager: string, path: string, faults: FieldError[] = []): FieldError[] {
+  if (plainAgent.test(manager)) return faults
+  if (byteLength(manager) > managerBytesMax) addFault(faults, () => tooLong(path, managerBytesMax))
   for (const { 0: character, index } of manager.matchAll(unprintable)) {
     const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-    faults.push(invalid(path, manager, `invalid character U+${code} (at position ${byteLength(manager.slice(0, index))})`))
+    addFault(faults, () => invalid(path, manager, `invalid character U+${code} (at position ${byteLength(manager.slice(0, index))})`))
   }
   return faults
 }

@@ -1,7 +1,7 @@
 // Meta: comparing and cloning JSON, and what every object's metadata must be.
 
 import type { ApiObject, ObjectMeta, OwnerReference } from './api-object.js'
-import { child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
+import { addFault, child, type FieldError, forbidden, invalid, required, tooLong } from './field.js'
 import { validateLabels } from './labels.js'
 import { annotationBytesMax, byteLength, labelName, qualifiedNameFaults } from './names.js'
 import { parseTime } from './timestamp.js'
@@ -74,15 +74,16 @@ export function validateMetadata(meta: ObjectMeta, rule: MetadataRule, path = 'm
   const errors: FieldError[] = []
   if (meta.generateName !== undefined && meta.generateName !== '') {
     for (const fault of rule.nameFaults(meta.generateName, true))
-      errors.push(invalid(child(path, 'generateName'), meta.generateName, fault))
+      addFault(errors, () => invalid(child(path, 'generateName'), meta.generateName, fault))
   }
-  if (meta.name === undefined || meta.name === '') errors.push(required(child(path, 'name'), 'name or generateName is required'))
-  else for (const fault of rule.nameFaults(meta.name, false)) errors.push(invalid(child(path, 'name'), meta.name, fault))
+  if (meta.name === undefined || meta.name === '') addFault(errors, () => required(child(path, 'name'), 'name or generateName is required'))
+  else for (const fault of rule.nameFaults(meta.name, false)) addFault(errors, () => invalid(child(path, 'name'), meta.name, fault))
   if (rule.namespaced) {
-    if (meta.namespace === undefined || meta.namespace === '') errors.push(required(child(path, 'namespace')))
-    else for (const fault of labelName(meta.namespace, false)) errors.push(invalid(child(path, 'namespace'), meta.namespace, fault))
+    if (meta.namespace === undefined || meta.namespace === '') addFault(errors, () => required(child(path, 'namespace')))
+    else
+      for (const fault of labelName(meta.namespace, false)) addFault(errors, () => invalid(child(path, 'namespace'), meta.namespace, fault))
   } else if (meta.namespace !== undefined && meta.namespace !== '') {
-    errors.push(forbidden(child(path, 'namespace'), 'not allowed on this type'))
+    addFault(errors, () => forbidden(child(path, 'namespace'), 'not allowed on this type'))
   }
   return [...errors, ...validateCommon(meta, path)]
 }
@@ -99,20 +100,20 @@ export function validateMetadataUpdate(meta: ObjectMeta, old: ObjectMeta, path =
         .map(name => JSON.stringify(name))
         .join(', ')}}`
       const detail = `no new finalizers can be added if the object is being deleted, found new finalizers ${names}`
-      errors.push(forbidden(child(path, 'finalizers'), detail))
+      addFault(errors, () => forbidden(child(path, 'finalizers'), detail))
     }
   }
   if (meta.resourceVersion === undefined || meta.resourceVersion === '') {
-    errors.push(invalid(child(path, 'resourceVersion'), '', 'must be specified for an update'))
+    addFault(errors, () => invalid(child(path, 'resourceVersion'), '', 'must be specified for an update'))
   }
   if ((meta.generation ?? 0) < (old.generation ?? 0)) {
-    errors.push(invalid(child(path, 'generation'), meta.generation ?? 0, 'must not be decremented'))
+    addFault(errors, () => invalid(child(path, 'generation'), meta.generation ?? 0, 'must not be decremented'))
   }
   for (const field of ['name', 'namespace', 'uid'] as const) {
-    if ((meta[field] ?? '') !== (old[field] ?? '')) errors.push(invalid(child(path, field), meta[field] ?? '', immutableFault))
+    if ((meta[field] ?? '') !== (old[field] ?? '')) addFault(errors, () => invalid(child(path, field), meta[field] ?? '', immutableFault))
   }
   for (const field of ['creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const) {
-    if (!sameTime(meta[field], old[field])) errors.push(invalid(child(path, field), meta[field], immutableFault))
+    if (!sameTime(meta[field], old[field])) addFault(errors, () => invalid(child(path, field), meta[field], immutableFault))
   }
   return [...errors, ...validateCommon(meta, path)]
 }
@@ -136,27 +137,27 @@ export function validateAnnotations(annotations: Readonly<Record<string, string>
   const errors: FieldError[] = []
   let bytes = 0
   for (const [key, value] of Object.entries(annotations ?? {})) {
-    for (const fault of qualifiedNameFaults(key.toLowerCase())) errors.push(invalid(path, key, fault))
+    for (const fault of qualifiedNameFaults(key.toLowerCase())) addFault(errors, () => invalid(path, key, fault))
     bytes += byteLength(key) + byteLength(value)
   }
-  if (bytes > annotationBytesMax) errors.push(tooLong(path, annotationBytesMax))
+  if (bytes > annotationBytesMax) addFault(errors, () => tooLong(path, annotationBytesMax))
   return errors
 }
 
 function validateCommon(meta: ObjectMeta, path: string): FieldError[] {
   const errors: FieldError[] = []
   if ((meta.generation ?? 0) < 0) {
-    errors.push(invalid(child(path, 'generation'), meta.generation, 'must be greater than or equal to 0'))
+    addFault(errors, () => invalid(child(path, 'generation'), meta.generation, 'must be greater than or equal to 0'))
   }
-  errors.push(...validateLabels(meta.labels, child(path, 'labels')))
-  errors.push(...validateAnnotations(meta.annotations, child(path, 'annotations')))
-  errors.push(...validateOwnerReferences(meta.ownerReferences ?? [], child(path, 'ownerReferences')))
+  for (const fault of validateLabels(meta.labels, child(path, 'labels'))) addFault(errors, () => fault)
+  for (const fault of validateAnnotations(meta.annotations, child(path, 'annotations'))) addFault(errors, () => fault)
+  for (const fault of validateOwnerReferences(meta.ownerReferences ?? [], child(path, 'ownerReferences'))) addFault(errors, () => fault)
   for (const finalizer of meta.finalizers ?? []) {
-    for (const fault of qualifiedNameFaults(finalizer)) errors.push(invalid(child(path, 'finalizers'), finalizer, fault))
+    for (const fault of qualifiedNameFaults(finalizer)) addFault(errors, () => invalid(child(path, 'finalizers'), finalizer, fault))
   }
   if (meta.finalizers?.includes('orphan') && meta.finalizers.includes('foregroundDeletion')) {
     const detail = 'finalizer orphan and foregroundDeletion cannot be both set'
-    errors.push(invalid(child(path, 'finalizers'), meta.finalizers, detail))
+    addFault(errors, () => invalid(child(path, 'finalizers'), meta.finalizers, detail))
   }
   return errors
 }
@@ -167,12 +168,12 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
   for (const reference of references) {
     const parts = reference.apiVersion?.split('/') ?? []
     const version = parts.length > 2 ? '' : (parts.at(-1) ?? '')
-    if (version === '') errors.push(invalid(child(path, 'apiVersion'), reference.apiVersion ?? '', 'version must not be empty'))
+    if (version === '') addFault(errors, () => invalid(child(path, 'apiVersion'), reference.apiVersion ?? '', 'version must not be empty'))
     for (const field of ['kind', 'name', 'uid'] as const) {
-      if ((reference[field] ?? '') === '') errors.push(invalid(child(path, field), '', 'must not be empty'))
+      if ((reference[field] ?? '') === '') addFault(errors, () => invalid(child(path, field), '', 'must not be empty'))
     }
     if (reference.apiVersion === 'v1' && reference.kind === 'Event') {
-      errors.push(invalid(path, reference, '/v1, Kind=Event is disallowed from being an owner'))
+      addFault(errors, () => invalid(path, reference, '/v1, Kind=Event is disallowed from being an owner'))
     }
     if (reference.controller !== true) continue
     const name = `${reference.kind}/${reference.name}`
@@ -181,7 +182,7 @@ function validateOwnerReferences(references: readonly OwnerReference[], path: st
       continue
     }
     const detail = `Only one reference can have Controller set to true. Found "true" in references for ${controller} and ${name}`
-    errors.push(invalid(path, references, detail))
+    addFault(errors, () => invalid(path, references, detail))
   }
   return errors
 }

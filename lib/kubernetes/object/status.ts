@@ -4,7 +4,7 @@
 // Constructors return a StatusError to throw or to answer with.
 
 import type { ListMeta } from './api-object.js'
-import { aggregateText, type FieldError, fieldCauses, quote } from './field.js'
+import { aggregateText, type FieldError, fieldCauses, listed, quote } from './field.js'
 
 export interface Status {
   kind: 'Status'
@@ -109,7 +109,8 @@ export function conflict(resource: GroupResource, name: string, why: string = st
   return failure(409, 'Conflict', message, about(resource, name))
 }
 
-export function invalid(kind: GroupKind, name: string, errors: readonly FieldError[]): StatusError {
+export function invalid(kind: GroupKind, name: string, faults: readonly FieldError[]): StatusError {
+  const errors = listed(faults)
   const subject = `${kind.group === '' ? kind.kind : `${kind.kind}.${kind.group}`} ${quote(name)} is invalid`
   return failure(422, 'Invalid', errors.length === 0 ? subject : `${subject}: ${aggregateText(errors)}`, {
     ...(name === '' ? {} : { name }),

@@ -3,7 +3,13 @@
 // The text must be valid JSON (parse it first). One pass, no recursion; what is found is the path upstream's strict decoder names:
 // `spec.containers[0].image`. Upstream looks only into what it knows; this looks everywhere.
 
+import { pathText } from './field.js'
+
 const duplicatesMax = 100
+/** Steps of all paths that are put into words. Where they run out, the search ends with what it has. */
+const stepsMax = 1_000_000
+/** The characters of a name that cost as much as a step. */
+const stepCharacters = 32
 const quoteMark = 0x22
 const backslash = 0x5c
 
@@ -11,7 +17,8 @@ const backslash = 0x5c
 export const findDuplicateFields = (text: string): string[] => {
   const found: string[] = []
   visitNames(text, (path, isAgain) => {
-    if (isAgain && found.length < duplicatesMax && !found.includes(path())) found.push(path())
+    const place = isAgain && found.length < duplicatesMax ? path() : undefined
+    if (place !== undefined && !found.includes(place)) found.push(place)
   })
   return found
 }
@@ -32,7 +39,13 @@ export function faultsInOrder(text: string, unknown: readonly string[]): readonl
 function visitNames(text: string, visit: (path: () => string, isAgain: boolean) => void): void {
   const stack: Level[] = []
   let expectsName = false
-  for (let at = 0; at < text.length; at++) {
+  let stepsLeft = stepsMax
+  const path = (): string => {
+    const found = pathText(stack.map(({ names, name, index }) => (names ? name : index)))
+    stepsLeft -= stack.length + found.length / stepCharacters
+    return found
+  }
+  for (let at = 0; at < text.length && stepsLeft > 0; at++) {
     const level = stack.at(-1)
     switch (text.charCodeAt(at)) {
       case 0x7b: // {
@@ -56,7 +69,7 @@ function visitNames(text: string, visit: (path: () => string, isAgain: boolean) 
         const end = endOfString(text, at)
         if (expectsName && level?.names) {
           level.name = readName(text, at, end)
-          visit(() => pathOf(stack), level.names.has(level.name))
+          visit(path, level.names.has(level.name))
           level.names.add(level.name)
           expectsName = false
         }
@@ -89,10 +102,4 @@ function isEscaped(text: string, at: number): boolean {
 function readName(text: string, start: number, end: number): string {
   const raw = text.slice(start + 1, end)
   return raw.includes('\\') ? JSON.parse(text.slice(start, end + 1)) : raw
-}
-
-function pathOf(stack: readonly Level[]): string {
-  let path = ''
-  for (const { names, name, index } of stack) path += names ? (path === '' ? name : `.${name}`) : `[${index}]`
-  return path
 }

@@ -4,6 +4,7 @@
 
 import type { Canonical } from './canonical.js'
 import { writeJson } from './exact-json.js'
+import { pathText } from './field.js'
 import { isMap, setOwn } from './meta.js'
 import { formatQuantity, isCanonicalQuantity, parseQuantity } from './quantity.js'
 import { canonicalBase64, isCanonicalBase64 } from './validate-base64.js'
@@ -73,9 +74,10 @@ export class Run {
   }
 
   failType(text: string, goType: string, mismatch?: Failure['mismatch']): undefined {
+    if (this.#failure !== undefined) return undefined
     const target = this.#fields.length > 0 ? `Go struct field ${this.#struct}.${this.#fields.join('.')}` : 'Go value'
     const message = `json: cannot unmarshal ${text} into ${target} of type ${goType}`
-    this.#failure ??= { message, path: this.#pathText(), ...(mismatch && { mismatch }) }
+    this.#failure = { message, path: this.#pathText(), ...(mismatch && { mismatch }) }
     return undefined
   }
 
@@ -103,11 +105,7 @@ export class Run {
   }
 
   #pathText(last?: string): string {
-    let text = ''
-    for (const part of last === undefined ? this.#path : [...this.#path, last]) {
-      text += typeof part === 'number' ? `[${part}]` : text === '' ? part : `.${part}`
-    }
-    return text
+    return pathText(last === undefined ? this.#path : [...this.#path, last])
   }
 }
 

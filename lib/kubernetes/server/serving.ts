@@ -181,9 +181,12 @@ export interface Call {
   readonly manages?: (object: ApiObject) => void
 }
 
+/** More than the header of an answer has room for. */
+const warningsMax = 256
+
 /** Each is said once, however often a write is decided anew. */
 export function warn({ warnings }: Call, texts: readonly string[]): void {
-  for (const text of texts) if (!warnings.includes(text)) warnings.push(text)
+  for (const text of texts) if (warnings.length < warningsMax && !warnings.includes(text)) warnings.push(text)
 }
 
 export interface Reply {

@@ -1,11 +1,13 @@
 // JSON patch (RFC 6902), with the liberties that upstream's library takes (gopkg.in/evanphx/json-patch.v4): an index below zero counts from
 // the end, `replace` sets what a map has not, and a field that is not there is null to `test` and `copy`.
 //
-// The number of operations and the growth by copies are bounded. Any name is a field like any other: `constructor`, `__proto__`.
+// The number of operations, the growth by copies and the nesting of the result are bounded.
+// Any name is a field like any other: `constructor`, `__proto__`.
 
 import type { Json } from '../api-object.js'
 import { cloneJson, deepEqual, isMap, setOwn } from '../meta.js'
 import { byteLength } from '../names.js'
+import { sizeFault } from '../size.js'
 import { badRequest } from '../status.js'
 import {
   faultError,
@@ -23,12 +25,22 @@ export function applyJsonPatch(target: Json, patch: Json): PatchResult {
   const document = new Document(cloneJson(target))
   try {
     for (const operation of patch) document.apply(operation)
+    requireSmall(document.root)
   } catch (error) {
     if (error instanceof PatchFault) return { ok: false, error: faultError(error), why: error.message }
     throw error
   }
   return { ok: true, value: document.root }
 }
+
+/** Moves can nest it deeper than any body may be. */
+function requireSmall(value: Json): void {
+  const fault = sizeFault(value)
+  if (fault !== undefined) throw new PatchFault(`the patched object ${fault}`, 400)
+}
+
+/** Items that all operations together may push aside in their lists. */
+const shiftedItemsMax = 200_000_000
 
 type Container = JsonObject | Json[]
 
@@ -40,6 +52,7 @@ interface Place {
 class Document {
   root: Json
   #copiedBytes = 0
+  #shiftedItems = 0
 
   constructor(root: Json) {
     this.root = root
@@ -83,6 +96,7 @@ class Document {
 
   #copy(value: Json, path: string): void {
     const place = this.#place(path)
+    requireSmall(value)
     this.#copiedBytes += byteLength(JSON.stringify(value))
     if (this.#copiedBytes > patchCopyBytesMax) throw new PatchFault(`copies add more than ${patchCopyBytesMax} bytes`, 422)
     add(place, cloneJson(value))
@@ -95,6 +109,8 @@ class Document {
     let container: Json | undefined = this.root
     for (const token of tokens.slice(1)) container = isContainer(container) ? get({ container, key: token }) : undefined
     if (tokens.length === 0 || !isContainer(container)) throw new PatchFault(`doc is missing path: ${path}`, 422)
+    if (Array.isArray(container) && key !== '-') this.#shiftedItems += container.length
+    if (this.#shiftedItems > shiftedItemsMax) throw new PatchFault('the patch has too many operations for lists so long', 400)
     return { container, key }
   }
 }

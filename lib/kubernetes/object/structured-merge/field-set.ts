@@ -6,6 +6,7 @@
 
 import type { FieldsV1 } from '../api-object.js'
 import { readJson, writeJson } from '../exact-json.js'
+import { parseJson } from '../json-fault.js'
 
 export type FieldSet = FieldsV1
 
@@ -99,24 +100,33 @@ export function ordered(set: FieldSet): FieldSet {
     const inner = ordered(node)
     below[step] = inner
     isSame &&= inner === node
-    isOrdered &&= before === '' || byStep(before, step) < 0
+    isOrdered &&= before === '' || byStep(before, step, valuesOf) < 0
     before = step
   }
   if (isOrdered) return isSame ? set : below
-  return Object.fromEntries(Object.entries(below).sort(([a], [b]) => byStep(a, b)))
+  // Sorting compares each step many times, and reading it costs most.
+  const values = new Map(Object.keys(below).map(step => [step, step === self || step[0] === 'f' ? [] : valuesOf(step)]))
+  const known = (step: string): readonly unknown[] => values.get(step) ?? []
+  return Object.fromEntries(Object.entries(below).sort(([a], [b]) => byStep(a, b, known)))
 }
 
-function byStep(a: string, b: string): number {
+function byStep(a: string, b: string, read: typeof valuesOf): number {
   if (a === self || b === self) return a === self ? -1 : 1
   if (a[0] !== b[0]) return 'fkvi'.indexOf(a[0] as string) - 'fkvi'.indexOf(b[0] as string)
   if (a[0] === 'f') return a < b ? -1 : 1
-  const [ofA, ofB] = [a, b].map(step => [readJson(step.slice(2))].flatMap(value => (isKeys(value) ? Object.values(value) : [value])))
-  for (const [at, value] of (ofA ?? []).entries()) {
-    const other = ofB?.[at]
+  const ofB = read(b)
+  for (const [at, value] of read(a).entries()) {
+    const other = ofB[at]
     if (value !== other)
       return (typeof value === 'number' && typeof other === 'number' ? value < other : String(value) < String(other)) ? -1 : 1
   }
   return 0
+}
+
+/** Maps and lists, which only a client's own entries have here, are compared as text. */
+function valuesOf(step: string): readonly unknown[] {
+  const value = readJson(step.slice(2))
+  return isKeys(value) ? Object.values(value).map(key => (isKeys(key) ? writeJson(key) : key)) : [value]
 }
 
 const isKeys = (value: unknown): value is object => typeof value === 'object' && value !== null
@@ -163,7 +173,7 @@ function readStep(step: string): string | undefined {
   if (step.startsWith('i:')) return /^-?[0-9]{1,9}$/.test(rest) ? step : undefined
   let value: unknown
   try {
-    value = readJson(rest)
+    value = parseJson(rest)
   } catch {
     return undefined
   }

@@ -19,7 +19,8 @@ export function allowsObject(
 export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRule, verb: string, path: string): boolean =>
   has(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
 
-const coversUrl = (url: string, path: string): boolean => url === path || (url.endsWith('*') && path.startsWith(url.replace(/\*+$/, '')))
+const coversUrl = (url: string, path: string): boolean =>
+  url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
 
 /** What `rules` ask for and `owned` do not allow, in rules of one verb and one resource each. */
 export function uncovered(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {

@@ -34,7 +34,7 @@ function newHeaders(reply: Pick<Reply, 'contentType' | 'headers'>, warnings: rea
 
 /** RFC 7234, 5.5, as upstream's NewWarningHeader: quotes and backslashes are escaped, all else stands as it is. */
 function warningsOf(given: readonly string[]): string {
-  const texts = [...new Set(given)].map(text => [...text.replace(/\p{Cc}/gu, ' ')])
+  const texts = [...new Set(given)].map(text => [...text.slice(0, 2 * warningsCharactersMax + 1).replace(/\p{Cc}/gu, ' ')])
   let left = warningsCharactersMax
   const isCut = texts.reduce((sum, text) => sum + text.length, 0) > left
   const fields: string[] = []

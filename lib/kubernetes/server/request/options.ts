@@ -32,7 +32,7 @@ function writeFaults(verb: ResourceVerb, query: Query, contentType: string | und
 }
 
 const unitMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-const quantity = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
+const quantity = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 const duration = new RegExp(`^[-+]?(${quantity.source})+$`)
 
 /** How long the client still waits, by `timeout=1m30s`; without a limit if it says nothing, or nothing above 0. */

@@ -77,7 +77,7 @@ function parseResource(method: string, path: string, query: Query): ResourceRequ
 /** As Go's: a slash that is escaped parts names like any other; those at the ends part nothing. */
 function partsOf(path: string): readonly string[] {
   const isPlain = path.startsWith('/') && !path.startsWith('//') && !path.endsWith('/')
-  return (isPlain ? path.slice(1) : path.replace(/^\/+|\/+$/g, '')).split('/')
+  return (isPlain ? path.slice(1) : path.replace(/^\/+|(?<!\/)\/+$/g, '')).split('/')
 }
 
 function verbOf(method: string, name: string, query: Query): ResourceVerb | undefined {

@@ -8,7 +8,7 @@ import { defineKind, keepStatus, scaleSubresource, statusSubresource } from '../
 import type { ConversionWebhook, Kind } from '../../kind.js'
 import { type CustomResourceDefinition, type DefinitionColumn, type DefinitionVersion, servedVersions } from '../definition.js'
 import type { JsonSchema } from '../json-schema.js'
-import { decodeBy, fillIn, readBy } from './decoding.js'
+import { decodeBy, fillIn, fillInSent, readBy } from './decoding.js'
 import { finalizerWarnings } from './finalizer-warnings.js'
 import { parseJsonPath } from './json-path.js'
 import { ObjectRules } from './object-rules.js'
@@ -83,7 +83,7 @@ function kindOf(definition: CustomResourceDefinition, version: DefinitionVersion
     storedUnder: `${group}/${plural}`,
     verbs: ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'], // In upstream's order.
     subresources: [...(hasStatus ? [statusSubresource(kind)] : []), ...(scale === undefined ? [] : [scaleSubresource])],
-    defaults: object => fillIn(object, schema()),
+    defaults: object => fillInSent(object, schema()),
     prepareForCreate: object => {
       if (hasStatus) delete object.status
     },

@@ -4,7 +4,17 @@
 // As upstream (apiextensions-apiserver, pkg/apiserver/schema/pruning and objectmeta). It changes the object it is given. Types are not looked at
 // here: that is the validation's.
 
-import { type ApiObject, cloneJson, field, isMap, setOwn, type Validate, type Validation } from '../../../object/index.js'
+import {
+  type ApiObject,
+  cloneJson,
+  errors,
+  field,
+  isMap,
+  setOwn,
+  type Validate,
+  type Validation,
+  writeJson
+} from '../../../object/index.js'
 import type { ObjectSchema } from './object-schema.js'
 
 type Fields = Record<string, unknown>
@@ -77,30 +87,42 @@ class Pruning {
     const decoded = this.#ofMetadata(fields.metadata)
     if (decoded.failure !== undefined) return this.#refuse('metadata', fields.metadata, decoded.failure.message)
     fields.metadata = decoded.object
-    this.#unknown.push(...decoded.unknown.map(name => `${this.#path('metadata')}.${name}`))
+    if (this.#unknown.length < unknownMax) this.#unknown.push(...decoded.unknown.map(name => `${this.#path('metadata')}.${name}`))
   }
 
   #refuse(name: string, value: unknown, why: string): void {
+    if (this.fault !== undefined) return
     const path = this.#path(name)
-    this.fault ??= { message: field.fieldErrorText(field.invalid(path, value, why)), path }
+    this.fault = { message: field.fieldErrorText(field.invalid(path, value, why)), path }
   }
 
   #path(name: string): string {
-    let text = ''
-    for (const step of [...this.#steps, name]) text += typeof step === 'number' ? `[${step}]` : text === '' ? step : `.${step}`
-    return text
+    return field.pathText([...this.#steps, name])
   }
 }
 
+/** What defaults may add to an object that a client sends: more than the store takes. */
+const defaultsBytesMax = 3 << 20
+
+/** As `fillIn`, for what a client sends. Throws before a list of empty maps has become gigabytes. */
+export function fillInSent(object: unknown, schema: ObjectSchema): void {
+  let bytes = 0
+  fillIn(object, schema, (given, name) => {
+    bytes += name.length + writeJson(given).length
+    if (bytes > defaultsBytesMax) throw errors.requestEntityTooLarge(`defaults add more than ${defaultsBytesMax} bytes`)
+    return cloneJson(given)
+  })
+}
+
 /** Fills in what is absent and has a default, and what is null and may not be. */
-export function fillIn(value: unknown, schema: ObjectSchema): void {
+export function fillIn(value: unknown, schema: ObjectSchema, copy: (given: unknown, name: string) => unknown = cloneJson): void {
   if (schema.hasDefaults !== true) return
   if (Array.isArray(value)) {
     const { items } = schema
     if (items === undefined) return
     for (const [index, item] of value.entries()) {
-      if (item === null && items.nullable !== true && items.default !== undefined) value[index] = cloneJson(items.default)
-      fillIn(value[index], items)
+      if (item === null && items.nullable !== true && items.default !== undefined) value[index] = copy(items.default, '')
+      fillIn(value[index], items, copy)
     }
     return
   }
@@ -109,11 +131,11 @@ export function fillIn(value: unknown, schema: ObjectSchema): void {
   for (const name in properties) {
     const part = properties[name] as ObjectSchema
     const isMissing = !Object.hasOwn(value, name) || (value[name] === null && part.nullable !== true)
-    if (part.default !== undefined && isMissing) setOwn(value, name, cloneJson(part.default))
-    if (part.hasDefaults === true && Object.hasOwn(value, name)) fillIn(value[name], part)
+    if (part.default !== undefined && isMissing) setOwn(value, name, copy(part.default, name))
+    if (part.hasDefaults === true && Object.hasOwn(value, name)) fillIn(value[name], part, copy)
   }
   if (additionalProperties?.hasDefaults !== true) return
-  for (const name of Object.keys(value)) if (!Object.hasOwn(properties, name)) fillIn(value[name], additionalProperties)
+  for (const name of Object.keys(value)) if (!Object.hasOwn(properties, name)) fillIn(value[name], additionalProperties, copy)
 }
 
 /** The object as another version of its kind has it: its apiVersion changes, and what that version does not know goes. The one given is changed. */

@@ -79,12 +79,14 @@ class Check {
     if (rules !== undefined) this.#length(value, rules)
     if (format === undefined || !isKnownFormat(format, type) || isOfFormat(value, format)) return
     const path = this.#name()
-    this.faults.push(field.typeInvalid(this.#path(), value, `${path} in body must be of type ${format}: ${JSON.stringify(value)}`))
+    field.addFault(this.faults, () =>
+      field.typeInvalid(this.#path(), value, `${path} in body must be of type ${format}: ${JSON.stringify(value)}`)
+    )
   }
 
   #length(value: string, { maxLength, minLength, pattern }: ValueRules): void {
     if (maxLength !== undefined && value.length > maxLength && [...value].length > maxLength) {
-      this.faults.push(field.tooLong(this.#path(), maxLength))
+      field.addFault(this.faults, () => field.tooLong(this.#path(), maxLength))
     } else if (minLength !== undefined && (value.length < minLength || [...value].length < minLength)) {
       this.#refuse(value, `should be at least ${minLength} chars long`)
     } else if (pattern !== undefined && pattern !== '' && !matchesPattern(value, pattern)) {
@@ -105,15 +107,16 @@ class Check {
   #list(list: readonly unknown[], { items, rules, listType, listMapKeys }: ObjectSchema, old: unknown): number {
     let matches = 0
     if (items !== undefined) {
-      const before = listType === 'map' && Array.isArray(old) ? old : undefined
+      const before = listType === 'map' && listMapKeys !== undefined && Array.isArray(old) ? byKeys(old, listMapKeys) : undefined
       for (const [index, item] of list.entries()) {
-        const counterpart = before?.find(one => isMap(one) && isMap(item) && listMapKeys?.every(key => one[key] === item[key]))
+        const counterpart = isMap(item) ? before?.get(keysOf(item, listMapKeys ?? [])) : undefined
         matches += this.#within(index, item, items, counterpart ?? unrelated)
       }
     }
     const { minItems, maxItems } = rules ?? {}
     if (minItems !== undefined && list.length < minItems) this.#refuse(list.length, `should have at least ${minItems} items`)
-    if (maxItems !== undefined && list.length > maxItems) this.faults.push(field.tooMany(this.#path(), list.length, maxItems))
+    if (maxItems !== undefined && list.length > maxItems)
+      field.addFault(this.faults, () => field.tooMany(this.#path(), list.length, maxItems))
     return matches
   }
 
@@ -132,13 +135,14 @@ class Check {
       if (wanted !== undefined)
         matches += this.#within(name, fields[name], wanted, Object.hasOwn(before, name) && !isVersion ? before[name] : unrelated)
     }
-    for (const name of required ?? []) if (!Object.hasOwn(fields, name)) this.faults.push(field.required(this.#path(name)))
+    for (const name of required ?? []) if (!Object.hasOwn(fields, name)) field.addFault(this.faults, () => field.required(this.#path(name)))
     return matches
   }
 
   #size(size: number, { minProperties, maxProperties }: ValueRules): void {
     if (minProperties !== undefined && size < minProperties) this.#refuse(size, `should have at least ${minProperties} properties`)
-    if (maxProperties !== undefined && size > maxProperties) this.faults.push(field.tooMany(this.#path(), size, maxProperties))
+    if (maxProperties !== undefined && size > maxProperties)
+      field.addFault(this.faults, () => field.tooMany(this.#path(), size, maxProperties))
   }
 
   #within(step: string | number, value: unknown, schema: ObjectSchema, old: unknown): number {
@@ -150,8 +154,8 @@ class Check {
 
   #choice(value: unknown, choices: readonly unknown[]): void {
     if (choices.some(one => one !== null && deepEqual(one, value))) return
-    const texts = choices.map(one => (typeof one === 'string' ? one : writeJson(one)))
-    this.faults.push(field.notSupported(this.#path(), value, texts))
+    const texts = (): string[] => choices.map(one => (typeof one === 'string' ? one : writeJson(one)))
+    field.addFault(this.faults, () => field.notSupported(this.#path(), value, texts()))
   }
 
   #junctors(value: unknown, { allOf, anyOf, oneOf, not }: ValueRules, old: unknown): number {
@@ -201,32 +205,30 @@ class Check {
   }
 
   #take(attempt: Attempt | undefined): number {
-    this.faults.push(...(attempt?.faults ?? []))
+    for (const fault of attempt?.faults ?? []) field.addFault(this.faults, () => fault)
     return attempt?.matches ?? 0
   }
 
   #combined(what: string): void {
-    this.faults.push(field.invalid(this.#prefix, '', `${JSON.stringify(this.#name())} ${what}`))
+    field.addFault(this.faults, () => field.invalid(this.#prefix, '', `${JSON.stringify(this.#name())} ${what}`))
   }
 
   #refuse(value: unknown, what: string): void {
-    this.faults.push(field.invalid(this.#path(), value, `${this.#name()} in body ${what}`))
+    field.addFault(this.faults, () => field.invalid(this.#path(), value, `${this.#name()} in body ${what}`))
   }
 
   #forbid(name: string): void {
-    this.faults.push(field.invalid(this.#path(), name, `${this.#name()}.${name} in body is a forbidden property`))
+    field.addFault(this.faults, () => field.invalid(this.#path(), name, `${this.#name()}.${name} in body is a forbidden property`))
   }
 
   #wrongType(wanted: string, found: string): void {
-    const detail = `${this.#name()} in body must be of type ${wanted}: ${JSON.stringify(found)}`
-    this.faults.push(field.typeInvalid(this.#path(), found, detail))
+    const detail = (): string => `${this.#name()} in body must be of type ${wanted}: ${JSON.stringify(found)}`
+    field.addFault(this.faults, () => field.typeInvalid(this.#path(), found, detail()))
   }
 
   /** As messages name it: from where the schema begins. */
   #name(): string {
-    let text = ''
-    for (const step of this.#steps) text += typeof step === 'number' ? `[${step}]` : text === '' ? step : `.${step}`
-    return text
+    return field.pathText(this.#steps)
   }
 
   #path(...more: readonly string[]): string {
@@ -237,6 +239,15 @@ class Check {
 interface Attempt {
   readonly matches: number
   readonly faults: readonly FieldError[]
+}
+
+const keysOf = (item: Readonly<Record<string, unknown>>, keys: readonly string[]): string => writeJson(keys.map(key => item[key]))
+
+/** Of several with the same keys, the first. */
+function byKeys(list: readonly unknown[], keys: readonly string[]): ReadonlyMap<string, unknown> {
+  const found = new Map<string, unknown>()
+  for (const item of list.filter(isMap).reverse()) found.set(keysOf(item, keys), item)
+  return found
 }
 
 function typeOf(value: unknown): string {
