@@ -5,6 +5,8 @@
 
 import type { ApiObject, ManagedFieldsEntry } from './api-object.js'
 import {
+  type Changes,
+  changesOf,
   entryOf,
   type FieldManager,
   isSameManager,
@@ -15,6 +17,7 @@ import {
   updateManagedFields,
   withoutEntries
 } from './managed-fields.js'
+import { deepEqual } from './meta.js'
 import {
   atomicPaths,
   compare,
@@ -26,7 +29,6 @@ import {
   isEmptySet,
   merge,
   prune,
-  union,
   without
 } from './structured-merge/index.js'
 
@@ -43,11 +45,6 @@ export interface Conflict {
   readonly fields: FieldSet
 }
 
-export interface Applier extends FieldManager {
-  /** Fields that such a request cannot write, with all below them. */
-  readonly reset: FieldSet
-}
-
 type Configuration = Record<string, unknown>
 
 /** What is wrong with a configuration by its schema; undefined: nothing. */
@@ -62,11 +59,26 @@ export const atomicsIn = (stated: Configuration, { schemaName, schemas }: TypedB
 export const mergeStated = (live: Configuration, stated: Configuration, { schemaName, schemas }: TypedBy): Configuration =>
   merge(live, stated, { ref: schemaName }, schemas)
 
-/** `live` undefined: the configuration is all there will be. */
-export function applyConfiguration(live: ApiObject | undefined, stated: Configuration, applier: Applier, typed: TypedBy): Application {
-  const { schemas } = typed
-  const schema = { ref: typed.schemaName }
-  const fields = without(fieldsOf(stated, schema, schemas), applier.reset)
+/** What an applier comes to own by it. */
+export const fieldsStated = (stated: Configuration, { schemaName, schemas }: TypedBy, reset: FieldSet = {}): FieldSet =>
+  without(fieldsOf(stated, { ref: schemaName }, schemas), reset)
+
+/** `object` without those of the fields `left` that are in none of the sets `kept`. All are of one version. */
+export const withoutFields = (object: Configuration, left: FieldSet, kept: readonly FieldSet[], typed: TypedBy): Configuration =>
+  prune(object, left, [identity, ...kept], { ref: typed.schemaName }, typed.schemas)
+
+/**
+ * `live` undefined: the configuration is all there will be. Entries of other versions name other fields, and stay as they are. Whoever can
+ * convert settles them, and gives the merged object as it is `pruned`.
+ */
+export function applyConfiguration(
+  live: ApiObject | undefined,
+  stated: Configuration,
+  applier: FieldManager,
+  typed: TypedBy,
+  pruned?: Configuration
+): Application {
+  const fields = fieldsStated(stated, typed, applier.reset)
   const mine = entryOf(applier, 'Apply', owned(fields))
   const ours = isEmptySet(mine.fieldsV1 ?? {}) ? [] : [mine]
   if (live === undefined) return { object: stated, entries: ours, conflicts: [] }
@@ -75,18 +87,28 @@ export function applyConfiguration(live: ApiObject | undefined, stated: Configur
   const last = entries.find(entry => isSameManager(entry, mine))
   const others = entries.filter(entry => entry !== last)
   const before = withoutEntries(live)
-  const managed = [identity, fields, ...others.map(entry => entry.fieldsV1 ?? {})]
-  const object = prune(merge(before, stated, schema, schemas), last?.fieldsV1 ?? {}, managed, schema, schemas)
-  const compared = compare(before, object, schema, schemas)
-  const changed = without(union(compared.added, compared.modified), applier.reset)
-  const gone = union(changed, without(compared.removed, applier.reset))
-  // Another version has other fields: they neither conflict nor go.
-  const isSpokenTo = (entry: ManagedFieldsEntry): boolean => entry.apiVersion === applier.apiVersion
+  const kept = [fields, ...others.map(entry => entry.fieldsV1 ?? {})]
+  const object = pruned ?? withoutFields(mergeStated(before, stated, typed), last?.fieldsV1 ?? {}, kept, typed)
+  const changes = changesOf(before, object, typed, applier.reset)
+  // An applier that changes nothing keeps the time of its last change, or has none.
+  if (isEmptySet(changes.gone) && deepEqual(before, object)) {
+    if (last?.time === undefined) delete mine.time
+    else mine.time = last.time
+  }
+  const settled = settle(others, applier.apiVersion, changes)
+  return { object, entries: sorted([...ours, ...settled.entries]), conflicts: settled.conflicts }
+}
+
+/** What the entries of one version lose by changes in that version. Others stay as they are. */
+export function settle(
+  entries: readonly ManagedFieldsEntry[],
+  apiVersion: string,
+  { changed, gone }: Changes
+): Omit<Application, 'object'> {
   return {
-    object,
-    entries: sorted([...ours, ...others.flatMap(entry => (isSpokenTo(entry) ? lessened(entry, gone) : [entry]))]),
-    conflicts: others.filter(isSpokenTo).flatMap(entry => {
-      const taken = intersection(entry.fieldsV1 ?? {}, changed)
+    entries: entries.flatMap(entry => (entry.apiVersion === apiVersion ? lessened(entry, gone) : [entry])),
+    conflicts: entries.flatMap(entry => {
+      const taken = entry.apiVersion === apiVersion ? intersection(entry.fieldsV1 ?? {}, changed) : {}
       return isEmptySet(taken) ? [] : [{ entry, fields: taken }]
     })
   }
@@ -95,12 +117,8 @@ export function applyConfiguration(live: ApiObject | undefined, stated: Configur
 const identity: FieldSet = { 'f:metadata': { 'f:name': {} } }
 
 /** Of an object that is not tracked, all belongs to whoever was there before. */
-function entriesOf(live: ApiObject, applier: Applier, typed: TypedBy): ManagedFieldsEntry[] {
-  if (live.metadata.managedFields !== undefined) return live.metadata.managedFields
-  return updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, []).flatMap(entry =>
-    lessened({ ...entry, fieldsV1: without(entry.fieldsV1 ?? {}, applier.reset) }, {})
-  )
-}
+const entriesOf = (live: ApiObject, applier: FieldManager, typed: TypedBy): ManagedFieldsEntry[] =>
+  live.metadata.managedFields ?? updateManagedFields(live, undefined, { ...applier, manager: 'before-first-apply' }, typed, [])
 
 /** The fields of an earlier configuration that the live object still has as they were stated. */
 export function statedFields(stated: Configuration, live: ApiObject, { schemaName, schemas }: TypedBy): FieldSet {

@@ -7,8 +7,11 @@ export {
   atomicsIn,
   type Conflict,
   conformityFault,
+  fieldsStated,
   mergeStated,
-  statedFields
+  settle,
+  statedFields,
+  withoutFields
 } from './application.js'
 export { findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.js'
 export { Fields } from './configuration.js'
@@ -48,8 +51,11 @@ export {
   validateLabels
 } from './labels.js'
 export {
+  changesOf,
+  entriesFault,
   type FieldManager,
   isSameManager,
+  keepTimes,
   lessened,
   managerOfAgent,
   statedEntries,
@@ -92,7 +98,7 @@ export { collectionsMax, nestingMax, sizeFault } from './size.js'
 export type { DeniedRequest, GroupKind, GroupResource, Status, StatusCause, StatusDetails, StatusReason } from './status.js'
 export * as errors from './status.js'
 export { StatusError } from './status.js'
-export { difference, type FieldSet, hasPath, isEmptySet, pathTexts } from './structured-merge/index.js'
+export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts } from './structured-merge/index.js'
 export * from './table.js'
 export { zoneOffsetMinutes } from './time-zone.js'
 export { formatMicroTime, formatTime, parseTime } from './timestamp.js'

@@ -8,13 +8,15 @@ import { addFault, at, child, type FieldError, invalid, tooLong } from './field.
 import { deepEqual } from './meta.js'
 import { byteLength } from './names.js'
 import type { Schemas } from './schema.js'
-import { compare, difference, type FieldSet, isEmptySet, ordered, readFieldSet, union } from './structured-merge/index.js'
+import { compare, difference, type FieldSet, isEmptySet, ordered, readFieldSet, union, without } from './structured-merge/index.js'
 
 export interface FieldManager {
   readonly manager: string
   readonly apiVersion: string
   readonly subresource?: string
   readonly time: string // RFC 3339.
+  /** Fields that such a request cannot write, with all below them: nobody gains or loses them by it. */
+  readonly reset?: FieldSet
 }
 
 export interface TypedBy {
@@ -39,10 +41,7 @@ export function updateManagedFields(
   entries: ManagedFieldsEntry[] = old?.metadata.managedFields ?? []
 ): ManagedFieldsEntry[] {
   if (entries.length === 0) return old === undefined ? firstEntries(object, manager, typed) : entries
-  const before = old === undefined ? {} : withoutEntries(old)
-  const compared = compare(before, withoutEntries(object), typed.schemas.get(typed.schemaName) ?? {}, typed.schemas)
-  const changed = union(compared.added, compared.modified)
-  const gone = union(changed, compared.removed)
+  const { changed, gone } = changesOf(old === undefined ? {} : withoutEntries(old), withoutEntries(object), typed, manager.reset)
   if (isEmptySet(gone)) return entries
   const left = entries.flatMap(entry => (entry.apiVersion === manager.apiVersion ? lessened(entry, gone) : [entry]))
   const gained = owned(changed)
@@ -53,11 +52,26 @@ export function updateManagedFields(
   return sorted(capped([...left.filter(entry => entry !== mine), made]))
 }
 
+export interface Changes {
+  /** Added, or set to another value. */
+  readonly changed: FieldSet
+  /** Those and the removed ones: all that their owners lose. */
+  readonly gone: FieldSet
+}
+
+type Fields = Record<string, unknown>
+
+/** Of two states in one version. `reset`: fields that do not count. */
+export function changesOf(before: Fields, after: Fields, { schemas, schemaName }: TypedBy, reset: FieldSet = {}): Changes {
+  const { added, modified, removed } = compare(before, after, schemas.get(schemaName) ?? {}, schemas)
+  const changed = without(union(added, modified), reset)
+  return { changed, gone: union(changed, without(removed, reset)) }
+}
+
 /** Most writes of a new object: all that it has is its creator's. */
-function firstEntries(object: ApiObject, manager: FieldManager, { schemas, schemaName }: TypedBy): ManagedFieldsEntry[] {
+function firstEntries(object: ApiObject, manager: FieldManager, typed: TypedBy): ManagedFieldsEntry[] {
   // What Go writes as null or empty in any case was there before, and is changed.
-  const { added, modified } = compare({}, withoutEntries(object), schemas.get(schemaName) ?? {}, schemas)
-  const gained = owned(union(added, modified))
+  const gained = owned(changesOf({}, withoutEntries(object), typed, manager.reset).changed)
   return isEmptySet(gained) ? [] : [entryOf(manager, 'Update', gained)]
 }
 
@@ -143,18 +157,36 @@ function capped(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
 export function statedEntries(stated: ManagedFieldsEntry[] | undefined, live: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   if (stated === undefined || deepEqual(stated, live)) return live
   if (stated.length === 0 || (stated.length === 1 && Object.values(stated[0] as object).every(value => value === ''))) return []
+  if (entriesFault(stated) !== undefined) return live
   const read = new Map<string, ManagedFieldsEntry>() // Of several of one manager, the last.
-  for (const entry of stated) {
-    const { manager = '', operation, apiVersion, subresource = '', fieldsType } = entry
-    const fieldsV1 = entry.fieldsV1 === undefined ? {} : readFieldSet(entry.fieldsV1)
-    const isKnown = (operation === 'Apply' || operation === 'Update') && fieldsType === 'FieldsV1' && !!apiVersion
-    if (!isKnown || fieldsV1 === undefined) return live
-    read.set(JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion]), {
-      ...entry,
-      fieldsV1: ordered(fieldsV1)
-    })
-  }
+  for (const entry of stated) read.set(managerOf(entry), { ...entry, fieldsV1: ordered(readFieldSet(entry.fieldsV1 ?? {}) ?? {}) })
   return sorted([...read.values()].filter(entry => !isEmptySet(entry.fieldsV1 ?? {})))
+}
+
+const managerOf = ({ manager = '', operation, apiVersion, subresource = '' }: ManagedFieldsEntry): string =>
+  JSON.stringify([manager, operation, subresource, operation === 'Apply' ? '' : apiVersion])
+
+/** Why entries from outside cannot be read, in upstream's words; undefined: they can. */
+export function entriesFault(entries: readonly ManagedFieldsEntry[]): string | undefined {
+  for (const [index, { operation, apiVersion, fieldsType, fieldsV1 }] of entries.entries()) {
+    if (operation !== 'Apply' && operation !== 'Update') return 'operation must be `Apply` or `Update`'
+    if (!apiVersion) return 'apiVersion must not be empty'
+    if (!fieldsType) return `missing fieldsType in managed fields entry ${index}`
+    if (fieldsType !== 'FieldsV1') return `invalid fieldsType ${JSON.stringify(fieldsType)} in managed fields entry ${index}`
+    if (readFieldSet(fieldsV1 ?? {}) === undefined) return `error decoding set of managed fields entry ${index}`
+  }
+  return undefined
+}
+
+/** A write that changes nothing but the times of entries keeps those of `old`, and so is none: admission or defaults took its change back. */
+export function keepTimes(object: ApiObject, old: ApiObject): void {
+  const { managedFields: entries } = object.metadata
+  const { managedFields: before } = old.metadata
+  if (entries === undefined || before === undefined || entries.length !== before.length) return
+  if (entries.every((entry, index) => entry.time === before[index]?.time) || !deepEqual(withoutEntries(object), withoutEntries(old))) return
+  const known = new Map(before.map(entry => [managerOf(entry), entry]))
+  const isSame = (entry: ManagedFieldsEntry): boolean => deepEqual({ ...entry, time: '' }, { ...known.get(managerOf(entry)), time: '' })
+  if (entries.every(isSame)) object.metadata.managedFields = before
 }
 
 export function validateManagedFields(entries: readonly ManagedFieldsEntry[], path: string): FieldError[] {

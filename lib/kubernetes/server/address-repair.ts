@@ -11,8 +11,8 @@ import { freshTimeoutMs } from './cache/feed.js'
 import { prefixEnd } from './cache/watch-cache.js'
 import type { Serving } from './serving.js'
 
-/** Where addresses that are taken stood before. */
-const formerPrefix = '/registry/ranges/serviceips/'
+/** Where earlier releases kept a key for each address and port that was taken. */
+const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
 
 export function* repairAddresses(serving: Serving, send: Send): Flow<void> {
   const { ctx, cache, store } = serving
@@ -27,9 +27,9 @@ export function* repairAddresses(serving: Serving, send: Send): Flow<void> {
     }
   }
   yield* renewRange(serving, send)
-  if (![...cache.taken].some(key => key.startsWith(formerPrefix))) return
-  const former = { type: 'delete', key: formerPrefix, end: prefixEnd(formerPrefix) } as const
-  yield* store.txn({ compares: [], success: [former], failure: [] }, ctx.nowMs + freshTimeoutMs, true)
+  if (![...cache.taken].some(key => formerPrefixes.some(prefix => key.startsWith(prefix)))) return
+  const former = formerPrefixes.map(key => ({ type: 'delete', key, end: prefixEnd(key) }) as const)
+  yield* store.txn({ compares: [], success: former, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
 }
 
 const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'

@@ -50,6 +50,7 @@ export function admit(serving: Serving, incoming: Incoming, protobuf: ProtobufFo
     body: incoming.body,
     deadlineMs: serving.ctx.nowMs + Math.min(incoming.timeoutMs, askedMs),
     agent: incoming.agent,
+    inside: incoming.inside,
     warnings: resource.kind.deprecation === undefined ? [] : [resource.kind.deprecation]
   }
 }

@@ -52,6 +52,7 @@ export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogu
   turns: new Turns(ctx),
   joins: new Joins(ctx, later => ctx.answer(later, undefined)),
   ranges: options.ranges,
+  gates: options.gates,
   signingKey: options.signingKeyPem === undefined ? undefined : new SigningKey(ctx, options.signingKeyPem),
   issuers: options.issuers ?? [issuerDefault],
   kubeletClient: options.kubeletClient,

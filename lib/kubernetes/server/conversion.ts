@@ -10,7 +10,8 @@ import { type ApiObject, cloneJson, errors, readJson, type StatusError, writeJso
 import type { Entry } from './cache/entry.js'
 import type { Shelf } from './cache/watch-cache.js'
 import type { Resource } from './catalogue.js'
-import { callRemote } from './remote/call.js'
+import { callWebhook } from './remote/call.js'
+import { statusFault } from './remote/following.js'
 import type { Serving } from './serving.js'
 import { makeUid } from './uid.js'
 
@@ -97,6 +98,14 @@ export function* shownAs(serving: Serving, object: ApiObject, from: Resource, to
   return to.convert.fromStored(converted as ApiObject)
 }
 
+/** As `shownAs`, but a custom object is not pruned and gets no defaults: a field that was taken away must stay away. */
+export function* convertedAs(serving: Serving, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+  if (to.kind.schema === undefined) return yield* shownAs(serving, object, from, to)
+  if (to.convert?.webhook === undefined) return { ...object, apiVersion: to.apiVersion }
+  const [converted] = yield* convertAll(serving, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  return converted as ApiObject
+}
+
 // The webhook --------------------------------------------------------------------------------------
 
 interface ReviewResponse {
@@ -118,7 +127,7 @@ function* convertAll(serving: Serving, resource: Resource, objects: readonly Api
     const { apiVersion, kind } = objects[0] as ApiObject
     return errors.unclassified(`conversion webhook for ${apiVersion}, Kind=${kind} failed: ${why}`)
   }
-  const called = yield* callRemote(serving, clientConfig, {
+  const called = yield* callWebhook(serving, clientConfig, {
     method: 'POST',
     query: `?timeout=${timeoutMs / 1000}s`,
     headers: { 'content-type': 'application/json', accept: 'application/json, */*' },
@@ -126,9 +135,9 @@ function* convertAll(serving: Serving, resource: Resource, objects: readonly Api
     timeoutMs
   })
   if (!called.ok) throw failed(called.why)
-  const { status, body } = called.response
-  const response = status < 300 ? responseOf(body) : undefined
-  if (response === undefined) throw failed(status < 300 ? 'no response provided' : `the server answered ${status}`)
+  const refused = statusFault(called.response)
+  const response = refused === undefined ? responseOf(called.response.body) : undefined
+  if (response === undefined) throw failed(refused ?? 'no response provided')
   if (version === 'v1' && response.uid !== uid) {
     throw failed(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`)
   }
@@ -147,7 +156,7 @@ function* convertAll(serving: Serving, resource: Resource, objects: readonly Api
 
 function responseOf(body: Uint8Array): ReviewResponse | undefined {
   try {
-    return (readJson(new TextDecoder().decode(body)) as { response?: ReviewResponse }).response
+    return (readJson(new TextDecoder().decode(body)) as { response?: ReviewResponse | null }).response ?? undefined
   } catch {
     return undefined
   }

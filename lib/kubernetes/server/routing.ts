@@ -3,14 +3,13 @@
 import type { Flow } from '../../runtime/actor/index.js'
 import type { Verb } from '../kinds/index.js'
 import { errors, type StatusError } from '../object/index.js'
-import { admitWhole } from './admission/admission.js'
 import type { Catalogue, Resource } from './catalogue.js'
 import type { Incoming } from './request/incoming.js'
 import type { ResourceRequest } from './request/request.js'
 import type { Call, Reply, Serving } from './serving.js'
 import { type Handler, handlerOf } from './subresources.js'
 import { answer } from './verbs/answer.js'
-import { connectOptionsOf } from './verbs/connect-options.js'
+import { admitConnection } from './verbs/connect-options.js'
 
 export interface Route {
   readonly resource: Resource
@@ -74,10 +73,9 @@ export function served(serving: Serving, call: Call, incoming: Incoming): Flow<R
   if ('answer' in handler) return handler.answer(serving, call)
   if ('stream' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a stream: ask for it as a watch`)
   if ('way' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a connection: ask for it over HTTPS`)
-  return connected(serving, call, handler.forward(serving, call, incoming))
+  return forwarded(serving, call, incoming, handler)
 }
 
-function* connected(serving: Serving, call: Call, forwarding: Flow<Reply>): Flow<Reply> {
-  yield* admitWhole(serving, { operation: 'CONNECT', call, object: connectOptionsOf(call), old: undefined, dryRun: false })
-  return yield* forwarding
+function* forwarded(serving: Serving, call: Call, incoming: Incoming, { forward }: Extract<Handler, { forward: unknown }>): Flow<Reply> {
+  return yield* forward(serving, ...(yield* admitConnection(serving, call, incoming)))
 }

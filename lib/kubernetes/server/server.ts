@@ -238,7 +238,7 @@ export class ApiServer {
     } else if (call !== undefined && wayOf(call, incoming) !== undefined) {
       const way = yield* (wayOf(call, incoming) as FindWay)(this.serving, call, incoming)
       audited?.begins(101)
-      yield* measuredStay(this.serving, incoming, call, relay(this.serving, call, incoming, id, way))
+      yield* measuredStay(this.serving, incoming, call, relay(this.serving, incoming, id, way))
     } else if (remote !== undefined) {
       const { reply, isSent } = yield* relayRemote(this.serving, remote, incoming, id, marks)
       audited?.answers(reply)

@@ -6,7 +6,7 @@ import type { StoreRef } from '../../store/storage/index.js'
 import type { ApiProtocol } from '../client/index.js'
 import type { Gates } from '../gates/index.js'
 import type { Kind } from '../kinds/index.js'
-import type { ApiObject, Schemas } from '../object/index.js'
+import type { Schemas } from '../object/index.js'
 import type { User } from './access/authentication.js'
 import type { Authorizer } from './access/authorizer.js'
 import type { AuthorizerSettings } from './access/authorizers.js'
@@ -137,6 +137,7 @@ export interface Serving {
   readonly turns: Turns
   readonly joins: Joins
   readonly ranges: ServiceRanges
+  readonly gates: Gates
   /** Of the tokens of accounts; undefined: there are none. */
   readonly signingKey: SigningKey | undefined
   readonly issuers: readonly string[]
@@ -177,8 +178,8 @@ export interface Call {
   /** Whoever the fields written are attributed to, unless the query says. */
   readonly agent: string
   readonly warnings: string[]
-  /** Sets who owns which fields of an object to be written, where that is not simply whoever changed them. */
-  readonly manages?: (object: ApiObject) => void
+  /** It came by message: from a part of this cluster, not from a client. */
+  readonly inside: boolean
 }
 
 /** More than the header of an answer has room for. */

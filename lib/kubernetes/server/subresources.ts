@@ -10,6 +10,7 @@ import { isUpgrade } from './request/negotiation.js'
 import type { Call, Reply, Serving } from './serving.js'
 import { answer } from './verbs/answer.js'
 import { bind } from './verbs/binding.js'
+import { admitConnection } from './verbs/connect-options.js'
 import { evict } from './verbs/eviction.js'
 import type { Way } from './verbs/kubelets.js'
 import { type LogChannel, logs } from './verbs/logs.js'
@@ -32,8 +33,12 @@ export type FindWay = (serving: Serving, call: Call, incoming: Incoming) => Flow
 
 /** Where the connection goes that a request asks for; undefined: it asks for an answer. */
 export function wayOf({ handler }: Call, { headers }: Incoming): FindWay | undefined {
-  if (handler === undefined || 'way' in handler) return handler?.way
-  return 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
+  if (handler === undefined) return undefined
+  const find = 'way' in handler ? handler.way : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
+  if (find === undefined) return undefined
+  return function* (serving, call, incoming) {
+    return yield* find(serving, ...(yield* admitConnection(serving, call, incoming)))
+  }
 }
 
 /** `pods/binding`; without a resource: of every kind that has one. */

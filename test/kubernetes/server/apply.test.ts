@@ -253,12 +253,19 @@ t.test('a status and a scale are applied apart', async t => {
   )
 
   const scale = (replicas: number) => ({ apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: { name: 'apart' }, spec: { replicas } })
-  t.match(await apply(`${path}/scale`, 'scaler', scale(3)), { status: 200, body: { kind: 'Scale', spec: { replicas: 3 } } })
+  t.hasStrict(await apply(`${path}/scale`, 'scaler', scale(3)), {
+    status: 409,
+    body: {
+      message:
+        'Apply failed with 1 conflict: conflict with "before-first-apply" with subresource "scale" using autoscaling/v1: .spec.replicas'
+    }
+  })
+  t.match(await apply(`${path}/scale`, 'scaler', scale(3), '&force=true'), { status: 200, body: { kind: 'Scale', spec: { replicas: 3 } } })
   const scaled = await cluster.get(path)
   t.equal(scaled.body.spec.replicas, 3)
   t.strictSame(owners(scaled)['scaler Apply scale'], { 'f:spec': { 'f:replicas': {} } })
   t.ok(
-    scaled.body.metadata.managedFields.every((entry: any) => entry.apiVersion === 'apps/v1' && entry.time),
+    scaled.body.metadata.managedFields.every((entry: any) => entry.apiVersion === 'apps/v1'),
     'in the parent’s version'
   )
   t.match(await apply(path, 'owner', deployment('apart')), {

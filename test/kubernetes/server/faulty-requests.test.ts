@@ -496,7 +496,7 @@ const rows: readonly Row[] = [
     name: 'binding a pod that is not there',
     method: 'POST',
     path: `${pods}/none/binding`,
-    body: { target: { name: 'n' } },
+    body: { metadata: { name: 'none' }, target: { name: 'n' } },
     status: 404,
     message: 'pods "none" not found'
   },

@@ -63,6 +63,7 @@ t.test('subresources and connections are admitted by their own names', async t =
   const target = { kind: 'Node', name: 'n' }
   t.equal((await cluster.post(`${at}/pods/a/binding`, { metadata: { name: 'a' }, target })).status, 403)
   t.equal((await cluster.post(`${at}/pods/a/eviction`, { metadata: { name: 'a' } })).status, 403)
+  await cluster.post(`${at}/serviceaccounts`, { metadata: { name: 'a' } }) // It is looked up before validating admission.
   t.equal((await cluster.post(`${at}/serviceaccounts/a/token`, {})).status, 403)
   t.equal((await cluster.get(`${at}/pods/a/proxy/`)).status, 403)
   t.same(seen, [

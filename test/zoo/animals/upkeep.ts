@@ -114,7 +114,7 @@ export const upkeepAnimals: readonly Animal[] = [
     modelledOn:
       'Kubernetes [KEP-1880](https://github.com/kubernetes/enhancements/tree/master/keps/sig-network/1880-multiple-service-cidrs): the IPAddress object makes that no two Services have one address',
     file: 'lib/kubernetes/server/admission/service-allocation.ts',
-    replace: [["keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }))", '[]']],
+    replace: [["keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const)", '[]']],
     habitat: 'crowds',
     caught: { seeds: 4, of: 4 },
     seedsMax: 10,

@@ -5,6 +5,7 @@
 // Any name is a field like any other: `constructor`, `__proto__`.
 
 import type { Json } from '../api-object.js'
+import { writeJson } from '../exact-json.js'
 import { cloneJson, deepEqual, isMap, setOwn } from '../meta.js'
 import { byteLength } from '../names.js'
 import { sizeFault } from '../size.js'
@@ -47,6 +48,8 @@ type Container = JsonObject | Json[]
 interface Place {
   readonly container: Container
   readonly key: string
+  /** What a fault at this place begins with. */
+  readonly subject: string
 }
 
 class Document {
@@ -62,30 +65,32 @@ class Document {
     if (!isMap(operation)) throw new PatchFault('an operation of a JSON patch must be an object', 400)
     const { op, value = null } = operation
     const path = textOf(operation, 'path')
+    const at = (what = 'path'): Place => this.#place(path, `${op} operation does not apply: doc is missing ${what}`, op)
+    const source = (): Place => this.#place(textOf(operation, 'from'), `${op} operation does not apply: doc is missing from path`, op)
     switch (op) {
       case 'add':
-        return add(this.#place(path), cloneJson(value))
+        return add(at(), cloneJson(value))
       case 'remove':
-        return remove(this.#place(path))
+        return remove(at())
       case 'replace':
         if (path === '') this.#replaceRoot(value)
-        else replace(this.#place(path), cloneJson(value))
+        else replace(at(), cloneJson(value))
         return
       case 'move': {
-        const from = this.#place(textOf(operation, 'from'))
+        const from = source()
         const moved = get(from)
         remove(from)
-        return add(this.#place(path), moved ?? null)
+        return add(at('destination path'), moved ?? null)
       }
       case 'copy':
-        return this.#copy(get(this.#place(textOf(operation, 'from'))) ?? null, path)
+        return this.#copy(get(source()) ?? null, at('destination path'))
       case 'test': {
-        const found = path === '' ? this.root : get(this.#place(path))
-        if (!deepEqual(found ?? null, value)) throw new PatchFault(`testing value ${path} failed`, 422)
+        const found = path === '' ? this.root : get(this.#place(path, 'test operation does not apply: is missing path', op))
+        if (!deepEqual(found ?? null, value)) throw new PatchFault(`testing value ${path} failed: test failed`, 422)
         return
       }
       default:
-        throw new PatchFault(`Unexpected kind: ${String(op)}`, 422)
+        throw new PatchFault(`Unexpected kind: ${writeJson(op ?? 'unknown').replaceAll('"', '')}`, 422)
     }
   }
 
@@ -94,24 +99,25 @@ class Document {
     this.root = cloneJson(value)
   }
 
-  #copy(value: Json, path: string): void {
-    const place = this.#place(path)
+  #copy(value: Json, place: Place): void {
     requireSmall(value)
     this.#copiedBytes += byteLength(JSON.stringify(value))
     if (this.#copiedBytes > patchCopyBytesMax) throw new PatchFault(`copies add more than ${patchCopyBytesMax} bytes`, 422)
     add(place, cloneJson(value))
   }
 
-  /** The map or list that holds what the path leads to, which need not be there itself. */
-  #place(path: string): Place {
+  /** The map or list that holds what the path leads to, which need not be there itself. `missing`: what to say if there is none. */
+  #place(path: string, missing: string, op: Json | undefined): Place {
     const tokens = path.split('/').map(token => token.replaceAll('~1', '/').replaceAll('~0', '~'))
     const key = tokens.pop() as string
     let container: Json | undefined = this.root
-    for (const token of tokens.slice(1)) container = isContainer(container) ? get({ container, key: token }) : undefined
-    if (tokens.length === 0 || !isContainer(container)) throw new PatchFault(`doc is missing path: ${path}`, 422)
+    for (const token of tokens.slice(1)) container = isContainer(container) ? partOf(container, token) : undefined
+    if (tokens.length === 0 || !isContainer(container)) {
+      throw new PatchFault(`${missing}: ${op === 'add' || op === 'remove' ? `"${path}"` : path}: missing value`, 422)
+    }
     if (Array.isArray(container) && key !== '-') this.#shiftedItems += container.length
     if (this.#shiftedItems > shiftedItemsMax) throw new PatchFault('the patch has too many operations for lists so long', 400)
-    return { container, key }
+    return { container, key, subject: `error in ${op} for path: '${path}'` }
   }
 }
 
@@ -123,32 +129,45 @@ function textOf(operation: JsonObject, name: string): string {
   return text
 }
 
-function get({ container, key }: Place): Json | undefined {
+function partOf(container: Container, key: string): Json | undefined {
   if (Array.isArray(container)) return container[indexOf(key, container.length)]
   return Object.hasOwn(container, key) ? container[key] : undefined
 }
 
-function add({ container, key }: Place, value: Json): void {
-  if (!Array.isArray(container)) setOwn(container, key, value)
-  else if (key === '-') container.push(value)
-  else container.splice(indexOf(key, container.length + 1), 0, value)
+function get(place: Place): Json | undefined {
+  const { container, key } = place
+  return Array.isArray(container) ? container[indexAt(place, container.length)] : partOf(container, key)
 }
 
-function replace({ container, key }: Place, value: Json): void {
-  if (Array.isArray(container)) container[indexOf(key, container.length)] = value
+function add(place: Place, value: Json): void {
+  const { container, key } = place
+  if (!Array.isArray(container)) setOwn(container, key, value)
+  else if (key === '-') container.push(value)
+  else container.splice(indexAt(place, container.length + 1), 0, value)
+}
+
+function replace(place: Place, value: Json): void {
+  const { container, key } = place
+  if (Array.isArray(container)) container[indexAt(place, container.length)] = value
   else setOwn(container, key, value)
 }
 
-function remove({ container, key }: Place): void {
-  if (Array.isArray(container)) container.splice(indexOf(key, container.length), 1)
-  else if (!Object.hasOwn(container, key)) throw new PatchFault(`Unable to remove nonexistent key: ${key}`, 422)
+function remove(place: Place): void {
+  const { container, key, subject } = place
+  if (Array.isArray(container)) container.splice(indexAt(place, container.length), 1)
+  else if (!Object.hasOwn(container, key)) throw new PatchFault(`${subject}: Unable to remove nonexistent key: ${key}: missing value`, 422)
   else delete container[key]
 }
 
-/** One of `count` places; below zero they are counted from the end. */
+/** One of `count` places, or -1; below zero they are counted from the end. */
 function indexOf(key: string, count: number): number {
   const given = /^[+-]?[0-9]{1,9}$/.test(key) ? Number(key) : Number.NaN
   const index = given < 0 ? count + given : given
-  if (!(index >= 0 && index < count)) throw new PatchFault(`Unable to access invalid index: ${key}`, 422)
+  return index >= 0 && index < count ? index : -1
+}
+
+function indexAt({ key, subject }: Place, count: number): number {
+  const index = indexOf(key, count)
+  if (index < 0) throw new PatchFault(`${subject}: Unable to access invalid index: ${key}: invalid index referenced`, 422)
   return index
 }

@@ -64,6 +64,7 @@ export function intersection(a: FieldSet, b: FieldSet): FieldSet {
 
 /** `set` without the paths of `gone` and everything below them. */
 export function without(set: FieldSet, gone: FieldSet): FieldSet {
+  if (isEmptySet(gone) && !Object.hasOwn(set, self)) return set
   const rest: FieldSet = {}
   for (const [step, node] of Object.entries(set)) {
     if (step === self) continue

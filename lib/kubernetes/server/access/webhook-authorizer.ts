@@ -5,7 +5,7 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { compileSettingExpression, type SettingExpression } from '../../cel/index.js'
 import { type LabelOperator, parseLabelSelector } from '../../object/index.js'
-import { askConfigured, type ConfiguredServer } from '../remote/configured.js'
+import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
 import type { ServerContext } from '../serving.js'
 import type { User } from './authentication.js'
 import type { AuthorizationWebhook } from './authorization-configuration.js'
@@ -101,7 +101,7 @@ export class WebhookAuthorizer implements Authorizer {
       ...specIn(spec, version)
     })
     for (let tries = 1; ; tries++) {
-      const said = yield* askConfigured(this.#ctx, server, { method: 'POST', body, timeoutMs })
+      const said = yield* postConfigured(this.#ctx, server, body, timeoutMs)
       if (typeof said !== 'string' && said.status < 300) return statusIn(said.body)
       const isFinal = typeof said !== 'string' && said.status < 500 && said.status !== 429
       if (isFinal || tries === triesMax) return typeof said === 'string' ? said : `it answers ${said.status}`

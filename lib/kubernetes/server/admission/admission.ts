@@ -6,10 +6,12 @@ import { defaultGates, type Gates } from '../../gates/index.js'
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../catalogue.js'
 import type { Serving } from '../serving.js'
+import { tidyMetadata } from './metadata.js'
 import type { Admission, Handled, Operation, Plugin, Rider } from './plugin.js'
 
 interface Handlers {
   readonly admit: readonly Plugin[]
+  readonly allocate: readonly Plugin[]
   readonly validate: readonly Plugin[]
   readonly ride: readonly Plugin[]
 }
@@ -48,6 +50,7 @@ export class AdmissionChain {
     const found = this.#plugins.filter(({ handles }) => handles.some(one => covers(one, resource, subresource, operation)))
     return {
       admit: found.filter(({ admit }) => admit !== undefined),
+      allocate: found.filter(({ allocate }) => allocate !== undefined),
       validate: found.filter(({ validate }) => validate !== undefined),
       ride: found.filter(({ ride }) => ride !== undefined)
     }
@@ -75,7 +78,9 @@ const handlersOf = ({ admission }: Serving, { call, operation }: Admission): Han
 
 /** Before the object is validated: plugins fill in what is missing, and refuse. */
 export function* admit(serving: Serving, admission: Admission): Flow<void> {
+  const entries = admission.object?.metadata?.managedFields
   if (yield* admitOnce(serving, admission)) yield* admitOnce(serving, admission)
+  if (admission.object?.metadata !== undefined) tidyMetadata(admission.call, admission.object, entries)
 }
 
 /** True: all are to be asked once more. */
@@ -89,6 +94,16 @@ function* admitOnce(serving: Serving, admission: Admission): Flow<boolean> {
   return isAgain
 }
 
+/** The same request with what was allocated for its object; the very same if that is nothing. */
+export function* allocate(serving: Serving, admission: Admission): Flow<Admission> {
+  let allocated = admission
+  for (const plugin of handlersOf(serving, admission).allocate) {
+    const object = plugin.allocate && (yield* plugin.allocate(serving, allocated))
+    if (object !== undefined) allocated = { ...allocated, object }
+  }
+  return allocated
+}
+
 /** After it was found valid. */
 export function* validate(serving: Serving, admission: Admission): Flow<void> {
   for (const plugin of handlersOf(serving, admission).validate) {
@@ -97,7 +112,7 @@ export function* validate(serving: Serving, admission: Admission): Flow<void> {
   }
 }
 
-/** Both at once, of what has no rules in between: the object of a subresource, a connection. */
+/** Both at once, of what has no rules in between: a deletion, a connection. */
 export function* admitWhole(serving: Serving, admission: Admission): Flow<void> {
   yield* admit(serving, admission)
   yield* validate(serving, admission)
@@ -116,12 +131,18 @@ export function* ride(serving: Serving, admission: Admission): Flow<Ride> {
   if (plugins.length === 0) return { object: admission.object, riders: nobody }
   const riders: Rider[] = []
   let { object } = admission
-  for (const plugin of plugins) {
-    const asked = plugin.ride?.(serving, object === admission.object ? admission : { ...admission, object })
-    const rider = asked !== undefined && 'next' in asked ? yield* asked : asked
-    if (rider === undefined) continue
-    riders.push(rider)
-    object = rider.object ?? object
+  let isWhole = false
+  try {
+    for (const plugin of plugins) {
+      const asked = plugin.ride?.(serving, object === admission.object ? admission : { ...admission, object })
+      const rider = asked !== undefined && 'next' in asked ? yield* asked : asked
+      if (rider === undefined) continue
+      riders.push(rider)
+      object = rider.object ?? object
+    }
+    isWhole = true
+  } finally {
+    if (!isWhole) for (const rider of riders) rider.settled?.(undefined) // Others wait for their turns.
   }
   return { object, riders }
 }

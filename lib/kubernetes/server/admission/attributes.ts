@@ -32,7 +32,7 @@ export interface Attributes {
   readonly subresource: string
   /** Of a namespace itself: its own name. */
   readonly namespace: string
-  /** '' while it is to be generated. */
+  /** '' while it is to be generated, and for each object of a collection that is deleted. */
   readonly name: string
 }
 
@@ -40,7 +40,7 @@ export function attributesOf(admission: Admission): Attributes {
   const { call, object } = admission
   const { target, resource } = call
   const { subresource } = target
-  const name = target.name || (object?.metadata.name ?? '')
+  const name = target.verb === 'deletecollection' ? '' : target.name || (object?.metadata.name ?? '')
   const isNamespace = resource.kind.plural === 'namespaces' && resource.kind.group === ''
   return { admission, asked: namedAs(resource, subresource), subresource, namespace: isNamespace ? name : target.namespace, name }
 }

@@ -11,7 +11,8 @@ import {
   type Pod,
   type ResourceList
 } from '../../kinds/index.js'
-import { addQuantities, compareQuantities, errors, formatQuantity, type Quantity, quantity } from '../../object/index.js'
+import { compareQuantities, errors, formatQuantity, type Quantity, quantity } from '../../object/index.js'
+import { podLimits, podRequests } from '../../usage/index.js'
 import type { Serving } from '../serving.js'
 import { entriesOf } from './lookup.js'
 import type { Admission, Plugin } from './plugin.js'
@@ -21,10 +22,11 @@ export const limitRanger: Plugin = {
   name: 'LimitRanger',
   handles: [
     { operations: ['CREATE'], group: '', resources: ['pods'] },
+    { operations: ['UPDATE'], group: '', resources: ['pods/resize'] },
     { operations: ['CREATE', 'UPDATE'], group: '', resources: ['persistentvolumeclaims'] }
   ],
   admit(serving, admission) {
-    if (admission.call.target.resource !== 'pods') return
+    if (admission.call.target.resource !== 'pods' || admission.old?.metadata.deletionTimestamp !== undefined) return
     for (const { spec } of rangesOf(serving, admission)) fillIn(admission.object as Pod, spec.limits)
   },
   validate(serving, admission): Flow<void> | void {
@@ -93,25 +95,12 @@ function podFaults({ spec }: Pod, item: LimitRangeItem): string[] {
     return all.flatMap(({ resources }) => faultsOf(item, amountsOf(resources?.requests), amountsOf(resources?.limits)))
   }
   if (item.type !== 'Pod') return []
-  return faultsOf(item, wholeOf(spec, 'requests'), wholeOf(spec, 'limits'))
+  return faultsOf(item, wholeOf(podRequests(spec), spec.resources?.requests), wholeOf(podLimits(spec), spec.resources?.limits))
 }
 
-/** What all containers ask for together, of what all of them name; or more, if one that runs before them asks for more. */
-function wholeOf({ containers, initContainers = [] }: Pod['spec'], list: 'limits' | 'requests'): Amounts {
-  const lists = containers.map(({ resources }) => amountsOf(resources?.[list]))
-  const whole = new Map<string, Quantity>()
-  for (const name of new Set(lists.flatMap(amounts => [...amounts.keys()]))) {
-    const amounts = lists.flatMap(one => one.get(name) ?? [])
-    if (amounts.length === lists.length) whole.set(name, amounts.reduce(addQuantities))
-  }
-  for (const { resources } of initContainers) {
-    for (const [name, amount] of amountsOf(resources?.[list])) {
-      const known = whole.get(name)
-      if (known === undefined || compareQuantities(amount, known) > 0) whole.set(name, amount)
-    }
-  }
-  return whole
-}
+/** What a pod says of itself as a whole counts before the sum of its containers. */
+const wholeOf = (sums: Amounts, own: ResourceList | undefined): Amounts =>
+  new Map([...sums, ...[...amountsOf(own)].filter(([name]) => name === 'cpu' || name === 'memory')])
 
 function claimFaults({ spec }: PersistentVolumeClaim, item: LimitRangeItem): string[] {
   if (item.type !== 'PersistentVolumeClaim') return []

@@ -65,7 +65,7 @@ function covers(rule: MatchRule, { resource }: Named, { admission, subresource, 
 function selectsObject(selector: LabelSelector | undefined, { admission: { object, old } }: Attributes): boolean {
   if (isEmpty(selector)) return true
   const asked = selectorOf(selector)
-  return [object, old].some(one => one !== undefined && matchesLabels(asked, labelsOf(one)))
+  return [object, old].some(one => one?.metadata !== undefined && matchesLabels(asked, labelsOf(one)))
 }
 
 /** What is in no namespace is selected; a namespace goes by its own labels. */

@@ -9,7 +9,7 @@ import type { Entry } from '../cache/entry.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
 import type { Admission, Plugin, Rider } from './plugin.js'
-import { admittedName } from './refusal.js'
+import { refusedName } from './refusal.js'
 
 const immortal = ['default', 'kube-system', 'kube-public']
 const kind: Kind = namespaceKind
@@ -17,7 +17,7 @@ const kind: Kind = namespaceKind
 export const namespaceLifecycle: Plugin = {
   name: 'NamespaceLifecycle',
   handles: [
-    { operations: ['CREATE'], resources: ['*'], namespaced: true },
+    { operations: ['CREATE'], resources: ['**'], namespaced: true },
     { operations: ['DELETE'], group: '', resources: ['namespaces'] }
   ],
   admit(serving, admission) {
@@ -66,10 +66,11 @@ function check(admission: Admission, entry: Entry): void {
   if (entry.selectable.fields['status.phase'] === 'Terminating') throw terminating(admission)
 }
 
-function terminating({ call: { resource, target }, object }: Admission): StatusError {
+function terminating(admission: Admission): StatusError {
+  const { resource, target } = admission.call
   const { namespace } = target
   const message = `unable to create new content in namespace ${namespace} because it is being terminated`
-  const error = errors.forbidden(resource.groupResource, object === undefined ? target.name : admittedName(object), message)
+  const error = errors.forbidden(resource.groupResource, refusedName(admission), message)
   const details = error.status.details ?? {}
   error.status.details = {
     ...details,

@@ -9,7 +9,7 @@ import { objectOf } from '../access/tokens.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
 import type { Admission, Plugin } from './plugin.js'
-import { admittedName } from './refusal.js'
+import { refusedName } from './refusal.js'
 
 const mirror = 'kubernetes.io/config.mirror'
 
@@ -116,4 +116,4 @@ function* judgeByPod(serving: Serving, admission: Admission, node: string): Flow
 }
 
 const refusal = ({ call, object }: Admission, why: string): StatusError =>
-  errors.forbidden(call.resource.groupResource, call.target.name || (object === undefined ? '' : admittedName(object)), why)
+  errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)

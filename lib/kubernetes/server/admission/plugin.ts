@@ -38,6 +38,8 @@ export interface Plugin {
    * not a third time.
    */
   admit?(serving: Serving, admission: Admission): Flow<Admitted> | Admitted
+  /** Picks what no other object may have, before `validate` sees the object; asked anew at each attempt. Answers a copy, or undefined. */
+  allocate?(serving: Serving, admission: Admission): Flow<ApiObject | undefined>
   /** Refuses, after the object was found valid. It changes nothing. */
   validate?(serving: Serving, admission: Admission): Flow<void> | void
   /** What goes along with the write; asked anew at each attempt. Of an object that goes away `object` is undefined. */

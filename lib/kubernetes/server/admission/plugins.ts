@@ -46,7 +46,6 @@ export const plugins: readonly Plugin[] = [
   ownerReferences,
   claimResize,
   runtimeClass,
-  certificateRequester,
   certificateApproval,
   certificateSigning,
   certificateSubjectRestriction,
@@ -54,6 +53,9 @@ export const plugins: readonly Plugin[] = [
   podTopologyLabels,
   mutatingPolicies,
   mutatingWebhooks,
+  // What upstream's registries do, between mutating and validating admission.
+  certificateRequester,
+  deviceAdmin,
   validatingPolicies,
   validatingWebhooks,
   definitionNames,
@@ -61,6 +63,5 @@ export const plugins: readonly Plugin[] = [
   objectLifecycle,
   roleEscalation,
   serviceAllocation,
-  deviceAdmin,
   resourceQuota
 ]

@@ -13,24 +13,36 @@ export const runtimeClass: Plugin = {
   handles: [{ operations: ['CREATE'], group: '', resources: ['pods'] }],
   admit(serving, { object }) {
     const pod = object as Pod
-    const { runtimeClassName = '', overhead = {} } = pod.spec
-    if (runtimeClassName !== '') return fillIn(serving, pod, runtimeClassName)
-    if (Object.keys(overhead).length > 0) throw refusedPod(pod, overheadAlone)
+    return pod.spec.runtimeClassName ? fillIn(serving, pod) : undefined
+  },
+  // After webhooks, which may have changed the class or the overhead.
+  validate(serving, { object }) {
+    const pod = object as Pod
+    if (pod.spec.runtimeClassName) return checkOverhead(serving, pod)
+    if (pod.spec.overhead !== undefined) throw refusedPod(pod, overheadAlone)
   }
 }
 
 const overheadAlone = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead'
+const overheadOther = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"
 
-function* fillIn(serving: Serving, pod: Pod, name: string): Flow<void> {
+function* classOf(serving: Serving, pod: Pod): Flow<RuntimeClass> {
+  const { runtimeClassName: name = '' } = pod.spec
   const found = yield* findEntry(serving, runtimeClassKind, name)
   if (found === undefined) throw refusedPod(pod, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`)
-  const { overhead, scheduling } = found.object() as RuntimeClass
+  return found.object() as RuntimeClass
+}
+
+function* checkOverhead(serving: Serving, pod: Pod): Flow<void> {
+  const { overhead } = yield* classOf(serving, pod)
+  if (!semanticEqual(pod.spec.overhead, overhead?.podFixed)) throw refusedPod(pod, overhead === undefined ? overheadAlone : overheadOther)
+}
+
+function* fillIn(serving: Serving, pod: Pod): Flow<void> {
+  const { overhead, scheduling } = yield* classOf(serving, pod)
   const { spec } = pod
-  if (spec.overhead !== undefined) {
-    if (overhead === undefined) throw refusedPod(pod, overheadAlone)
-    if (!semanticEqual(spec.overhead, overhead.podFixed)) {
-      throw refusedPod(pod, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead")
-    }
+  if (spec.overhead !== undefined && overhead !== undefined && !semanticEqual(spec.overhead, overhead.podFixed)) {
+    throw refusedPod(pod, overheadOther)
   }
   if (overhead?.podFixed !== undefined) spec.overhead = overhead.podFixed
   for (const [key, value] of Object.entries(scheduling?.nodeSelector ?? {})) {

@@ -3,8 +3,9 @@
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type Volume } from '../../kinds/index.js'
-import { generateName } from '../../object/index.js'
+import { cloneJson, generateName } from '../../object/index.js'
 import { mountedSeconds } from '../access/tokens.js'
+import type { Entry } from '../cache/entry.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import type { Call, Serving } from '../serving.js'
 import type { Plugin } from './plugin.js'
@@ -17,8 +18,35 @@ const retryMs = 100
 
 export const serviceAccount: Plugin = {
   name: 'ServiceAccount',
-  handles: [{ operations: ['CREATE'], group: '', resources: ['pods'] }],
-  admit: (serving, { call, object }) => fillIn(serving, call, object as Pod)
+  handles: [
+    { operations: ['CREATE'], group: '', resources: ['pods'] },
+    { operations: ['UPDATE'], group: '', resources: ['pods/ephemeralcontainers'] }
+  ],
+  admit: (serving, { operation, call, object }) => (operation === 'CREATE' ? fillIn(serving, call, object as Pod) : undefined),
+  // Once more, since webhooks may have changed the account or added secrets.
+  *validate(serving, { operation, call, object }) {
+    const pod = object as Pod
+    if (operation === 'CREATE' && isMirror(pod)) return checkMirror(pod)
+    const { serviceAccountName: name = '' } = pod.spec
+    if (name === '') throw refusedPod(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
+    const account = yield* accountOf(serving, call, pod)
+    if (limitsSecrets(account)) checkSecrets(operation === 'CREATE' ? pod : onlyEphemeral(pod), account)
+  }
+}
+
+const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] } })
+
+/** Each is read once, not for each of its pods. */
+const accounts = new WeakMap<Entry, ServiceAccount>()
+
+function* accountOf(serving: Serving, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
+  const { serviceAccountName: name = '' } = pod.spec
+  const entry = yield* find(serving, namespace, name)
+  if (entry === undefined) {
+    throw refusedPod(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
+  }
+  if (!accounts.has(entry)) accounts.set(entry, entry.object() as ServiceAccount)
+  return accounts.get(entry) as ServiceAccount
 }
 
 function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
@@ -26,20 +54,15 @@ function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
   if (isMirror(pod)) return checkMirror(pod)
   spec.serviceAccountName ||= defaultName
   spec.serviceAccount = spec.serviceAccountName
-  const name = spec.serviceAccountName
-  const account = yield* find(serving, call.target.namespace, name)
-  if (account === undefined) {
-    const why = `serviceaccount ${JSON.stringify(name)} not found`
-    throw refusedPod(pod, `error looking up service account ${call.target.namespace}/${name}: ${why}`)
-  }
+  const account = yield* accountOf(serving, call, pod)
   if (serving.signingKey !== undefined && (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true))
     mountToken(spec, serving.ctx.random)
   const { imagePullSecrets = [] } = account
-  if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets.length > 0) spec.imagePullSecrets = imagePullSecrets
+  if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets.length > 0) spec.imagePullSecrets = cloneJson(imagePullSecrets)
   if (limitsSecrets(account)) checkSecrets(pod, account)
 }
 
-function* find(serving: Serving, namespace: string, name: string): Flow<ServiceAccount | undefined> {
+function* find(serving: Serving, namespace: string, name: string): Flow<Entry | undefined> {
   const shelf = serving.cache.shelfOf(serviceAccountKind)
   const key = `${shelf.prefix}${namespace}/${name}`
   let entry = shelf.get(key)
@@ -51,7 +74,7 @@ function* find(serving: Serving, namespace: string, name: string): Flow<ServiceA
     yield* sleep('real', retryMs)
     entry = shelf.get(key)
   }
-  return entry?.object() as ServiceAccount | undefined
+  return entry
 }
 
 // The token -----------------------------------------------------------------------------------------
@@ -137,7 +160,8 @@ function checkSecrets(pod: Pod, account: ServiceAccount): void {
 
 const containersOf = ({ spec }: Pod): readonly (readonly [string, Container])[] => [
   ...(spec.initContainers ?? []).map(one => ['init container', one] as const),
-  ...(spec.containers ?? []).map(one => ['container', one] as const)
+  ...(spec.containers ?? []).map(one => ['container', one] as const),
+  ...(spec.ephemeralContainers ?? []).map(one => ['ephemeral container', one] as const)
 ]
 
 const variableSecrets = ({ env = [], envFrom = [] }: Container): readonly { readonly by: string; readonly name: string | undefined }[] => [

@@ -1,72 +1,71 @@
 // Service allocation: the cluster IP and the node ports of a Service. Upstream's registry of Services does this, after admission.
 //
-// An address that is taken is an IPAddress, and a port a key of the store. They are written and deleted in the transaction that writes the
-// Service: two apiservers cannot give one away twice, and a crash leaves none behind. What is free is guessed from the watch cache and decided
-// by the transaction.
+// An address that is taken is an IPAddress, which is written and deleted in the transaction that writes the Service. A port is taken as long as a
+// Service has it. So two apiservers cannot give one away twice, and a crash leaves none behind. What is free is guessed from the watch cache
+// before validating admission, which sees it, and decided by the transaction.
 
+import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { formatIp, integerBelow, parseIp } from '../../../runtime/std/index.js'
-import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
-import { type Service, type ServicePort, settleFamilies } from '../../kinds/index.js'
+import type { StoreOp } from '../../../store/storage/index.js'
+import { type Service, settleFamilies } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type FieldError, field } from '../../object/index.js'
+import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
 import { addressPrefix, encodedAddress, familiesOf, familyOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'
-import type { Plugin, Rider } from './plugin.js'
-
-const nodePortPrefix = '/registry/ranges/servicenodeports/'
+import { portsOf, portsRider, takenPorts } from './node-ports.js'
+import type { Admission, Plugin, Rider } from './plugin.js'
 
 export const serviceAllocation: Plugin = {
   name: 'ServiceAllocation',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['services'] }],
-  ride: (serving, { object, old }) =>
-    object === undefined ? released(old as Service) : allocated(serving, object as Service, old as Service)
+  allocate: (serving, { object, old }) => allocated(serving, object as Service, old as Service | undefined),
+  ride: changes
 }
 
 const guesses = 64
 // Upstream leaves the lower part of a range to addresses chosen by hand (KEP-3070, KEP-3668).
 const staticAddressesMax = 256
 const staticPortsMax = 128
-const encoder = new TextEncoder()
 
-/** Fills in what the service needs, and says what has to be taken and given back. Throws if something demanded cannot be had. */
-function allocated(serving: Serving, asked: Service, old: Service | undefined): Rider {
+/** Servers whose last transaction for a Service failed: their cache may not know yet what is taken. */
+const behind = new WeakSet<Serving>()
+
+/** A copy with what it needs. Throws if something demanded cannot be had. */
+function* allocated(serving: Serving, asked: Service, old: Service | undefined): Flow<Service> {
   const service = cloneJson(asked) // What is picked in one attempt must not be demanded in the next.
-  const before = old === undefined ? new Set<string>() : keysOf(old)
-  const demanded = keysOf(service)
-  checkRanges(serving, service, before)
+  // Whoever had what it asks for may have been deleted a moment ago.
+  if (behind.delete(serving) || demandFault(serving, service, old) !== undefined) {
+    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
+    const fault = demandFault(serving, service, old)
+    if (fault !== undefined) throw invalid(service, fault)
+  }
   const unable = settleFamilies(service, old?.spec, familiesOf(serving))
   if (unable.length > 0) throw invalid(service, ...unable)
   assignAddresses(serving, service)
   assignPorts(serving, service)
-  return changes(serving, service, before, demanded)
+  return service
 }
 
-/** What goes back when a service is deleted. */
-const released = (service: Service): Rider => ({
-  compares: [],
-  ops: [...keysOf(service)].map((key): StoreOp => ({ type: 'delete', key })),
-  keys: []
-})
-
-function changes(serving: Serving, service: Service, before: ReadonlySet<string>, demanded: ReadonlySet<string>): Rider {
-  const after = keysOf(service)
+/** If the transaction finds something taken, the next attempt picks anew or refuses. */
+function* changes(serving: Serving, { object, old, dryRun }: Admission): Flow<Rider> {
+  const service = object as Service | undefined
+  const [before, after] = [keysOf(old as Service | undefined), keysOf(service)]
   const keys = [...after].filter(key => !before.has(key))
-  const { namespace, name, uid } = service.metadata
-  const value = encoder.encode(JSON.stringify({ namespace, name, uid }))
+  const had = portsOf(old as Service | undefined)
+  const ports = [...portsOf(service)].filter(port => !had.has(port))
+  const ofPorts = ports.length === 0 || dryRun ? undefined : yield* portsRider(serving, ports)
   return {
-    object: service,
-    keys,
-    compares: keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 })),
+    keys: [],
+    compares: [...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const), ...(ofPorts?.compares ?? [])],
     ops: [
-      ...keys.map(
-        (key): StoreOp => ({ type: 'put', key, value: key.startsWith(addressPrefix) ? encodedAddress(serving, key, service) : value })
-      ),
-      ...[...before].filter(key => !after.has(key)).map((key): StoreOp => ({ type: 'delete', key }))
+      ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodedAddress(serving, key, service as Service) })),
+      ...[...before].filter(key => !after.has(key)).map((key): StoreOp => ({ type: 'delete', key })),
+      ...(ofPorts?.ops ?? [])
     ],
-    /** Another guess may do, unless what is taken was demanded. */
-    refused(found: readonly (StoreKeyValue | undefined)[], isLast) {
-      const taken = keys.find((key, index) => found[index] !== undefined && (isLast || demanded.has(key)))
-      if (taken !== undefined) throw invalid(service, takenFault(service, taken))
+    settled(revision) {
+      ofPorts?.settled?.(revision)
+      if (revision === undefined) behind.add(serving)
     }
   }
 }
@@ -82,29 +81,33 @@ function keyOfAddress(address: string): string {
   return addressPrefix + (ip === undefined ? address : formatIp(ip))
 }
 
-function keysOf(service: Service): Set<string> {
-  const { spec } = service
-  const keys = new Set<string>()
-  if (hasAddress(service)) for (const ip of spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : [])) keys.add(keyOfAddress(ip))
-  for (const port of spec.ports ?? []) if (port.nodePort) keys.add(nodePortPrefix + port.nodePort)
-  if (spec.healthCheckNodePort) keys.add(nodePortPrefix + spec.healthCheckNodePort)
-  return keys
-}
+const addressesOf = (service: Service | undefined): readonly string[] =>
+  service === undefined || !hasAddress(service) ? [] : (service.spec.clusterIPs ?? (service.spec.clusterIP ? [service.spec.clusterIP] : []))
 
-function checkRanges(serving: Serving, service: Service, before: ReadonlySet<string>): void {
-  const { nodePortFirst, nodePortLast } = serving.ranges
-  const ranges = readyRanges(serving)
-  const { spec } = service
-  for (const ip of hasAddress(service) ? (spec.clusterIPs ?? []) : []) {
-    if (before.has(keyOfAddress(ip)) || ranges.some(range => range.contains(ip))) continue
-    const why = `failed to allocate IP ${ip}: the provided network does not match the current range`
-    throw invalid(service, field.invalid('spec.clusterIPs', [ip], why))
+const keysOf = (service: Service | undefined): ReadonlySet<string> => new Set(addressesOf(service).map(keyOfAddress))
+
+/** Why an address or a port that it asks for anew cannot be had, as far as the cache knows. */
+function demandFault(serving: Serving, service: Service, old: Service | undefined): FieldError | undefined {
+  const before = keysOf(old)
+  for (const ip of addressesOf(service)) {
+    const key = keyOfAddress(ip)
+    if (before.has(key)) continue
+    const refuse = (why: string): FieldError =>
+      field.invalid('spec.clusterIPs', addressesOf(service), `failed to allocate IP ${ip}: ${why}`)
+    if (!readyRanges(serving).some(range => range.contains(ip))) return refuse('the provided network does not match the current range')
+    if (isAddressTaken(serving, key.slice(addressPrefix.length))) return refuse('provided IP is already allocated')
   }
-  for (const [index, { nodePort }] of (spec.ports ?? []).entries()) {
-    if (!nodePort || before.has(nodePortPrefix + nodePort) || (nodePort >= nodePortFirst && nodePort <= nodePortLast)) continue
-    const why = `provided port is not in the valid range. The range of valid ports is ${nodePortFirst}-${nodePortLast}`
-    throw invalid(service, field.invalid(`spec.ports[${index}].nodePort`, nodePort, why))
-  }
+  const had = portsOf(old)
+  const wanted = [...portsOf(service)].filter(port => !had.has(port))
+  if (wanted.length === 0) return undefined
+  const { nodePortFirst: first, nodePortLast: last } = serving.ranges
+  const taken = takenPorts(serving)
+  const port = wanted.find(one => one < first || one > last || taken.has(one))
+  if (port === undefined) return undefined
+  const why = taken.has(port) ? 'is already allocated' : `is not in the valid range. The range of valid ports is ${first}-${last}`
+  const index = (service.spec.ports ?? []).findIndex(({ nodePort }) => nodePort === port)
+  if (index < 0) throw errors.internalError(`failed to allocate requested HealthCheck NodePort ${port}: provided port ${why}`)
+  return field.invalid(`spec.ports[${index}].nodePort`, port, `provided port ${why}`)
 }
 
 /** One of each of its families, unless it brings one. */
@@ -140,22 +143,21 @@ function freeAddress(serving: Serving, range: Cidr): string | undefined {
 function assignPorts(serving: Serving, service: Service): void {
   const { spec } = service
   const { nodePortFirst, nodePortLast } = serving.ranges
-  const mine = new Set((spec.ports ?? []).map(port => port.nodePort ?? 0))
+  let taken: Set<number> | undefined // Most Services need none.
   const next = (): number => {
+    taken ??= new Set([...takenPorts(serving), ...portsOf(service)])
     const reserved = Math.min(staticPortsMax, Math.max(16, (nodePortLast - nodePortFirst) >>> 5))
-    const isFree = (port: number): boolean => !mine.has(port) && !serving.cache.taken.has(nodePortPrefix + port)
-    const found = pick(serving, nodePortFirst, nodePortFirst + reserved, nodePortLast, isFree)
+    const found = pick(serving, nodePortFirst, nodePortFirst + reserved, nodePortLast, port => !taken?.has(port))
     if (found === undefined) throw errors.internalError('failed to allocate a nodePort: range is full')
-    mine.add(found)
+    taken.add(found)
     return found
   }
   if (hasNodePorts(service)) {
-    const byPort = new Map<number, ServicePort[]>()
-    for (const port of spec.ports ?? []) byPort.set(port.port, [...(byPort.get(port.port) ?? []), port])
-    for (const same of byPort.values()) {
-      // The same port over TCP and UDP gets the same node port, as upstream tries.
-      const given = same.find(port => port.nodePort)?.nodePort
-      for (const port of same) if (!port.nodePort) port.nodePort = given ?? same.find(other => other.nodePort)?.nodePort ?? next()
+    // The same port over TCP and UDP gets the same node port, as upstream tries.
+    const byPort = new Map((spec.ports ?? []).flatMap(({ port, nodePort }) => (nodePort ? [[port, nodePort] as const] : [])).reverse())
+    for (const port of spec.ports ?? []) {
+      port.nodePort ||= byPort.get(port.port) ?? next()
+      if (!byPort.has(port.port)) byPort.set(port.port, port.nodePort)
     }
   }
   if (spec.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local' && !spec.healthCheckNodePort) {
@@ -171,20 +173,6 @@ function pick(serving: Serving, first: number, upper: number, last: number, isFr
   }
   for (let index = last; index >= first; index--) if (isFree(index)) return index
   return undefined
-}
-
-function takenFault(service: Service, key: string) {
-  if (key.startsWith(addressPrefix)) {
-    const ip = key.slice(addressPrefix.length)
-    return field.invalid(
-      'spec.clusterIPs',
-      service.spec.clusterIPs ?? [ip],
-      `failed to allocate IP ${ip}: provided IP is already allocated`
-    )
-  }
-  const nodePort = Number(key.slice(nodePortPrefix.length))
-  const index = (service.spec.ports ?? []).findIndex(port => port.nodePort === nodePort)
-  return field.invalid(`spec.ports[${Math.max(0, index)}].nodePort`, nodePort, 'provided port is already allocated')
 }
 
 const invalid = (object: ApiObject, ...faults: readonly FieldError[]) =>

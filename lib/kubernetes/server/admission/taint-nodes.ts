@@ -10,10 +10,10 @@ const effect = 'NoSchedule'
 export const taintNodesByCondition: Plugin = {
   name: 'TaintNodesByCondition',
   handles: [{ operations: ['CREATE'], group: '', resources: ['nodes'] }],
-  admit(_serving, { object }) {
+  admit(_serving, { call, object }) {
     const node = object as Node
-    // Upstream's nodes never come ready, ours do: they would wait for nothing.
-    if (isConditionTrue(node.status?.conditions, 'Ready')) return
+    // The cluster's own kubelets register when they are ready: their pods would wait for a controller, at every start.
+    if (call.inside && isConditionTrue(node.status?.conditions, 'Ready')) return
     const taints = node.spec?.taints ?? []
     if (taints.some(taint => taint.key === key && taint.effect === effect)) return
     node.spec = { ...node.spec, taints: [...taints, { key, effect }] }

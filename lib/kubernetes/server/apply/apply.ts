@@ -9,13 +9,14 @@ import {
   cloneJson,
   conformityFault,
   conversionText,
-  deepEqual,
   errors,
   type Failure,
-  type FieldSet,
-  formatTime,
-  type ManagedFieldsEntry,
+  type FieldManager,
+  fieldsStated,
+  isMap,
+  mergeStated,
   StatusError,
+  setOwn,
   type TypedBy,
   withoutEntries
 } from '../../object/index.js'
@@ -25,108 +26,103 @@ import type { Call, Reply, Serving } from '../serving.js'
 import { changeOrCreate, checkNames, decideUpdate } from '../verbs/update.js'
 import { type Configuration, readConfiguration, typeText } from './configuration.js'
 import { conflictError } from './conflicts.js'
-import { leavesStatus, setEntries } from './fields.js'
+import { managerOf, resetFields, setEntries } from './fields.js'
 import { followLastApplied, foreignConflicts, kubectlManager } from './last-applied.js'
+import { hasOtherVersions, Versions } from './versions.js'
 
 export function* apply(serving: Serving, call: Call): Flow<Reply> {
   const { resource } = call
   const dryRun = isDryRun(call.query.all('dryRun'), 'PatchOptions')
   const applier = new Applier(serving, call, expectedOf(resource.kind))
   return yield* changeOrCreate(serving, call, dryRun, {
-    change: found => {
-      const { object, entries } = applier.on(found.object)
+    *change(found) {
+      const object = yield* applier.on(found.object)
       checkNames(call, object)
       resource.kind.defaults(object)
-      const manages = (made: ApiObject): void => applier.sign(made, found.object, entries)
-      return decideUpdate(serving, { ...call, manages }, object, found)
+      return yield* decideUpdate(serving, call, object, found)
     },
-    create: () => {
-      const { object, entries } = applier.on(undefined)
+    *create() {
+      const object = yield* applier.on(undefined)
       checkNames(call, object)
       const { uid } = object.metadata
       if (uid !== undefined && uid !== '') {
         const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`
         throw errors.conflict(resource.groupResource, call.target.name, why)
       }
-      return { object, call: { ...call, manages: made => setEntries(made, entries) } }
+      resource.kind.defaults(object)
+      return object
     }
   })
 }
 
-interface Applied {
-  readonly object: ApiObject
-  readonly entries: ManagedFieldsEntry[]
-}
-
 /** One configuration and whoever applies it, to whatever state its object is in. */
 export class Applier {
+  readonly #serving: Serving
   readonly #call: Call
   readonly #expected: Expected
-  readonly #decoders: Serving['decoders']
   readonly #typed: TypedBy
   readonly #stated: Configuration
-  readonly #manager: string
-  readonly #time: string
+  readonly #applier: FieldManager
 
   constructor(serving: Serving, call: Call, expected: Expected) {
-    const { query } = call
-    const validation = fieldValidationOf(query, 'PatchOptions')
+    const validation = fieldValidationOf(call.query, 'PatchOptions')
+    this.#serving = serving
     this.#call = call
     this.#expected = expected
-    this.#decoders = serving.decoders
     this.#typed = { schemas: serving.schemas, schemaName: expected.schemaName }
     this.#stated = readConfiguration(call.body, expected, validation, call.warnings)
     call.audited?.patches(this.#stated)
-    this.#manager = query.get('fieldManager') ?? ''
-    this.#time = formatTime(serving.ctx.clusterMs)
+    this.#applier = managerOf(serving, call, expected.apiVersion)
     const fault = conformityFault(this.#stated, this.#typed)
     if (fault !== undefined) throw errors.unclassified(`failed to create typed patch object (${this.#subject}): ${fault}`)
   }
 
-  /** The object as it is to be, without defaults, and its entries. Throws the conflicts. */
-  on(live: ApiObject | undefined): Applied {
-    const { subresource } = this.#call.target
-    const applier = {
-      manager: this.#manager,
-      apiVersion: this.#expected.apiVersion,
-      time: this.#time,
-      subresource,
-      reset: resetFields(this.#call)
-    }
-    const applied = applyConfiguration(live, this.#stated, applier, this.#typed)
+  /** The object as it is to be, with its entries and without defaults. Throws the conflicts. */
+  *on(live: ApiObject | undefined): Flow<ApiObject> {
+    const applied =
+      live !== undefined && hasOtherVersions(live.metadata.managedFields ?? [], this.#expected.apiVersion)
+        ? yield* this.#acrossVersions(live)
+        : applyConfiguration(live, this.#stated, this.#applier, this.#typed)
     if (live !== undefined) this.#refuse(applied, live)
     const object = this.#decoded(applied.object)
-    if (this.#manager === kubectlManager && live !== undefined) followLastApplied(object, this.#stated)
-    return { object, entries: applied.entries }
+    if (this.#applier.manager === kubectlManager && live !== undefined) followLastApplied(object, this.#stated)
+    setEntries(object, applied.entries)
+    return object
   }
 
-  /** Sets the entries of what was made of `current`. Who changes nothing keeps the time of his last change. */
-  sign(made: ApiObject, current: ApiObject, entries: readonly ManagedFieldsEntry[]): void {
-    const before = current.metadata.managedFields ?? []
-    const isUnchanged = deepEqual(withoutEntries(made), withoutEntries(current))
-    const signed = entries.map(entry => {
-      if (!isUnchanged || entry.operation !== 'Apply' || entry.manager !== this.#manager) return entry
-      const time = before.find(
-        other => other.operation === 'Apply' && other.manager === entry.manager && other.subresource === entry.subresource
-      )?.time
-      return time === undefined ? entry : { ...entry, time }
-    })
-    setEntries(made, isUnchanged && sameEntries(signed, before) ? before : signed)
+  *#acrossVersions(live: ApiObject): Flow<Application> {
+    const { manager, apiVersion, subresource } = this.#applier
+    const versions = new Versions(this.#serving, this.#call.resource)
+    const reset = resetFields(this.#call)
+    const entries = live.metadata.managedFields ?? []
+    const last = entries.find(one => one.operation === 'Apply' && one.manager === manager && (one.subresource ?? '') === subresource)
+    const owners = [{ apiVersion, fieldsV1: fieldsStated(this.#stated, this.#typed, reset) }, ...entries.filter(one => one !== last)]
+    const before = withoutEntries(live)
+    const object = yield* versions.pruned(mergeStated(before, this.#stated, this.#typed), last, owners)
+    const applied = applyConfiguration(live, this.#stated, this.#applier, this.#typed, object)
+    const settled = yield* versions.settled(applied.entries, before, object, reset)
+    return { object, entries: settled.entries, conflicts: [...applied.conflicts, ...settled.conflicts] }
   }
 
   #refuse({ conflicts }: Application, live: ApiObject): void {
     if (conflicts.length === 0 || flag(this.#call.query, 'force')) return
-    const left = this.#manager === kubectlManager ? foreignConflicts(conflicts, live, this.#typed) : conflicts
+    const left = this.#applier.manager === kubectlManager ? foreignConflicts(conflicts, live, this.#typed) : conflicts
     if (left.length > 0) throw conflictError(left)
   }
 
-  #decoded(merged: object): ApiObject {
+  #decoded(merged: Record<string, unknown>): ApiObject {
+    const { decoders } = this.#serving
+    const { apiVersion, kind, schemaName, isCustom } = this.#expected
     try {
-      return checkObject(cloneJson(merged), this.#expected, 'Ignore', this.#decoders, [])
+      const copy = cloneJson(merged)
+      // Decoding drops nulls. Upstream does not decode a custom object that was applied, so its schema judges them.
+      const nulls = isCustom ? nullsIn(copy) : []
+      const object = checkObject(copy, this.#expected, 'Ignore', decoders, [])
+      for (const [map, name] of nulls) if (!Object.hasOwn(map, name)) setOwn(map, name, null)
+      return object
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
-      const { apiVersion, kind, schemaName, isCustom } = this.#expected
-      const failure = isCustom ? undefined : this.#decoders.get(schemaName)?.(cloneJson(merged)).failure
+      const failure = isCustom ? undefined : decoders.get(schemaName)?.(cloneJson(merged)).failure
       const unfit = (it: Failure): string => `unable to convert unstructured object to ${typeText(apiVersion, kind)}: ${conversionText(it)}`
       const why = failure === undefined ? error.message : unfit(failure)
       throw errors.unclassified(`failed to convert new object (${this.#subject}) to proper version: ${why}`)
@@ -140,12 +136,15 @@ export class Applier {
   }
 }
 
-const sameEntries = (a: readonly ManagedFieldsEntry[], b: readonly ManagedFieldsEntry[]): boolean =>
-  a.length === b.length && a.every(entry => b.some(other => deepEqual(entry, other)))
+type Null = readonly [map: Record<string, unknown>, name: string]
 
-// What a request cannot write, its applier does not come to own (GetResetFields of upstream's strategies).
-function resetFields(call: Call): FieldSet {
-  const { target, resource } = call
-  if (target.subresource === '') return leavesStatus(call) ? { 'f:status': {} } : {}
-  return target.subresource === 'status' ? (resource.kind.statusResets ?? { 'f:spec': {} }) : {}
+/** Metadata that has any is replaced as it is decoded, and so gets none back. */
+function nullsIn(value: unknown, found: Null[] = []): readonly Null[] {
+  if (Array.isArray(value)) for (const item of value) nullsIn(item, found)
+  if (!isMap(value)) return found
+  for (const name of Object.keys(value)) {
+    if (value[name] === null) found.push([value, name])
+    else if (typeof value[name] === 'object') nullsIn(value[name], found)
+  }
+  return found
 }

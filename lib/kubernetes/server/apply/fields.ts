@@ -1,52 +1,86 @@
 // Fields: who wrote which, kept in metadata.managedFields for every write.
+//
+// As upstream, this is settled before admission: webhooks see the entries, and what admission and allocation fill in has no owner.
 
+import type { Flow } from '../../../runtime/actor/index.js'
 import {
   type ApiObject,
   errors,
+  type FieldManager,
+  type FieldSet,
   formatTime,
+  type ManagedFieldsEntry,
   managerOfAgent,
+  StatusError,
   statedEntries,
   updateManagedFields,
-  validateManagedFields
+  validateManagedFields,
+  withoutEntries
 } from '../../object/index.js'
+import type { Expected } from '../request/decoding.js'
 import type { Call, Serving } from '../serving.js'
+import { hasOtherVersions, Versions } from './versions.js'
 
-/** Sets the entries of `object`, which is made of `old`, or new. What admission and allocation fill in later has no owner, as upstream. */
-export function attribute(serving: Serving, call: Call, object: ApiObject, old: ApiObject | undefined): void {
-  if (call.manages !== undefined) return call.manages(object)
-  const { resource, target, query } = call
-  const live = old?.metadata.managedFields ?? []
+/** What an object is: the kind of the request, or that of its subresource. */
+type Typed = Pick<Expected, 'apiVersion' | 'schemaName'>
+
+const typedOf = ({ resource }: Call): Typed => ({ apiVersion: resource.apiVersion, schemaName: resource.kind.schemaName })
+
+/** Sets the entries of a new object: all of it is its creator's. */
+export function attributeNew(serving: Serving, call: Call, object: ApiObject, { apiVersion, schemaName } = typedOf(call)): void {
+  const typed = { schemas: serving.schemas, schemaName }
+  setEntries(object, updateManagedFields(object, undefined, managerOf(serving, call, apiVersion), typed, []))
+}
+
+/** Sets the entries of `object`, which is made of `old`. */
+export function* attribute(
+  serving: Serving,
+  call: Call,
+  object: ApiObject,
+  old: ApiObject,
+  { apiVersion, schemaName } = typedOf(call)
+): Flow<void> {
+  const { resource, target } = call
+  const live = old.metadata.managedFields ?? []
   // A subresource leaves the entries alone, whatever its object says of them.
-  const stated = old === undefined || target.subresource !== '' ? live : statedEntries(object.metadata.managedFields, live)
+  const stated = target.subresource === '' ? statedEntries(object.metadata.managedFields, live) : live
   const faults = stated === live ? [] : validateManagedFields(stated, 'metadata.managedFields')
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
-  const entries = updateManagedFields(
-    visible(call, object),
-    old === undefined ? undefined : visible(call, old),
-    {
-      manager: query.get('fieldManager') || managerOfAgent(call.agent),
-      apiVersion: resource.apiVersion,
-      time: formatTime(serving.ctx.clusterMs),
-      subresource: target.subresource
-    },
-    { schemas: serving.schemas, schemaName: resource.kind.schemaName },
-    stated
-  )
+  const manager = managerOf(serving, call, apiVersion)
+  let entries = updateManagedFields(object, old, manager, { schemas: serving.schemas, schemaName }, stated)
+  if (hasOtherVersions(entries, apiVersion)) {
+    try {
+      const versions = new Versions(serving, resource)
+      entries = (yield* versions.settled(entries, withoutEntries(old), withoutEntries(object), resetFields(call))).entries
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error
+      entries = live // As upstream, an update does not fail because a conversion for its entries does.
+    }
+  }
   setEntries(object, entries)
 }
 
-/** Custom kinds may have a status that is a field as any other. */
-export const leavesStatus = ({ resource: { kind }, target: { subresource } }: Call): boolean =>
-  subresource === '' && (kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status'))
+export const managerOf = ({ ctx }: Serving, call: Call, apiVersion: string): FieldManager => ({
+  manager: call.query.get('fieldManager') || managerOfAgent(call.agent),
+  apiVersion,
+  time: formatTime(ctx.clusterMs),
+  subresource: call.target.subresource,
+  reset: resetFields(call)
+})
 
-export function setEntries(object: ApiObject, entries: NonNullable<ApiObject['metadata']['managedFields']>): void {
-  if (entries.length === 0) delete object.metadata.managedFields
-  else object.metadata.managedFields = entries
+const nothing: FieldSet = {}
+const status: FieldSet = { 'f:status': {} }
+const spec: FieldSet = { 'f:spec': {} }
+
+/** What a request cannot write, nobody gains or loses by it (GetResetFields of upstream's strategies). */
+export function resetFields({ resource: { kind }, target: { subresource } }: Call): FieldSet {
+  if (subresource === 'status') return kind.statusResets ?? spec
+  if (subresource === 'approval') return spec
+  // Custom kinds may have a status that is a field as any other.
+  return kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status') ? status : nothing
 }
 
-/** What the request can write: status only through its subresource, if it has one. */
-function visible(call: Call, object: ApiObject): ApiObject {
-  if (!('status' in object) || !leavesStatus(call)) return object
-  const { status: _status, ...rest } = object as ApiObject & { status: unknown }
-  return rest
+export function setEntries(object: ApiObject, entries: ManagedFieldsEntry[]): void {
+  if (entries.length === 0) delete object.metadata.managedFields
+  else object.metadata.managedFields = entries
 }

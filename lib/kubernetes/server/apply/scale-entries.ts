@@ -33,5 +33,7 @@ export function entriesOfParent(
     if (owner === undefined) return lessened(entry, setOf(path))
     return [owner.time === undefined ? entry : { ...entry, time: owner.time }]
   })
-  return [...kept, ...owners.filter(owner => !kept.some(entry => isSameManager(owner, entry)))]
+  // As upstream, an entry that a scale adds has no time.
+  const added = owners.filter(owner => !kept.some(entry => isSameManager(owner, entry))).map(({ time: _time, ...entry }) => entry)
+  return [...kept, ...added]
 }

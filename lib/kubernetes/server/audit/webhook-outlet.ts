@@ -2,7 +2,7 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { writeJson } from '../../object/index.js'
-import { askConfigured, type ConfiguredServer } from '../remote/configured.js'
+import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
 import type { ServerContext } from '../serving.js'
 import type { Delivery, Outlet } from './event-queue.js'
 
@@ -25,7 +25,7 @@ export const webhookOutlet = (ctx: ServerContext, { server, retryMs }: WebhookSe
   *deliver(lines): Flow<string | undefined> {
     const body = `${head}${lines.join(',')}]}`
     for (let tries = 1; ; tries++) {
-      const said = yield* askConfigured(ctx, server, { method: 'POST', body })
+      const said = yield* postConfigured(ctx, server, body)
       if (typeof said !== 'string' && said.status >= 200 && said.status < 300) return undefined
       if (tries === triesMax) return typeof said === 'string' ? said : `the webhook answered ${said.status}`
       yield* sleep('real', retryMs * growth ** (tries - 1))

@@ -25,6 +25,8 @@ export interface Definition {
   readonly isTerminating: boolean
   /** Its objects have to be deleted first. */
   readonly holdsObjects: boolean
+  /** The names of all that it lists, served or not. */
+  readonly versions: readonly string[]
   readonly kinds: readonly Kind[]
 }
 
@@ -109,6 +111,7 @@ export class Definitions {
       isContested: findCondition(status?.conditions, 'NamesAccepted')?.status !== 'True',
       isTerminating: deletionTimestamp !== undefined,
       holdsObjects: finalizers.includes(cleanupFinalizer),
+      versions: (spec.versions ?? []).map(version => version.name ?? ''),
       kinds: isSame ? before.kinds : this.#kindsOf(definition, source),
       edition,
       source

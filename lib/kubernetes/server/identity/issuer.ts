@@ -4,7 +4,8 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { ask, sleep } from '../../../runtime/actor/index.js'
 import { secretsPort } from '../../../runtime/ports/index.js'
-import { askConfigured } from '../remote/configured.js'
+import { getConfigured } from '../remote/configured.js'
+import { parseUrl } from '../remote/url.js'
 import type { ServerContext } from '../serving.js'
 import type { IssuerSettings } from './configuration.js'
 
@@ -84,12 +85,10 @@ export class Issuer {
   }
 
   *#json(url: string): Flow<Readonly<Record<string, unknown>> | string> {
-    const [, host = '', port, path = ''] = /^https:\/\/(\[[^\]]+\]|[^/:?#@]+)(?::(\d{1,5}))?(\/[^#]*)?$/i.exec(url) ?? []
-    if (host === '') return `${JSON.stringify(url)} is no https URL`
-    const name = host.replace(/^\[|\]$/g, '')
-    const trust = { serverName: name, caPem: this.#settings.caPem }
-    const server = { scheme: 'https', host: name, port: port === undefined ? 443 : Number(port), path: path || '/', trust } as const
-    const said = yield* askConfigured(this.#ctx, server, { method: 'GET', timeoutMs: readTimeoutMs })
+    const place = parseUrl(url)
+    if (place?.scheme !== 'https') return `${JSON.stringify(url)} is no https URL`
+    const trust = { serverName: place.host, caPem: this.#settings.caPem }
+    const said = yield* getConfigured(this.#ctx, { ...place, trust }, readTimeoutMs)
     if (typeof said === 'string') return said
     if (said.status !== 200) return `${url} answers ${said.status}`
     try {

@@ -2,7 +2,7 @@
 // plugin/pkg/authenticator/token/webhook). What it says counts for a while.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { askConfigured, type ConfiguredServer } from '../remote/configured.js'
+import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
 import type { ApiserverSettings, ServerContext, Serving } from '../serving.js'
 import type { Holder, TokenAuthenticator } from './authenticator.js'
 
@@ -72,7 +72,7 @@ class WebhookTokens implements TokenAuthenticator {
     const apiVersion = `authentication.k8s.io/${version}`
     const body = JSON.stringify({ kind: 'TokenReview', apiVersion, metadata: {}, spec: { token, audiences }, status: { user: {} } })
     for (let tries = 1; ; tries++) {
-      const said = yield* askConfigured(this.#ctx, server, { method: 'POST', body })
+      const said = yield* postConfigured(this.#ctx, server, body)
       const isOver = typeof said !== 'string' && said.status < 500 && said.status !== 429
       if (isOver) return said.status < 300 ? parsed(said.body) : `it answers ${said.status}`
       if (tries === triesMax) return typeof said === 'string' ? said : `it answers ${said.status}`
@@ -83,7 +83,7 @@ class WebhookTokens implements TokenAuthenticator {
 
 function parsed(body: Uint8Array): Review | string {
   try {
-    return JSON.parse(decoder.decode(body)) as Review
+    return (JSON.parse(decoder.decode(body)) ?? {}) as Review
   } catch {
     return 'it answers no JSON'
   }

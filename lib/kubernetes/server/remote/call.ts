@@ -1,4 +1,4 @@
-// Call: one HTTPS request of this server to another one that a configuration names by its URL or its Service: a webhook, or who serves a group of
+// Call: an HTTPS request of this server to another one that a configuration names by its URL or its Service: a webhook, or who serves a group of
 // the API.
 //
 // Guarantee: it ends in time, and an answer has at most `answerBytesMax`. Why there is none is said as Go's client says it, since people look for
@@ -10,7 +10,9 @@ import type { Service } from '../../kinds/index.js'
 import { StatusError } from '../../object/index.js'
 import type { Serving } from '../serving.js'
 import { kubeletName } from '../verbs/kubelets.js'
+import { failureText, followRetries, type Hop } from './following.js'
 import { coreObject, type Place, placeOfService } from './service-place.js'
+import { authorityOf, cleanPath, isSameServer, parseUrl, type Url } from './url.js'
 
 /** As webhooks and APIServices say whom to ask. */
 export interface ClientConfig {
@@ -39,34 +41,48 @@ export const answerBytesMax = 16 << 20
 const httpsPort = 443
 const graceMs = 1000 // The port itself says that time is over.
 
+/** One request, whatever its answer is: a server of other groups has its answers passed on. */
 export function* callRemote(serving: Serving, config: ClientConfig, request: RemoteRequest): Flow<Called> {
-  const target = targetOf(config)
-  if (target === undefined) return { ok: false, why: `unparsable URL ${JSON.stringify(config.url ?? '')}` }
-  const { method, query = '', timeoutMs, headers, body, trustsAnybody = false, client } = request
-  const path = `${target.path}${request.path ?? ''}` || '/'
-  const host = target.port === httpsPort && config.service === undefined ? target.name : `${target.name}:${target.port}`
-  const failed = (why: string): Called => ({ ok: false, why: `${verbOf(method)} "https://${host}${path}${query}": ${why}` })
-  let place: Place
+  const hop = firstHop(config, request)
+  if (hop === undefined) return unparsable(config)
+  const answer = yield* send(serving, config, request, hop.url, hop)
+  return typeof answer === 'string' ? { ok: false, why: failureText(hop, answer) } : { ok: true, response: answer }
+}
+
+/** With redirects and `Retry-After`, as client-go calls a webhook. */
+export function* callWebhook(serving: Serving, config: ClientConfig, request: RemoteRequest): Flow<Called> {
+  const first = firstHop(config, request)
+  if (first === undefined) return unparsable(config)
+  const answer = yield* followRetries(serving.ctx, first, hop => send(serving, config, request, first.url, hop))
+  return typeof answer === 'string' ? { ok: false, why: answer } : { ok: true, response: answer }
+}
+
+const unparsable = ({ url = '' }: ClientConfig): Called => ({ ok: false, why: `unparsable URL ${JSON.stringify(url)}` })
+
+/** `named`: where the configuration leads. A redirect to another server may reach the host only if that may: a pod cannot lead there. */
+function* send(serving: Serving, config: ClientConfig, request: RemoteRequest, named: Url, hop: Hop): Flow<FetchResponse | string> {
+  const { headers, trustsAnybody = false, client } = request
+  const { url, method, body, timeoutMs } = hop
+  let place: Place = { address: named.host, port: named.port, allowsHost: true }
   try {
-    place =
-      config.service === undefined
-        ? { address: target.name.replace(/^\[|\]$/g, ''), port: target.port, allowsHost: true }
-        : placeBehind(serving, config.service)
+    if (config.service !== undefined) place = placeBehind(serving, config.service)
   } catch (error) {
-    if (error instanceof StatusError) return failed(error.message)
+    if (error instanceof StatusError) return error.message
     throw error
   }
+  if (!isSameServer(url, named)) place = { ...place, address: url.host, port: url.port }
   const trust = {
-    serverName: target.name.replace(/^\[|\]$/g, ''),
+    serverName: config.service === undefined ? url.host : named.host,
     ...(!trustsAnybody && { caPem: atob(config.caBundle ?? '') }),
     ...(client !== undefined && { client })
   }
+  const host = config.service !== undefined && isSameServer(url, named) ? `${url.host}:${url.port}` : authorityOf(url)
   const fetched = yield* trusting(serving, config, trust, trust =>
     ask(serving.ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
       ...place,
-      scheme: 'https',
+      scheme: url.scheme,
       method,
-      path: path + query,
+      path: url.path,
       headers: { ...headers, host },
       ...(body !== undefined && { body }),
       timeoutMs,
@@ -74,9 +90,13 @@ export function* callRemote(serving: Serving, config: ClientConfig, request: Rem
       trust
     })
   )
-  if (!fetched.ok) return failed(fetchFault(fetched.error, place))
-  if (fetched.value.body.length >= answerBytesMax) return failed(`its answer is longer than ${answerBytesMax} bytes`)
-  return { ok: true, response: fetched.value }
+  return answerOf(fetched, place)
+}
+
+/** A text says why there is none. */
+export function answerOf(fetched: Outcome<FetchResponse>, place: Place): FetchResponse | string {
+  if (!fetched.ok) return fetchFault(fetched.error, place)
+  return fetched.value.body.length >= answerBytesMax ? `its answer is longer than ${answerBytesMax} bytes` : fetched.value
 }
 
 /**
@@ -96,35 +116,16 @@ export function* trusting<T>(
   return yield* send(trust)
 }
 
-const verbOf = (method: string): string => method.charAt(0) + method.slice(1).toLowerCase()
-
 // Where it goes ----------------------------------------------------------------------------------------
 
-interface Target extends Pick<Place, 'port'> {
-  /** What its certificate must be for. */
-  readonly name: string
-  readonly path: string
-}
-
-const urlForm = /^https:\/\/(\[[^\]]+\]|[^:/?#]+)(?::(\d{1,5}))?([^?#]*)$/i
-
-function targetOf({ url, service }: ClientConfig): Target | undefined {
-  if (service !== undefined) {
-    const { name = '', namespace = '', path = '', port = httpsPort } = service
-    return { name: `${name}.${namespace}.svc`, port, path: cleaned(path) }
-  }
-  const [, name, port, path = ''] = urlForm.exec(url ?? '') ?? []
-  return name === undefined ? undefined : { name, port: port === undefined ? httpsPort : Number(port), path: cleaned(path) }
-}
-
-/** As Go's client joins it: envtest writes `https://127.0.0.1:9443//validate`, and would be sent elsewhere by its own server. */
-function cleaned(path: string): string {
-  const parts: string[] = []
-  for (const part of path.split('/')) {
-    if (part === '..') parts.pop()
-    else if (part !== '' && part !== '.') parts.push(`/${part}`)
-  }
-  return parts.join('')
+function firstHop(
+  { url: text = '', service }: ClientConfig,
+  { method, body, timeoutMs, path = '', query = '' }: RemoteRequest
+): Hop | undefined {
+  const { name = '', namespace = '', path: own = '', port = httpsPort } = service ?? {}
+  const url: Url | undefined =
+    service === undefined ? parseUrl(text) : { scheme: 'https', host: `${name}.${namespace}.svc`, port, path: own }
+  return url && { method, body, timeoutMs, url: { ...url, path: (cleanPath(url.path) + path || '/') + query } }
 }
 
 /** Throws a StatusError: nobody is behind the service. */

@@ -4,58 +4,60 @@
 // Guarantee: it ends in time, and an answer has at most `answerBytesMax`.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { type FetchResponse, fetchFault, socketsPort, type Trust } from '../../../runtime/ports/index.js'
-import { joinHostPort } from '../../../runtime/std/index.js'
+import { type FetchResponse, socketsPort, type Trust } from '../../../runtime/ports/index.js'
 import type { ServerContext } from '../serving.js'
-import { answerBytesMax } from './call.js'
+import { answerBytesMax, answerOf } from './call.js'
+import { followRedirects, followRetries, type Send } from './following.js'
+import { authorityOf, cleanPath, type Url } from './url.js'
 
-export interface ConfiguredServer {
-  readonly scheme: 'http' | 'https'
-  readonly host: string
-  readonly port: number
-  readonly path: string
+export interface ConfiguredServer extends Url {
   readonly trust: Trust
   /** Of the field of that name. */
   readonly authorization?: string | undefined
 }
 
-export interface ConfiguredRequest {
-  readonly method: 'GET' | 'POST'
-  /** Else that of the file. */
-  readonly path?: string
-  /** Sent as JSON. */
-  readonly body?: string
-  readonly timeoutMs?: number
-}
+type Context = Pick<ServerContext, 'port' | 'nowMs'>
 
 export const configuredTimeoutMs = 30_000
 const graceMs = 1000 // The port itself says that time is over.
 
-/** A text says why there is no answer; one with any status is one. */
-export function* askConfigured(
-  ctx: Pick<ServerContext, 'port'>,
+/** Sends JSON to a webhook, as client-go does. A text says why there is no answer; one with any status is one. */
+export function postConfigured(
+  ctx: Context,
   server: ConfiguredServer,
-  { method, path = server.path || '/', body, timeoutMs = configuredTimeoutMs }: ConfiguredRequest
+  json: string,
+  timeoutMs = configuredTimeoutMs
 ): Flow<FetchResponse | string> {
-  const { scheme, host, port, trust, authorization } = server
-  const place = { address: host, port, allowsHost: true } as const
-  const said = yield* ask(ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
-    ...place,
-    scheme,
-    method,
-    path,
-    headers: {
-      host: `${host.includes(':') ? `[${host}]` : host}:${port}`,
-      accept: 'application/json, */*',
-      'user-agent': 'kube-apiserver',
-      ...(body !== undefined && { 'content-type': 'application/json' }),
-      ...(authorization !== undefined && { authorization })
-    },
-    ...(body !== undefined && { body: new TextEncoder().encode(body) }),
-    timeoutMs,
-    bodyBytesMax: answerBytesMax,
-    trust
-  })
-  if (said.ok) return said.value
-  return `${method.charAt(0)}${method.slice(1).toLowerCase()} "${scheme}://${joinHostPort(host, port)}${path}": ${fetchFault(said.error, place)}`
+  const url = { ...server, path: server.path.replace(/^[^?]*/, path => cleanPath(path) || '/') }
+  return followRetries(ctx, { url, method: 'POST', body: new TextEncoder().encode(json), timeoutMs }, senderTo(ctx, server))
 }
+
+/** Reads a document of an issuer, as Go's plain client does: the path stays as it is, and nobody waits for `Retry-After`. */
+export const getConfigured = (ctx: Context, server: ConfiguredServer, timeoutMs: number): Flow<FetchResponse | string> =>
+  followRedirects(ctx, { url: server, method: 'GET', body: undefined, timeoutMs }, senderTo(ctx, server))
+
+const senderTo = (ctx: Context, server: ConfiguredServer): Send =>
+  function* ({ url, method, body, timeoutMs }) {
+    const place = { address: url.host, port: url.port, allowsHost: true } as const
+    const isOwn = url.host === server.host
+    // A redirect takes the credentials neither to another host nor out of TLS.
+    const authorization = isOwn && (url.scheme === 'https' || server.scheme === 'http') ? server.authorization : undefined
+    const fetched = yield* ask(ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
+      ...place,
+      scheme: url.scheme,
+      method,
+      path: url.path,
+      headers: {
+        host: authorityOf(url),
+        accept: 'application/json, */*',
+        'user-agent': 'kube-apiserver',
+        ...(body !== undefined && { 'content-type': 'application/json' }),
+        ...(authorization !== undefined && { authorization })
+      },
+      ...(body !== undefined && { body }),
+      timeoutMs,
+      bodyBytesMax: answerBytesMax,
+      trust: isOwn ? server.trust : { ...server.trust, serverName: url.host }
+    })
+    return answerOf(fetched, place)
+  }

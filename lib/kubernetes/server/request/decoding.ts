@@ -32,6 +32,8 @@ export interface Decoder {
 /** What a body is expected to be. */
 export interface Expected {
   readonly apiVersion: string
+  /** An older version of the same form, which is taken for it. */
+  readonly former?: string
   readonly kind: string
   readonly schemaName: string
   /** Of a definition that somebody made: no type of the program has its form. */
@@ -189,7 +191,7 @@ export function checkObject(
 ): ApiObject {
   if (!isRecord(value)) throw unrecognized(expected.kind, notRecordText(value))
   const given = value as { apiVersion?: unknown; kind?: unknown; metadata?: unknown }
-  const apiVersion = textOf(given.apiVersion) || expected.apiVersion
+  const apiVersion = (given.apiVersion !== expected.former && textOf(given.apiVersion)) || expected.apiVersion
   const kind = textOf(given.kind) || expected.kind
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1)
   const misfit = (why: string): StatusError => errors.badRequest(decodeErrorText(kind, version, expected.kind, why))

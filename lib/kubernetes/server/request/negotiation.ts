@@ -143,3 +143,8 @@ export function bodyType(contentType: string | undefined, accepted: readonly str
   if (!accepted.includes(type) || type === protobufType) throw errors.unsupportedMediaType(accepted)
   return type
 }
+
+export const applyType = 'application/apply-patch+yaml'
+
+export const isApply = ({ contentType }: { readonly contentType: string | undefined }): boolean =>
+  contentType !== undefined && parseMediaType(contentType).type === applyType

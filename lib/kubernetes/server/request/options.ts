@@ -5,10 +5,9 @@
 // passed over, as there.
 
 import { errors, type FieldError, field, validateFieldManager } from '../../object/index.js'
-import { parseMediaType } from './negotiation.js'
+import { isApply } from './negotiation.js'
 import { flag, type Query, type ResourceRequest, type ResourceVerb } from './request.js'
 
-const applyType = 'application/apply-patch+yaml'
 const optionsOf: Partial<Record<ResourceVerb, string>> = { create: 'CreateOptions', update: 'UpdateOptions', patch: 'PatchOptions' }
 
 export function checkQuery({ verb }: ResourceRequest, query: Query, contentType: string | undefined): void {
@@ -25,7 +24,7 @@ function writeFaults(verb: ResourceVerb, query: Query, contentType: string | und
   const manager = query.get('fieldManager') ?? ''
   const faults = manager === '' ? [] : validateFieldManager(manager, 'fieldManager')
   if (verb !== 'patch') return faults
-  if (parseMediaType(contentType ?? '').type === applyType) {
+  if (isApply({ contentType })) {
     return manager === '' ? [field.required('fieldManager', 'is required for apply patch')] : faults
   }
   return query.get('force') === undefined ? faults : [field.forbidden('force', 'may not be specified for non-apply patch'), ...faults]

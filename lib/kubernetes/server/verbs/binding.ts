@@ -3,11 +3,12 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, field, formatTime } from '../../object/index.js'
-import { admitWhole } from '../admission/admission.js'
-import { decodeObject, type Expected, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { validate } from '../admission/admission.js'
+import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
 import type { Call, Reply, Serving } from '../serving.js'
 import { change } from './change.js'
+import { receive } from './create.js'
 
 const expected: Expected = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }
 
@@ -16,16 +17,13 @@ interface Binding extends ApiObject {
 }
 
 export function* bind(serving: Serving, call: Call): Flow<Reply> {
-  const validation = fieldValidationOf(call.query, 'CreateOptions')
-  const dryRun = isDryRun(call.query.all('dryRun'), 'CreateOptions')
-  const binding = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings) as Binding
-  call.audited?.asksWith(binding)
+  const admission = yield* receive(serving, call, expected, () => undefined) // Its uid is a precondition, and stays.
+  const { dryRun } = admission
+  const binding = admission.object as Binding
   const { target, resource } = call
-  if ((binding.metadata.name ?? target.name) !== target.name) {
-    throw errors.badRequest(`name in URL does not match name in Binding object`)
-  }
-  yield* admitWhole(serving, { operation: 'CREATE', call, object: binding, old: undefined, dryRun })
+  if (binding.metadata.name !== target.name) throw errors.badRequest('name in URL does not match name in Binding object')
   checkBinding(binding)
+  yield* validate(serving, admission)
   const bindingResource = { group: '', resource: 'pods/binding' }
   const node = binding.target?.name ?? ''
   const changed = yield* change(serving, call, dryRun, function* ({ object, revision }) {
@@ -45,7 +43,7 @@ export function* bind(serving: Serving, call: Call): Flow<Reply> {
     if ((pod.spec.schedulingGates ?? []).length > 0) throw conflict(`pod ${target.name} has non-empty .spec.schedulingGates`)
     pod.spec.nodeName = node
     if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations }
-    if (labels !== undefined) pod.metadata.labels = { ...pod.metadata.labels, ...labels }
+    if (labels !== undefined && serving.gates.has('PodTopologyLabelsAdmission')) pod.metadata.labels = { ...pod.metadata.labels, ...labels }
     const status = pod.status ?? {}
     const now = formatTime(serving.ctx.clusterMs)
     const conditions = (status.conditions ?? []).filter(one => one.type !== 'PodScheduled')

@@ -12,7 +12,7 @@ import { failureText } from '../cache/store-client.js'
 import { keyOf } from '../catalogue.js'
 import { entryAs, learn, prepare, storedAs } from '../conversion.js'
 import type { Call, Serving } from '../serving.js'
-import { tellRefused, write } from './writing.js'
+import { isTooLarge, tellRefused, write } from './writing.js'
 
 const roundsMax = 32
 
@@ -52,6 +52,7 @@ export function* change(
   const key = keyOf(resource, call.target.namespace, call.target.name)
   let entry = latest ?? shelf.get(key)
   let confirmed = false
+  let isCrowded = false // The object fits the store only without its managedFields.
   for (let round = 1; round <= roundsMax; round++) {
     if (entry === undefined && !confirmed) {
       entry = yield* readEntry(serving, call, key)
@@ -71,6 +72,7 @@ export function* change(
       continue
     }
     const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.shown
+    if (isCrowded) delete object?.metadata.managedFields
     const next = object && shelf.format.encode(yield* storedAs(serving, resource, object))
     const shown = next === undefined ? entry : shelf.format.decode(key, next, entry.revision)
     if (shown === undefined) throw errors.internalError('the object to be written is none of its kind')
@@ -88,6 +90,10 @@ export function* change(
     const riders = decision.kind === 'keep' ? undefined : decision.riders
     const written = yield* write(serving, call, { key, expected: entry.revision, value: removed ? undefined : next, riders })
     if (written.ok) return { entry: shown.at(written.revision), removed }
+    if (isTooLarge(call, written, object)) {
+      isCrowded = true
+      continue
+    }
     if (riders !== undefined && written.current?.modRevision === entry.revision) tellRefused(riders, written.inspected, round === roundsMax)
     entry = entryOf(call, key, written.current)
     confirmed = true

@@ -3,18 +3,19 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeCreate, warningsOf, wipeSystemFields } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
-import { admit, ride, validate } from '../admission/admission.js'
+import { admit, allocate, ride, validate } from '../admission/admission.js'
+import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
-import { attribute } from '../apply/fields.js'
+import { attributeNew } from '../apply/fields.js'
 import { Entry } from '../cache/entry.js'
 import { keyOf } from '../catalogue.js'
 import { learn, storedAs } from '../conversion.js'
-import { decodeObject, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { decodeObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { Presentation } from '../request/presentation.js'
 import { type Call, type Reply, type Serving, warn } from '../serving.js'
 import { makeUid } from '../uid.js'
 import { readEntry } from './change.js'
-import { tellRefused, write } from './writing.js'
+import { isTooLarge, tellRefused, write } from './writing.js'
 
 /** As upstream: how often a generated name that is taken is generated anew. */
 const generatedNameTries = 8
@@ -28,27 +29,45 @@ export function* create(serving: Serving, call: Call): Flow<Reply> {
   if (target.name !== '') throw errors.methodNotAllowed(resource.groupResource, 'create')
   const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, serving.decoders, call.warnings)
   wipeSystemFields(object)
+  placeNew(call, object)
+  resource.kind.defaults(object)
+  call.audited?.asksWith(object)
+  dropDoubleOwners(call, object)
+  attributeNew(serving, call, object)
   return yield* createObject(serving, call, object, dryRun)
 }
 
-/** The same for an object that PUT or an application found missing. */
-export function* createObject(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
-  const { resource, target } = call
-  const meta = object.metadata
-  if (resource.kind.namespaced) {
-    if (target.namespace === '') throw errors.badRequest('an empty namespace may not be set during creation')
-    if (meta.namespace !== undefined && meta.namespace !== '' && meta.namespace !== target.namespace) throw namespaceMismatch()
-    meta.namespace = target.namespace
-  } else delete meta.namespace
-  delete meta.managedFields
-  resource.kind.defaults(object)
+/** What is posted to a subresource, such as an Eviction, after mutating admission. Its verb has it validated. */
+export function* receive(serving: Serving, call: Call, expected: Expected, prepare: (object: ApiObject) => void): Flow<Admission> {
+  const dryRun = isDryRun(call.query.all('dryRun'), 'CreateOptions')
+  const validation = fieldValidationOf(call.query, 'CreateOptions')
+  const object = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings)
+  placeNew(call, object)
+  prepare(object)
   call.audited?.asksWith(object)
+  attributeNew(serving, call, object, expected)
+  const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
+  yield* admit(serving, admission)
+  return admission
+}
+
+function placeNew({ resource, target }: Call, { metadata }: ApiObject): void {
+  if (!resource.kind.namespaced) delete metadata.namespace
+  else if (target.namespace === '') throw errors.badRequest('an empty namespace may not be set during creation')
+  else if (metadata.namespace && metadata.namespace !== target.namespace) throw namespaceMismatch()
+  else metadata.namespace = target.namespace
+}
+
+/** Of an object that has its namespace, defaults and entries: one that was posted, or that PUT or an application found missing. */
+export function* createObject(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
+  yield* admit(serving, { operation: 'CREATE', call, object, old: undefined, dryRun })
+  placeNew(call, object) // A webhook may have changed it.
+  const isGenerated = !object.metadata.name && !!object.metadata.generateName
   for (let tries = 1; ; tries++) {
-    const generated = !meta.name && !!meta.generateName
-    const candidate = generated ? cloneJson(object) : object
+    const candidate = isGenerated ? cloneJson(object) : object
     const made = yield* tryCreate(serving, call, candidate, dryRun)
     if ('reply' in made) return made.reply
-    if (!generated || tries >= generatedNameTries) throw nameTaken(call, candidate, made.taken)
+    if (!isGenerated || tries >= generatedNameTries) throw nameTaken(call, candidate, made.taken)
   }
 }
 
@@ -60,8 +79,6 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
   const { ctx } = serving
   const version = versionOf(object)
   const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
-  attribute(serving, call, object, undefined)
-  yield* admit(serving, admission)
   const faults = beforeCreate(resource.kind, object, {
     namespace: target.namespace,
     nowMs: ctx.clusterMs,
@@ -70,13 +87,15 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
   })
   const name = object.metadata.name ?? ''
   if (faults.length > 0) throw errors.invalid(resource.groupKind, name, faults)
-  yield* validate(serving, admission)
-  if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
   warn(call, warningsOf(resource.kind, object, undefined))
   const key = keyOf(resource, target.namespace, name)
-  if (serving.sealer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
   for (let round = 1; ; round++) {
-    const { object: attempt = object, riders } = yield* ride(serving, admission)
+    const allocated = yield* allocate(serving, admission)
+    // What is stored is what was validated: with the address of this very attempt.
+    if (round === 1 || allocated !== admission) yield* validate(serving, allocated)
+    if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
+    if (serving.sealer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
+    const { object: attempt = object, riders } = yield* ride(serving, allocated)
     const stored = shelf.format.encode(yield* storedAs(serving, resource, attempt))
     if (dryRun) {
       const taken = yield* readEntry(serving, call, key)
@@ -92,6 +111,7 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
       }
     }
     const written = yield* write(serving, call, { key, expected: 0, value: stored, riders })
+    if (isTooLarge(call, written, object)) continue
     if (written.ok) return { reply: created(serving, call, attempt, shelf.format.decode(key, stored, written.revision)) }
     const { current } = written
     if (current !== undefined) return { taken: shelf.format.decode(key, current.value, current.modRevision) }

@@ -12,6 +12,11 @@ const policies = ['Foreground', 'Background', 'Orphan']
 export function deleteOptionsOf(serving: Serving, call: Call): DeleteOptions {
   const options = call.body.length > 0 ? bodyOptions(serving, call) : queryOptions(call.query, call.target.name !== '')
   if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' }) // As upstream's log has it.
+  return checkedOptions(options)
+}
+
+/** Throws if they cannot be. */
+export function checkedOptions(options: DeleteOptions): DeleteOptions {
   const { propagationPolicy: policy, orphanDependents, dryRun = [] } = options
   const faults: FieldError[] = []
   if (policy !== undefined && orphanDependents !== undefined) {
@@ -52,7 +57,7 @@ function queryOptions(query: Query, isOne: boolean): DeleteOptions {
   const grace = integer(query, 'gracePeriodSeconds')
   const policy = query.get('propagationPolicy')
   return {
-    dryRun: [...query.all('dryRun')],
+    ...(query.get('dryRun') === undefined ? {} : { dryRun: [...query.all('dryRun')] }),
     ...queryPreconditions(query, isOne),
     ...(grace === undefined ? {} : { gracePeriodSeconds: grace }),
     ...(policy === undefined ? {} : { propagationPolicy: policy }),

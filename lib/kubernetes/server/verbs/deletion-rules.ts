@@ -29,6 +29,25 @@ export function decideDeletion(resource: Resource, options: DeleteOptions, objec
   return { kind: 'store', object }
 }
 
+/**
+ * The options as admission is shown them: with the grace that is granted. Undefined: it is not asked, since the object has grace left that
+ * this does not shorten. Throws if a precondition fails, which is looked at first.
+ */
+export function admittedOptions(
+  resource: Resource,
+  options: DeleteOptions,
+  object: ApiObject,
+  revision: number
+): DeleteOptions | undefined {
+  checkPreconditions(resource, options, object, revision)
+  const { kind } = resource
+  const { gracePeriodSeconds: asked } = options
+  const { deletionTimestamp, deletionGracePeriodSeconds: left = 0 } = object.metadata
+  if (kind.graceSeconds === undefined) return options
+  if (deletionTimestamp === undefined) return { ...options, gracePeriodSeconds: kind.graceSeconds(object, asked) }
+  return left > 0 && (asked === undefined || asked >= left) ? undefined : options
+}
+
 /** It is marked, and waits for nothing: the deletion that marked it goes on to remove it. */
 export const isDue = ({ metadata }: ApiObject): boolean =>
   metadata.deletionGracePeriodSeconds === 0 && (metadata.finalizers ?? []).length === 0

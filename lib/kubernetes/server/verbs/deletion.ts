@@ -7,7 +7,7 @@ import { Presentation, statusReply } from '../request/presentation.js'
 import type { Call, Reply, Serving } from '../serving.js'
 import { type Changed, change, type Decision, type Found } from './change.js'
 import { deleteOptionsOf } from './delete-options.js'
-import { decideDeletion, isDue } from './deletion-rules.js'
+import { admittedOptions, decideDeletion, isDue } from './deletion-rules.js'
 import { listOptionsOf } from './list-options.js'
 import { readPage } from './page.js'
 import { listPresentation, listReply } from './reading.js'
@@ -44,24 +44,34 @@ export function* removeCollection(serving: Serving, call: Call): Flow<Reply> {
   return listReply(serving, shown, page)
 }
 
+/** Without asking admission, which has seen what this is done for: an eviction. Undefined: there is no such object. */
+export const removeAdmitted = (serving: Serving, call: Call, options: DeleteOptions): Flow<Changed | undefined> =>
+  removeOne(serving, call, options, true)
+
 /** Undefined: there is no such object. A pod without grace takes two writes, and admission is asked before each, as upstream. */
-function* removeOne(serving: Serving, call: Call, options: DeleteOptions): Flow<Changed | undefined> {
-  const admit = ({ object: old, dryRun }: Found): Flow<void> =>
-    admitWhole(serving, { operation: 'DELETE', call, object: undefined, old, dryRun, options })
+function* removeOne(serving: Serving, call: Call, given: DeleteOptions, isAdmitted = false): Flow<Changed | undefined> {
+  function* admit({ object: old, revision, dryRun }: Found, asked: DeleteOptions): Flow<void> {
+    const options = isAdmitted ? undefined : admittedOptions(call.resource, asked, old, revision)
+    if (options !== undefined) yield* admitWhole(serving, { operation: 'DELETE', call, object: undefined, old, dryRun, options })
+  }
   let due: ApiObject | undefined
-  const marked = yield* change(serving, call, isDryRun(options), function* (found) {
-    yield* admit(found)
-    const decision = decideDeletion(call.resource, options, found.object, found.revision, serving.ctx.clusterMs)
+  const marked = yield* change(serving, call, isDryRun(given), function* (found) {
+    yield* admit(found, given)
+    const decision = decideDeletion(call.resource, given, found.object, found.revision, serving.ctx.clusterMs)
     due = decision.kind === 'store' && isDue(decision.object) ? decision.object : undefined
     return decision.kind === 'remove' ? yield* removal(serving, call, decision.shown, found) : decision
   })
   if (marked === undefined || due === undefined) return marked
   const gone: Changed = { entry: marked.entry, removed: true }
-  if (isDryRun(options)) return gone
+  if (isDryRun(given)) return gone
   const { uid } = due.metadata
   function* finish(found: Found): Flow<Decision> {
     if (found.object.metadata.uid !== uid) return { kind: 'keep' } // Somebody else removed it, and made another of its name.
-    yield* admit(found)
+    // Marking it has moved its version.
+    const moved = given.preconditions?.resourceVersion && {
+      preconditions: { ...given.preconditions, resourceVersion: `${found.revision}` }
+    }
+    yield* admit(found, { ...given, ...moved, gracePeriodSeconds: 0 })
     return yield* removal(serving, call, found.object, found)
   }
   const finished = yield* change(serving, call, false, finish, marked.entry)

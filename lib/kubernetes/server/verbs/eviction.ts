@@ -1,10 +1,11 @@
 // Eviction: pods/eviction: deletes a pod as a deletion would, if the disruption budget that selects it can spare it.
+// Admission is asked about the Eviction alone, not about a deletion.
 //
 // Guarantee: a budget is charged before the pod goes, in a transaction of its own: of two evictions at once, each is charged. As upstream
 // (pkg/registry/core/pod/storage/eviction.go).
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type Pod, type PodDisruptionBudget, podDisruptionBudgetKind } from '../../kinds/index.js'
+import { type Pod, type PodDisruptionBudget, podDisruptionBudgetKind, wipeSystemFields } from '../../kinds/index.js'
 import {
   type ApiObject,
   type DeleteOptions,
@@ -16,16 +17,23 @@ import {
   selectorOf,
   setCondition
 } from '../../object/index.js'
-import { admitWhole } from '../admission/admission.js'
+import { validate } from '../admission/admission.js'
 import { entriesOf } from '../admission/lookup.js'
 import { keyOf } from '../catalogue.js'
-import { decodeObject, type Expected, fieldValidationOf } from '../request/decoding.js'
+import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
 import type { Call, Reply, Serving } from '../serving.js'
 import { change, type Decision, readEntry } from './change.js'
-import { remove } from './deletion.js'
+import { receive } from './create.js'
+import { checkedOptions } from './delete-options.js'
+import { removeAdmitted } from './deletion.js'
 
-const expected: Expected = { apiVersion: 'policy/v1', kind: 'Eviction', schemaName: 'io.k8s.api.policy.v1.Eviction' }
+const expected: Expected = {
+  apiVersion: 'policy/v1',
+  former: 'policy/v1beta1',
+  kind: 'Eviction',
+  schemaName: 'io.k8s.api.policy.v1.Eviction'
+}
 
 interface Eviction extends ApiObject {
   deleteOptions?: DeleteOptions
@@ -35,16 +43,12 @@ const triesMax = 5
 const disruptedMax = 2000 // As upstream: evictions that the controller has not seen yet.
 
 export function* evict(serving: Serving, call: Call): Flow<Reply> {
-  const validation = fieldValidationOf(call.query, 'CreateOptions')
-  const eviction = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings) as Eviction
-  call.audited?.asksWith(eviction)
-  const { target } = call
-  if ((eviction.metadata.name ?? target.name) !== target.name) {
-    throw errors.badRequest('name in URL does not match name in Eviction object')
-  }
-  const dryRun = [...new Set([...call.query.all('dryRun'), ...(eviction.deleteOptions?.dryRun ?? [])])]
-  yield* admitWhole(serving, { operation: 'CREATE', call, object: eviction, old: undefined, dryRun: dryRun.length > 0 })
-  const options: DeleteOptions = { ...eviction.deleteOptions, ...(dryRun.length > 0 ? { dryRun } : {}) }
+  const admission = yield* receive(serving, call, expected, wipeSystemFields)
+  const { metadata, deleteOptions = {} } = admission.object as Eviction
+  if (metadata.name !== call.target.name) throw errors.badRequest('name in URL does not match name in Eviction object')
+  if (admission.dryRun && deleteOptions.dryRun === undefined) deleteOptions.dryRun = ['All']
+  yield* validate(serving, admission)
+  const options = checkedOptions(deleteOptions)
   const isPinned = options.preconditions?.resourceVersion !== undefined
   for (let tries = 1; ; tries++) {
     try {
@@ -71,8 +75,8 @@ function* attempt(serving: Serving, call: Call, options: DeleteOptions, isPinned
   // It was we who changed it.
   const isMoved = revision !== undefined && pinned.preconditions?.resourceVersion !== undefined
   const last = isMoved ? { ...pinned, preconditions: { ...pinned.preconditions, resourceVersion: String(revision) } } : pinned
-  const body = new TextEncoder().encode(JSON.stringify(last))
-  yield* remove(serving, { ...call, body, contentType: 'application/json', target: { ...call.target, subresource: '' } })
+  const removed = yield* removeAdmitted(serving, { ...call, target: { ...call.target, subresource: '' } }, last)
+  if (removed === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
 }
 
 const isOver = ({ metadata, status }: Pod): boolean =>

@@ -7,11 +7,9 @@ import { endToEnd, type HttpRelay, httpPort, type SentHeaders } from '../../../r
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
 import { errors } from '../../object/index.js'
-import { admitWhole } from '../admission/admission.js'
 import { keyOf } from '../catalogue.js'
 import type { Incoming } from '../request/incoming.js'
-import type { Call, Serving } from '../serving.js'
-import { connectOptionsOf } from './connect-options.js'
+import type { Serving } from '../serving.js'
 
 /** Where a request goes, and with which path. */
 export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'allowsHost' | 'path' | 'trust'>
@@ -48,9 +46,8 @@ export const onwardHeaders = (incoming: Incoming, { address, port }: Pick<Way, '
 })
 
 /** Sends the request on its way. Throws a StatusError as long as nobody has answered it. */
-export function* relay(serving: Serving, call: Call, incoming: Incoming, id: number, way: Way): Flow<void> {
+export function* relay(serving: Serving, incoming: Incoming, id: number, way: Way): Flow<void> {
   const { method, body } = incoming
-  yield* admitWhole(serving, { operation: 'CONNECT', call, object: connectOptionsOf(call), old: undefined, dryRun: false })
   const request = {
     ...way,
     id,

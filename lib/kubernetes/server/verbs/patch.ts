@@ -24,6 +24,7 @@ import {
   unknownFieldText,
   writeJson
 } from '../../object/index.js'
+import { attribute } from '../apply/fields.js'
 import {
   checkIsKind,
   type Expected,
@@ -33,7 +34,7 @@ import {
   forgetsManagers,
   isDryRun
 } from '../request/decoding.js'
-import { bodyType, parseMediaType } from '../request/negotiation.js'
+import { applyType, bodyType } from '../request/negotiation.js'
 import { Presentation } from '../request/presentation.js'
 import { type Call, type Reply, type Serving, warn } from '../serving.js'
 import { change } from './change.js'
@@ -43,14 +44,11 @@ export const patchTypes = {
   json: 'application/json-patch+json',
   merge: 'application/merge-patch+json',
   strategic: 'application/strategic-merge-patch+json',
-  apply: 'application/apply-patch+yaml'
+  apply: applyType
 } as const
 const acceptedPatches: readonly string[] = Object.values(patchTypes)
 // As upstream, a strategic merge needs a type that Go knows.
 const ofCustomKinds = acceptedPatches.filter(type => type !== patchTypes.strategic)
-
-export const isApply = ({ contentType }: Call): boolean =>
-  contentType !== undefined && parseMediaType(contentType).type === patchTypes.apply
 
 export function* patch(serving: Serving, call: Call): Flow<Reply> {
   const { resource, target, query } = call
@@ -62,6 +60,7 @@ export function* patch(serving: Serving, call: Call): Flow<Reply> {
     warn(call, [...warnings]) // Whoever is refused is told, too.
     checkNames(call, object)
     resource.kind.defaults(object)
+    yield* attribute(serving, call, object, found.object)
     return yield* decideUpdate(serving, call, object, found)
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
@@ -113,7 +112,7 @@ export function patchOf(serving: Serving, call: Call, expected: Expected): Patch
 
 const unfit = (what: string, why: string): StatusError => errors.invalid({ group: '', kind: '' }, '', [field.invalid('patch', what, why)])
 
-/** A copy, since the result shares parts with what it was made of. Entries that the patch does not touch are left out: they stay as they are. */
+/** A copy, since the result shares parts with what it was made of. Entries that the patch does not touch are not decoded again. */
 function ownCopy(value: Json, current: ApiObject): Partial<ApiObject> {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw unfit(JSON.stringify(value), `json: cannot unmarshal ${Array.isArray(value) ? 'array' : typeof value} into Go value of type map`)

@@ -2,20 +2,22 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Scale, scaleTable, toScale } from '../../kinds/index.js'
-import { type ApiObject, errors, field } from '../../object/index.js'
-import { admitWhole } from '../admission/admission.js'
+import { type ApiObject, cloneJson, errors, field } from '../../object/index.js'
+import { admit, validate } from '../admission/admission.js'
+import type { Admission } from '../admission/plugin.js'
 import { Applier } from '../apply/apply.js'
-import { attribute } from '../apply/fields.js'
+import { attribute, setEntries } from '../apply/fields.js'
 import { entriesOfParent, entriesOfScale } from '../apply/scale-entries.js'
 import { keyOf } from '../catalogue.js'
 import { entryAs, prepare } from '../conversion.js'
 import { decodeObject, type Expected, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { isApply } from '../request/negotiation.js'
 import { formatted, shaped } from '../request/presentation.js'
-import type { Call, Reply, Serving } from '../serving.js'
+import { type Call, type Reply, type Serving, warn } from '../serving.js'
 import { change } from './change.js'
-import { isApply, patchOf } from './patch.js'
+import { patchOf } from './patch.js'
 import { awaitRevision } from './reading.js'
-import { decideUpdate } from './update.js'
+import { checkNames, checkUid, decideAdmitted } from './update.js'
 
 const expected: Expected = { apiVersion: 'autoscaling/v1', kind: 'Scale', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
 
@@ -39,61 +41,60 @@ function* getScale(serving: Serving, call: Call): Flow<Reply> {
 
 function* updateScale(serving: Serving, call: Call): Flow<Reply> {
   const validation = fieldValidationOf(call.query, 'UpdateOptions')
-  const scale = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings) as unknown as Scale
-  call.audited?.asksWith(scale)
-  return yield* changeScale(serving, call, 'UpdateOptions', () => ({ scale }))
-}
-
-function* patchScale(serving: Serving, call: Call): Flow<Reply> {
-  if (isApply(call)) return yield* applyScale(serving, call)
-  const patched = patchOf(serving, call, expected)
-  return yield* changeScale(serving, call, 'PatchOptions', current => ({ scale: patched(scaleOf(call, current), new Set()) as Scale }))
-}
-
-function* applyScale(serving: Serving, call: Call): Flow<Reply> {
-  const applier = new Applier(serving, call, expected)
-  return yield* changeScale(serving, call, 'PatchOptions', current => {
-    const { managedFields } = current.metadata
-    const live = scaleOf(call, current)
-    if (managedFields !== undefined) live.metadata.managedFields = entriesOfScale(managedFields, call.resource.kind.scale?.path)
-    const { object, entries } = applier.on(live)
-    const owners = entriesOfParent(managedFields ?? [], entries, call.resource.apiVersion, call.resource.kind.scale?.path)
-    return { scale: object as unknown as Scale, sign: made => applier.sign(made, current, owners) }
+  const sent = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings)
+  checkNames(call, sent)
+  call.audited?.asksWith(sent)
+  return yield* changeScale(serving, call, 'UpdateOptions', function* (live) {
+    checkUid(call, sent, live)
+    const wanted = cloneJson(sent)
+    yield* attribute(serving, call, wanted, live, expected)
+    return wanted
   })
 }
 
-interface Wanted {
-  readonly scale: Scale
-  /** Sets who owns what, if that is not simply whoever asks. */
-  readonly sign?: (made: ApiObject) => void
+function* patchScale(serving: Serving, call: Call): Flow<Reply> {
+  if (isApply(call)) {
+    const applier = new Applier(serving, call, expected)
+    return yield* changeScale(serving, call, 'PatchOptions', live => applier.on(live))
+  }
+  const patched = patchOf(serving, call, expected)
+  return yield* changeScale(serving, call, 'PatchOptions', function* (live) {
+    const warnings = new Set<string>()
+    const wanted = patched(live, warnings)
+    warn(call, [...warnings])
+    yield* attribute(serving, call, wanted, live, expected)
+    return wanted
+  })
 }
 
-function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (current: ApiObject) => Wanted): Flow<Reply> {
+/** `wantedOf` is given the scale with the entries of those who own the number, and answers with the entries as they are to be. */
+function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (live: ApiObject) => Flow<ApiObject>): Flow<Reply> {
   const { resource, target } = call
   const dryRun = isDryRun(call.query.all('dryRun'), options)
+  const path = resource.kind.scale?.path
   const changed = yield* change(serving, call, dryRun, function* (found) {
     const { object: current, revision } = found
-    const { scale, sign } = wantedOf(current)
-    const { name, resourceVersion, uid } = scale.metadata
-    if (name !== undefined && name !== target.name) {
-      throw errors.badRequest(`the name of the object (${name}) does not match the name on the URL (${target.name})`)
-    }
-    const asked = { ...scale, apiVersion: expected.apiVersion, kind: expected.kind } as ApiObject & Scale
-    yield* admitWhole(serving, { operation: 'UPDATE', call, object: asked, old: scaleOf(call, current), dryRun })
+    const { managedFields = [] } = current.metadata
+    const live = scaleOf(call, current)
+    setEntries(live, entriesOfScale(managedFields, path))
+    const asked = (yield* wantedOf(live)) as Scale
+    checkNames(call, asked)
+    const ofScale: Admission = { operation: 'UPDATE', call, object: asked, old: live, dryRun }
+    yield* admit(serving, ofScale)
     const replicas = asked.spec?.replicas ?? 0
     // A custom object is checked by its own rules.
     if (replicas < 0 && resource.kind.schema === undefined) {
       const fault = field.invalid('spec.replicas', replicas, 'must be greater than or equal to 0')
       throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, [fault])
     }
-    const object = structuredClone(current)
-    if (resourceVersion === undefined || resourceVersion === '') object.metadata.resourceVersion = String(revision)
-    else object.metadata.resourceVersion = resourceVersion
-    if (uid !== undefined && uid !== '') object.metadata.uid = uid
+    const object = cloneJson(current)
+    object.metadata.resourceVersion = asked.metadata.resourceVersion || String(revision)
     resource.kind.scale?.setReplicas(object, replicas)
-    // The parent changes as a whole, but what is written of it is its scale's.
-    const manages = sign ?? (made => attribute(serving, call, made, current))
-    return yield* decideUpdate(serving, { ...call, target: { ...target, subresource: '' }, manages }, object, found, true)
+    setEntries(object, entriesOfParent(managedFields, asked.metadata.managedFields ?? [], resource.apiVersion, path))
+    // The parent changes as a whole, but admission sees only its scale.
+    const whole = { ...ofScale, call: { ...call, target: { ...target, subresource: '' } }, object, old: cloneJson(current) }
+    const judge = (): Flow<void> => validate(serving, { ...ofScale, object: scaleOf(call, object), old: scaleOf(call, current) })
+    return yield* decideAdmitted(serving, whole, found, judge)
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   yield* prepare(serving, resource, [changed.entry])

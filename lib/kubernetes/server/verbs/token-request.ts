@@ -5,17 +5,18 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
 import { type Bound, entryAnew, issueToken, mountedSeconds, nodeOf } from '../access/tokens.js'
-import { admitWhole } from '../admission/admission.js'
-import { decodeObject } from '../request/decoding.js'
+import { validate } from '../admission/admission.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Call, Reply, Serving } from '../serving.js'
+import { receive } from './create.js'
 
 interface TokenRequest extends ApiObject {
   spec?: {
-    audiences?: string[] | null
-    expirationSeconds?: number | null
-    boundObjectRef?: { kind?: string; apiVersion?: string; name?: string; uid?: string } | null
+    audiences?: string[]
+    expirationSeconds?: number
+    boundObjectRef?: { kind?: string; apiVersion?: string; name?: string; uid?: string }
   }
+  status?: object
 }
 
 const group = 'authentication.k8s.io'
@@ -27,24 +28,40 @@ const extendedSeconds = 365 * 24 * 3600
 
 export function* requestToken(serving: Serving, call: Call): Flow<Reply> {
   const { namespace, name } = call.target
-  const request = decodeObject(call.body, call.contentType, expected, 'Ignore', serving.decoders, []) as TokenRequest
-  call.audited?.asksWith(request)
-  yield* admitWhole(serving, { operation: 'CREATE', call, object: request, old: undefined, dryRun: false })
+  const admission = yield* receive(serving, call, expected, (sent: TokenRequest) => {
+    sent.spec = { ...sent.spec, expirationSeconds: sent.spec?.expirationSeconds ?? secondsDefault }
+  })
+  const request = admission.object as TokenRequest
   const account = (yield* entryAnew(serving, 'serviceaccounts', namespace, { name }))?.object()
   if (account === undefined) throw errors.notFound(call.resource.groupResource, name)
+  checkAccount(request, account)
   const { issuers } = serving
-  const spec = request.spec ?? {}
-  const seconds = spec.expirationSeconds ?? secondsDefault
+  const seconds = request.spec?.expirationSeconds ?? secondsDefault
   const faults = faultsOf(seconds)
   if (faults.length > 0) throw errors.invalid({ group, kind: 'TokenRequest' }, '', faults)
-  const aud = (spec.audiences ?? []).length > 0 ? (spec.audiences as string[]) : [...issuers]
+  const aud = request.spec?.audiences?.length ? request.spec.audiences : [...issuers]
+  const spec = { ...request.spec, audiences: aud, expirationSeconds: seconds }
+  const metadata = { ...request.metadata, name, uid: account.metadata.uid ?? '', creationTimestamp: formatTime(serving.ctx.clusterMs) }
+  Object.assign(request, { metadata, spec, status: { token: '', expirationTimestamp: null } })
+  yield* validate(serving, admission)
   const bound: Bound = { namespace, ...(yield* boundTo(serving, call, spec)), serviceaccount: { name, uid: account.metadata.uid ?? '' } }
   const isExtended = bound.pod !== undefined && seconds === mountedSeconds && aud.every(one => issuers.includes(one))
   const life = isExtended ? { seconds: extendedSeconds, warnSeconds: seconds } : { seconds }
   const token = yield* issueToken(serving, { aud, bound, ...life })
   if (token === undefined) throw errors.serviceUnavailable('serviceaccounts/token is not served by this server: it has no key to sign with')
   const status = { token, expirationTimestamp: formatTime(serving.ctx.clusterMs + seconds * 1000) }
-  return jsonReply({ ...request, spec: { ...spec, audiences: aud, expirationSeconds: seconds }, status }, 201)
+  return jsonReply({ ...request, status }, 201)
+}
+
+/** A request need not name its account; if it does, it must be this one. */
+function checkAccount({ metadata: { name, uid } }: ApiObject, { metadata: account }: ApiObject): void {
+  if (name && name !== account.name) {
+    const fault = field.invalid('metadata.name', name, 'must match the service account name if specified')
+    throw errors.invalid({ group, kind: 'TokenRequest' }, account.name ?? '', [fault])
+  }
+  if (!uid || uid === account.uid) return
+  const why = `the UID in the token request (${uid}) does not match the UID of the service account (${account.uid})`
+  throw errors.conflict({ group, resource: 'TokenRequest' }, account.name ?? '', why)
 }
 
 function faultsOf(seconds: number): readonly FieldError[] {
@@ -55,7 +72,7 @@ function faultsOf(seconds: number): readonly FieldError[] {
 }
 
 function* boundTo(serving: Serving, { target }: Call, { boundObjectRef }: NonNullable<TokenRequest['spec']>): Flow<Partial<Bound>> {
-  if (boundObjectRef === undefined || boundObjectRef === null) return {}
+  if (boundObjectRef === undefined) return {}
   const { kind = '', apiVersion = '', name = '', uid = '' } = boundObjectRef
   const plural = apiVersion === 'v1' ? { Pod: 'pods', Secret: 'secrets', Node: 'nodes' }[kind] : undefined
   if (plural === undefined)

@@ -2,11 +2,12 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeStatusUpdate, beforeUpdate, type Part, warningsOf } from '../../kinds/index.js'
-import { type ApiObject, carryOverMetadata, cloneJson, errors, type FieldError, field, StatusError } from '../../object/index.js'
+import { type ApiObject, carryOverMetadata, cloneJson, errors, type FieldError, field, keepTimes, StatusError } from '../../object/index.js'
 import { requireAllowed } from '../access/authorizer.js'
-import { admit, ride, validate } from '../admission/admission.js'
+import { admit, allocate, ride, validate } from '../admission/admission.js'
+import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
-import { attribute } from '../apply/fields.js'
+import { attribute, attributeNew } from '../apply/fields.js'
 import { keyOf } from '../catalogue.js'
 import { decodeObject, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { Presentation } from '../request/presentation.js'
@@ -22,16 +23,26 @@ export function* update(serving: Serving, call: Call): Flow<Reply> {
   checkNames(call, object)
   resource.kind.defaults(object)
   call.audited?.asksWith(object)
-  return yield* changeOrCreate(serving, call, dryRun, {
-    change: found => decideUpdate(serving, call, cloneJson(object), found),
-    ...(resource.kind.allowCreateOnUpdate ? { create: () => ({ object: cloneJson(object), call }) } : {})
-  })
+  dropDoubleOwners(call, object)
+  function* replace(found: Found): Flow<Decision> {
+    checkUid(call, object, found.object)
+    const made = cloneJson(object)
+    yield* attribute(serving, call, made, found.object)
+    return yield* decideUpdate(serving, call, made, found)
+  }
+  // biome-ignore lint/correctness/useYield: who makes an object may wait; this need not.
+  function* create(): Flow<ApiObject> {
+    const made = cloneJson(object)
+    attributeNew(serving, call, made)
+    return made
+  }
+  return yield* changeOrCreate(serving, call, dryRun, { change: replace, ...(resource.kind.allowCreateOnUpdate && { create }) })
 }
 
 export interface Wish {
   readonly change: (found: Found) => Flow<Decision>
   /** Absent: there must be such an object. */
-  readonly create?: () => { readonly object: ApiObject; readonly call: Call }
+  readonly create?: () => Flow<ApiObject>
 }
 
 /** Of several that create one object at once, the first does, and the others change what it made. */
@@ -45,9 +56,9 @@ export function* changeOrCreate(serving: Serving, call: Call, dryRun: boolean, w
     }
     if (wish.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
     requireCreate(serving, call)
-    const created = wish.create()
+    const object = yield* wish.create()
     try {
-      return yield* createObject(serving, created.call, created.object, dryRun)
+      return yield* createObject(serving, call, object, dryRun)
     } catch (error) {
       if (!(error instanceof StatusError) || error.reason !== 'AlreadyExists' || round >= roundsMax) throw error
     }
@@ -63,24 +74,33 @@ function requireCreate(serving: Serving, { user, target }: Call): void {
 /** Rounds in which an object may come while it is created, and be gone when it is to be changed. */
 const roundsMax = 8
 
-/**
- * What an update that wants `object` makes of what was found. `object` is changed, what was found is not. `isAdmitted`: the change was admitted in
- * another form, as its Scale.
- */
-export function* decideUpdate(serving: Serving, call: Call, object: ApiObject, found: Found, isAdmitted = false): Flow<Decision> {
+/** What an update that wants `object`, with its entries, makes of what was found. `object` is changed, what was found is not. */
+export function* decideUpdate(serving: Serving, call: Call, object: ApiObject, found: Found): Flow<Decision> {
+  const admission: Admission = { operation: 'UPDATE', call, object, old: cloneJson(found.object), dryRun: found.dryRun }
+  yield* admit(serving, admission)
+  return yield* decideAdmitted(serving, admission, found, allocated => validate(serving, allocated))
+}
+
+/** The rest of it, after mutating admission. `judge` is validating admission, which may see it in another form: as its Scale. */
+export function* decideAdmitted(
+  serving: Serving,
+  admission: Admission,
+  found: Found,
+  judge: (made: Admission) => Flow<void>
+): Flow<Decision> {
+  const { call } = admission
   const { resource, target } = call
-  const { object: current, dryRun } = found
-  checkPreconditions(call, object, found)
-  const old = cloneJson(current)
-  const admission: Admission = { operation: 'UPDATE', call, object, old, dryRun }
-  if (!isAdmitted) yield* admit(serving, admission)
+  const [object, old] = [admission.object as ApiObject, admission.old as ApiObject]
+  checkVersion(call, object, found)
+  checkNamespace(call, object) // A webhook may have changed it.
   const faults = prepare(call, object, old)
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
-  if (!isAdmitted) yield* validate(serving, admission)
   if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
-  attribute(serving, call, object, current)
-  if (isGoneAfter(call, object, current)) return yield* removal(serving, call, object, found)
-  const { object: written = object, riders } = yield* ride(serving, admission)
+  keepTimes(object, found.object)
+  const allocated = yield* allocate(serving, admission)
+  yield* judge(allocated)
+  if (isGoneAfter(call, object, found.object)) return yield* removal(serving, call, object, found)
+  const { object: written = object, riders } = yield* ride(serving, allocated)
   return { kind: 'store', object: written, riders }
 }
 
@@ -91,15 +111,16 @@ export function* removal(serving: Serving, call: Call, shown: ApiObject, { objec
   return { kind: 'remove', shown, riders }
 }
 
-function checkPreconditions({ resource, target }: Call, object: ApiObject, { object: current, revision }: Found): void {
-  const meta = object.metadata
-  // Of a patch it is a field that may not change.
-  if (target.verb !== 'patch' && meta.uid !== undefined && meta.uid !== '' && meta.uid !== current.metadata.uid) {
-    const seen = `UID in precondition: ${meta.uid}, UID in object meta: ${current.metadata.uid ?? ''}`
-    const key = keyOf(resource, target.namespace, target.name)
-    const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: ${seen}`
-    throw errors.conflict(resource.groupResource, target.name, why)
-  }
+/** Of a PUT it is a precondition; of a patch it is a field that may not change. */
+export function checkUid({ resource, target }: Call, { metadata: { uid } }: ApiObject, current: ApiObject): void {
+  if (uid === undefined || uid === '' || uid === current.metadata.uid) return
+  const seen = `UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid ?? ''}`
+  const key = keyOf(resource, target.namespace, target.name)
+  const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: ${seen}`
+  throw errors.conflict(resource.groupResource, target.name, why)
+}
+
+function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject, { revision }: Found): void {
   const expected = meta.resourceVersion ?? ''
   if (expected === '' || expected === '0') {
     if (!resource.kind.allowUnconditionalUpdate) {
@@ -137,16 +158,22 @@ function isGoneAfter({ resource }: Call, object: ApiObject, current: ApiObject):
   return resource.kind.ending?.isHeld(object) !== true
 }
 
-export function checkNames({ target, resource }: Call, object: ApiObject): void {
-  const { name, namespace } = object.metadata
+export function checkNames(call: Call, object: ApiObject): void {
+  const { target } = call
+  const { name } = object.metadata
   if (name === undefined || name === '') {
     throw errors.badRequest(`the name of the object (${target.name} based on URL) was undeterminable: name must be provided`)
   }
   if (name !== target.name) {
     throw errors.badRequest(`the name of the object (${name}) does not match the name on the URL (${target.name})`)
   }
-  if (!resource.kind.namespaced) return
-  if (namespace === undefined || namespace === '') object.metadata.namespace = target.namespace
+  checkNamespace(call, object)
+}
+
+function checkNamespace({ target, resource }: Call, object: ApiObject): void {
+  const { namespace } = object.metadata
+  if (!resource.kind.namespaced) delete object.metadata.namespace
+  else if (namespace === undefined || namespace === '') object.metadata.namespace = target.namespace
   else if (namespace !== target.namespace) {
     throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')
   }

@@ -6,9 +6,10 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
-import { type ApiObject, errors } from '../../object/index.js'
+import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { Rider } from '../admission/plugin.js'
 import { failureText } from '../cache/store-client.js'
+import { isApply } from '../request/negotiation.js'
 import type { Call, Serving } from '../serving.js'
 
 const decoder = new TextDecoder()
@@ -27,6 +28,12 @@ export type Written =
   | { readonly ok: true; readonly revision: number }
   /** Something was not as expected: the state of the key, and those of the riders' keys, in their order. */
   | { readonly ok: false; readonly current: StoreKeyValue | undefined; readonly inspected: readonly (StoreKeyValue | undefined)[] }
+  | TooLarge
+
+interface TooLarge {
+  readonly ok: false
+  readonly tooLarge: StatusError
+}
 
 const none: readonly Rider[] = []
 
@@ -63,7 +70,7 @@ function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
       // Created by us, and perhaps changed by others since.
       if (found !== undefined && uidOf(found.value) === uidOf(value)) return { ok: true, revision: found.createRevision }
     }
-    if (outcome.error.code === 'request too large') throw errors.requestEntityTooLarge(outcome.error.detail)
+    if (outcome.error.code === 'request too large') return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
     if (outcome.error.definite && !uncertain) throw errors.serviceUnavailable(`the store is not available: ${failureText(outcome.error)}`)
     if (outcome.error.code === 'no space') throw errors.internalError(outcome.error.detail)
     throw errors.timeout('request did not complete within the allotted timeout')
@@ -79,6 +86,17 @@ function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
     throw errors.timeout('it is not known whether the write took effect')
   }
   return { ok: false, current, inspected }
+}
+
+/**
+ * True: the store did not take it for its size, and `object` has lost its managedFields, so that it may be tried again, as upstream does.
+ * Throws if that cannot help. An applier depends on them.
+ */
+export function isTooLarge(call: Call, written: Written, object: ApiObject | undefined): written is TooLarge {
+  if (!('tooLarge' in written)) return false
+  if (object?.metadata.managedFields === undefined || isApply(call)) throw written.tooLarge
+  delete object.metadata.managedFields
+  return true
 }
 
 /** Tells each rider of its keys; throws what one of them throws. */

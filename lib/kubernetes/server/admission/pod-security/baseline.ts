@@ -111,6 +111,22 @@ export const baselineChecks: readonly Check[] = [
   { id: 'seLinuxOptions', check: ({ spec }, minor) => checkSeLinux(spec, minor) },
   {
     id: 'seccompProfile_baseline',
+    until: 19,
+    check: ({ metadata, spec }) => {
+      const keys = ['seccomp.security.alpha.kubernetes.io/pod', ...containersOf(spec).map(({ name }) => seccompPrefix + name)]
+      const wrong = [...new Set(keys)].flatMap(key => {
+        const value = metadata?.annotations?.[key]
+        return value === undefined || /^(runtime\/default$|docker\/default$|localhost\/)/.test(value)
+          ? []
+          : `${key}=${JSON.stringify(value)}`
+      })
+      return wrong.length === 0
+        ? undefined
+        : fault('seccompProfile', `forbidden ${counted('annotation', wrong)} ${wrong.sort().join(', ')}`)
+    }
+  },
+  {
+    id: 'seccompProfile_baseline',
     since: 19,
     check: ({ spec }) => {
       const values = new Set<string>()
@@ -142,6 +158,8 @@ export const baselineChecks: readonly Check[] = [
     }
   }
 ]
+
+const seccompPrefix = 'container.seccomp.security.alpha.kubernetes.io/'
 
 const isMild = (profile: string): boolean => profile === '' || profile === 'runtime/default' || profile.startsWith('localhost/')
 

@@ -6,6 +6,8 @@ export interface Check {
   readonly id: string
   /** The minor version of Kubernetes that brought it. Absent: it was always there. */
   readonly since?: number
+  /** The minor version from which another has its place. */
+  readonly until?: number
   /** Of the rules of a lower level, those that it holds already. */
   readonly replaces?: readonly string[]
   /** Undefined: the pod keeps it. `minor`: the version whose rules count; infinite: the latest. */

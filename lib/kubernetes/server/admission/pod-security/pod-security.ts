@@ -20,7 +20,7 @@ const annotationPrefix = 'pod-security.kubernetes.io/'
 export const podSecurity: Plugin = {
   name: 'PodSecurity',
   handles: [
-    { operations, group: '', resources: ['namespaces', 'pods', 'podtemplates', 'replicationcontrollers'] },
+    { operations, group: '', resources: ['namespaces', 'pods', 'pods/ephemeralcontainers', 'podtemplates', 'replicationcontrollers'] },
     { operations, group: 'apps', resources: ['daemonsets', 'deployments', 'replicasets', 'statefulsets'] },
     { operations, group: 'batch', resources: ['cronjobs', 'jobs'] }
   ],
@@ -89,7 +89,7 @@ const restricted = [...restrictedChecks].sort(byId)
 
 function faultsOf({ level, minor }: Standard, pod: PodTemplateSpec): readonly Fault[] {
   if (level === 'privileged') return none
-  const counts = ({ since = 0 }: Check): boolean => since <= minor
+  const counts = ({ since = 0, until }: Check): boolean => since <= minor && (until === undefined || minor < until)
   const above = level === 'restricted' ? restricted.filter(counts) : []
   const replaced = new Set(above.flatMap(({ replaces = [] }) => replaces))
   const checks = [...baseline.filter(check => counts(check) && !replaced.has(check.id)), ...above]

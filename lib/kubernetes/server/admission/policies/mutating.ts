@@ -12,7 +12,7 @@ import type { Serving } from '../../serving.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { holds, subjectOf } from '../expressions.js'
 import type { Admission, Plugin } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusedName } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
 import { replaced } from '../webhooks/mutating.js'
 import { type Mutations, mutated, readMutations } from './mutation.js'
@@ -101,11 +101,7 @@ function refuse({ call, object }: Admission, { name, spec }: Mutations, binding:
     binding === undefined
       ? `policy ${JSON.stringify(name)} denied request: ${why}`
       : `policy '${name}' with binding '${binding.metadata.name}' denied request: ${why}`
-  const error: StatusError = errors.forbidden(
-    call.resource.groupResource,
-    object === undefined ? call.target.name : admittedName(object),
-    why
-  )
+  const error: StatusError = errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)
   Object.assign(error.status, { message, reason: 'Invalid', details: { ...error.status.details, causes: [{ message }] } })
   throw error
 }

@@ -8,7 +8,7 @@ import { type Serving, warn } from '../../serving.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { subjectOf } from '../expressions.js'
 import type { Admission, Plugin } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusedName } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
 import { type Objection, objectionsOf } from './judging.js'
 import { kindFault, parametersOf } from './parameters.js'
@@ -98,7 +98,7 @@ function refusalOf(
 ): StatusError {
   const bound = binding === undefined ? '' : ` with binding '${binding.metadata.name}'`
   const why = `ValidatingAdmissionPolicy '${name}'${bound} denied request: ${message}`
-  const error = errors.forbidden(call.resource.groupResource, object === undefined ? call.target.name : admittedName(object), why)
+  const error = errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)
   const { status } = error
   Object.assign(status, { reason, code: codes[reason] ?? 422, details: { ...status.details, causes: [{ message: why }] } })
   return error

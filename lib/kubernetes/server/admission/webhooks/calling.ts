@@ -1,15 +1,16 @@
 // Calling: which webhooks there are, whether one is for a request, and what it says.
 //
 // A webhook that is slow, gone or wrong costs its timeout, and its failure policy decides. Nothing that keeps the cluster itself going waits
-// for one (`isAsked`).
+// for one (`mayBeAsked`).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { Environment } from '../../../cel/index.js'
 import type { Kind, Webhook, WebhookConfiguration } from '../../../kinds/index.js'
-import { errors, readJson, StatusError, writeJson } from '../../../object/index.js'
+import { errors, parseJson, StatusError, writeJson } from '../../../object/index.js'
 import type { Entry } from '../../cache/entry.js'
 import { shownAs } from '../../conversion.js'
-import { callRemote } from '../../remote/call.js'
+import { callWebhook } from '../../remote/call.js'
+import { statusFault } from '../../remote/following.js'
 import { type Serving, warn } from '../../serving.js'
 import { makeUid } from '../../uid.js'
 import { type Attributes, isExempt, type Named } from '../attributes.js'
@@ -55,11 +56,15 @@ const ownNamespaces = ['kube-system', 'kube-node-lease']
 const ownUser = 'system:apiserver'
 
 /**
- * Webhooks are not asked about the system's own namespaces, where leases and what the cluster needs are, nor about what this server does itself: else one
- * that is gone could keep the cluster from ever starting again, and itself from coming back.
+ * Webhooks are not asked about what this server does itself, nor about what the cluster's own parts do in the system's namespaces, where their
+ * leases are: else one that is gone could keep the cluster from ever starting again. They are asked about every new pod, and every client.
  */
-export const mayBeAsked = (attributes: Attributes): boolean =>
-  !isExempt(attributes) && !ownNamespaces.includes(attributes.namespace) && attributes.admission.call.user.name !== ownUser
+export function mayBeAsked(attributes: Attributes): boolean {
+  const { call, operation } = attributes.admission
+  const isNewPod = operation === 'CREATE' && call.target.resource === 'pods' && attributes.subresource === ''
+  const isUpkeep = call.inside && ownNamespaces.includes(attributes.namespace) && !isNewPod
+  return !isExempt(attributes) && !isUpkeep && call.user.name !== ownUser
+}
 
 export function* invocationOf<T extends Webhook>(serving: Serving, attributes: Attributes, hook: Hook<T>): Flow<Invocation<T> | undefined> {
   const { webhook, conditions } = hook
@@ -76,7 +81,7 @@ export function* invocationOf<T extends Webhook>(serving: Serving, attributes: A
 /** The objects of a request in the version in which a webhook or policy wants to see them. */
 export function* shownTo(serving: Serving, { admission, asked, subresource }: Attributes, { view }: Named): Flow<Shown> {
   const { object, old } = admission
-  if (view === asked.view || (subresource !== '' && object?.kind !== asked.view.kind.kind)) return { object, old }
+  if (view === asked.view || (subresource !== '' && (object ?? old)?.kind !== asked.view.kind.kind)) return { object, old }
   return {
     object: object && (yield* shownAs(serving, object, asked.view, view)),
     old: old && (yield* shownAs(serving, old, asked.view, view))
@@ -132,7 +137,7 @@ function* judgementFor(
   const uid = makeUid(ctx)
   const { timeoutSeconds = timeoutSecondsDefault } = webhook
   const timeoutMs = Math.max(1, Math.min(timeoutSeconds * secondMs, attributes.admission.call.deadlineMs - ctx.nowMs))
-  const called = yield* callRemote(serving, webhook.clientConfig ?? {}, {
+  const called = yield* callWebhook(serving, webhook.clientConfig ?? {}, {
     method: 'POST',
     query: `?timeout=${Math.ceil(timeoutMs / secondMs)}s`,
     headers: { 'content-type': 'application/json', accept: 'application/json, */*', 'user-agent': 'kube-apiserver-admission' },
@@ -140,28 +145,15 @@ function* judgementFor(
     timeoutMs
   })
   if (!called.ok) return `failed to call webhook: ${called.why}`
-  const { status, body } = called.response
-  const text = decoder.decode(body)
-  if (status < 200 || status > 299) return `failed to call webhook: ${statusText(status, text)}`
+  const fault = statusFault(called.response)
+  if (fault !== undefined) return `failed to call webhook: ${fault}`
   let answer: unknown
   try {
-    answer = readJson(text)
+    answer = parseJson(decoder.decode(called.response.body))
   } catch (error) {
     return `failed to call webhook: ${error instanceof Error ? error.message : String(error)}`
   }
-  const judged = judgementOf(answer, version, uid, mutates)
-  return typeof judged === 'string' ? `received invalid webhook response: ${judged}` : judged
-}
-
-const textCharactersMax = 2048
-
-/** As client-go says what an answer without a Status means. */
-function statusText(status: number, text: string): string {
-  if (status === 404) return 'the server could not find the requested resource'
-  if (status >= 500) {
-    return `an error on the server (${JSON.stringify(text.trim().slice(0, textCharactersMax))}) has prevented the request from succeeding`
-  }
-  return `the server responded with the status code ${status} but did not return more information`
+  return judgementOf(answer, version, uid, mutates)
 }
 
 /** What it says is passed on, as a refusal in any case. */

@@ -4,10 +4,10 @@
 // were asked before the change.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import { type MutatingWebhook, mutatingWebhookConfigurationKind } from '../../../kinds/index.js'
-import { type ApiObject, applyJsonPatch, deepEqual, errors, type Json, readJson, StatusError, writeJson } from '../../../object/index.js'
+import { apiVersionOf, type MutatingWebhook, mutatingWebhookConfigurationKind } from '../../../kinds/index.js'
+import { type ApiObject, applyJsonPatch, cloneJson, deepEqual, errors, type Json, StatusError, writeJson } from '../../../object/index.js'
 import { shownAs } from '../../conversion.js'
-import { checkObject, expectedOf } from '../../request/decoding.js'
+import { checkObject, type Expected, expectedOf } from '../../request/decoding.js'
 import type { Serving } from '../../serving.js'
 import { type Attributes, attributesOf, type Named } from '../attributes.js'
 import type { Plugin } from '../plugin.js'
@@ -77,7 +77,7 @@ function note(
   if (said === undefined) audited.annotate(`failed-open.${key}`, name)
   audited.annotate(key, JSON.stringify({ configuration, webhook: name, mutated }))
   if (said?.patch === undefined || !audited.wants('Request')) return
-  const patch = { configuration, webhook: name, patch: operationsOf(said.patch, name), patchType: 'JSONPatch' }
+  const patch = { configuration, webhook: name, patch: said.patch, patchType: 'JSONPatch' }
   audited.annotate(`patch.webhook.admission.k8s.io/${place}`, writeJson(patch))
 }
 
@@ -87,7 +87,7 @@ function* patched(
   attributes: Attributes,
   named: Named,
   shown: ApiObject | undefined,
-  patch: string,
+  patch: Json[],
   { webhook: { name = '' } }: Hook
 ): Flow<boolean> {
   const { object } = attributes.admission
@@ -95,43 +95,41 @@ function* patched(
     const why = `admission webhook ${JSON.stringify(name)} attempted to modify the object, which is not supported for this operation`
     throw errors.internalError(why)
   }
-  const result = applyJsonPatch(shown as unknown as Json, operationsOf(patch, name))
-  if (!result.ok) throw errors.internalError(result.error.message)
+  const result = applyJsonPatch(shown as unknown as Json, patch)
+  if (!result.ok) throw errors.internalError(result.why ?? result.error.message)
   return yield* replaced(serving, attributes, named, result.value)
 }
 
 /** Puts what was made of an object, in the version of `named`, in its place. True: it is another now. */
-export function* replaced(serving: Serving, { admission, asked, subresource }: Attributes, { view }: Named, value: Json): Flow<boolean> {
+export function* replaced(
+  serving: Serving,
+  { admission, asked, subresource }: Attributes,
+  { view, kind }: Named,
+  value: Json
+): Flow<boolean> {
   const object = admission.object as ApiObject
   const isWhole = subresource === '' || object.kind === asked.view.kind.kind
-  const made = isWhole ? decoded(serving, view, value) : (value as unknown as ApiObject)
+  const made = isWhole ? decoded(serving, expectedOf(view.kind), value) : decodedPart(serving, kind, value, object)
+  if (isWhole) view.kind.defaults(made)
   const next = isWhole ? yield* shownAs(serving, made, view, asked.view) : made
-  // Who owns which field is nobody's business but this server's.
-  const { managedFields } = object.metadata
-  if (managedFields !== undefined) next.metadata = { ...next.metadata, managedFields }
   if (deepEqual(next, object)) return false
   for (const field of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[field]
   Object.assign(object, next)
   return true
 }
 
-function operationsOf(patch: string, name: string): Json {
+/** Read as if a client had sent it: what its kind does not know is dropped. */
+function decoded(serving: Serving, expected: Expected, value: Json): ApiObject {
   try {
-    const bytes = Uint8Array.from(atob(patch), character => character.charCodeAt(0))
-    return readJson(new TextDecoder().decode(bytes)) as Json
-  } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
-    throw errors.internalError(`failed calling webhook ${JSON.stringify(name)}: received undecodable patch in webhook response: ${why}`)
-  }
-}
-
-/** Read as if a client had sent it: what its kind does not know is dropped, and defaults are filled in. */
-function decoded(serving: Serving, { kind }: Named['view'], value: Json): ApiObject {
-  try {
-    const object = checkObject(structuredClone(value), expectedOf(kind), 'Ignore', serving.decoders, [])
-    kind.defaults(object)
-    return object
+    return checkObject(cloneJson(value), expected, 'Ignore', serving.decoders, [])
   } catch (error) {
     throw error instanceof StatusError ? errors.internalError(error.message) : error
   }
+}
+
+/** The same of what a subresource takes. The options of a connection have no metadata, and get none. */
+function decodedPart(serving: Serving, { group, version, kind }: Named['kind'], value: Json, before: Partial<ApiObject>): ApiObject {
+  const schemaName = `io.k8s.api.${group.split('.', 1)[0] || 'core'}.${version}.${kind}`
+  const { metadata, ...rest } = decoded(serving, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
+  return (before.metadata === undefined ? rest : { ...rest, metadata }) as ApiObject
 }

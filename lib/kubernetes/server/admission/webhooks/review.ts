@@ -1,6 +1,6 @@
 // Review: what a webhook is asked, and what its answer may be (apiserver, pkg/admission/plugin/webhook/request).
 
-import type { ApiObject, DeleteOptions, Status } from '../../../object/index.js'
+import { type ApiObject, type DeleteOptions, type Json, parseJson, type Status } from '../../../object/index.js'
 import { userInfoOf } from '../../access/authentication.js'
 import type { Attributes, Named } from '../attributes.js'
 import type { Admission } from '../plugin.js'
@@ -9,8 +9,8 @@ import type { Admission } from '../plugin.js'
 export interface Judgement {
   readonly allowed: boolean
   readonly status: Partial<Status> | undefined
-  /** A JSON Patch in base64; absent: nothing is to be changed. */
-  readonly patch: string | undefined
+  /** The operations of a JSON Patch; absent: nothing is to be changed. */
+  readonly patch: Json[] | undefined
   readonly warnings: readonly string[]
   /** For the audit log. */
   readonly annotations: Readonly<Record<string, string>>
@@ -74,34 +74,49 @@ const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.filter(one => typeof one === 'string') : [])
 
+const invalid = (why: string): string => `received invalid webhook response: ${why}`
+
 /** A text says why it is no answer to that request. */
 export function judgementOf(body: unknown, version: string, uid: string, mutates: boolean): Judgement | string {
   const { kind, apiVersion, response } = (isRecord(body) ? body : {}) as Answered
-  if (!isRecord(response)) return 'webhook response was absent'
+  if (!isRecord(response)) return invalid('webhook response was absent')
   const { allowed, patch, patchType, status, warnings, auditAnnotations } = response
   if (allowed !== undefined && allowed !== null && typeof allowed !== 'boolean') {
-    return `json: cannot unmarshal ${typeof allowed} into Go struct field AdmissionResponse.response.allowed of type bool`
+    return `failed to call webhook: json: cannot unmarshal ${typeof allowed} into Go struct field AdmissionResponse.response.allowed of type bool`
   }
   const isPatched = typeof patch === 'string' && patch !== ''
   if (version === 'v1') {
-    if (response.uid !== uid) return `expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`
+    if (response.uid !== uid) return invalid(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`)
     if (kind !== 'AdmissionReview' || apiVersion !== `${group}/v1`) {
       const got = `${String(apiVersion ?? '')}, Kind=${String(kind ?? '')}`
-      return `expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`
+      return invalid(`expected webhook response of ${group}/v1, Kind=AdmissionReview, got ${got}`)
     }
     const fault = patchFault(isPatched, patchType ?? undefined, mutates)
-    if (fault !== undefined) return fault
+    if (fault !== undefined) return invalid(fault)
   }
+  const operations = mutates && isPatched && allowed === true ? operationsOf(patch) : []
+  if (typeof operations === 'string') return `received undecodable patch in webhook response: ${operations}`
   return {
     allowed: allowed === true,
     status: isRecord(status) ? (status as Partial<Status>) : undefined,
-    patch: mutates && isPatched ? patch : undefined,
+    patch: operations.length === 0 ? undefined : operations,
     warnings: textsOf(warnings),
     annotations: Object.fromEntries(
       Object.entries(isRecord(auditAnnotations) ? auditAnnotations : {}).filter(
         (one): one is [string, string] => typeof one[1] === 'string'
       )
     )
+  }
+}
+
+/** Of a JSON Patch in base64. A text says why it is none. */
+function operationsOf(patch: string): Json[] | string {
+  try {
+    const operations = parseJson(new TextDecoder().decode(Uint8Array.from(atob(patch), character => character.charCodeAt(0)))) ?? []
+    if (Array.isArray(operations) && operations.every(isRecord)) return operations as Json[]
+    return `json: cannot unmarshal ${Array.isArray(operations) ? 'an item' : typeof operations} into Go value of type jsonpatch.Patch`
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error)
   }
 }
 
