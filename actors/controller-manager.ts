@@ -2,7 +2,7 @@
 //
 // Guarantee: controllers run only while this manager holds the Lease `kube-system/kube-controller-manager`; on its loss they are
 // stopped, and it campaigns again once they are gone. Until a controller is needed it costs one metadata watch for each kind it
-// names, shared with the others. A controller that dies is started again, after a back-off.
+// names, shared with the others. A controller that dies is started again, after a back-off, unless chaos keeps it down.
 //
 // All controllers run in their manager's thread. Most watch the same kinds: a change comes once to a thread, and is read once for all who watch there
 // (lib/runtime/host/codec.ts), each with rights of its own. And a manager that hangs, and loses its Lease, has no controllers that go on.
@@ -18,15 +18,18 @@ import {
 import type { Actor, Context } from '../lib/runtime/actor/index.js'
 import { secretsPort } from '../lib/runtime/ports/index.js'
 import { controller } from './controller.js'
+import type { Keeper } from './supervisor.js'
 
-/** It accepts no messages: what it does is asked of it through the API. */
-export type ControllerManagerProtocol = Record<never, never>
+/** All else is asked of it through the API. */
+export type ControllerManagerProtocol = Keeper
 
 export interface ControllerManagerArgs {
   readonly apiservers: readonly ApiRef[]
   readonly options?: Partial<ControllerOptions>
   /** Names, as `--controllers` has them. Default: all. */
   readonly controllers?: readonly string[]
+  /** Addresses of controllers; set by its supervisor. */
+  readonly keptDown?: readonly string[]
   readonly election?: { readonly leaseDurationMs: number; readonly renewDeadlineMs: number; readonly retryPeriodMs: number }
 }
 
@@ -37,6 +40,8 @@ interface ManagerState {
   readonly selected: readonly ControllerDefinition[]
   readonly children: Map<string, ControllerDefinition> // By address; there until its death is told.
   readonly restarts: Map<string, BackOff>
+  readonly needed: Set<ControllerDefinition> // Since it leads.
+  held: readonly string[] // Addresses.
 }
 
 const restartLimits = { baseMs: 100, maxMs: 30_000 }
@@ -62,19 +67,34 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
         stopped: reason => resign(ctx, state, reason)
       }),
       children: new Map(),
-      restarts: new Map()
+      restarts: new Map(),
+      needed: new Set(),
+      held: args.keptDown ?? []
     }
     // Whoever asked for what there is not is told, and waits for nothing.
     ctx.show(selection.ok ? { leader: false } : { leader: false, fatal: true, problem: selection.problem })
     if (selection.ok) state.elector.start()
     return state
   },
-  on: {},
+  on: {
+    keepDown(ctx, state, { addresses }) {
+      const released = [...state.needed].filter(definition => state.held.includes(addressOf(ctx, definition)))
+      state.held = addresses
+      for (const address of addresses) if (state.children.has(address)) ctx.stopActor(address, 'killed')
+      for (const definition of released) {
+        state.restarts.delete(definition.name)
+        start(ctx, state, definition)
+      }
+      show(ctx, state)
+      return {}
+    }
+  },
   down(ctx, state, address, reason) {
     const definition = state.children.get(address)
     if (definition === undefined) return
     state.children.delete(address)
     ctx.log('controller ended', { controller: definition.name, reason })
+    show(ctx, state)
     if (state.elector.leading) ctx.run(restart(ctx, state, definition))
     else if (state.children.size === 0) state.elector.start()
   },
@@ -89,17 +109,25 @@ type ManagerContext = Context<ControllerManagerProtocol>
 
 function lead(ctx: ManagerContext, state: ManagerState, follows: boolean): void {
   ctx.log('started leading')
-  ctx.show({ leader: true, controllers: 0 })
+  show(ctx, state)
   state.scout.start(follows)
 }
 
 function resign(ctx: ManagerContext, state: ManagerState, reason: string): void {
   ctx.log('stopped leading', { reason })
-  ctx.show({ leader: false })
   state.scout.stop()
   state.restarts.clear()
+  state.needed.clear()
+  show(ctx, state)
   for (const address of state.children.keys()) ctx.stopActor(address, 'leadership lost')
   if (state.children.size === 0) state.elector.start()
+}
+
+/** `down`: the controllers that are kept down, or wait for their restart. */
+function show(ctx: ManagerContext, { elector, children, needed, held }: ManagerState): void {
+  const missed = [...needed].map(definition => addressOf(ctx, definition)).filter(address => !children.has(address))
+  const down = [...new Set([...held, ...missed])].join(' ')
+  ctx.show({ leader: elector.leading, ...(elector.leading && { controllers: children.size }), ...(down !== '' && { down }) })
 }
 
 /** Starts a controller and those it will need, unless they run. */
@@ -107,10 +135,12 @@ function start(ctx: ManagerContext, state: ManagerState, definition: ControllerD
   const { args, children, elector } = state
   const address = addressOf(ctx, definition)
   if (!elector.leading || children.has(address)) return
+  state.needed.add(definition)
+  if (state.held.includes(address)) return
   children.set(address, definition)
   const { apiservers, options } = args
   ctx.spawn(address, controller, { name: definition.name, apiservers, manager: ctx.self, ...(options === undefined ? {} : { options }) })
-  ctx.show({ leader: true, controllers: children.size })
+  show(ctx, state)
   for (const name of definition.needs) {
     const needed = controllerNamed(name)
     if (needed !== undefined && state.selected.includes(needed)) {

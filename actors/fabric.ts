@@ -23,6 +23,7 @@ import {
   socketsPort
 } from '../lib/runtime/ports/index.js'
 import { joinHostPort } from '../lib/runtime/std/index.js'
+import type { ApiserverRef } from './apiserver.js'
 import type { DashboardProtocol } from './dashboard.js'
 import type { KubeProxyProtocol } from './kube-proxy.js'
 import type { SupervisorProtocol } from './supervisor.js'
@@ -39,13 +40,18 @@ export interface FabricProtocol extends SocketsOwner {
 export interface FabricArgs {
   readonly nodes: readonly FabricNode[]
   /** Absent: the apiserver listens where its clients look for it. */
-  readonly api?: { readonly listen: SocketAddress; readonly apiservers: readonly SocketAddress[] }
+  readonly api?: { readonly listen: SocketAddress; readonly apiservers: readonly FabricApiserver[] }
   /** Where browsers look for the page, and who is started to serve it when one comes. */
   readonly page?: {
     readonly listen: SocketAddress
     readonly dashboard: Ref<DashboardProtocol>
     readonly supervisor: Ref<SupervisorProtocol>
   }
+}
+
+interface FabricApiserver {
+  readonly actor: ApiserverRef
+  readonly at: SocketAddress
 }
 
 export interface FabricNode {
@@ -60,7 +66,7 @@ interface FabricState {
   readonly refused: Map<string, Listener> // By name: whoever dials these is refused.
   readonly moved: Map<string, string> // By name: where the host finds it, if elsewhere.
   readonly failing: Set<string> // Could not be opened, by name.
-  readonly silentUntilMs: Map<string, number> // kube-proxies that did not answer.
+  readonly silentUntilMs: Map<string, number> // kube-proxies and apiservers that did not answer.
   nextNode: number
   nextApi: number
   updating: boolean
@@ -115,8 +121,7 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
     },
     connection(ctx, state, connection) {
       const { api, page } = state.args
-      if (api !== undefined && isSame(connection.listener, api.listen))
-        return { endpoints: inTurn(api.apiservers, state.nextApi++).map(ownServer) }
+      if (api !== undefined && isSame(connection.listener, api.listen)) return toApi(ctx, state, api.apiservers)
       if (page !== undefined && isSame(connection.listener, page.listen)) return toPage(ctx, page)
       return decide(ctx, state, connection)
     }
@@ -155,6 +160,17 @@ function* decide(ctx: FabricContext, state: FabricState, connection: Connection)
 const ownServer = (at: SocketAddress): Destination => ({ ...at, allowsHost: true })
 
 const isSame = (one: SocketAddress, other: SocketAddress): boolean => one.port === other.port && one.address === other.address
+
+/** As a load balancer with a health check: the socket of an apiserver that is paused or has no power takes a connection and says nothing. */
+function* toApi(ctx: FabricContext, state: FabricState, apiservers: readonly FabricApiserver[]): Flow<{ endpoints: Destination[] }> {
+  const all = inTurn(apiservers, state.nextApi++)
+  const isSilent = ({ actor }: FabricApiserver): boolean => (state.silentUntilMs.get(actor) ?? 0) > ctx.nowMs
+  for (const { actor } of all.filter(one => !isSilent(one)).slice(0, Math.min(silencesMax, all.length - 1))) {
+    if ((yield* ask(actor, decideMs, 'reach', { revision: 0 })).ok) break
+    state.silentUntilMs.set(actor, ctx.nowMs + silentMs)
+  }
+  return { endpoints: [...all.filter(one => !isSilent(one)), ...all.filter(isSilent)].map(({ at }) => ownServer(at)) }
+}
 
 /** It is started by the first who comes, and may be starting again. */
 function* toPage(

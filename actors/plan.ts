@@ -20,7 +20,7 @@ import {
 } from '../lib/runtime/ports/index.js'
 import { familyOf } from '../lib/runtime/std/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
-import type { ApiserverArgs } from './apiserver.js'
+import type { ApiserverArgs, ApiserverRef } from './apiserver.js'
 import type { ContainersArgs } from './containers.js'
 import type { ControllerManagerArgs } from './controller-manager.js'
 import type { DashboardArgs, DashboardProtocol } from './dashboard.js'
@@ -371,6 +371,9 @@ function apiListeners(shape: ClusterShape, ground: ClusterGround): NonNullable<F
   const port = ground.apiPort
   return {
     listen: { address: '127.0.0.1', port },
-    apiservers: upTo(shape.apiservers).map(index => ({ address: apiserverAddress(ground, index), port }))
+    apiservers: upTo(shape.apiservers).map(index => ({
+      actor: `${control(index)}/apiserver` as string as ApiserverRef,
+      at: { address: apiserverAddress(ground, index), port }
+    }))
   }
 }

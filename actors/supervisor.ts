@@ -7,13 +7,16 @@ import {
   type Actor,
   type AnyActor,
   afterDeath,
+  ask,
   type Context,
   type Deaths,
+  type Flow,
   machineOf,
   noDeaths,
   type Ref,
   type RestartPolicy,
-  restartPolicyDefault
+  restartPolicyDefault,
+  sleep
 } from '../lib/runtime/actor/index.js'
 
 export interface ChildSpec {
@@ -30,10 +33,23 @@ export interface SupervisorArgs {
   readonly policy?: Partial<RestartPolicy>
 }
 
+interface Held {
+  /** Absent: all children. */
+  readonly addresses?: readonly string[]
+  /** They are children of that child, which is a `Keeper`. */
+  readonly parent?: string
+}
+
+/** A child with children of its own that chaos may keep down. Each life of it finds them in its arguments, as `keptDown`. */
+export interface Keeper {
+  /** From now on these, and no others, do not run. */
+  keepDown(held: { readonly addresses: readonly string[] }): Record<string, never>
+}
+
 export interface SupervisorProtocol {
-  /** Those children are not restarted until released. Absent: none of them. */
-  hold(held: { readonly addresses?: readonly string[] }): void
-  release(held: { readonly addresses?: readonly string[] }): void
+  /** Those children are not restarted until released. */
+  hold(held: Held): void
+  release(held: Held): void
   children(): readonly ChildStatus[]
   /** Starts a child that is started on demand, if it was not yet. */
   need(child: { readonly address: string }): void
@@ -59,6 +75,7 @@ interface Child {
   readonly spec: ChildSpec
   state: 'up' | 'down' | 'given up'
   held: boolean
+  heldBelow: readonly string[]
   upSinceMs: number
   dueMs: number // When it is to be started, while down.
   deaths: Deaths
@@ -74,6 +91,8 @@ interface SupervisorState {
 }
 
 const unneeded = Number.POSITIVE_INFINITY
+const keeperTimeoutMs = 10_000
+const keeperRetryMs = 20
 const placesMax = 10_000 // Addresses, those of removed members too.
 const ownThread = 'root/main' // Of all supervisors.
 const supervisorAddress = (address: string): string => `root/${machineOf(address)}`
@@ -86,7 +105,8 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
     child.state = 'up'
     child.upSinceMs = ctx.nowMs
     const { address, actor, args, thread } = child.spec
-    ctx.spawn(address, find(actor) as never, args, { thread })
+    const { heldBelow: keptDown } = child
+    ctx.spawn(address, find(actor) as never, keptDown.length === 0 ? args : { ...(args as object), keptDown }, { thread })
   }
 
   const startDue = (ctx: SupervisorContext, state: SupervisorState): void => {
@@ -109,13 +129,9 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
       return state
     },
     on: {
-      hold: (_ctx, state, { addresses }) => holdAll(chosen(state, addresses)),
-      release(ctx, state, { addresses }) {
-        for (const child of chosen(state, addresses)) {
-          child.held = false
-          if (child.dueMs !== unneeded) child.dueMs = ctx.nowMs
-          if (child.state === 'given up') child.state = 'down'
-        }
+      hold,
+      release(ctx, state, held) {
+        release(ctx, state, held)
         startDue(ctx, state)
       },
       need(ctx, state, { address }) {
@@ -206,6 +222,7 @@ const newChild = (spec: ChildSpec): Child => ({
   spec,
   state: 'down',
   held: false,
+  heldBelow: [],
   upSinceMs: 0,
   dueMs: spec.onDemand === true ? unneeded : 0,
   deaths: noDeaths,
@@ -217,6 +234,33 @@ function chosen(state: SupervisorState, addresses: readonly string[] | undefined
   return [...state.children.values()].filter(child => addresses === undefined || addresses.includes(child.spec.address))
 }
 
-function holdAll(children: readonly Child[]): void {
-  for (const child of children) child.held = true
+function hold(ctx: SupervisorContext, state: SupervisorState, { addresses, parent }: Held): void {
+  if (parent === undefined) for (const child of chosen(state, addresses)) child.held = true
+  else for (const child of chosen(state, [parent])) keepDown(ctx, child, [...new Set([...child.heldBelow, ...(addresses ?? [])])])
+}
+
+function release(ctx: SupervisorContext, state: SupervisorState, { addresses, parent }: Held): void {
+  const stays = (address: string): boolean => addresses?.includes(address) === false
+  if (parent !== undefined) {
+    for (const child of chosen(state, [parent])) keepDown(ctx, child, child.heldBelow.filter(stays))
+    return
+  }
+  for (const child of chosen(state, addresses)) {
+    child.held = false
+    if (child.dueMs !== unneeded) child.dueMs = ctx.nowMs
+    if (child.state === 'given up') child.state = 'down'
+    child.deaths = noDeaths // What chaos did says nothing of whether a restart helps.
+  }
+}
+
+function keepDown(ctx: SupervisorContext, child: Child, addresses: readonly string[]): void {
+  child.heldBelow = addresses
+  ctx.run(tellKeeper(child))
+}
+
+/** Until it has heard: it may be starting, or paused. */
+function* tellKeeper(child: Child): Flow<void> {
+  const keeper = child.spec.address as Ref<Keeper>
+  while (child.state === 'up' && !(yield* ask(keeper, keeperTimeoutMs, 'keepDown', { addresses: child.heldBelow })).ok)
+    yield* sleep('real', keeperRetryMs)
 }

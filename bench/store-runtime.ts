@@ -40,7 +40,7 @@ export async function startStore(): Promise<StoreRuntime> {
     runtime,
     machines: [...members.map(machineOf), machineOf(loader)],
     supervisorOf: machine => `root/${machine}`,
-    components: new Map()
+    components: []
   })
   return { runtime, chaos, stop }
 }

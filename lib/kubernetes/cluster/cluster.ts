@@ -127,7 +127,8 @@ export class Cluster {
     this.#stopping = parts.stopping
     this.#entrance = new Entrance(parts.runtime, parts.plan)
     parts.stopping.signal.addEventListener('abort', () => void this.stop())
-    const components = new Map(parts.plan.machines.flatMap(machine => machine.children.map(child => [child.address, child.thread])))
+    const components = parts.plan.machines.flatMap(machine => machine.children)
+    const addresses = new Set(components.map(({ address }) => address))
     this.chaos = new Chaos({
       runtime: parts.runtime,
       machines: parts.plan.machines.map(machine => machine.name).filter(name => name !== 'root'),
@@ -135,7 +136,7 @@ export class Cluster {
       components
     })
     const kubeletOf = (machine: string): Ref<KubeletProtocol> | undefined =>
-      components.has(`${machine}/kubelet`) ? (`${machine}/kubelet` as string as Ref<KubeletProtocol>) : undefined
+      addresses.has(`${machine}/kubelet`) ? (`${machine}/kubelet` as string as Ref<KubeletProtocol>) : undefined
     const instanceOf = (machine: string): readonly ChildSpec[] | undefined =>
       parts.isInCloud ? parts.plan.machines.find(({ name }) => name === machine)?.children : undefined
     this.nodeFaults = new NodeFaults({ runtime: parts.runtime, chaos: this.chaos, kubeletOf, instanceOf })

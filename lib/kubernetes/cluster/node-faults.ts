@@ -37,7 +37,7 @@ const supervisorOf = (machine: string): Ref<SupervisorProtocol> => `root/${machi
 
 export class NodeFaults {
   readonly #options: NodeFaultsOptions
-  readonly #exhausted = new Map<string, Set<Scarce>>() // By machine.
+  readonly #exhausted = new Map<string, Map<Scarce, symbol>>() // By machine, each with the last fault that took it.
   readonly #leaving = new Set<string>()
   readonly #gone = new Set<string>()
   #timer: NodeJS.Timeout | undefined
@@ -51,11 +51,13 @@ export class NodeFaults {
     const name = scarceNames.find(one => one === resource)
     if (name === undefined) throw new Error(`exhaust what of ${machine}? ${scarceNames.join(', ')}`)
     this.#kubeletOf(machine)
-    const names = this.#exhausted.get(machine) ?? new Set()
-    this.#exhausted.set(machine, names.add(name))
+    const names = this.#exhausted.get(machine) ?? new Map<Scarce, symbol>()
+    const fault = Symbol()
+    this.#exhausted.set(machine, names.set(name, fault))
     await this.#tell(machine)
     this.#timer ??= setInterval(() => void Promise.all([...this.#exhausted.keys()].map(one => this.#tell(one))), tellMs).unref()
-    if (forMs !== undefined) void sleep(forMs, undefined, { ref: false }).then(() => this.#relieveOf(machine, name))
+    const end = (): unknown => names.get(name) === fault && this.#relieveOf(machine, name)
+    if (forMs !== undefined) void sleep(forMs, undefined, { ref: false }).then(end)
     const until = forMs === undefined ? `until \`kabuki chaos heal ${machine}\`` : `for ${formatDuration(forMs)}`
     return `${machine} is short of ${name} ${until}; \`kubectl describe node ${machine}\` shows what its kubelet does`
   }
@@ -85,6 +87,10 @@ export class NodeFaults {
     return `terminated ${machine}: its node is deleted once it counts as NotReady; \`kabuki chaos resume ${machine}\` starts a new instance`
   }
 
+  isNode(machine: string): boolean {
+    return this.#options.kubeletOf(machine) !== undefined
+  }
+
   isGone(machine: string): boolean {
     return this.#gone.has(machine)
   }
@@ -92,7 +98,7 @@ export class NodeFaults {
   /** Undefined: of all machines. */
   async heal(machine: string | undefined): Promise<void> {
     const machines = machine === undefined ? [...this.#exhausted.keys()] : [machine]
-    for (const one of machines) for (const name of [...(this.#exhausted.get(one) ?? [])]) await this.#relieveOf(one, name)
+    for (const one of machines) for (const name of [...(this.#exhausted.get(one)?.keys() ?? [])]) await this.#relieveOf(one, name)
   }
 
   /** A machine that is being shut down stays on after all; one that is gone has another in its place. */
@@ -126,7 +132,7 @@ export class NodeFaults {
   }
 
   async #tell(machine: string): Promise<void> {
-    const resources = [...(this.#exhausted.get(machine) ?? [])]
+    const resources = [...(this.#exhausted.get(machine)?.keys() ?? [])]
     await this.#options.runtime.call(this.#kubeletOf(machine), tellTimeoutMs, 'exhaust', { resources })
   }
 
@@ -135,7 +141,9 @@ export class NodeFaults {
     while (this.#leaving.has(machine)) {
       const ended = await runtime.call(this.#kubeletOf(machine), tellTimeoutMs, 'shutDown', { graces })
       const isDue = (ended.ok && ended.value) || runtime.clock.nowMs() > untilMs
-      if (isDue && this.#leaving.delete(machine)) await chaos.kill(machine, forMs === undefined ? { stayDown: true } : { forMs })
+      // A node in a thread that is paused goes off when that goes on.
+      const off = (): Promise<unknown> => chaos.kill(machine, forMs === undefined ? { stayDown: true } : { forMs })
+      if (isDue && this.#leaving.delete(machine)) await off().catch(() => this.#leaving.add(machine))
       await sleep(lookMs, undefined, { ref: false })
     }
   }

@@ -7,7 +7,7 @@ import { dashboard, rootSupervisor } from '../../../actors/plan.js'
 import { readDeed, sentenceOf } from '../../page/deeds/index.js'
 import type { Pki } from '../../runtime/host/index.js'
 import type { Cluster } from './cluster.js'
-import type { ChaosParams } from './control.js'
+import type { ChaosParams } from './faults.js'
 
 const tokenLength = 32
 const startTimeoutMs = 20_000

@@ -11,8 +11,8 @@ import { callControl, controlSocketPath, launchEnv, launchOptions } from '../../
 import { advance } from './advance.js'
 import { type CheckOptions, judge, type Verdict } from './check.js'
 import { Client } from './client.js'
-import type { ChaosParams } from './control.js'
 import { type CrdFile, crdFilesIn } from './crd-files.js'
+import type { ChaosParams } from './faults.js'
 import { processUrl } from './modules.js'
 import type { PastReply } from './past.js'
 
@@ -105,7 +105,8 @@ export class RunningCluster {
 
   /** The buttons for faults, each by the names of actors, threads or machines. */
   readonly chaos = {
-    kill: (target: string, options: { readonly forMs?: number } = {}) => this.break({ action: 'kill', targets: [target], ...options }),
+    kill: (target: string, options: Pick<ChaosParams, 'forMs' | 'stayDown' | 'power'> = {}) =>
+      this.break({ action: 'kill', targets: [target], ...options }),
     pause: (target: string, options: { readonly forMs?: number } = {}) => this.break({ action: 'pause', targets: [target], ...options }),
     /** Without a name: all that is paused or stays down. */
     resume: (target?: string) => this.break({ action: 'resume', targets: target === undefined ? [] : [target] }),

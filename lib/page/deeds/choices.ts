@@ -49,7 +49,7 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
   }
   const power: Choice = {
     title: 'Cut the power',
-    hint: `It dies at once, and loses what it had not yet saved. ${back}${after}`,
+    hint: `It falls silent at once, and loses what it had not yet saved. ${back}${after}`,
     deed: { deed: 'kill', target, power: true, stayDown },
     isHarm: true
   }

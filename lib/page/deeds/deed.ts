@@ -1,7 +1,7 @@
 // Deed: what somebody who looks at a cluster may do to it, as plain data: the same for one that plays in a tab and for one that runs.
 
 export type Deed =
-  /** An actor, a thread or a machine. Without `stayDown` its supervisor brings it back. `power`: what it had not saved is lost. */
+  /** An actor, a thread or a machine. Without `stayDown` its supervisor brings it back. `power`: nobody is told, and what it had not saved is lost. */
   | { readonly deed: 'kill'; readonly target: string; readonly power?: boolean; readonly stayDown?: boolean }
   | { readonly deed: 'pause' | 'resume'; readonly target: string }
   /** Between two machines, both ways; without `other`, between that one and all others. */

@@ -1,29 +1,32 @@
 // Breaker: what deeds come to in a simulated world: the same as `kabuki chaos` does to a cluster that runs.
 //
 // What is killed comes back by its supervisor, unless it is to stay down; a machine takes a while to start again. Meanwhile whoever asks it hears
-// at once that nobody is there, as in a cluster that runs; in the simulator's own runs a machine without power is silent.
+// at once that nobody is there, unless it has no power: then there is only silence.
 
 import type { Ref } from '../../runtime/actor/index.js'
-import { type Client, type Fault, heal, inflict, rootMachine, type World } from '../../runtime/sim/index.js'
+import { type Client, type Fault, heal, inflict, powerLost, rootMachine, type World } from '../../runtime/sim/index.js'
 import type { Deed } from '../deeds/index.js'
 import type { PlaygroundMachine } from './playground.js'
 
 /** Of a supervisor: what it is asked here. */
 interface SupervisorProtocol {
-  hold(held: { readonly addresses: readonly string[] }): void
-  release(held: { readonly addresses: readonly string[] }): void
+  hold(held: { readonly addresses: readonly string[]; readonly parent?: string }): void
+  release(held: { readonly addresses: readonly string[]; readonly parent?: string }): void
 }
 
 type Harm = Exclude<Deed, { readonly deed: 'apply' | 'remove' }>
 type Part = 'machine' | 'thread' | 'actor'
 
 const machineStartMs = 500
+/** After a loss of power. Longer than the store waits for its leader, as every real boot is. */
+const bootMs = 1_000
 
 export class Breaker {
   readonly #world: World
   readonly #client: Client
   readonly #machines: readonly PlaygroundMachine[]
-  readonly #starts = new Map<string, object>() // Machines that are down, each with the death it comes of.
+  readonly #starts = new Map<string, object>() // Machines that are down and threads without power, each with the death it comes of.
+  readonly #heldControllers = new Set<string>()
 
   constructor(world: World, client: Client, machines: readonly PlaygroundMachine[]) {
     this.#world = world
@@ -37,9 +40,14 @@ export class Breaker {
     const { target } = deed
     const other = 'other' in deed ? deed.other : undefined
     if (deed.deed === 'kill' || deed.deed === 'pause' || deed.deed === 'resume') {
-      if (this.#partOf(deed.target) === undefined) return `There is no actor, thread or machine ${deed.target}.`
-      const isDown = this.#starts.has(machineIn(deed.target))
-      return isDown && deed.deed !== 'resume' ? `${machineIn(deed.target)} is down already.` : undefined
+      const part = this.#partOf(deed.target)
+      if (part === undefined) return `There is no actor, thread or machine ${deed.target}.`
+      if (deed.deed === 'resume') return undefined
+      if (this.#starts.has(machineIn(deed.target))) return `${machineIn(deed.target)} is down already.`
+      if (part !== 'machine' && !this.#world.lives(deed.target) && !(deed.deed === 'kill' && deed.stayDown === true))
+        return `${deed.target} is down already.`
+      const isPower = deed.deed === 'kill' && deed.power === true
+      return isPower && part === 'actor' ? `${deed.target} has no power of its own: cut that of ${machineIn(deed.target)}.` : undefined
     }
     for (const name of [target, other])
       if (name !== undefined && !this.#isMachine(name)) return `There is no machine ${name}: ${this.#names().join(', ')}.`
@@ -70,32 +78,42 @@ export class Breaker {
 
   #kill(target: string, power: boolean, stayDown: boolean): string {
     const part = this.#partOf(target) ?? 'actor'
-    if (stayDown || part === 'machine') this.#supervise('hold', target)
-    inflict(this.#world, part === 'machine' ? { fault: 'crashMachine', machine: target, power } : faultOn('crash', part, target))
+    const takesTime = part === 'machine' || power
+    if (stayDown || takesTime) this.#supervise('hold', target)
+    if (part === 'machine') inflict(this.#world, { fault: 'crashMachine', machine: target, power })
+    else if (power) this.#world.killThread(target, powerLost)
+    else inflict(this.#world, faultOn('crash', part, target))
+    if (part === 'machine' && !power) this.#world.restartMachine(target)
     const death = {}
-    if (part === 'machine') {
-      this.#world.restartMachine(target)
-      this.#starts.set(target, death)
-    }
+    if (takesTime || this.#starts.has(target)) this.#starts.set(target, death)
     if (stayDown) return `${target} stays down until you let it go on.`
-    if (part !== 'machine') return `${target} is started again by its supervisor.`
-    this.#world.at(this.#world.nowMs + machineStartMs, () => {
+    if (!takesTime) return `${target} is started again by its supervisor.`
+    const downMs = power ? bootMs : machineStartMs
+    this.#world.at(this.#world.nowMs + downMs, () => {
       if (this.#starts.get(target) === death) this.#start(target)
     })
-    return `${target} starts again in ${machineStartMs / 1000} s.`
+    return `${target} starts again in ${downMs / 1000} s.`
   }
 
-  #start(machine: string): void {
-    if (!this.#starts.delete(machine)) return
-    inflict(this.#world, { fault: 'restartMachine', machine })
-    this.#supervise('release', machine)
+  /** With all that is in it. */
+  #start(target: string): void {
+    if (!this.#starts.delete(target)) return
+    if (this.#isMachine(target)) inflict(this.#world, { fault: 'restartMachine', machine: target })
+    for (const thread of this.#starts.keys()) if (machineIn(thread) === target) this.#starts.delete(thread)
+    this.#world.notices.powered(target)
+    this.#supervise('release', target)
   }
 
   #resume(target: string): string {
     const part = this.#partOf(target) ?? 'actor'
-    this.#start(machineIn(target))
+    const isMeant = (address: string): boolean => [machineIn(address), managerOf(address)].includes(target)
+    for (const name of [...this.#starts.keys()])
+      if (name === machineIn(target) || name === target || machineIn(name) === target) this.#start(name)
     this.#supervise('release', target)
     inflict(this.#world, faultOn('resume', part, target))
+    for (const address of [...this.#heldControllers].filter(isMeant)) this.#supervise('release', address)
+    for (const address of [...this.#world.addresses()])
+      if (this.#isController(address) && isMeant(address)) inflict(this.#world, faultOn('resume', 'actor', address))
     return `${target} goes on.`
   }
 
@@ -107,9 +125,10 @@ export class Breaker {
       }
       return `${target} and ${other ?? 'all others'} reach each other again.`
     }
+    for (const name of this.#starts.keys()) this.#world.notices.powered(name)
     this.#starts.clear()
     heal(this.#world)
-    for (const { name } of this.#machines) this.#supervise('release', name)
+    for (const name of [...this.#names(), ...this.#heldControllers]) this.#supervise('release', name)
     return 'All machines run, and reach each other.'
   }
 
@@ -121,7 +140,9 @@ export class Breaker {
     if (!this.#isMachine(machine)) return undefined
     const threads = this.#world.machineNamed(machine)?.threads
     if (threads?.has(target) === true) return 'thread'
-    return this.#world.lives(target) || this.#components(machine).includes(target) ? 'actor' : undefined
+    return this.#world.lives(target) || this.#heldControllers.has(target) || this.#components(machine).includes(target)
+      ? 'actor'
+      : undefined
   }
 
   #names(): string[] {
@@ -137,10 +158,21 @@ export class Breaker {
     return this.#machines.find(({ name }) => name === machine)?.children.map(({ address }) => address) ?? []
   }
 
+  /** Containers are simulated here, so whoever is no component is a controller. */
+  #isController(target: string): boolean {
+    return !this.#isMachine(target) && this.#isMachine(machineIn(target)) && !this.#components(machineIn(target)).includes(target)
+  }
+
   #supervise(what: 'hold' | 'release', target: string): void {
     const machine = machineIn(target)
-    const addresses = this.#components(machine).filter(address => target === machine || address === target)
-    if (addresses.length > 0) this.#client.tell(`${rootMachine}/${machine}` as string as Ref<SupervisorProtocol>, what, { addresses })
+    const supervisor = `${rootMachine}/${machine}` as string as Ref<SupervisorProtocol>
+    if (!this.#isController(target)) {
+      this.#client.tell(supervisor, what, { addresses: target === machine ? this.#components(machine) : [target] })
+      return
+    }
+    if (what === 'hold') this.#heldControllers.add(target)
+    else this.#heldControllers.delete(target)
+    this.#client.tell(supervisor, what, { addresses: [target], parent: managerOf(target) })
   }
 
   /** Both ways between two machines, or between one and all others. */
@@ -155,6 +187,8 @@ export class Breaker {
 }
 
 const machineIn = (target: string): string => target.split('/', 1)[0] ?? ''
+
+const managerOf = (controller: string): string => `${machineIn(controller)}/controller-manager`
 
 function faultOn(what: 'crash' | 'pause' | 'resume', part: Part, name: string): Fault {
   if (part === 'thread') return { fault: `${what}Thread`, thread: name }

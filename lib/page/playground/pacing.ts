@@ -15,6 +15,9 @@ const usual = 0.05
 const slowMax = 0.25 // Who goes faster does not want to look closely.
 const shownAfterUs = 1500 // How long one sees who leads before time is faster again.
 const electionUsMax = 100_000
+/** Until a member misses a leader that has fallen silent: some tenths of a second. */
+const silence = 0.1
+const silenceUsMax = 1_000_000
 
 /** Nothing to see yet: time is not told before the first store is up. */
 const hidden = Number.POSITIVE_INFINITY
@@ -26,6 +29,7 @@ export class Pacing {
   #before = usual
   #stopped = 0
   #isOpening: boolean
+  #awaitsTimeout = false
 
   /** Without an opening it stands still. */
   constructor(opens: boolean) {
@@ -45,6 +49,8 @@ export class Pacing {
   }
 
   heard(record: TraceRecord): void {
+    if (this.#awaitsTimeout && record.what === 'actor' && record.state === 'running' && record.facts.leader === '')
+      this.#elects(record.atUs)
     if (record.what !== 'note') return
     const { atUs, address, event } = record
     if (event === 'became leader') {
@@ -64,6 +70,15 @@ export class Pacing {
     if (deed.deed !== 'kill' || (deed.target !== this.#leader && deed.target !== machineOf(this.#leader))) return
     this.#before = this.#isOpening ? usual : (this.#next?.speed ?? this.speed)
     this.#isOpening = false
+    this.#awaitsTimeout = deed.power === true
+    this.#next = { atUs: atUs + silenceUsMax, speed: this.#before }
+    if (this.#awaitsTimeout) this.speed = silence
+    else this.#elects(atUs)
+  }
+
+  #elects(atUs: number): void {
+    this.#awaitsTimeout = false
+    if (this.#next === undefined || this.speed === 0) return
     this.speed = Math.min(this.speed, laterElection)
     this.#next = { atUs: atUs + electionUsMax, speed: this.#before }
   }

@@ -41,7 +41,10 @@ export function lessonAt(chronicle: Chronicle, us: number, { fallen, isRead, has
     }
   const diedUs = chronicle.actorStates(fallen).findLast(({ atUs, state }) => atUs <= us && state === 'down')?.atUs
   if (leader === undefined || diedUs === undefined || leader.atUs < diedUs)
-    return { pointsAt: 'stage', text: 'The others notice, and vote again.' }
+    return {
+      pointsAt: 'stage',
+      text: 'Nobody tells the others. They wait for its next heartbeat until their time is up, and then vote again.'
+    }
   if (isRead !== true)
     return {
       pointsAt: 'time',

@@ -5,6 +5,7 @@ import type { Facts } from '../actor/index.js'
 
 export class FactsBoard {
   readonly #facts = new Map<string, Facts>()
+  readonly #roles = new Map<string, Facts[string]>() // Of those that have ended.
   readonly #listeners = new Set<(address: string, facts: Facts) => void>()
   readonly #endListeners = new Set<(address: string, reason: string) => void>()
 
@@ -17,8 +18,15 @@ export class FactsBoard {
     return this.#facts.get(address)
   }
 
+  /** The role that a member of the store had when it ended: a learner that is down is still no voter. */
+  lastRoleOf(address: string): Facts[string] | undefined {
+    return this.#roles.get(address)
+  }
+
   /** That actor has ended, or did not begin. */
   forget(address: string, reason: string): void {
+    const role = this.#facts.get(address)?.role
+    if (role !== undefined) this.#roles.set(address, role)
     this.#facts.delete(address)
     for (const listener of this.#endListeners) listener(address, reason)
   }

@@ -1,7 +1,7 @@
 // host: actors on worker threads, for real.
 
 export { type ClaimedAddresses, claimAddresses, nodeAddress, podCidr, serviceCidr } from './addresses.js'
-export { Chaos, type ChaosOptions, type KillOptions } from './chaos.js'
+export { Chaos, type KillOptions } from './chaos.js'
 export { ClusterClock, scaleMax } from './clock.js'
 export { Codec } from './codec.js'
 export { type ControlRequest, callControl, controlSocketPath, NotRunning, serveControl } from './control-socket.js'

@@ -23,6 +23,7 @@ import {
 import { FactsBoard } from './facts-board.js'
 import { undoUnsynced } from './journal.js'
 import { LogFile } from './log-file.js'
+import { Outages } from './outages.js'
 import { ports } from './ports/index.js'
 import { Thread } from './thread.js'
 import { introduce, ThreadHandle } from './thread-handle.js'
@@ -57,7 +58,7 @@ export interface ThreadStatus extends ThreadReport {
 }
 
 const heapBudgetDefault = 1 << 30
-const mainThread = 'root/main'
+export const mainThread = 'root/main'
 const epitaphsKept = 1024
 
 export class Runtime implements Directory {
@@ -68,7 +69,7 @@ export class Runtime implements Directory {
   readonly #addressesShared = new SharedArrayBuffer(addressTableBytes)
   readonly addresses = new AddressTable(this.#addressesShared)
   readonly #options: RuntimeOptions
-  readonly #where = new Whereabouts()
+  readonly where = new Whereabouts()
   readonly #epitaphs = new Map<number, Epitaph>()
   readonly facts = new FactsBoard()
   readonly #journals = new Map<string, { directory: string; synced: SharedArrayBuffer }>()
@@ -81,6 +82,7 @@ export class Runtime implements Directory {
   #stopping = false
   #main!: Thread
   readonly #archive: Archive | undefined
+  readonly outages: Outages
   readonly #beganMs = machineMs()
   readonly #timekeeper: Timekeeper
 
@@ -92,8 +94,9 @@ export class Runtime implements Directory {
     this.clock = new ClusterClock(this.#clockShared)
     this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
     this.#archive = options.isTraced === true ? new Archive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
+    this.outages = new Outages(this.where, this.facts, this.#archive)
     this.#timekeeper = new Timekeeper(this.clock, {
-      turns: () => this.#where.threads.reduce((sum, { turns }) => sum + turns, 0),
+      turns: () => this.where.threads.reduce((sum, { turns }) => sum + turns, 0),
       clockMoved: () => this.#everyThread(handle => handle.remote.clockMoved()),
       changed: () => this.#archive?.clock(this.clock)
     })
@@ -118,7 +121,7 @@ export class Runtime implements Directory {
       isPatient: false,
       exit: () => undefined // The main thread ends with the process.
     })
-    runtime.#where.add(new ThreadHandle(own.ordinal, mainThread, control, runtime.#main))
+    runtime.where.add(new ThreadHandle(own.ordinal, mainThread, control, runtime.#main))
     runtime.#archive?.clock(runtime.clock)
     return runtime
   }
@@ -149,8 +152,8 @@ export class Runtime implements Directory {
   // Directory ---------------------------------------------------------------------------------------
 
   async route(from: number, address: string): Promise<number | null> {
-    const place = this.#where.of(ownerOf(address))
-    const asker = this.#where.thread(from)
+    const place = this.where.of(ownerOf(address))
+    const asker = this.where.thread(from)
     if (place === undefined || asker === undefined || place.reason !== undefined) return null
     if (place !== asker && !asker.links.has(place.ordinal)) introduce(asker, place)
     return place.ordinal
@@ -162,18 +165,18 @@ export class Runtime implements Directory {
 
   async started(thread: number, address: string, actor: string, parent: string, atUs: number): Promise<void> {
     this.#archive?.started(thread, address, actor, atUs)
-    const handle = this.#where.thread(thread)
-    if (handle?.actors.has(address) === false) this.#where.place(handle, address, actor, parent)
+    const handle = this.where.thread(thread)
+    if (handle?.actors.has(address) === false) this.where.place(handle, address, actor, parent)
   }
 
   async shown(address: string, facts: Facts, atUs: number): Promise<void> {
     this.#archive?.shown(address, facts, atUs)
-    this.facts.show(address, facts)
+    if (!this.where.isSilent(address)) this.facts.show(address, facts)
   }
 
   async ended(thread: number, address: string, reason: string, atUs: number): Promise<void> {
     this.#archive?.ended(address, reason, atUs)
-    const handle = this.#where.thread(thread)
+    const handle = this.where.thread(thread)
     if (handle === undefined) return
     this.#forget(handle, address, reason)
     this.#stopChildren(new Set([address]), handle)
@@ -184,7 +187,7 @@ export class Runtime implements Directory {
   }
 
   async epitaph(thread: number): Promise<Epitaph> {
-    await this.#where.thread(thread)?.ended
+    await this.where.thread(thread)?.ended
     return this.#epitaphs.get(thread) ?? { reason: 'ended', addresses: [] }
   }
 
@@ -197,13 +200,13 @@ export class Runtime implements Directory {
 
   /** Ends that thread at once, with all its actors. False: no such thread. */
   async killThread(name: string, reason: string): Promise<boolean> {
-    const handle = this.#where.named(name)
+    const handle = this.where.named(name)
     if (handle?.worker === undefined) return false
     await handle.kill(reason)
     return true
   }
 
-  /** The power of those actors' disks goes: what they had not synced is undone. Their threads must have ended. */
+  /** The power of those actors' disks goes: what they had not synced is undone. They must have ended, or hold still. */
   async cutPower(actors: readonly string[]): Promise<number> {
     let undone = 0
     for (const actor of actors) {
@@ -220,38 +223,40 @@ export class Runtime implements Directory {
 
   /** False: no such thread, or it does not hold still yet. */
   async pauseThread(name: string): Promise<boolean> {
-    const handle = this.#where.named(name)
+    const handle = this.where.named(name)
     if (handle?.worker === undefined) return false
     this.#archive?.threadPaused(handle.actors.keys(), true)
     return handle.pause()
   }
 
   resumeThread(name: string): boolean {
-    const handle = this.#where.named(name)
-    if (handle === undefined) return false
+    const handle = this.where.named(name)
+    if (handle === undefined || this.where.hasNoPower(handle)) return false
     handle.resume()
     this.#archive?.threadPaused(handle.actors.keys(), false)
     return true
   }
 
   async killActor(address: string, reason: string): Promise<boolean> {
-    return (await this.#where.of(address)?.unlessEnded(thread => thread.kill(address, reason))) ?? false
+    const handle = this.where.of(address)
+    const killed = handle?.unlessEnded(thread => thread.kill(address, reason))
+    return handle?.paused === true || ((await killed) ?? false) // A paused thread does it when it goes on.
   }
 
   async pauseActor(address: string): Promise<boolean> {
-    const isPaused = (await this.#where.of(address)?.unlessEnded(thread => thread.pause(address))) ?? false
+    const isPaused = (await this.where.of(address)?.unlessEnded(thread => thread.pause(address))) ?? false
     if (isPaused) this.#archive?.actorPaused(address, true)
     return isPaused
   }
 
-  async resumeActor(address: string): Promise<boolean> {
-    const isResumed = (await this.#where.of(address)?.unlessEnded(thread => thread.resume(address))) ?? false
-    if (isResumed) this.#archive?.actorPaused(address, false)
-    return isResumed
+  async resumeActor(address: string): Promise<void> {
+    const handle = this.where.isSilent(address) ? undefined : this.where.of(address)
+    await handle?.unlessPaused(thread => thread.resume(address))
+    if (handle !== undefined) this.#archive?.actorPaused(address, false)
   }
 
   async stopActor(address: string, reason: string): Promise<void> {
-    await this.#where.of(address)?.unlessEnded(thread => thread.stop(address, reason))
+    await this.where.of(address)?.unlessEnded(thread => thread.stop(address, reason))
   }
 
   async setFaults(faults: NetworkFaults): Promise<void> {
@@ -275,17 +280,12 @@ export class Runtime implements Directory {
     return this.#timekeeper.advance(byMs, stepMs)
   }
 
-  readonly threadsOf = (machine: string): string[] => this.#where.threadsOf(machine)
-  readonly lodgersOf = (machine: string): string[] => this.#where.lodgersOf(machine)
-  readonly actorsIn = (thread: string): string[] => this.#where.actorsIn(thread)
-  readonly threadOf = (actor: string): string | undefined => this.#where.threadOf(actor)
-  readonly hasThread = (name: string): boolean => this.#where.named(name) !== undefined
-  readonly restartsOf = (actor: string): number => this.#where.restartsOf(actor)
+  readonly threadOf = (actor: string): string | undefined => this.where.threadOf(actor)
 
   /** What runs, thread by thread. A paused or hung thread cannot tell of its actors: they are listed without figures. */
   async status(): Promise<ThreadStatus[]> {
     return Promise.all(
-      this.#where.latest.map(async handle => {
+      this.where.latest.map(async handle => {
         const { name, ordinal, paused } = handle
         return { ...(await handle.report()), name, ordinal, threadId: handle.worker?.threadId ?? 0, paused }
       })
@@ -297,7 +297,7 @@ export class Runtime implements Directory {
     if (this.#stopping) return
     this.#stopping = true
     this.#watchdog.stop()
-    const workers = this.#where.threads.filter(({ worker }) => worker !== undefined)
+    const workers = this.where.threads.filter(({ worker }) => worker !== undefined)
     await Promise.all(workers.map(handle => handle.kill('the cluster stops')))
     // Those here, too: with a timer of theirs this process would never end. Whoever waits for an answer of `call` is still told.
     for (const address of [...this.#main.dispatcher.addresses()])
@@ -334,7 +334,7 @@ export class Runtime implements Directory {
     const handle = ThreadHandle.start(setup, typeof workerUrl === 'function' ? workerUrl(actor) : workerUrl, this, ended =>
       this.#threadEnded(ended)
     )
-    this.#where.add(handle)
+    this.where.add(handle)
     this.#watchdog.watch(name, handle.control)
     if (this.faults !== noFaults) void handle.remote.setFaults(this.faults).catch(() => undefined)
     if (this.#fences !== noFences) void handle.remote.setFences(this.#fences).catch(() => undefined)
@@ -346,10 +346,10 @@ export class Runtime implements Directory {
     const { address, actor, thread, parent } = request
     for (;;) {
       if (this.#stopping) throw new Error('the cluster is stopping')
-      if (this.#where.of(address) !== undefined) throw new Error(`${address} runs already`)
-      const running = this.#where.named(thread)
+      if (this.where.of(address) !== undefined) throw new Error(`${address} runs already`)
+      const running = this.where.named(thread)
       const handle = running === undefined || running.ending ? this.#createThread(thread, actor) : running
-      this.#where.place(handle, address, actor, parent)
+      this.where.place(handle, address, actor, parent)
       try {
         const over = await Promise.race([handle.remote.start(request), handle.ended.then(() => handle)])
         if (over !== handle) return over as string | undefined
@@ -363,12 +363,12 @@ export class Runtime implements Directory {
   }
 
   #forget(handle: ThreadHandle, address: string, reason: string): void {
-    if (this.#where.forget(handle, address)) this.facts.forget(address, reason)
+    if (this.where.forget(handle, address)) this.facts.forget(address, reason)
   }
 
   #threadEnded(handle: ThreadHandle): void {
     const reason = handle.reason ?? 'ended'
-    this.#where.remove(handle)
+    this.where.remove(handle)
     this.#watchdog.forget(handle.control)
     const dead = new Map(handle.actors)
     this.#archive?.threadEnded(handle.ordinal, reason, dead.keys())
@@ -377,7 +377,7 @@ export class Runtime implements Directory {
     for (const address of dead.keys()) this.#forget(handle, address, reason)
     if (this.#stopping || reason === 'empty') return
     for (const [address, { parent }] of dead) {
-      const home = this.#where.of(parent)
+      const home = this.where.of(parent)
       // Where there is a link, its end tells: after the last message, and once.
       if (home !== undefined && !handle.links.has(home.ordinal)) void home.remote.down(address, reason).catch(() => undefined)
     }
@@ -385,7 +385,7 @@ export class Runtime implements Directory {
   }
 
   #stopChildren(parents: ReadonlySet<string>, except: ThreadHandle): void {
-    for (const handle of this.#where.threads.filter(other => other !== except)) {
+    for (const handle of this.where.threads.filter(other => other !== except)) {
       for (const [address, { parent }] of handle.actors) {
         if (parents.has(parent)) void handle.remote.stop(address, `parent ${parent} ended`).catch(() => undefined)
       }
@@ -394,6 +394,6 @@ export class Runtime implements Directory {
 
   /** Has every thread do that and waits for it, but not for threads that are paused, or end. */
   async #everyThread(call: (handle: ThreadHandle) => Promise<void>): Promise<void> {
-    await Promise.all(this.#where.threads.map(handle => handle.unlessPaused(() => call(handle))))
+    await Promise.all(this.where.threads.map(handle => handle.unlessPaused(() => call(handle))))
   }
 }

@@ -3,11 +3,20 @@
 import { machineOf } from '../actor/index.js'
 import type { ThreadHandle } from './thread-handle.js'
 
+/** An actor and its place in the cluster. */
+export interface Part {
+  readonly address: string
+  readonly actor: string
+  readonly thread: string
+  readonly parent: string
+}
+
 export class Whereabouts {
   readonly #threads = new Map<number, ThreadHandle>()
   readonly #byName = new Map<string, ThreadHandle>()
   readonly #places = new Map<string, ThreadHandle>() // By the actor's address.
   readonly #starts = new Map<string, number>() // By the actor's address: how often it was started.
+  readonly #silent = new Set<string>() // Actors without power: they keep their place until it is back (outages.ts).
 
   // Threads ------------------------------------------------------------------------------------------
 
@@ -24,9 +33,13 @@ export class Whereabouts {
     return this.#byName.get(name)
   }
 
-  /** Without those that are ending while a successor runs. */
+  /** Without those that are ending while a successor runs, and those without power. */
   get latest(): readonly ThreadHandle[] {
-    return [...this.#byName.values()]
+    return [...this.#byName.values()].filter(handle => !this.hasNoPower(handle))
+  }
+
+  hasNoPower({ paused, actors }: ThreadHandle): boolean {
+    return paused && actors.size > 0 && [...actors.keys()].every(actor => this.#silent.has(actor))
   }
 
   threadsOf(machine: string): string[] {
@@ -50,18 +63,21 @@ export class Whereabouts {
     return this.#places.get(actor)
   }
 
+  /** Undefined: it does not run. */
   threadOf(actor: string): string | undefined {
-    return this.#places.get(actor)?.name
+    return this.#silent.has(actor) ? undefined : this.#places.get(actor)?.name
   }
 
-  actorsIn(thread: string): string[] {
-    return [...(this.#byName.get(thread)?.actors.keys() ?? [])]
+  get parts(): Part[] {
+    return this.threads.flatMap(({ name: thread, actors }) => [...actors].map(([address, placed]) => ({ address, thread, ...placed })))
   }
 
-  /** Actors of that machine that live in a thread of nobody's. */
-  lodgersOf(machine: string): string[] {
-    const lodges = ([address, { name }]: [string, ThreadHandle]): boolean => machineOf(address) === machine && machineOf(name) !== machine
-    return [...this.#places].filter(lodges).map(([address]) => address)
+  silence(actor: string): void {
+    if (this.#places.has(actor)) this.#silent.add(actor)
+  }
+
+  isSilent(actor: string): boolean {
+    return this.#silent.has(actor)
   }
 
   restartsOf(actor: string): number {
@@ -77,6 +93,8 @@ export class Whereabouts {
   /** False: it runs elsewhere by now. */
   forget(handle: ThreadHandle, address: string): boolean {
     handle.actors.delete(address)
-    return this.#places.get(address) === handle && this.#places.delete(address)
+    if (this.#places.get(address) !== handle) return false
+    this.#silent.delete(address)
+    return this.#places.delete(address)
   }
 }

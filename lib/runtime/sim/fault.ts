@@ -16,7 +16,7 @@ export type Fault =
   | { readonly fault: 'crashActor' | 'restartActor' | 'pauseActor' | 'resumeActor'; readonly actor: string }
   | { readonly fault: 'crashThread' | 'restartThread' | 'pauseThread' | 'resumeThread'; readonly thread: string }
   | { readonly fault: 'restartMachine' | 'pauseMachine' | 'resumeMachine'; readonly machine: string }
-  /** With power lost, what was not synced is lost too, wholly or in part. */
+  /** With power lost, nobody is told, and what was not synced is lost too, wholly or in part. */
   | { readonly fault: 'crashMachine'; readonly machine: string; readonly power: boolean }
   | ({ readonly fault: 'cut' | 'heal' } & Way)
   /** Times the delay; 1 ends it. */

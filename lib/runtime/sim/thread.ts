@@ -77,7 +77,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     }
     if (event.link !== undefined) event.link.inFlight--
     if (event.envelope === undefined) return
-    if (this.machine.up) this.#refuse(event.envelope)
+    if (this.machine.up && !this.#world.notices.isSilent(event.envelope.to)) this.#refuse(event.envelope)
     else this.#world.observation?.lost(event.envelope)
   }
 

@@ -12,6 +12,7 @@ import { type DiskOptions, diskDefaults } from './disk.js'
 import { diskPort } from './disk-port.js'
 import { Machine } from './machine.js'
 import { Network, type NetworkOptions, networkDefaults } from './network.js'
+import { Notices, powerLost } from './notices.js'
 import { Observation, type Onlooker } from './onlooker.js'
 import { secretsPortOf } from './secrets-port.js'
 import type { SimThread } from './thread.js'
@@ -64,7 +65,6 @@ export const rootMachine = 'root'
 
 const clusterStartMsDefault = 1_767_225_600_000 // 2026-01-01T00:00:00Z
 const advanceStepMs = 1000
-const lostUs = 400 // Until a thread hears that another one died, as measured on worker threads.
 
 interface Root {
   readonly address: string
@@ -85,6 +85,7 @@ export class World {
   readonly freezes: boolean
   readonly observation: Observation | undefined
   readonly touched = new Chain<SimThread>()
+  readonly notices = new Notices(this)
   readonly #places = new Map<string, SimThread>()
   readonly #roots = new Map<string, Root>()
   readonly #wireCopy: ((body: unknown) => unknown) | undefined
@@ -273,11 +274,14 @@ export class World {
     const thread = this.machine(machineOf(name)).threads.get(name)
     if (thread === undefined) return
     const addresses = thread.kill()
-    for (const address of addresses) thread.machine.disk.abandon(address)
+    const { disk } = thread.machine
+    for (const address of addresses)
+      if (reason === powerLost) disk.volume(address).crash(true, false)
+      else disk.abandon(address)
     this.#lost(thread, addresses, reason)
   }
 
-  killMachine(name: string, power: boolean, reason = power ? 'power lost' : 'machine crashed'): void {
+  killMachine(name: string, power: boolean, reason = power ? powerLost : 'machine crashed'): void {
     const machine = this.machine(name)
     machine.up = false
     machine.disk.crash(power)
@@ -289,26 +293,14 @@ export class World {
     const machine = this.machine(name)
     if (machine.up) return
     machine.up = true
+    this.notices.powered(name)
     this.restart(root => machineOf(root.thread) === name)
   }
 
   #lost(thread: SimThread, addresses: readonly string[], reason: string): void {
     for (const address of addresses) if (this.#places.get(address) === thread) this.#places.delete(address)
     for (const address of addresses) this.observation?.ended(address, reason)
-    if (addresses.length === 0) return
-    for (const machine of this.machines.values()) {
-      for (const other of machine.threads.values()) {
-        if (other.dispatcher === undefined && !other.starting) continue
-        const tell = (): void => other.job(() => other.dispatcher?.lost(addresses, reason))
-        const expired = (): boolean => {
-          tell()
-          return true
-        }
-        const link = this.network.link(thread, other)
-        this.network.convey(link, tell, this.timeline.nowUs + lostUs, expired)
-        thread.toldUs = Math.max(thread.toldUs, link.lastUs)
-      }
-    }
+    this.notices.ended(thread, addresses, reason)
   }
 
   // What threads call ----------------------------------------------------------------------------------

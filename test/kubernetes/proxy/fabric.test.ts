@@ -225,7 +225,7 @@ t.test('the API of several apiservers', { skip }, async t => {
   const one = await backend(`${P}.0.10`)
   const two = await backend(`${P}.0.11`, one.at)
   const port = 20_000 + (process.pid % 5000)
-  const targets = [10, 11].map(host => ({ address: `${P}.0.${host}`, port: one.at }))
+  const targets = [10, 11].map(host => ({ actor: `control-${host}/apiserver`, at: { address: `${P}.0.${host}`, port: one.at } }))
   const args = { nodes: [], api: { listen: { address: '127.0.0.1', port }, apiservers: targets } } as unknown as FabricArgs
   harness.startActor('root/fabric', fabric as unknown as AnyActor, args)
   t.teardown(() => {

@@ -43,7 +43,7 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
 
   const [first] = leadersOf(records)
   const killed = playground.perform({ deed: 'kill', target: first, power: true })
-  t.match(killed.value, { ok: true, text: /started again by its supervisor/ })
+  t.match(killed.value, { ok: true, text: /starts again in 1 s/ })
   playground.run(playground.nowUs + 3 * second)
   t.equal(leadersOf(records).length, 2, 'another leads')
   t.not(leadersOf(records)[1], first)
@@ -81,6 +81,48 @@ t.test('a machine that loses its power comes back; one that is to stay down wait
     playground.perform({ deed: 'resume', target })
     playground.run(playground.nowUs + 3 * second)
     t.equal(stateOf(actor), 'running', `${target} is back`)
+  }
+})
+
+t.test('nobody hears from what has no power: the others elect when their time is up', async t => {
+  for (const part of ['machine', 'thread']) {
+    const { playground, records } = newPlayground()
+    playground.run(upUs)
+    const [leader] = leadersOf(records)
+    const [machine] = leader.split('/')
+    const target = part === 'machine' ? machine : leader
+    playground.perform({ deed: 'kill', target, power: true, stayDown: true })
+    playground.run(upUs + 3 * second)
+    const said = records.filter(({ what, from, sentUs }) => what === 'message' && from.startsWith(target) && sentUs > upUs + 100)
+    t.strictSame(
+      said.filter(({ to }) => to !== `root/${machine}`),
+      [],
+      `only its supervisor hears of the ${part}`
+    )
+    t.ok(records.findLast(({ event }) => event === 'became leader').atUs > upUs + 0.2 * second)
+  }
+})
+
+t.test('a controller that is to stay down does, also when its manager starts again', async t => {
+  const { playground, chronicle } = newPlayground()
+  const target = 'control-0/deployment-controller'
+  const after = deed => {
+    const { value } = playground.perform(deed)
+    playground.run(playground.nowUs + 3 * second)
+    return { ...value, pods: readyPods(chronicle).length }
+  }
+  playground.run(upUs)
+  t.equal(after({ deed: 'apply', text: web }).pods, 4)
+  t.equal(after({ deed: 'kill', target, power: true }).ok, false)
+  for (const [replicas, end] of [
+    [2, { deed: 'resume', target }],
+    [3, { deed: 'resume', target: 'control-0' }],
+    [1, { deed: 'heal' }]
+  ]) {
+    const { pods } = after({ deed: 'kill', target, stayDown: true })
+    t.equal(after({ deed: 'apply', text: web.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
+    t.equal(after({ deed: 'kill', target: 'control-0/controller-manager' }).pods, pods)
+    t.equal(after(end).pods, replicas, JSON.stringify(end))
   }
 })
 

@@ -192,9 +192,9 @@ t.test('the first minute goes on with what happens, and with what the visitor do
   chronicle.add([store(10, 'a', 'leader', 1)])
   t.match(lesson({}), { text: /^a's store leads/, offer: { what: 'cut', address: 'a/store' } })
   const fallen = 'a/store'
-  t.match(lesson({ fallen }), { text: 'The others notice, and vote again.' }, 'it is not dead yet')
+  t.match(lesson({ fallen }), { text: /^Nobody tells the others/ }, 'it is not dead yet')
   chronicle.add([store(1000, 'a', 'leader', 1, { state: 'down' })])
-  t.match(lesson({ fallen }), { text: 'The others notice, and vote again.' })
+  t.match(lesson({ fallen }), { text: /^Nobody tells the others/ })
   chronicle.add([store(7000, 'b', 'leader', 2)])
   t.match(lesson({ fallen }), { text: /^b's store leads, 6 ms later/, pointsAt: 'time', offer: { what: 'next' } })
   t.match(lesson({ fallen, isRead: true }), { offer: { what: 'write' } })

@@ -25,8 +25,7 @@ const ways: readonly Way[] = [
   { how: 'a failure', reason: /^failed: blown$/, kill: h => h.ask(b, 'blow', []) },
   { how: 'a kill', reason: /./, kill: h => h.kill({ actor: b }) },
   { how: 'the kill of its thread', reason: /./, kill: h => h.kill({ thread: b }) },
-  { how: 'the kill of its machine', reason: /./, kill: h => h.kill({ machine: 'm2' }) },
-  { how: 'a loss of power', reason: /./, kill: h => h.kill({ machine: 'm2' }, true) }
+  { how: 'the kill of its machine', reason: /./, kill: h => h.kill({ machine: 'm2' }) }
 ]
 
 const monitored = ways.map(
@@ -65,6 +64,26 @@ const parented = (['actor', 'thread', 'machine'] as const).flatMap(kind =>
 export const death: readonly Case[] = [
   ...monitored,
   ...parented,
+  {
+    name: 'a machine without power says nothing: its death is told when the power is back',
+    async run(t, h) {
+      await watched(h)
+      await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'begun' })
+      await h.until('b holds', () => linesOf(h, b, 'held').length === 1)
+      await h.cutPower('m2')
+      await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 50, tag: 'later' })
+      t.hasStrict(await outcome(h, 'later'), { code: 'timeout' })
+      t.strictSame(told(h), [])
+      t.notOk(
+        linesOf(h, a, 'outcome').some(({ fields }) => fields.tag === 'begun'),
+        'what it had begun still waits'
+      )
+      await h.restorePower('m2')
+      t.hasStrict(await outcome(h, 'begun'), { code: 'down', definite: false })
+      await h.until('a knows', () => told(h).length > 0)
+      t.strictSame(told(h), [{ actor: b, reason: 'power lost' }])
+    }
+  },
   {
     name: 'a monitor of what does not run is told at once',
     async run(t, h) {

@@ -21,8 +21,10 @@ export interface Harness {
     body?: Parameters<PuppetProtocol[K]>[0],
     timeoutMs?: number
   ): Promise<Outcome<ReturnType<PuppetProtocol[K]>>>
-  /** Kills at once; a machine with its power, if asked. */
-  kill(target: Target, power?: boolean): Promise<void>
+  /** Kills at once. */
+  kill(target: Target): Promise<void>
+  cutPower(machine: string): Promise<void>
+  restorePower(machine: string): Promise<void>
   pause(target: Target): Promise<void>
   resume(target: Target): Promise<void>
   /** Everything logged so far, in the order of its thread. */

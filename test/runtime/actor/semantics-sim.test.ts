@@ -39,10 +39,18 @@ class SimHarness implements Harness {
     return outcome as unknown as Outcome<ReturnType<PuppetProtocol[K]>>
   }
 
-  async kill(target: Target, power = false): Promise<void> {
+  async kill(target: Target): Promise<void> {
     if ('actor' in target) inflict(this.#world, { fault: 'crashActor', ...target })
     else if ('thread' in target) inflict(this.#world, { fault: 'crashThread', ...target })
-    else inflict(this.#world, { fault: 'crashMachine', ...target, power })
+    else inflict(this.#world, { fault: 'crashMachine', ...target, power: false })
+  }
+
+  async cutPower(machine: string): Promise<void> {
+    inflict(this.#world, { fault: 'crashMachine', machine, power: true })
+  }
+
+  async restorePower(machine: string): Promise<void> {
+    inflict(this.#world, { fault: 'restartMachine', machine })
   }
 
   async pause(target: Target): Promise<void> {

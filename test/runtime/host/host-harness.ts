@@ -38,13 +38,18 @@ export class HostHarness implements Harness {
     return outcome as unknown as Outcome<ReturnType<PuppetProtocol[K]>>
   }
 
-  async kill(target: Target, power = false): Promise<void> {
+  async kill(target: Target): Promise<void> {
     const { runtime } = this
     if ('actor' in target) return void (await runtime.killActor(target.actor, 'killed'))
-    const threads = this.#threadsOf(target)
-    const actors = threads.flatMap(thread => runtime.actorsIn(thread))
-    await Promise.all(threads.map(thread => runtime.killThread(thread, 'killed')))
-    if (power) await runtime.cutPower(actors)
+    await Promise.all(this.#threadsOf(target).map(thread => runtime.killThread(thread, 'killed')))
+  }
+
+  cutPower(machine: string): Promise<void> {
+    return this.runtime.outages.begin(this.#threadsOf({ machine }), [])
+  }
+
+  async restorePower(machine: string): Promise<void> {
+    await Promise.all(this.#threadsOf({ machine }).map(thread => this.runtime.killThread(thread, 'power lost')))
   }
 
   async pause(target: Target): Promise<void> {
@@ -89,6 +94,6 @@ export class HostHarness implements Harness {
   }
 
   #threadsOf(target: { readonly thread: string } | { readonly machine: string }): string[] {
-    return 'thread' in target ? [target.thread] : this.runtime.threadsOf(target.machine)
+    return 'thread' in target ? [target.thread] : this.runtime.where.threadsOf(target.machine)
   }
 }

@@ -71,7 +71,7 @@ for (const [how, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) 
       void kill(h).catch(() => undefined)
       await h.until('a knows', () => reasons(h, b).length > 0)
       t.match(reasons(h, b), [reason])
-      await h.until('the thread is gone', () => !h.runtime.hasThread(b))
+      await h.until('the thread is gone', () => h.runtime.where.named(b) === undefined)
       t.equal(h.runtime.threadOf(b), undefined)
       await h.start(b)
       t.match(await h.ask(b, 'echo', 'again'), { ok: true, value: 'again' })
@@ -112,7 +112,7 @@ test('a supervisor restarts what dies, after a while; what is held stays down un
     await h.kill(life === 3 ? { actor: b } : { thread: b })
     await h.until('it runs again', () => started() === life && h.runtime.threadOf(b) === b)
   }
-  t.equal(h.runtime.restartsOf(b), 3)
+  t.equal(h.runtime.where.restartsOf(b), 3)
   const childOf = async () => {
     const children = await h.runtime.call(supervisor, timeoutMs, 'children')
     return children.ok ? children.value[0] : undefined
@@ -202,7 +202,7 @@ test(
     await h.pass(hungAfterMs + 200)
     await h.resume({ thread: b })
     await h.until('it answers', async () => (await h.runtime.call(trouble, timeoutMs, 'count')).ok)
-    t.ok(h.runtime.hasThread(b))
+    t.ok(h.runtime.where.named(b))
   },
   { hungAfterMs }
 )

@@ -15,6 +15,15 @@ import type {
 import type { Fields } from './fields.js'
 
 const verbs: readonly ApiVerb[] = ['get', 'list', 'create', 'update', 'patch', 'delete']
+/** A write that takes the last finalizer of what is being deleted ends it. */
+const answers: Readonly<Record<ApiVerb, readonly Exclude<ApiOutcome['kind'], 'failed'>[]>> = {
+  get: ['object'],
+  list: ['list'],
+  create: ['object'],
+  update: ['object'],
+  patch: ['object', 'gone'],
+  delete: ['object', 'gone', 'marked']
+}
 const noLabels: Readonly<Record<string, string>> = {}
 
 export class ApiHistoryDecoder {
@@ -135,7 +144,7 @@ function outcomeOf(line: Fields, verb: ApiVerb): ApiOutcome | undefined {
   }
   if (!line.has('answer')) return undefined
   const answer = line.fields('answer')
-  const kind = answer.oneOf('kind', verb === 'list' ? ['list'] : verb === 'delete' ? ['object', 'gone', 'marked'] : ['object'])
+  const kind = answer.oneOf('kind', answers[verb])
   if (kind === 'object') return { kind, state: stateOf(answer.fields('state')) }
   if (kind !== 'list') return { kind, uid: answer.string('uid') }
   return {

@@ -62,7 +62,7 @@ export class Archive {
   }
 
   threadEnded(ordinal: number, reason: string, actors: Iterable<string>): void {
-    for (const address of actors) this.ended(address, reason, this.#nowUs())
+    this.endedNow(actors, reason)
     const thread = this.#threads.get(ordinal)
     if (thread === undefined) return
     Atomics.store(new Int32Array(thread.memory), overAt, 1)
@@ -83,6 +83,10 @@ export class Archive {
     this.#change(address, atUs, { state: 'down', reason })
     this.#actors.delete(address)
     this.#held.delete(address)
+  }
+
+  endedNow(actors: Iterable<string>, reason: string): void {
+    for (const address of actors) this.ended(address, reason, this.#nowUs())
   }
 
   actorPaused(address: string, isPaused: boolean): void {

@@ -1,0 +1,180 @@
+// Faults: each against each kind of target, judged by what the cluster does and not by what it answers.
+//
+// `npm test` strikes a controller and cuts the power of a machine; KABUKI_LONG=1 goes through the whole table.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import t, { type Test } from 'tap'
+import type { ChaosParams, RunningCluster, StartOptions } from '../../lib/kubernetes/cluster/index.js'
+import type { ClusterStatus } from '../../lib/runtime/cli/index.js'
+import { callControl, controlSocketPath } from '../../lib/runtime/host/index.js'
+import { portStart, until } from './cluster.js'
+
+const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
+const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
+const timeout = 900_000
+/** What is not struck does its work in a few milliseconds. */
+const downMs = 1_000
+
+/** Asks for something that only its target does, and resolves when it is done. */
+type Work = (cluster: RunningCluster, name: string) => Promise<unknown>
+
+const made =
+  (object: (name: string) => object, isDone: (made: any) => unknown): Work =>
+  async ({ client }, name) => {
+    const asked = object(name) as Parameters<typeof client.create>[0]
+    await until(`${name} is done`, () => client.apply(asked).then(isDone, () => false))
+  }
+const podSpec = { containers: [{ name: 'c', image: 'nginx' }] }
+const pod = (spec: object) => (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { ...podSpec, ...spec } })
+const deployment = (name: string) => ({
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata: { name },
+  spec: { replicas: 0, selector: { matchLabels: { name } }, template: { metadata: { labels: { name } }, spec: podSpec } }
+})
+const writes = made(
+  name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } }),
+  () => true
+)
+const rollsOut = made(deployment, ({ status }) => status.observedGeneration === 1)
+const schedules = made(pod({ nodeSelector: { no: 'where' } }), ({ status }) => status.conditions !== undefined)
+const runsOn = (nodeName: string): Work => made(pod({ nodeName }), ({ status }) => status.phase === 'Running')
+
+type Fault = Omit<ChaosParams, 'targets'>
+const lasting: readonly Fault[] = [
+  { action: 'kill', stayDown: true },
+  { action: 'kill', forMs: downMs },
+  { action: 'pause' },
+  { action: 'pause', forMs: downMs }
+]
+const powered: readonly Fault[] = [...lasting, { action: 'kill', power: true }, { action: 'kill', power: true, stayDown: true }]
+const linked: readonly Fault[] = [...powered, { action: 'cut' }, { action: 'slow', delayMs: downMs }]
+
+let count = 0
+const next = (): string => `work-${++count}`
+const ask = ({ dataDir }: RunningCluster, method: string, params = {}): Promise<unknown> =>
+  callControl(controlSocketPath(dataDir), { method, params }, 60_000)
+const statusOf = (cluster: RunningCluster): Promise<ClusterStatus> => ask(cluster, 'status') as Promise<ClusterStatus>
+const actorOf = async (cluster: RunningCluster, address: string) => (await statusOf(cluster)).actors.find(one => one.address === address)
+
+async function start(t: Test, options: StartOptions): Promise<RunningCluster> {
+  const cluster = await startCluster({ port: portStart, ...options })
+  t.teardown(() => cluster.stop())
+  return cluster
+}
+
+/** The work is not done before the fault ends, and is done after it. `meanwhile` happens while it lasts. */
+async function strike(t: Test, cluster: RunningCluster, target: string, work: Work, fault: Fault, meanwhile?: () => Promise<unknown>) {
+  await work(cluster, next())
+  const beganMs = performance.now()
+  await cluster.break({ ...fault, targets: [target] })
+  const done = work(cluster, next()).then(() => performance.now())
+  await meanwhile?.()
+  const endsItself = fault.forMs !== undefined || (fault.power === true && fault.stayDown !== true)
+  if (!endsItself) await sleep(downMs)
+  const overMs = endsItself ? beganMs + downMs : performance.now()
+  if (!endsItself) await cluster.break({ action: ['cut', 'slow'].includes(fault.action) ? 'heal' : 'resume', targets: [target] })
+  t.ok((await done) >= overMs, `${JSON.stringify(fault)} stops ${target}`)
+}
+
+async function strikeAll(t: Test, cluster: RunningCluster, table: readonly (readonly [string, Work, readonly Fault[]])[]): Promise<void> {
+  for (const [target, work, faults] of table) for (const fault of faults) await strike(t, cluster, target, work, fault)
+}
+
+const controller = 'control-0/deployment-controller'
+
+t.test('a controller stays down, and what has no power is silent', { timeout }, async t => {
+  const cluster = await start(t, { threads: 'one' })
+  await strike(t, cluster, controller, rollsOut, { action: 'kill', stayDown: true }, async () => {
+    await cluster.chaos.kill('control-0/controller-manager')
+    await until('the next manager leads', async () => {
+      const manager = await actorOf(cluster, 'control-0/controller-manager')
+      return manager?.restarts === 1 && manager.leader === true
+    })
+    t.equal((await actorOf(cluster, controller))?.state, 'held')
+  })
+  await strike(t, cluster, controller, rollsOut, { action: 'kill', forMs: downMs })
+
+  await cluster.chaos.kill('control-0', { power: true, stayDown: true })
+  const asked = cluster.client.request('GET', '/readyz').catch(() => 'reset')
+  t.equal(await Promise.race([asked, sleep(downMs / 2, 'silence')]), 'silence', 'no connection is closed or refused')
+  t.hasStrict(await statusOf(cluster), { machines: [{ name: 'control-0', state: 'down' }] })
+  t.strictSame((await statusOf(cluster)).leaders, {})
+  await cluster.chaos.resume()
+  await asked
+  await runsOn('worker-1')(cluster, next())
+
+  const container = (await statusOf(cluster)).actors.find(({ actor }) => actor === 'container')?.address as string
+  await cluster.chaos.kill('worker-1/kube-proxy', { stayDown: true })
+  await cluster.chaos.pause('worker-1/containers')
+  const refusals: [Fault, string[], RegExp][] = [
+    [{ action: 'kill' }, [container], /is in the paused thread worker-1\/containers/],
+    [{ action: 'kill' }, ['worker-1/kube-proxy'], /is down already/],
+    [{ action: 'pause' }, ['worker-1/kube-proxy'], /is down already/],
+    [{ action: 'kill', power: true }, [controller], /has no power of its own/],
+    [{ action: 'kill' }, ['root/cluster'], /keeps the others alive/],
+    [{ action: 'pause' }, ['root/main'], /breaks and mends the others/],
+    [{ action: 'cut' }, ['worker-1', 'worker-1'], /has no link to itself/],
+    [{ action: 'cut' }, [controller], /there is no machine/],
+    [{ action: 'cut', forMs: 1 }, ['worker-1'], /cut has no option forMs/],
+    [{ action: 'kill', forMs: 2 ** 31 }, ['worker-1'], /at most 24 days/],
+    [{ action: 'kill' }, ['worker-1', 'control-0'], /one target at most/],
+    [{ action: 'exhaust' }, ['control-0', 'disk'], /is no node/],
+    [{ action: 'terminate' }, ['worker-1'], /no cloud runs/]
+  ]
+  for (const [fault, targets, says] of refusals) await t.rejects(cluster.break({ ...fault, targets }), says)
+  await cluster.chaos.resume('worker-1')
+  await t.rejects(cluster.chaos.kill(container, { forMs: 1 }), /cannot be kept down/)
+})
+
+t.test('machines, threads and controllers; nodes that share a thread', { skip, timeout }, async t => {
+  const cluster = await start(t, { nodes: 10 })
+  await strikeAll(t, cluster, [
+    ['control-0', writes, powered],
+    ['control-0/store', writes, powered],
+    ['control-0/apiserver', writes, powered],
+    ['control-0/scheduler', schedules, powered],
+    ['control-0/controller-manager', rollsOut, powered],
+    [controller, rollsOut, lasting],
+    ['worker-1', runsOn('worker-1'), linked],
+    ['worker-2/kubelet', runsOn('worker-2'), powered],
+    ['worker-3/containers', runsOn('worker-3'), powered],
+    ['root/kubelet-9-10', runsOn('worker-9'), powered]
+  ])
+  for (const [target, faults] of [['worker-9', linked] as const, ['worker-9/kubelet', powered] as const])
+    for (const fault of faults) await strike(t, cluster, target, runsOn('worker-9'), fault, () => runsOn('worker-10')(cluster, next()))
+  await t.rejects(cluster.chaos.slow(10, 'worker-1', 'worker-2'), /connections of pods cannot be slowed/)
+
+  for (const action of ['kill', 'pause'] as const) {
+    await cluster.break({ action, targets: ['worker-4'], forMs: downMs / 2 })
+    await cluster.chaos.resume('worker-4')
+    await cluster.break({ action, targets: ['worker-4'], stayDown: action === 'kill' })
+    await sleep(downMs)
+    t.not((await actorOf(cluster, 'worker-4/kubelet'))?.state, 'running', `the timer of an earlier ${action} ends no later one`)
+    await cluster.chaos.resume()
+  }
+})
+
+t.test('actors of a control plane in one thread', { skip, timeout }, async t => {
+  await strikeAll(t, await start(t, { threads: 'one' }), [
+    ['control-0/main', writes, powered],
+    ['control-0/store', writes, powered],
+    ['control-0/apiserver', writes, powered],
+    ['control-0/scheduler', schedules, powered],
+    ['control-0/controller-manager', rollsOut, powered]
+  ])
+})
+
+t.test('members that were added, and one of two apiservers', { skip, timeout }, async t => {
+  const cluster = await start(t, { apiservers: 2, nodes: 0 })
+  await cluster.chaos.kill('control-1', { power: true, stayDown: true })
+  await writes(cluster, next())
+  await cluster.chaos.resume()
+  await ask(cluster, 'members', { action: 'add', address: 'control-2/store', isLearner: true })
+  await until('it votes', () => ask(cluster, 'members', { action: 'promote', address: 'control-2/store' }).catch(() => false))
+  // Of two members each is needed.
+  await strikeAll(t, cluster, [
+    ['control-2', writes, linked],
+    ['control-2/store', writes, powered]
+  ])
+})
