@@ -1,82 +1,55 @@
-// Breaker: breaks parts of a running cluster, one after the other and several at once, until it is told to stop; then heals all.
+// Breaker: inflicts the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers; then heals all.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ControlCall, drawLiveFault, type LiveFault, type LiveFaultKind } from '../../lib/proof/chaos/index.js'
-import { type Random, seededRandom } from '../../lib/runtime/std/index.js'
-import { insist, statusOf, type Target, targetsOf } from './target.js'
+import type { ControlCall, LiveFault } from '../../lib/proof/chaos/index.js'
+import { insist, type Target } from './target.js'
 
-const everyMs = 900 // On average.
-const activeMax = 3
 const healAll: ControlCall = { method: 'chaos', params: { action: 'heal', targets: [] } }
 
 export class Breaker {
-  /** How often each kind befell it. */
-  readonly counts = new Map<LiveFaultKind, number>()
-  last = ''
+  /** Those whose time has come. */
+  readonly drawn: LiveFault[] = []
+  /** Of those, the ones that were refused: mostly of a controller that did not run then. */
+  readonly refused: LiveFault[] = []
   readonly #target: Target
-  readonly #kinds: readonly LiveFaultKind[]
-  readonly #random: Random
-  readonly #active = new Map<LiveFault, Promise<unknown>>() // With when it has begun.
-  readonly #ending = new AbortController()
-  #scale = 1
-  #done: Promise<unknown> = Promise.resolve()
+  readonly #active = new Set<LiveFault>()
 
-  constructor(target: Target, kinds: readonly LiveFaultKind[], seed: number) {
+  constructor(target: Target) {
     this.#target = target
-    this.#kinds = kinds
-    this.#random = seededRandom(seed ^ 0x62726561)
   }
 
-  start(): void {
-    this.#done = this.#run()
-  }
-
-  /** Heals all that is broken. Again: it has been done. */
-  async stop(): Promise<void> {
-    this.#ending.abort()
-    // Side by side: one may not have begun for what another holds still. What has not begun cannot be ended.
-    const ends = [...this.#active].map(async ([{ end }, begun]) => {
-      await begun
-      if (end !== undefined) await insist(this.#target, end)
-    })
-    await Promise.all(ends)
-    this.#active.clear()
-    await this.#done
-    await insist(this.#target, healAll)
-  }
-
-  async #run(): Promise<void> {
-    const { signal } = this.#ending
-    this.#scale = (await statusOf(this.#target)).timeScale
-    const lasting: Promise<void>[] = []
-    while (!signal.aborted) {
-      await this.#pause(-Math.log(1 - this.#random()) * everyMs)
-      if (signal.aborted || this.#active.size >= activeMax) continue
-      const targets = targetsOf(await statusOf(this.#target))
-      if (signal.aborted) break // `stop` has ended what had begun by then.
-      const fault = drawLiveFault(this.#random, this.#kinds, targets, this.#scale)
-      lasting.push(this.#befall(fault))
+  /** Resolves after `forMs`, or soon after it is told to stop. Then, and if it rejects, what it broke is whole again. */
+  async run(plan: readonly LiveFault[], forMs: number, stopped: AbortSignal): Promise<void> {
+    const beganMs = performance.now()
+    const reach = (atMs: number): Promise<void> =>
+      sleep(Math.max(0, beganMs + atMs - performance.now()), undefined, { signal: stopped }).catch(() => undefined)
+    const steps = plan.flatMap(fault => [
+      { atMs: fault.atMs, take: () => this.#begin(fault) },
+      { atMs: Math.min(forMs, fault.atMs + fault.lastsMs), take: () => this.#end(fault) }
+    ])
+    try {
+      for (const { atMs, take } of steps.sort((a, b) => a.atMs - b.atMs)) {
+        await reach(atMs)
+        if (stopped.aborted) return
+        await take()
+      }
+      await reach(forMs)
+    } finally {
+      await Promise.all([...this.#active].map(fault => this.#end(fault)))
+      await insist(this.#target, healAll)
     }
-    await Promise.all(lasting)
   }
 
-  async #befall(fault: LiveFault): Promise<void> {
-    const { kind, begin, end, text, lastsMs } = fault
-    this.last = text
-    const begun = this.#target.call(begin).then(
-      () => void this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1),
-      // What it names ended meanwhile: nothing is broken then, and to end it does no harm.
-      () => undefined
-    )
-    this.#active.set(fault, begun)
-    await begun
-    await this.#pause(lastsMs)
-    if (this.#ending.signal.aborted) return // `stop` ends it.
-    if (end !== undefined) await insist(this.#target, end).catch(() => undefined)
-    this.#active.delete(fault)
+  async #begin(fault: LiveFault): Promise<void> {
+    this.drawn.push(fault)
+    this.#active.add(fault)
+    await this.#target.call(fault.begin).catch(() => this.refused.push(fault))
   }
 
-  #pause(ms: number): Promise<void> {
-    return sleep(ms, undefined, { signal: this.#ending.signal }).catch(() => undefined)
+  /** Also one that was refused: an answer may have been lost, and to end it does no harm. */
+  async #end(fault: LiveFault): Promise<void> {
+    if (!this.#active.delete(fault) || fault.end === undefined) return
+    if (this.refused.includes(fault)) await this.#target.call(fault.end).catch(() => undefined)
+    else await insist(this.#target, fault.end)
   }
 }

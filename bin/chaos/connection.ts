@@ -1,11 +1,11 @@
-// Connection: the API over HTTPS as kubectl uses it: the certificates of the kubeconfig, HTTP/2 or HTTP/1.1.
+// Connection: the API over HTTPS as kubectl uses it: the administrator's certificate, HTTP/2 or HTTP/1.1.
 //
 // A failure says whether anything may have happened: what was not sent did not; what was sent and not answered may have.
 
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
 import { type ApiError, failed, ok, type Result, statusError } from '../../lib/kubernetes/client/index.js'
-import { readCredentials } from './credentials.js'
+import type { Credentials } from './credentials.js'
 
 export interface ApiRequest {
   readonly method: string
@@ -39,13 +39,13 @@ const transportFailure = (error: unknown): ApiError => {
 
 export class Connection {
   readonly #protocol: Protocol
-  readonly #credentials: ReturnType<typeof readCredentials>
+  readonly #credentials: Credentials
   readonly #agent: https.Agent
   #session: Promise<http2.ClientHttp2Session> | undefined
 
-  constructor(kubeconfig: string, protocol: Protocol) {
+  constructor(credentials: Credentials, protocol: Protocol) {
     this.#protocol = protocol
-    this.#credentials = readCredentials(kubeconfig)
+    this.#credentials = credentials
     const { ca, cert, key } = this.#credentials
     this.#agent = new https.Agent({ keepAlive: true, ca, cert, key })
   }

@@ -8,13 +8,13 @@ import { type ClusterState, missingOf, tierLabel, tiers, UserScript, WatchScript
 import { ApiRecorder, type ApiViolation, checkApi } from '../../lib/proof/check/index.js'
 import { forkSeed, type Random, seededRandom } from '../../lib/runtime/std/index.js'
 import { Connection, type Protocol } from './connection.js'
+import type { Credentials } from './credentials.js'
 
 export interface RoundOptions {
-  readonly kubeconfig: string
+  readonly credentials: Credentials
   readonly namespace: string
   readonly seed: number
   readonly nodes: number
-  readonly forMs: number
   readonly isStopped: () => boolean
 }
 
@@ -26,8 +26,9 @@ const watchSecondsMax = 8
 const watchGraceMs = 5_000 // A watch that has not ended by itself so long after its time is ended.
 const recoveryMs = 120_000
 const catchUpMs = 30_000
+const removalMs = 60_000
 const pollMs = 250
-/** A round ends before its time with so many: what is kept of it stays below some hundred megabytes. */
+/** With so many the users of a round stop: what is kept of it stays below some hundred megabytes. */
 const operationsMax = 60_000
 
 export const convergence = 'once all faults have ended, the cluster becomes what was asked for'
@@ -56,7 +57,7 @@ export class Round {
     })
   }
 
-  get isFull(): boolean {
+  get #isFull(): boolean {
     return this.recorder.operations.length >= operationsMax
   }
 
@@ -84,17 +85,53 @@ export class Round {
     const missing = await this.#until('as asked for', recoveryMs, () => this.#missing()).catch((error: Error) => error.message)
     this.recoveredMs = performance.now() - healedMs
     this.isQuiet = missing === undefined && (await this.#caughtUp())
-    this.#watchersStop = true
-    for (const connection of this.#connections) connection.close()
-    await Promise.all(this.#running)
+    await this.#stop()
     const violations: ApiViolation[] = [...checkApi(this.recorder, this.isQuiet)]
     return missing === undefined ? violations : [{ guarantee: convergence, excerpt: missing }, ...violations]
   }
 
-  /** Its objects go, in their time. */
+  /**
+   * Resolves when its namespace is gone; if the run is told to stop, as soon as nothing holds the namespace. Rejects with what is left.
+   * Users put finalizers on config maps, which nobody else would take off.
+   */
   async remove(): Promise<void> {
-    await this.#ask('DELETE', resourcePath(resources.namespaces, { name: this.#options.namespace })).catch(() => undefined)
-    for (const connection of this.#connections) connection.close()
+    await this.#stop()
+    const { namespace } = this.#options
+    const untilMs = performance.now() + removalMs
+    try {
+      for (; performance.now() < untilMs; await sleep(pollMs)) {
+        // Also after the deletion: a write that was in doubt may have come late.
+        if (!(await this.#release())) continue
+        const deleted = await this.#ask('DELETE', resourcePath(resources.namespaces, { name: namespace }))
+        if (!deleted.ok && deleted.error.code === 404) return
+        if (deleted.ok && this.#options.isStopped() && (await this.#release())) return
+      }
+      throw new Error(
+        `the namespace ${namespace} is still there after ${removalMs / 1000} s: \`kubectl describe namespace ${namespace}\` says why`
+      )
+    } finally {
+      this.#asking?.close()
+    }
+  }
+
+  /** Whether no config map has a finalizer now. */
+  async #release(): Promise<boolean> {
+    const { namespace } = this.#options
+    const list = await this.#ask('GET', resourcePath(resources.configMaps, { namespace }))
+    if (!list.ok) return false
+    const held = (list.value as ApiList).items.filter(({ metadata }) => (metadata.finalizers ?? []).length > 0)
+    for (const { metadata } of held) {
+      const path = resourcePath(resources.configMaps, { namespace, name: metadata.name })
+      await this.#ask('PATCH', path, { metadata: { finalizers: null } }, 'application/merge-patch+json')
+    }
+    return held.length === 0
+  }
+
+  async #stop(): Promise<void> {
+    this.#usersStop = true
+    this.#watchersStop = true
+    for (const connection of this.#connections.splice(0)) connection.close()
+    await Promise.all(this.#running)
   }
 
   // Who takes part -------------------------------------------------------------------------------------
@@ -105,7 +142,7 @@ export class Round {
     const connection = this.#connect(protocol)
     const random = this.#fork()
     const run = async (): Promise<void> => {
-      while (!this.#usersStop && !this.isFull && !this.#options.isStopped()) {
+      while (!this.#usersStop && !this.#isFull && !this.#options.isStopped()) {
         await sleep(-Math.log(1 - random()) * thinkMs)
         const call = script.next()
         if (!script.answered(call, await connection.request(call, timeoutMs))) await sleep(pauseMs)
@@ -139,7 +176,7 @@ export class Round {
   }
 
   #connect(protocol: Protocol): Connection {
-    const connection = new Connection(this.#options.kubeconfig, protocol)
+    const connection = new Connection(this.#options.credentials, protocol)
     this.#connections.push(connection)
     return connection
   }
@@ -182,10 +219,9 @@ export class Round {
     return true
   }
 
-  #ask(method: string, path: string, body?: object): ReturnType<Connection['request']> {
-    const connection = this.#asking ?? this.#connect('HTTP/2')
-    this.#asking = connection
-    return connection.request({ method, path, body }, timeoutMs)
+  #ask(method: string, path: string, body?: object, contentType?: string): ReturnType<Connection['request']> {
+    this.#asking ??= new Connection(this.#options.credentials, 'HTTP/2')
+    return this.#asking.request({ method, path, body, contentType }, timeoutMs)
   }
   #asking: Connection | undefined
 

@@ -3,15 +3,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { answerControl, Cluster } from '../../lib/kubernetes/cluster/index.js'
 import type { ControlCall, LiveTargets } from '../../lib/proof/chaos/index.js'
+import { machineOf } from '../../lib/runtime/actor/index.js'
 import type { ClusterStatus } from '../../lib/runtime/cli/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
 
 const controlTimeoutMs = 60_000 // A jump of the clock takes its time.
 const ownNodeGraceMs = 5_000
+const comesAndGoes = ['controller', 'container']
 
 export interface Target {
-  readonly kubeconfig: string
-  readonly isOwn: boolean
   call(call: ControlCall | { readonly method: 'status'; readonly params: object }): Promise<unknown>
   stop(): Promise<void>
 }
@@ -19,8 +19,8 @@ export interface Target {
 export async function findTarget(dataDir: string, seed: number, say: (text: string) => void, signal: AbortSignal): Promise<Target> {
   const socket = controlSocketPath(dataDir)
   try {
-    const { kubeconfig } = (await callControl(socket, { method: 'ready', params: {} }, controlTimeoutMs)) as { kubeconfig: string }
-    return { kubeconfig, isOwn: false, call: call => callControl(socket, call, controlTimeoutMs), stop: async () => undefined }
+    await callControl(socket, { method: 'ready', params: {} }, controlTimeoutMs)
+    return { call: call => callControl(socket, call, controlTimeoutMs), stop: async () => undefined }
   } catch (error) {
     if (!(error instanceof NotRunning)) throw error
   }
@@ -32,16 +32,19 @@ export async function findTarget(dataDir: string, seed: number, say: (text: stri
     await cluster.stop()
     throw error
   })
-  return { kubeconfig: cluster.kubeconfig, isOwn: true, call: call => answerControl(cluster, call), stop: () => cluster.stop() }
+  return { call: call => answerControl(cluster, call), stop: () => cluster.stop() }
 }
 
 export const statusOf = (target: Target): Promise<ClusterStatus> => target.call({ method: 'status', params: {} }) as Promise<ClusterStatus>
 
-export const targetsOf = ({ actors, machines, leaders }: ClusterStatus): LiveTargets => ({
-  actors,
-  machines: machines.map(({ name }) => name),
-  leaders: Object.values(leaders)
-})
+/** Only what is the same each time it is asked. Supervisors and the wire, on `root`, keep the others alive. */
+export function targetsOf({ actors, machines }: ClusterStatus): LiveTargets {
+  const components = actors
+    .filter(({ address, actor, removed }) => machineOf(address) !== 'root' && !comesAndGoes.includes(actor) && removed !== true)
+    .map(({ address, actor, thread }) => ({ address, actor, thread }))
+  const used = new Set(components.map(({ address }) => machineOf(address)))
+  return { actors: components, machines: machines.map(({ name }) => name).filter(name => used.has(name)) }
+}
 
 /** Tries again until it is done: what is being healed may be slow to answer. */
 export async function insist(target: Target, call: ControlCall): Promise<void> {

@@ -1,17 +1,19 @@
 // kabuki chaos run: breaks parts of a cluster by chance for a while, and checks meanwhile what its API promises.
 
+import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type LiveFaultKind, liveFaultKinds } from '../../lib/proof/chaos/index.js'
+import { type LiveFault, type LiveFaultKind, liveFaultKinds, planLiveFaults } from '../../lib/proof/chaos/index.js'
 import { type ApiHistory, encodeApiHistory, historyRecords, violationPage } from '../../lib/proof/check/index.js'
 import { formatDuration, table } from '../../lib/runtime/cli/index.js'
 import { Breaker } from '../chaos/breaker.js'
+import { credentialsOf } from '../chaos/credentials.js'
 import { Round } from '../chaos/round.js'
 import { Tally } from '../chaos/tally.js'
-import { findTarget, statusOf, type Target } from '../chaos/target.js'
+import { findTarget, statusOf, type Target, targetsOf } from '../chaos/target.js'
 import { Interruption } from '../interruption.js'
-import { write, writeError } from '../output.js'
+import { fail, write, writeError } from '../output.js'
 import { Progress } from '../progress.js'
 import { writeTrace } from '../search/trace-file.js'
 import type { CommandOptions } from './call.js'
@@ -57,7 +59,7 @@ class Run {
   readonly #stopped: AbortSignal
   readonly #tally = new Tally()
   readonly #progress = new Progress()
-  readonly #faults = new Map<LiveFaultKind, number>()
+  readonly #breaker: Breaker
   readonly #startedMs = performance.now()
   readonly #files: string[] = []
   #rounds = 0
@@ -67,51 +69,71 @@ class Run {
     this.#seed = seed
     this.#target = target
     this.#stopped = stopped
+    this.#breaker = new Breaker(target)
   }
 
   async all(): Promise<void> {
-    let leftMs = this.#options.for
-    while (leftMs > 0 && !this.#stopped.aborted && this.violations.length === 0) {
-      const startedMs = performance.now()
-      await this.#one(Math.min(leftMs, roundMs), ++this.#rounds)
-      leftMs -= Math.min(performance.now() - startedMs, roundMs)
+    try {
+      for (let leftMs = this.#options.for; leftMs > 0 && !this.#stopped.aborted && this.violations.length === 0; leftMs -= roundMs)
+        await this.#one(Math.min(leftMs, roundMs), ++this.#rounds)
+    } finally {
+      this.#progress.end()
     }
-    this.#progress.end()
   }
 
   async #one(forMs: number, number: number): Promise<void> {
     const { check, faults = liveFaultKinds } = this.#options
     const seed = (this.#seed + number - 1) >>> 0
     const status = await statusOf(this.#target)
+    const plan = planLiveFaults(seed, faults, targetsOf(status), { forMs, scale: status.timeScale })
+    if (check !== true) return this.#inflict(plan, forMs, undefined)
     const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length
-    const namespace = `chaos-${seed}-${status.pid}`
+    // Objects of an earlier run would be writes of nobody to the checkers.
+    const namespace = `chaos-${seed}-${randomBytes(4).toString('hex')}`
     const isStopped = (): boolean => this.#stopped.aborted
-    const round = check === true ? new Round({ kubeconfig: this.#target.kubeconfig, namespace, seed, nodes, forMs, isStopped }) : undefined
-    const breaker = new Breaker(this.#target, faults, seed)
-    await round?.start()
-    breaker.start()
-    const untilMs = performance.now() + forMs
+    const round = new Round({ credentials: credentialsOf(status), namespace, seed, nodes, isStopped })
     try {
-      while (performance.now() < untilMs && round?.isFull !== true && !isStopped()) {
-        await sleep(Math.min(lookEveryMs, Math.max(1, untilMs - performance.now())), undefined, { signal: this.#stopped }).catch(
-          () => undefined
-        )
-        this.#tally.look(await statusOf(this.#target))
-        this.#tell(`${breaker.last}`, round?.recorder.operations.length ?? 0)
-      }
+      await round.start()
+      await this.#inflict(plan, forMs, round)
+      this.#tell('healed; it has to become what was asked for', round.recorder.operations.length)
+      const violations = await round.verdict()
+      this.#tally.add(round)
+      // Who left before the end did not wait for it to become so.
+      if (!isStopped()) this.violations.push(...violations)
+      this.#keep(round.recorder, seed, round.isQuiet)
     } finally {
-      this.#tell('healing', round?.recorder.operations.length ?? 0)
-      await breaker.stop()
+      this.#tell(`removing ${namespace}`, round.recorder.operations.length)
+      // The verdict stands all the same.
+      await round.remove().catch(error => {
+        this.#progress.end()
+        fail(error)
+      })
     }
-    for (const [kind, count] of breaker.counts) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + count)
-    if (round === undefined) return
-    this.#tell('healed; it has to become what was asked for', round.recorder.operations.length)
-    const violations = await round.verdict()
-    this.#tally.add(round)
-    // Who left before the end did not wait for it to become so.
-    if (!isStopped()) this.violations.push(...violations)
-    this.#keep(round.recorder, seed, round.isQuiet)
-    await round.remove()
+  }
+
+  async #inflict(plan: readonly LiveFault[], forMs: number, round: Round | undefined): Promise<void> {
+    const over = new AbortController()
+    const look = async (): Promise<void> => {
+      for (;;) {
+        await sleep(lookEveryMs, undefined, { signal: over.signal })
+        this.#tally.look(await statusOf(this.#target))
+        this.#tell(this.#breaker.drawn.at(-1)?.text ?? '', round?.recorder.operations.length ?? 0)
+      }
+    }
+    const looking = look().catch(() => undefined) // If the cluster is gone, the breaker says so.
+    try {
+      await this.#breaker.run(plan, forMs, this.#stopped)
+    } finally {
+      over.abort()
+      await looking
+    }
+  }
+
+  /** How often each kind was drawn. */
+  get #faults(): Map<LiveFaultKind, number> {
+    const counts = new Map<LiveFaultKind, number>()
+    for (const { kind } of this.#breaker.drawn) counts.set(kind, (counts.get(kind) ?? 0) + 1)
+    return counts
   }
 
   #tell(text: string, operations: number): void {
@@ -142,7 +164,8 @@ class Run {
     const { violations } = this
     const ok = violations.length === 0
     const faults = Object.fromEntries(this.#faults)
-    return { ok, seed: this.#seed, rounds: this.#rounds, ...this.#tally.counts(), faults, violations, files: this.#files }
+    const [drawn, refused] = [this.#breaker.drawn, this.#breaker.refused].map(some => some.map(({ text }) => text))
+    return { ok, seed: this.#seed, rounds: this.#rounds, ...this.#tally.counts(), faults, drawn, refused, violations, files: this.#files }
   }
 
   summary(): string {
@@ -153,6 +176,8 @@ class Run {
       `seed ${this.#seed}: ${this.#rounds} ${this.#rounds === 1 ? 'round' : 'rounds'} in ${took}`,
       table(['FAULT', 'TIMES'], faults)
     ]
+    const { length: refused } = this.#breaker.refused
+    if (refused > 0) lines.push(`${refused} of these found nothing to break: -o json names them`)
     if (this.#options.check === true) {
       lines.push(`${operations} operations, ${acknowledged} writes acknowledged, ${inDoubt} in doubt`)
       lines.push(

@@ -3,30 +3,45 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStops } from '../../lib/kubernetes/cluster/index.js'
-import { type ClusterStatus, changesBetween, fitted, renderOverview } from '../../lib/runtime/cli/index.js'
+import { type ClusterStatus, changesBetween, fitted, type JudgedStatus, renderOverview } from '../../lib/runtime/cli/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
 import { printable } from '../../lib/runtime/std/index.js'
+import { judged, ObjectReader } from '../judgement.js'
 import { write } from '../output.js'
 import { type CommandOptions, call } from './call.js'
 
 /** Who shows it. */
 interface Teller {
-  tell(status: ClusterStatus, news: readonly string[]): void
+  tell(status: JudgedStatus, news: readonly string[]): void
   end(): void
 }
 
 const everyMs = 250
+const readShareMax = 0.1 // Of the time, so that watching a large cluster is no load on it.
 const timeoutMs = 5_000
 
 export async function watchStatus(options: CommandOptions): Promise<void> {
-  let status = await call<ClusterStatus>(options, 'status', {})
+  const reader = new ObjectReader()
+  const first = await call<ClusterStatus>(options, 'status', {})
+  let objects = await reader.read(first)
+  let status = judged(first, objects)
+  let readAtMs = 0
+  // Beside the looks at the parts, which go on while the API is silent.
+  const read = async (now: ClusterStatus): Promise<void> => {
+    const beganMs = performance.now()
+    readAtMs = Number.POSITIVE_INFINITY
+    objects = await reader.read(now)
+    readAtMs = typeof objects === 'string' ? 0 : beganMs + (performance.now() - beganMs) / readShareMax
+  }
   const teller = options.output === 'json' ? asJson() : process.stdout.isTTY ? onScreen() : inLines()
   try {
     teller.tell(status, [])
     for (;;) {
       await sleep(everyMs)
-      const now = await statusNow(options)
-      if (now === undefined) return
+      const parts = await statusNow(options)
+      if (parts === undefined) return
+      if (performance.now() >= readAtMs) void read(parts)
+      const now = judged(parts, objects)
       teller.tell(
         now,
         changesBetween(status, now).map(text => `${new Date().toTimeString().slice(0, 8)}  ${text}`)
@@ -34,6 +49,7 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
       status = now
     }
   } finally {
+    reader.close()
     teller.end()
   }
 }
@@ -101,7 +117,7 @@ function onScreen(): Teller {
 }
 
 /** What happened last stands first; what does not fit is left out. */
-function screenOf(status: ClusterStatus, kept: readonly string[], columns: number, rows: number): string[] {
+function screenOf(status: JudgedStatus, kept: readonly string[], columns: number, rows: number): string[] {
   const overview = renderOverview(status, columns).split('\n')
   const news = kept.length === 0 ? ['nothing has happened since'] : kept.toReversed()
   const room = Math.max(3, rows - overview.length - 2)

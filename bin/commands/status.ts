@@ -1,10 +1,14 @@
 // kabuki status: who leads, what is wrong, what runs where; with --all every thread and actor.
 
 import { type ClusterStatus, renderOverview, renderStatus } from '../../lib/runtime/cli/index.js'
+import { judged, ObjectReader } from '../judgement.js'
 import { type CommandOptions, call, print } from './call.js'
 
 export async function status(options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }): Promise<void> {
   if (options.watch === true) return (await import('./status-watch.js')).watchStatus(options)
-  const answer = await call<ClusterStatus>(options, 'status', {})
+  const status = await call<ClusterStatus>(options, 'status', {})
+  const reader = new ObjectReader()
+  const answer = judged(status, await reader.read(status))
+  reader.close()
   print(options, answer, options.all === true ? renderStatus(answer) : renderOverview(answer, process.stdout.columns))
 }

@@ -2,9 +2,9 @@
 // `KABUKI_CHAOS_SECONDS` asks for that much of it (`npm run test:long` does), `KABUKI_CHAOS_SEED` for what a seed draws.
 
 import { spawn } from 'node:child_process'
+import { join } from 'node:path'
 import t from 'tap'
-import { drawLiveFault, liveFaultKinds } from '../../lib/proof/chaos/index.js'
-import { seededRandom } from '../../lib/runtime/std/index.js'
+import { liveFaultKinds } from '../../lib/proof/chaos/index.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 0)
@@ -30,31 +30,6 @@ t.test('wrong use: what is wrong', async t => {
   t.match(stderr, new RegExp(`a list of ${liveFaultKinds.join(', ')}`))
 })
 
-t.test('every kind of fault is drawn, of every component and machine', async t => {
-  const machines = ['control-0', 'control-1', 'worker-1']
-  const actors = [...machines, 'root'].flatMap(machine =>
-    ['store', 'kubelet'].map(actor => ({ address: `${machine}/${actor}`, actor, thread: `${machine}/${actor}-thread` }))
-  )
-  const leaders = ['control-1/store']
-  const random = seededRandom(1)
-  const drawn = Array.from({ length: 2000 }, () => drawLiveFault(random, liveFaultKinds, { actors, machines, leaders }, 1))
-  for (const kind of liveFaultKinds) t.ok(drawn.filter(fault => fault.kind === kind).length > 50, kind)
-  const named = new Map<string, number>()
-  for (const { begin } of drawn) {
-    for (const name of (begin.params.targets as string[] | undefined) ?? []) named.set(name, (named.get(name) ?? 0) + 1)
-  }
-  t.notOk(
-    [...named.keys()].some(name => name.startsWith('root')),
-    'but of none that keeps the others alive'
-  )
-  t.equal(named.size, machines.length + 2 * 6, 'machines, actors and threads')
-  t.ok((named.get('control-1/store') ?? 0) > 1.3 * (named.get('worker-1/store') ?? 0), 'who leads more often')
-  t.ok(
-    drawn.every(({ begin, end }) => begin.method === 'clock' || begin.params.action === 'kill' || end !== undefined),
-    'what does not end by itself is ended'
-  )
-})
-
 const skip = seconds === 0 && 'set KABUKI_CHAOS_SECONDS, as npm run test:long does'
 t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000, skip }, async t => {
   const twice = ['--apiservers', '2', '--controller-managers', '2', '--schedulers', '2']
@@ -78,12 +53,27 @@ t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000,
   )
 })
 
-t.test('interrupted, it heals before it leaves', { timeout: 120_000 }, async t => {
+t.test('interrupted, it heals before it leaves, and leaves no namespace', { timeout: 120_000 }, async t => {
   const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--zones', 'a,b', '--node-grace', '3s'] })
   t.teardown(() => cluster.end('SIGKILL'))
   t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', '--by', '20ms'), /slowed worker-1 and all others by 20ms/)
   t.match(await cluster.kabukiOk('chaos', 'heal'), /healed all links/)
-  const args = ['chaos', 'run', '--for', '1h', '--faults', 'cut,isolate', '--data-dir', cluster.dataDir]
+  const history = join(cluster.dataDir, 'history')
+  const args = [
+    'chaos',
+    'run',
+    '--seed',
+    '3',
+    '--check',
+    '--for',
+    '1h',
+    '--faults',
+    'cut,isolate',
+    '--history',
+    history,
+    '--data-dir',
+    cluster.dataDir
+  ]
   const child = spawn(process.execPath, [command, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
   t.teardown(() => child.kill('SIGKILL'))
   let said = ''
@@ -91,11 +81,15 @@ t.test('interrupted, it heals before it leaves', { timeout: 120_000 }, async t =
     said += text
   })
   const exited = new Promise(resolve => child.once('exit', resolve))
+  const finalizers = ['get', 'configmaps', '-A', '-o', 'jsonpath={..finalizers}']
+  await until('a finalizer holds something', async () => (await cluster.kubectl(...finalizers)).stdout !== '')
   await until('something is cut', async () => (await cluster.status()).cuts.length > 0)
   child.kill('SIGINT')
   t.equal(await exited, 130)
   t.match(said, /all is healed/)
   t.same((await cluster.status()).cuts, [])
+  await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
+  t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)
   const zone = async () =>
     (await cluster.kubectl('get', 'node', 'worker-2', '-o', 'jsonpath={.metadata.labels.topology\\.kubernetes\\.io/zone}')).stdout
   t.equal(await zone(), 'b')

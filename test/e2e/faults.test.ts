@@ -22,7 +22,12 @@ const made =
   (object: (name: string) => object, isDone: (made: any) => unknown): Work =>
   async ({ client }, name) => {
     const asked = object(name) as Parameters<typeof client.create>[0]
-    await until(`${name} is done`, () => client.apply(asked).then(isDone, () => false))
+    await until(`${name} is done`, () =>
+      client.apply(asked).then(
+        ([object]) => isDone(object),
+        () => false
+      )
+    )
   }
 const podSpec = { containers: [{ name: 'c', image: 'nginx' }] }
 const pod = (spec: object) => (name: string) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { ...podSpec, ...spec } })

@@ -27,7 +27,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/trace': { imports: [] },
   'lib/runtime/ports': { imports: [...base, 'lib/runtime/trace'] },
   'lib/runtime/protobuf': { imports: ['lib/runtime/std'] },
-  'lib/runtime/cli': { imports: [] },
+  'lib/runtime/cli': { imports: ['lib/runtime/std'] },
   'lib/runtime/sim': { imports: [...ports, 'lib/runtime/trace'] },
   'lib/runtime/host': {
     imports: [...ports, 'lib/runtime/trace', 'lib/runtime/cli'],
@@ -62,6 +62,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     packages: ['ipaddr.js', 're2js']
   },
+  'lib/kubernetes/health': { imports: [...base, 'lib/runtime/cli', 'lib/kubernetes/object'], types: ['lib/runtime/trace'] },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/devices': { imports: ['lib/kubernetes/object', 'lib/kubernetes/cel'], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/client': { imports: [...base, ...api], types: ['lib/runtime/ports'] },
@@ -119,7 +120,8 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/page/views': {
-    imports: ['lib/runtime/std', 'lib/runtime/trace', ...api, 'lib/kubernetes/scheduler', 'lib/page/chronicle']
+    imports: ['lib/runtime/std', 'lib/runtime/trace', ...api, 'lib/kubernetes/health', 'lib/kubernetes/scheduler', 'lib/page/chronicle'],
+    types: ['lib/runtime/cli']
   },
   actors: {
     imports: [
@@ -179,6 +181,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...component,
       'lib/kubernetes/cluster',
+      'lib/kubernetes/health',
       'lib/runtime/host',
       'lib/runtime/sim',
       'lib/runtime/trace',

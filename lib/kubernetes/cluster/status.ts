@@ -36,7 +36,8 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
     })),
     actors,
     leaders: leadersOf(actors),
-    cuts: runtime.faults.cut
+    cuts: runtime.faults.cut,
+    slowMs: runtime.faults.slowMs
   }
 }
 

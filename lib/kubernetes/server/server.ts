@@ -306,7 +306,7 @@ export class ApiServer {
         return sink()
       }
     }
-    const asked = { from, text: `GET ${incoming.url}` }
+    const asked = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
     const channel: Channel = { asked, listener, begin, joined, tell: bytes => sink().push(bytes), send }
     yield* measuredStay(this.serving, incoming, call, watch(this.serving, this.broadcast, call, channel))
   }

@@ -7,7 +7,7 @@
 import type { ServerProtocol, StoreClient } from '../../kubernetes/server/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../runtime/actor/index.js'
 import { tracePort } from '../../runtime/ports/index.js'
-import { streamOf, type TraceRecord } from '../../runtime/trace/index.js'
+import { streamOf, type TraceRecord, tiedMark } from '../../runtime/trace/index.js'
 import { History, type ObjectText } from '../stream/index.js'
 import { type Named, ObjectFeed } from './object-feed.js'
 import { TraceClock } from './trace-clock.js'
@@ -96,8 +96,10 @@ export class Witness {
     if (!answer.ok) return // Who begins to watch another is seen.
     const { revision, watches } = answer.value
     const atUs = this.clock.nowUs()
-    for (const { from, text, stream = 0 } of watches)
+    for (const { from, text: asked, isTied, stream = 0 } of watches) {
+      const text = isTied === true ? asked + tiedMark : asked
       if (ownerOf(from) !== this.#self) this.tell([{ what: 'watch', atUs, to, revision, from, text, ...streamOf('items', stream) }])
+    }
   }
 
   /** Whether the threads remember more. */

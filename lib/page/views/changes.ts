@@ -12,12 +12,23 @@ export interface Question {
   /** Undefined: of any. */
   readonly node: string | undefined
   readonly name: string | undefined
+  /** All that its field selector says. */
+  readonly fields?: readonly FieldTerm[]
+  /** It hears of few changes, but of every deletion. */
+  readonly isTied?: boolean
   readonly which: string
-  /** It was asked before anything is known here: perhaps for fewer. */
+  /** It was asked before anything is known here, or the end of it was not kept: perhaps for fewer. */
   readonly isGuessed?: boolean
 }
 
+export interface FieldTerm {
+  readonly path: readonly string[]
+  readonly value: string
+  readonly isEqual: boolean
+}
+
 interface Change {
+  readonly isDeletion: boolean
   readonly revision: number
   readonly atUs: number
   /** As it was last, if it is gone. */
@@ -34,7 +45,7 @@ export class Changes {
       const object = record.object ?? lastOf(chronicle.objectVersions(record.key), record)
       if (object === undefined) continue
       const { revision, atUs } = record
-      const change = { revision, atUs, object }
+      const change = { revision, atUs, object, isDeletion: record.object === null }
       this.revision = Math.max(this.revision, revision)
       put(this.#byResource, resourceOf(object.kind), change)
       if (object.kind === 'Pod') put(this.#byNode, object.spec?.nodeName ?? '', change)
@@ -54,7 +65,7 @@ export class Changes {
     let behindSinceUs: number | undefined
     for (const change of changes ?? []) {
       if (change.revision <= revision || revision === 0 || question.isGuessed === true) break
-      if (!isAsked(question, change.object)) continue
+      if (!isAsked(question, change.object) || (question.isTied === true && !change.isDeletion)) continue
       behind++
       behindSinceUs = change.atUs
     }
@@ -71,7 +82,10 @@ function put(map: Map<string, Change[]>, key: string, change: Change): void {
   else changes.push(change)
 }
 
-function isAsked({ namespace, labels, name, node }: Question, { metadata, spec }: TracedObject): boolean {
+function isAsked({ namespace, labels, name, node, fields = [] }: Question, object: TracedObject): boolean {
+  const { metadata, spec } = object
+  const valueAt = (path: readonly string[]): string => String(path.reduce((part: any, step) => part?.[step], object) ?? '')
+  if (fields.some(({ path, value, isEqual }) => (valueAt(path) === value) !== isEqual)) return false
   if (namespace !== '' && metadata.namespace !== namespace) return false
   if (labels !== undefined && !matchesLabels(labels, metadata.labels as Record<string, string> | undefined)) return false
   return (name === undefined || name === metadata.name) && (node === undefined || node === (spec?.nodeName ?? ''))

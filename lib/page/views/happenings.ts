@@ -1,5 +1,6 @@
 // Happening: a change that one would tell of, read from a record and from how it was before. Most records hold none.
 
+import { healthOf } from '../../kubernetes/health/index.js'
 import type {
   ActorRecord,
   DeedRecord,
@@ -10,7 +11,6 @@ import type {
   VerdictRecord
 } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { healthOf } from './health.js'
 import { hasLeft, saysItLeads } from './leaders.js'
 import { machineOf } from './naming.js'
 

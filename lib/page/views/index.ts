@@ -1,5 +1,7 @@
 // views: what the page says of a chronicle: pure, so that a table can test it. How it is drawn stands in `web`.
 
+export { type Health, healthOf, type Item, type Level, quorum, troubleOf } from '../../kubernetes/health/index.js'
+export type { Problem } from '../../runtime/cli/index.js'
 export { type Acquaintance, acquaint, fieldsInWords } from './acquaintance.js'
 export { type Chain, chainOf } from './chain.js'
 export {
@@ -23,24 +25,23 @@ export {
 } from './diagram.js'
 export { type Difference, differences } from './differences.js'
 export { type Ballot, type Campaign, campaignsIn, type Round } from './election.js'
-export { type Health, healthOf, type Level } from './health.js'
 export { type Lesson, lessonAt, type Offer, type Progress } from './introduction.js'
 export { type Lane, lanesOf, othersInWords, othersKey } from './lanes.js'
 export { type Leading, leadersAt } from './leaders.js'
 export { amount, type Chart, type Load, loadOf, type Mark, type Unit } from './load.js'
 export { type Member, membersAt, type Reign, reignsOf } from './members.js'
 export { saying, type Topic, topicOf, topics } from './message-words.js'
-export { actorIn, brief, byNumber, counted, duration, listed, machineOf, moment, spoken } from './naming.js'
+export { actorIn, brief, byNumber, counted, duration, isOutside, listed, machineOf, moment, spoken } from './naming.js'
 export { countsOf, type Grouping, type Row, rowsOf } from './object-rows.js'
-export { type Item, Objects, troubleOf } from './objects.js'
+export { Objects } from './objects.js'
 export { agoUs, type Change, conditionsOf, historyOf, isWhole, statedOf, traitsOf } from './portrait.js'
+export { problemsAt } from './problems.js'
 export { makerOf } from './revisions.js'
 export { type Account, accountOf, type Candidate, type Cell, lastScheduled, type PluginRow, type Scheduled } from './scheduling.js'
 export type { Sentence } from './sentences.js'
 export { isClients } from './short-names.js'
 export {
   haltedAt,
-  isOutside,
   isRemarkable,
   isUnserved,
   type Machine,
@@ -54,5 +55,5 @@ export { type Step, stepsOf, type Told } from './steps.js'
 export { Story } from './story.js'
 export { currentAt, marksIn, sentenceBeside, snapped, type TimeWindow, windowWith } from './time-marks.js'
 export { type Answered, type Wait, waitsOf } from './waits.js'
-export { type ServerProgress, type Watched, type Watcher, type Watches, watchesAt } from './watches.js'
+export { isStuck, type ServerProgress, type Watched, type Watcher, type Watches, watchesAt } from './watches.js'
 export { yamlOf } from './yaml.js'

@@ -66,3 +66,6 @@ export function byNumber(a: string, b: string): number {
   if (nameA !== nameB) return nameA < nameB ? -1 : 1
   return Number(numberA) - Number(numberB)
 }
+
+/** From there the cluster is watched and driven. */
+export const isOutside = (machine: string): boolean => /^(root|client(-\d+)?)$/.test(machine)

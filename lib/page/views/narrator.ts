@@ -24,7 +24,11 @@ export interface Fate {
   readonly fallUs?: number
 }
 
+/** The first moment between two at which nothing is wrong with the cluster, if it is so at one of the two. */
+export type WellFrom = (fromUs: number, untilUs: number) => number | undefined
+
 export class Narrator {
+  readonly #wellFrom: WellFrom
   readonly #sentences = new Sentences()
   readonly #workloads = new Workloads(this.#sentences, address => this.#fateOf(address))
   readonly #fates = new Map<string, Fate>() // By address; of who is cut off, by machine.
@@ -37,9 +41,18 @@ export class Narrator {
   #cuts: readonly string[] = []
   #troubleUs = 0
   #consequences = 0
-  #endUs: number | undefined // Since when nothing is wrong, if something was.
+  #endUs: number | undefined // Since when nothing is wrong that it follows, if something was.
   #awaitsWrite: Fate | 'first' | undefined
   #reason: string | undefined // Why the last one could not begin, which is told once.
+
+  constructor(wellFrom: WellFrom) {
+    this.#wellFrom = wellFrom
+  }
+
+  /** What it has followed is over, and something else is still wrong. */
+  get awaitsHealth(): boolean {
+    return this.#endUs !== undefined
+  }
 
   sentences(): Sentence[] {
     this.#settle(Number.POSITIVE_INFINITY)
@@ -304,8 +317,13 @@ export class Narrator {
   /** What only passed, and nobody noticed, is not told of. */
   #settle(us: number): void {
     if (this.#endUs === undefined || us - this.#endUs < calmUs) return
-    const lapsed = { sinceUs: this.#troubleUs, after: `after ${duration(this.#endUs - this.#troubleUs)}` }
-    if (this.#consequences > 0) this.#say({ atUs: this.#endUs }, 'good', '', 'Everything is as asked for again', lapsed)
+    const wellUs = this.#consequences === 0 ? this.#endUs : this.#wellFrom(this.#endUs, us - 1)
+    if (wellUs === undefined) {
+      if (Number.isFinite(us)) this.#endUs = us
+      return
+    }
+    const lapsed = { sinceUs: this.#troubleUs, after: `after ${duration(wellUs - this.#troubleUs)}` }
+    if (this.#consequences > 0) this.#say({ atUs: wellUs }, 'good', '', 'Everything is as asked for again', lapsed)
     this.#endUs = undefined
   }
 }

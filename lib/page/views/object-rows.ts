@@ -1,8 +1,7 @@
 // Object rows: the objects as lines of a tree, of which only what is unfolded is worked out. What is not as asked for stands first.
 
-import type { Health, Level } from './health.js'
-import { containerHealth } from './health.js'
-import { type Item, nameOf, type Objects, type Part, troubleOf } from './objects.js'
+import { containerHealth, type Health, type Item, type Level, troubleOf } from '../../kubernetes/health/index.js'
+import { nameOf, type Objects, type Part } from './objects.js'
 
 export type Grouping = 'workloads' | 'services' | 'nodes' | 'kinds'
 

@@ -3,21 +3,10 @@
 // It is made anew for each moment; what costs something, an object's health, is worked out once for each of its versions. Events are most of what
 // a large cluster has, and few look at them: they are put in order when somebody asks for them.
 
+import { type Item, isWorkload, itemOf, itemsOf } from '../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../kubernetes/object/index.js'
 import type { ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
-import { type Health, healthOf, type Level } from './health.js'
 import { counted } from './naming.js'
-
-export interface Item {
-  /** Where the store keeps it. */
-  readonly key: string
-  readonly object: TracedObject
-  readonly health: Health
-  /** Since when it is as it is. */
-  readonly atUs: number
-  owner: Item | undefined
-  readonly owned: Item[]
-}
 
 export interface Part {
   readonly item: Item
@@ -34,42 +23,27 @@ const eventsPrefix = 'events/'
 const lateUs = 1_000_000 // What an event told so long before an object changed is not why it is as it is.
 const noParts = { partCount: 0, parts: (): readonly Part[] => [] } as const
 
-/** What runs something, or is there for it: by this one begins to look. */
-const workloadKinds = new Set(['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet', 'Job', 'CronJob', 'ReplicationController', 'Pod'])
-/** Not objects of anybody's, but what is said of them, and what beats. */
-const chatter = new Set(['Event', 'Lease'])
-
 export class Objects {
-  readonly #items: Item[] = []
+  readonly #items: readonly Item[]
   readonly #told: readonly ObjectRecord[] // Events.
   #toldItems: readonly Item[] | undefined
   readonly #byKey = new Map<string, Item>()
-  readonly #byUid = new Map<string, Item>()
+  readonly #byUid: ReadonlyMap<string, Item>
   readonly #byKind = new Map<string, Item[]>()
   readonly #byNode = new Map<string, Item[]>()
   readonly #slices = new Map<string, Item[]>() // By the Service they are of.
   readonly #events = new Map<string, Item[]>() // By the uid of what they speak of.
 
   constructor(records: readonly ObjectRecord[]) {
-    const told: ObjectRecord[] = []
-    for (const record of records)
-      if (record.key.startsWith(eventsPrefix)) told.push(record)
-      else this.#put(record)
-    this.#told = told
-    for (const item of this.#items) {
-      const owner = this.#byUid.get(ownerUid(item.object))
-      if (owner === undefined || owner === item) continue
-      item.owner = owner
-      owner.owned.push(item)
-    }
+    this.#told = records.filter(({ key }) => key.startsWith(eventsPrefix))
+    this.#byUid = itemsOf(records)
+    this.#items = [...this.#byUid.values()]
+    for (const item of this.#items) this.#put(item)
   }
 
-  #put({ key, object, atUs }: ObjectRecord): void {
-    if (object === null) return
-    const item = itemOf(key, object, atUs)
-    this.#items.push(item)
+  #put(item: Item): void {
+    const { key, object } = item
     this.#byKey.set(key, item)
-    this.#byUid.set(object.metadata.uid ?? key, item)
     put(this.#byKind, object.kind, item)
     if (object.kind === 'Pod' && object.spec?.nodeName) put(this.#byNode, object.spec.nodeName, item)
     if (object.kind === 'EndpointSlice') put(this.#slices, serviceOf(object), item)
@@ -112,7 +86,7 @@ export class Objects {
 
   /** What nobody owns and runs pods, or owns what does. */
   workloads(): readonly Item[] {
-    return this.#items.filter(item => item.owner === undefined && !chatter.has(item.object.kind) && runsSomething(item, 0))
+    return this.#items.filter(isWorkload)
   }
 
   /** What was said of an object in events, the last first. */
@@ -185,52 +159,14 @@ export class Objects {
   }
 }
 
-const itemOf = (key: string, object: TracedObject, atUs: number): Item => ({
-  key,
-  object,
-  health: healthOf(object),
-  atUs,
-  owner: undefined,
-  owned: []
-})
 const isReady = ({ conditions }: { readonly conditions?: { readonly ready?: boolean } }): boolean => conditions?.ready !== false
 const selects = ({ object: { spec } }: Item): boolean => Object.keys(spec?.selector ?? {}).length > 0
 export const nameOf = ({ object: { metadata } }: Item): string => `${metadata.namespace ?? ''}/${metadata.name}`
 const serviceOf = ({ metadata }: TracedObject): string =>
   `${metadata.namespace ?? ''}/${(metadata.labels as any)?.['kubernetes.io/service-name'] ?? ''}`
 
-const partsDeepMax = 8 // Owners may be anything that was written, even a circle.
-
-function runsSomething({ object, owned }: Item, depth: number): boolean {
-  return workloadKinds.has(object.kind) || (depth < partsDeepMax && owned.some(item => runsSomething(item, depth + 1)))
-}
-
-function ownerUid({ metadata }: TracedObject): string {
-  const owners = metadata.ownerReferences as readonly { readonly uid: string; readonly controller?: boolean }[] | undefined
-  if (!Array.isArray(owners)) return ''
-  return (owners.find(({ controller }) => controller === true) ?? owners[0])?.uid ?? ''
-}
-
 function put(map: Map<string, Item[]>, key: string, item: Item): void {
   const items = map.get(key)
   if (items === undefined) map.set(key, [item])
   else items.push(item)
-}
-
-export interface Trouble {
-  readonly level: Level
-  /** Who is the reason: itself, or something that belongs to it. */
-  readonly item: Item
-}
-
-/** The worst of an object and of all that belongs to it; of what is bad the last in the chain: it is the reason of the others. */
-export function troubleOf(item: Item, depth = 0): Trouble {
-  let worst: Trouble = { level: item.health.level, item }
-  if (depth === partsDeepMax) return worst
-  for (const part of item.owned) {
-    const found = troubleOf(part, depth + 1)
-    if (found.level === 'bad') return found
-    if (found.level === 'waiting' && worst.level !== 'waiting' && worst.level !== 'bad') worst = found
-  }
-  return worst
 }

@@ -1,11 +1,11 @@
 // Stage: the machines of a cluster at one moment: who runs there and who leads, what is down, cut off, paused or slow, and the pods on each node.
 
+import { healthOf } from '../../kubernetes/health/index.js'
 import type { ActorRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { isNodeReady } from './happenings.js'
-import { healthOf } from './health.js'
 import { hasLeft, type Leading, leadersAt } from './leaders.js'
-import { actorIn, byNumber, counted, listed, machineOf } from './naming.js'
+import { actorIn, byNumber, counted, isOutside, listed, machineOf } from './naming.js'
 
 export interface StageModel {
   /** Machines of the control plane. */
@@ -50,8 +50,6 @@ export interface Pod {
 
 /** In this order; who else runs there is a helper. */
 const parts = ['store', 'etcd-storage', 'etcd', 'apiserver', 'controller-manager', 'scheduler', 'kubelet', 'containers', 'kube-proxy']
-/** From there the cluster is watched and driven. */
-export const isOutside = (machine: string): boolean => /^(root|client(-\d+)?)$/.test(machine)
 
 export function stageAt(chronicle: Chronicle, us: number): StageModel {
   const actors = chronicle.actorsAt(us)

@@ -5,19 +5,24 @@
 import type { DeedRecord, TraceRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { type Happening, happeningsOf } from './happenings.js'
-import { covers, isOfNetwork, Narrator } from './narrator.js'
+import { covers, isOfNetwork, Narrator, type WellFrom } from './narrator.js'
+import { problemsAt } from './problems.js'
 import type { Sentence } from './sentences.js'
 
 const happeningsMax = 20_000
 const forgottenShare = 0.25 // At a time.
 const togetherUs = 50_000
 const lateUs = 300_000 // A cluster that runs tells what somebody did when it is done.
+const settledUs = 1_000_000 // Of later moments records may still come.
+const finestUs = 512
 
 export class Story {
   readonly #chronicle: Chronicle
   #happenings: Happening[] = []
   #told: readonly Sentence[] | undefined
   #toldSinceUs = 0
+  #awaitsHealth = false
+  readonly #verdicts = new Map<number, boolean>() // Whether all was well, by moment: a story is told again and again.
   /** Since when a leader of the store has acknowledged nothing; undefined: it has. */
   #quietUs: number | undefined
   /** When an object was first written after that. */
@@ -31,6 +36,7 @@ export class Story {
   add(records: readonly TraceRecord[]): void {
     for (const record of records) {
       if (record.what === 'message' && this.#quietUs === undefined) continue
+      if (this.#awaitsHealth && (record.what === 'actor' || record.what === 'object')) this.#told = undefined
       if (record.what === 'object' && this.#quietUs !== undefined && record.atUs > this.#quietUs) this.#writtenUs ??= record.atUs
       for (const happening of record.what === 'message' ? this.#write(record) : happeningsOf(record, this.#chronicle)) this.#take(happening)
     }
@@ -41,6 +47,7 @@ export class Story {
   truncate(us: number): void {
     this.#happenings = this.#happenings.filter(({ atUs }) => atUs <= us)
     this.#told = undefined
+    this.#verdicts.clear()
     const last = this.#happenings.findLast(({ what }) => what === 'wrote' || what === 'leads')
     this.#awaitWrite(last?.what === 'leads' && last.actor === 'store' ? last.atUs : undefined)
   }
@@ -50,8 +57,31 @@ export class Story {
     const { sinceUs } = this.#chronicle
     if (this.#told !== undefined && this.#toldSinceUs === sinceUs) return this.#told
     this.#toldSinceUs = sinceUs
-    this.#told = tell(this.#happenings).filter(({ atUs }) => atUs >= sinceUs)
+    const narrator = narratorOf(this.#happenings, (fromUs, untilUs) => this.#wellFrom(fromUs, untilUs))
+    this.#told = narrator.sentences().filter(({ atUs }) => atUs >= sinceUs)
+    this.#awaitsHealth = narrator.awaitsHealth
     return this.#told
+  }
+
+  /** By halving: to judge a moment costs as much as the cluster is large. */
+  #wellFrom(fromUs: number, untilUs: number): number | undefined {
+    if (fromUs < this.#chronicle.sinceUs || this.#isWell(fromUs)) return fromUs // What is forgotten is not told.
+    let [illUs, wellUs] = [fromUs, Math.min(untilUs, this.#chronicle.untilUs)]
+    if (wellUs <= illUs || !this.#isWell(wellUs)) return undefined
+    // Steps of whole powers of two meet the same moments at each telling.
+    for (let stepUs = 2 ** Math.floor(Math.log2(wellUs - illUs)); stepUs >= finestUs; stepUs /= 2) {
+      if (illUs + stepUs >= wellUs) continue
+      if (this.#isWell(illUs + stepUs)) wellUs = illUs + stepUs
+      else illUs += stepUs
+    }
+    return wellUs
+  }
+
+  #isWell(us: number): boolean {
+    const isWell = this.#verdicts.get(us) ?? problemsAt(this.#chronicle, us).length === 0
+    if (this.#verdicts.size >= happeningsMax) this.#verdicts.clear()
+    if (us < this.#chronicle.untilUs - settledUs) this.#verdicts.set(us, isWell)
+    return isWell
   }
 
   #take(happening: Happening): void {
@@ -78,14 +108,14 @@ export class Story {
   }
 }
 
-/** In the order of time. */
-export function tell(heard: readonly Happening[]): Sentence[] {
+/** One who has heard them, in the order of time. */
+function narratorOf(heard: readonly Happening[], wellFrom: WellFrom): Narrator {
   const happenings = causesFirst(heard)
-  const narrator = new Narrator()
+  const narrator = new Narrator(wellFrom)
   const lastNetworks = new Map<number, Happening>()
   for (const happening of happenings) if (happening.what === 'network') lastNetworks.set(happening.atUs, happening)
   for (const happening of happenings) narrator.hear(happening, lastNetworks.get(happening.atUs) === happening)
-  return narrator.sentences()
+  return narrator
 }
 
 /** What somebody did stands before what came of it, and at its time. */

@@ -4,9 +4,9 @@
 // of both ends closes it or is down. Where messages are missing that may be one of them: so who hears no bookmarks either does not count.
 
 import { everyField, exactField, parseFieldSelector, parseLabelSelector } from '../../kubernetes/object/index.js'
-import { type MessageRecord, readEventText, type ToldEvents, type WatchRecord } from '../../runtime/trace/index.js'
+import { type MessageRecord, readEventText, type ToldEvents, tiedMark, type WatchRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { Changes, type Question, resourceOf } from './changes.js'
+import { Changes, type FieldTerm, type Question, resourceOf } from './changes.js'
 
 export interface Watcher {
   /** Its address, or what it calls itself over HTTP; and the address of the apiserver that tells it. */
@@ -50,6 +50,9 @@ export interface Watches {
 const httpTypes = new Set(['httpRequest', 'httpClosed', 'write', 'end', 'abort'])
 const silentUsMax = 150_000_000 // Bookmarks come each minute.
 const stuckUs = 1_000_000
+
+/** A change is on its way to every watcher for a moment; nothing is wrong with that. */
+export const isStuck = ({ behindSinceUs }: Watcher, us: number): boolean => us - (behindSinceUs ?? us) > stuckUs
 
 export function watchesAt(chronicle: Chronicle, us: number): Watches {
   const found = new Streams()
@@ -128,7 +131,7 @@ function runsSince(chronicle: Chronicle, address: string, us: number): number {
 
 /** Where somebody is stuck stands first; what passes in a moment moves nothing. */
 function byResource(watchers: readonly Watcher[], changes: Changes, us: number): Watched[] {
-  const isStuck = ({ watchers: [first] }: Watched): boolean => us - (first?.behindSinceUs ?? us) > stuckUs
+  const hasStuck = ({ watchers }: Watched): boolean => watchers.some(watcher => isStuck(watcher, us))
   const groups = new Map<string, Watcher[]>()
   for (const watcher of watchers) groups.set(watcher.resource, [...(groups.get(watcher.resource) ?? []), watcher])
   return [...groups]
@@ -137,7 +140,7 @@ function byResource(watchers: readonly Watcher[], changes: Changes, us: number):
       const sorted = group.sort((a, b) => b.behind - a.behind || (a.actor < b.actor ? -1 : 1))
       return { resource, revision: newest?.revision ?? 0, atUs: newest?.atUs ?? 0, watchers: sorted }
     })
-    .sort((a, b) => Number(isStuck(b)) - Number(isStuck(a)) || (a.resource < b.resource ? -1 : 1))
+    .sort((a, b) => Number(hasStuck(b)) - Number(hasStuck(a)) || (a.resource < b.resource ? -1 : 1))
 }
 
 // What was opened and told -----------------------------------------------------------------------------------
@@ -304,7 +307,9 @@ function questionIn(text: string): Question | undefined {
   if (resource === undefined || !(/\bwatch=(?:true|1)/.test(query) || (text.includes('…') && !query.includes('limit=')))) return undefined
   const labelText = parameterOf(query, 'labelSelector')
   const fieldText = parameterOf(query, 'fieldSelector')
-  const key = `${namespace} ${resource} ${labelText} ${fieldText}`
+  const isTied = text.endsWith(tiedMark)
+  const isGuessed = text.includes('…') && !/(^|&)(resourceVersion|timeoutSeconds|watch)=/.test(query)
+  const key = `${namespace} ${resource} ${labelText} ${fieldText} ${isTied} ${isGuessed}`
   if (questions.has(key)) return questions.get(key)
   const labels = labelText === '' ? undefined : parseLabelSelector(labelText)
   const parsed = parseFieldSelector(fieldText, { names: ['spec.nodeName', 'status.phase'], namespaced: true })
@@ -315,12 +320,22 @@ function questionIn(text: string): Question | undefined {
     labels: labels?.ok === true ? labels.selector : undefined,
     node: exactField(fields, 'spec.nodeName'),
     name: exactField(fields, 'metadata.name'),
-    which: [namespace !== '' && `in ${namespace}`, labelText, fieldText].filter(Boolean).join(', ')
+    fields: termsOf(fieldText),
+    isTied,
+    isGuessed,
+    which: [namespace !== '' && `in ${namespace}`, labelText, fieldText, isTied && 'ties only'].filter(Boolean).join(', ')
   }
   if (questions.size >= questionsMax) questions.clear()
   questions.set(key, question)
   return question
 }
+
+const termsOf = (selector: string): FieldTerm[] =>
+  [...selector.matchAll(/([^,=!]+)(!=|==?)([^,]*)/g)].map(([, field = '', operator, value = '']) => ({
+    path: field.split('.'),
+    value,
+    isEqual: operator !== '!='
+  }))
 
 function parameterOf(query: string, name: string): string {
   const text = query.split('&').find(part => part.startsWith(`${name}=`))

@@ -9,6 +9,7 @@ import { Introduction } from './introduction.js'
 import { listenToKeys } from './keyboard.js'
 import { Notice } from './notice.js'
 import type { Play } from './play.js'
+import { Banner, ProblemList, useProblems } from './problems.js'
 import { Stage } from './stage.js'
 import { Story } from './story.js'
 import { TimeLine } from './time-line.js'
@@ -22,11 +23,15 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
   }, [play.source.title])
   const onPhone = play.view.value === 'stage' ? 'stage' : 'view'
   useEffect(() => document.querySelector('#page')?.setAttribute('data-phone', onPhone), [onPhone])
+  const problems = useProblems(play)
   const view = views.find(({ name }) => name === play.view.value) ?? views[0]
   return (
     <>
       <Header play={play} openFile={openFile} />
-      <Stage play={play} />
+      <Banner problems={problems} />
+      <Stage play={play}>
+        <ProblemList problems={problems} />
+      </Stage>
       <main>
         <Introduction play={play} />
         <Tabs play={play} chosen={view?.name} />

@@ -6,7 +6,7 @@
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import { Chronicle } from '../chronicle/index.js'
 import type { Deed } from '../deeds/index.js'
-import { haltedAt, Story, sentenceBeside } from '../views/index.js'
+import { haltedAt, problemsAt, Story, sentenceBeside } from '../views/index.js'
 import type { Source } from './source.js'
 
 export interface Selection {
@@ -183,8 +183,9 @@ export class Play {
   /** Everybody runs and reaches everybody. Of a cluster whose time is its own each is told to go on; one that did meanwhile does not mind. */
   async healAll(): Promise<void> {
     const { chronicle, source } = this
-    if (source.pace === undefined)
-      for (const target of haltedAt(chronicle, chronicle.untilUs)) await source.perform?.({ deed: 'resume', target }).catch(() => '')
+    const held = problemsAt(chronicle, chronicle.untilUs).flatMap(({ resume }) => resume ?? [])
+    const halted = source.pace === undefined ? new Set([...haltedAt(chronicle, chronicle.untilUs), ...held]) : []
+    for (const target of halted) await source.perform?.({ deed: 'resume', target }).catch(() => '')
     await this.perform({ deed: 'heal' })
   }
 

@@ -1,5 +1,6 @@
 // Stage: the machines of the cluster and who plays on them, at the moment looked at. A click chooses one.
 
+import type { ComponentChildren } from 'preact'
 import { type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
 import { useCalm } from './calm.js'
 import { Crowd, crowdMin, remarkable } from './crowd.js'
@@ -8,7 +9,7 @@ import type { Play } from './play.js'
 const dotsMax = 60 // For each node: the rest is a number.
 const crowdDotsMax = 8 // Of those that wait in a large cluster: what stands below keeps its place.
 
-export function Stage({ play }: { readonly play: Play }) {
+export function Stage({ play, children }: { readonly play: Play; readonly children: ComponentChildren }) {
   const { control, workers, waiting } = useCalm(
     () => [play.momentUs.value, play.changes.value],
     () => stageAt(play.chronicle, play.momentUs.value)
@@ -37,6 +38,7 @@ export function Stage({ play }: { readonly play: Play }) {
           <Card key={machine.name} play={play} machine={machine} />
         ))}
       </ul>
+      {children}
     </nav>
   )
 }

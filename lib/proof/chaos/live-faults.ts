@@ -1,9 +1,12 @@
-// Live faults: what befalls a running cluster, drawn by chance from what its control can do. Pure: the state of the cluster in, requests out.
+// Live faults: what befalls a running cluster, drawn from a seed out of what its control can do.
+//
+// Guarantee: the same seed and the same machines give the same faults, on the same targets, at the same times. Nothing is drawn from what a
+// cluster does, such as who leads: that differs from run to run.
 //
 // Targets are drawn by what they are first, so that the one apiserver is hit as often as the many controllers together.
 
 import { machineOf } from '../../runtime/actor/index.js'
-import { integerBelow, type Random, unreachable } from '../../runtime/std/index.js'
+import { integerBelow, type Random, seededRandom, unreachable } from '../../runtime/std/index.js'
 
 export const liveFaultKinds = [
   'kill', // An actor; its supervisor brings it back.
@@ -28,6 +31,8 @@ export interface ControlCall {
 }
 
 export interface LiveFault {
+  /** Since the plan began. */
+  readonly atMs: number
   readonly kind: LiveFaultKind
   readonly text: string
   readonly begin: ControlCall
@@ -36,15 +41,21 @@ export interface LiveFault {
   readonly lastsMs: number
 }
 
-export interface LiveTargets {
-  readonly actors: readonly { readonly address: string; readonly actor: string; readonly thread: string }[]
-  readonly machines: readonly string[]
-  /** Addresses of those who lead: the store, the scheduler, the controller-manager. */
-  readonly leaders: readonly string[]
+interface LiveActor {
+  readonly address: string
+  readonly actor: string
+  readonly thread: string
 }
 
-/** Who leads is hit that often rather than somebody else of the kind: it is where most can go wrong. */
-const leaderShare = 0.4
+export interface LiveTargets {
+  /** The components: not what they start. */
+  readonly actors: readonly LiveActor[]
+  readonly machines: readonly string[]
+}
+
+const everyMs = 900 // On average.
+const activeMax = 3
+const restartMs = 1_000 // What was killed is left alone so long.
 const lastsMs = { min: 200, max: 6_000 }
 /** Longer than an own cluster's node grace and its pods' toleration together, then pods are evicted; or than a lease, then another leads. */
 const longMs = { min: 11_000, max: 24_000 }
@@ -52,12 +63,53 @@ const longShare = 0.2
 const slowMs = { min: 5, max: 150 }
 const jumpMs = { min: 500, max: 20_000 }
 const scales = [0.2, 0.5, 2, 4]
-const sparedMachine = 'root' // Supervisors and the wire: the main thread's own.
+/** Those that the users of a run keep at work. */
+const controllers = [
+  'deployment-controller',
+  'replicaset-controller',
+  'endpointslice-controller',
+  'garbage-collector',
+  'node-lifecycle-controller',
+  'serviceaccount-controller'
+]
 
-export function drawLiveFault(random: Random, kinds: readonly LiveFaultKind[], targets: LiveTargets, scale: number): LiveFault {
-  const kind = pick(random, kinds)
+/** In the order of time. `scale`: of the cluster's clock. */
+export function planLiveFaults(
+  seed: number,
+  kinds: readonly LiveFaultKind[],
+  { actors, machines }: LiveTargets,
+  { forMs, scale }: { readonly forMs: number; readonly scale: number }
+): LiveFault[] {
+  const random = seededRandom(seed ^ 0x62726561)
+  const below = (manager: LiveActor): LiveActor[] =>
+    controllers.map(name => ({ address: `${machineOf(manager.address)}/${name}`, actor: 'controller', thread: manager.thread }))
+  const targets = { machines, actors: [...actors, ...actors.filter(({ actor }) => actor === 'controller-manager').flatMap(below)] }
+  const plan: LiveFault[] = []
+  let active: { readonly untilMs: number; readonly places: readonly string[] }[] = []
+  const gapMs = (): number => 1 + integerBelow(random, 2 * everyMs)
+  for (let atMs = gapMs(); atMs < forMs; atMs += gapMs()) {
+    active = active.filter(({ untilMs }) => untilMs >= atMs)
+    const fault = drawFault(random, pick(random, kinds), targets, atMs, scale)
+    const places = placesOf(fault, targets)
+    if (active.length >= activeMax || active.some(other => other.places.some(place => places.includes(place)))) continue
+    plan.push(fault)
+    active.push({ untilMs: atMs + Math.max(fault.lastsMs, restartMs), places })
+  }
+  return plan
+}
+
+/** Two faults of one place do not overlap: the end of one would lift the other, or the second would find nothing that runs. */
+function placesOf({ kind, begin }: LiveFault, { actors }: LiveTargets): string[] {
+  if (begin.method === 'clock') return [kind]
+  const names = begin.params.targets as readonly string[]
+  if (kind === 'cut' || kind === 'isolate' || kind === 'slow') return names.map(name => `links of ${name}`)
+  const hit = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].some(name => names.includes(name)))
+  return hit.map(({ thread }) => thread)
+}
+
+function drawFault(random: Random, kind: LiveFaultKind, targets: LiveTargets, atMs: number, scale: number): LiveFault {
   const lasts = between(random, random() < longShare ? longMs : lastsMs)
-  const machine = drawMachine(random, targets)
+  const machine = pick(random, targets.machines)
   const actor = drawActor(random, targets)
   const chaos = (action: string, names: readonly string[], more: object = {}): ControlCall => ({
     method: 'chaos',
@@ -65,7 +117,7 @@ export function drawLiveFault(random: Random, kinds: readonly LiveFaultKind[], t
   })
   const fault = (target: string, begin: ControlCall, end?: ControlCall): LiveFault => {
     const text = `${kind} ${target}${end === undefined ? '' : ` for ${lasts} ms`}`
-    return { kind, text, begin, end, lastsMs: end === undefined ? 0 : lasts }
+    return { atMs, kind, text, begin, end, lastsMs: end === undefined ? 0 : lasts }
   }
   switch (kind) {
     case 'kill':
@@ -106,17 +158,12 @@ export function drawLiveFault(random: Random, kinds: readonly LiveFaultKind[], t
   }
 }
 
-function drawActor(random: Random, { actors, leaders }: LiveTargets): LiveTargets['actors'][number] {
-  const within = actors.filter(({ address }) => machineOf(address) !== sparedMachine)
-  const what = pick(random, [...new Set(within.map(({ actor }) => actor))])
-  const alike = within.filter(({ actor }) => actor === what)
-  const leader = alike.find(({ address }) => leaders.includes(address))
-  return leader !== undefined && random() < leaderShare ? leader : pick(random, alike)
-}
-
-function drawMachine(random: Random, { machines, leaders }: LiveTargets): string {
-  const leading = machines.filter(machine => leaders.some(address => machineOf(address) === machine))
-  return leading.length > 0 && random() < leaderShare ? pick(random, leading) : pick(random, machines)
+function drawActor(random: Random, { actors }: LiveTargets): LiveActor {
+  const what = pick(random, [...new Set(actors.map(({ actor }) => actor))])
+  return pick(
+    random,
+    actors.filter(({ actor }) => actor === what)
+  )
 }
 
 const pick = <V>(random: Random, of: readonly V[]): V => of[integerBelow(random, of.length)] as V

@@ -1,13 +1,31 @@
 // Changes: what happened between two looks at a cluster, in sentences. What began and ended between them is not seen.
 
-import { cutOff } from './overview.js'
-import type { ActorLine, ClusterStatus } from './status.js'
+import { printableLine } from '../std/index.js'
+import { linksInWords } from './links.js'
+import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from './status.js'
 
 const now = { up: 'runs again', paused: 'is paused', down: 'is down' } as const
 const comesAndGoes = new Set(['controller', 'container', 'containers'])
 const stateOf = ({ state, ready }: ActorLine): string => (state === 'running' && ready === false ? 'is not ready' : `is ${state}`)
 
-export function changesBetween(before: ClusterStatus, after: ClusterStatus): string[] {
+export function changesBetween(before: JudgedStatus, after: JudgedStatus): string[] {
+  const parts = partsBetween(before, after)
+  return [...parts, ...problemsBetween(before.problems, after.problems, parts)]
+}
+
+/** Those that are new and those that are over, unless the news of the parts tell of them. */
+function problemsBetween(before: readonly Problem[], after: readonly Problem[], told: readonly string[]): string[] {
+  const subjects = new Set([...told.map(line => line.split(' ', 1)[0]), 'store', 'controller-manager', 'scheduler'])
+  const isUntold = ({ subject, text }: Problem): boolean => !subjects.has(subject) && !text.includes(' cut off from ')
+  const [said, still] = [new Set(before.map(({ text }) => text)), new Set(after.map(({ subject }) => subject))]
+  const isSeen = !still.has('api') // What cannot be seen is not over for that.
+  return [
+    ...after.filter(problem => isUntold(problem) && !said.has(problem.text)).map(({ text }) => text),
+    ...before.filter(problem => isUntold(problem) && isSeen && !still.has(problem.subject)).map(({ text }) => `over: ${text}`)
+  ].map(printableLine)
+}
+
+function partsBetween(before: ClusterStatus, after: ClusterStatus): string[] {
   const [states, there] = [
     new Map(before.machines.map(({ name, state }) => [name, state])),
     new Set(after.machines.map(({ name }) => name))
@@ -56,7 +74,13 @@ function leadersBetween(before: ClusterStatus, after: ClusterStatus): string[] {
 }
 
 function cutsBetween(before: ClusterStatus, after: ClusterStatus): string[] {
-  const [was, is] = [before, after].map(({ machines, cuts }) => cutOff(machines, cuts)) as [string[], string[]]
+  const [was, is] = [before, after].map(({ machines, cuts }) =>
+    linksInWords(
+      machines.map(({ name }) => name),
+      cuts,
+      'cut off from'
+    )
+  ) as [string[], string[]]
   const healed = was.filter(line => !is.includes(line))
   return [
     ...is.filter(line => !was.includes(line)),

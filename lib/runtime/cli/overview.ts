@@ -1,19 +1,21 @@
 // Overview: what `kabuki status` shows first: who leads, what is wrong, what runs where. `--all` shows the rest.
 
+import { printableLine } from '../std/index.js'
 import { formatDuration } from './duration.js'
-import { listed } from './lines.js'
-import type { ActorLine, ClusterStatus, MachineStatus } from './status.js'
+import { fitted, folded, listed } from './lines.js'
+import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from './status.js'
 
 const labelWidth = 13
 const machinesMax = 12 // Of more, those that are alike share a line.
 const wrongMax = 20 // `--all` shows more.
+const detailLengthMax = 180
+const indent = '  '
 const mib = 1 << 20
 const movedShownMax = 6 // `--all` shows more.
 
-export function renderOverview(status: ClusterStatus, width = 80): string {
+export function renderOverview(status: JudgedStatus, width = 80): string {
   const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
-  const all = wrongOf(status)
-  const wrong = all.length <= wrongMax ? all : [...all.slice(0, wrongMax), `and ${all.length - wrongMax} more: \`kabuki status --all\``]
+  const wrong = wrongLines(status.problems, width - labelWidth)
   const lines: [label: string, words: readonly string[]][] = [
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
     ['api', [api]],
@@ -41,45 +43,18 @@ const nameIn = (address: string): string => address.slice(address.indexOf('/') +
 
 // What is wrong --------------------------------------------------------------------------------------
 
-function wrongOf({ machines, actors, leaders, cuts }: ClusterStatus): string[] {
-  const whole = new Map(machines.filter(({ state }) => state !== 'up').map(({ name, state }) => [name, state]))
-  const led = ['store', 'controller-manager', 'scheduler'].filter(name => actors.some(({ actor }) => actor === name))
-  return [
-    ...[...whole].map(([name, state]) => `${name} is ${state}`),
-    ...actors.filter(({ address }) => !whole.has(machineIn(address))).flatMap(wrongWith),
-    ...led.filter(name => leaders[name] === undefined).map(name => `no ${name} leads`),
-    ...cutOff(machines, cuts)
-  ]
-}
-
-const states: Readonly<Record<ActorLine['state'], string>> = {
-  running: 'is not ready',
-  paused: 'is paused',
-  down: 'is down',
-  held: 'is held down',
-  'given up': 'ended too often and was given up'
-}
-
-function wrongWith({ address, state, ready, onDemand, alarms = '', problem = '' }: ActorLine): string[] {
-  const said = [
-    ...(alarms === '' ? [] : [`${address} has raised the alarm ${alarms}`]),
-    ...(problem === '' ? [] : [`${address}: ${problem}`])
-  ]
-  if (said.length > 0 || (state === 'running' && ready !== false)) return said
-  if (state === 'down' && onDemand === true) return []
-  const hint = state === 'running' || state === 'down' ? '' : `: \`kabuki chaos resume ${address}\``
-  return [`${address} ${states[state]}${hint}`]
-}
-
-/** `from>to`, in both directions mostly. */
-export function cutOff(machines: readonly MachineStatus[], cuts: readonly string[]): string[] {
-  const pairs = new Set(cuts.map(cut => cut.split('>').sort().join(' and ')))
-  const byMachine = new Map<string, string[]>()
-  for (const pair of pairs) for (const name of pair.split(' and ')) byMachine.set(name, [...(byMachine.get(name) ?? []), pair])
-  const of = (name: string): readonly string[] => byMachine.get(name) ?? []
-  const alone = machines.map(({ name }) => name).filter(name => machines.length > 2 && of(name).length >= machines.length - 1)
-  for (const name of alone) for (const pair of of(name)) pairs.delete(pair)
-  return [...alone.map(name => `${name} is cut off from all others`), ...[...pairs].map(pair => `${pair} are cut off from each other`)]
+/** Each problem begins a line, and goes on further in. */
+function wrongLines(problems: readonly Problem[], width: number): string[] {
+  const linesOf = (text: string): string[] =>
+    folded(printableLine(text), width - indent.length)
+      .split('\n')
+      .map(line => (line.startsWith('`') ? line : fitted(line, width - indent.length)))
+  const lines = problems.slice(0, wrongMax).flatMap(({ text, detail, resume }) => {
+    const [first = '', ...rest] = linesOf(resume === undefined ? text : `${text}: \`kabuki chaos resume ${resume}\``)
+    const why = detail === undefined ? [] : linesOf(fitted(printableLine(detail), detailLengthMax))
+    return [first, ...[...rest, ...why].map(line => indent + line)]
+  })
+  return problems.length <= wrongMax ? lines : [...lines, `and ${problems.length - wrongMax} more: \`kabuki status --all\``]
 }
 
 // What runs where ------------------------------------------------------------------------------------

@@ -1,5 +1,6 @@
 // Status: what `kabuki status` shows, as data and as text.
 
+import { printableLine } from '../std/index.js'
 import { formatDuration } from './duration.js'
 import { table } from './table.js'
 
@@ -20,6 +21,24 @@ export interface ClusterStatus {
   readonly actors: readonly ActorLine[]
   readonly leaders: Readonly<Record<string, string>> // Elected component -> the address of its leader.
   readonly cuts: readonly string[] // `from>to`
+  readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
+}
+
+/** What the command prints: the cluster's own status, and the judgement of lib/kubernetes/health. */
+export interface JudgedStatus extends ClusterStatus {
+  readonly problems: readonly Problem[]
+}
+
+export interface Problem {
+  /** A machine, an actor, a component, an object as `deployments/default/web`; or `quorum`, `network`, `api`. */
+  readonly subject: string
+  /** `bad`: it does not pass by itself. `waiting`: it may. */
+  readonly level: 'bad' | 'waiting'
+  readonly text: string
+  /** Why, mostly in the words of Kubernetes. */
+  readonly detail?: string
+  /** What `kabuki chaos resume` has to be given to end it. */
+  readonly resume?: string
 }
 
 export interface MachineStatus {
@@ -54,7 +73,7 @@ export interface ActorLine {
 const ownColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
 const mib = 1 << 20
 
-export function renderStatus(status: ClusterStatus): string {
+export function renderStatus(status: JudgedStatus): string {
   const { machines, threads, actors, leaders, cuts } = status
   const sections = [
     [
@@ -98,11 +117,13 @@ export function renderStatus(status: ClusterStatus): string {
     )
   ]
   if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
+  const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
+  if (wrong.length > 0) sections.push(`WRONG\n${wrong.join('\n')}`)
   return sections.join('\n\n')
 }
 
 const factsOf = (actor: ActorLine): string =>
   Object.entries(actor)
     .filter(([name, value]) => !ownColumns.has(name) && value !== '')
-    .map(([name, value]) => `${name}=${value}`)
+    .map(([name, value]) => printableLine(`${name}=${value}`))
     .join(' ')

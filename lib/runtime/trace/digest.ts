@@ -6,6 +6,8 @@ import { eventText } from './event-text.js'
 import { raftText } from './raft-text.js'
 
 export const digestLengthMax = 160
+/** Ends a request that is only about owners, finalizers and deletions, as the garbage collector's are. */
+export const tiedMark = ' (ties only)'
 const textLengthMax = 60
 const keyLengthMax = 140
 const partsMax = 8
@@ -23,8 +25,9 @@ export function digest(body: unknown): string {
 }
 
 /** Over HTTP it says also who asks, and the number of the request. */
-function requestText({ method, path, id, headers }: Request): string {
+function requestText({ method, path, id, headers, heads }: Request): string {
   const own = `${method} ${path}`
+  if (heads === 'tied') return clipped(own, digestLengthMax - tiedMark.length) + tiedMark
   if (typeof id !== 'number' || !isFields(headers)) return clipped(own, digestLengthMax)
   const [agent = ''] = /^[^/\s]+/.exec(String(headers['user-agent'] ?? '')) ?? []
   const by = ` by ${clipped(agent === '' ? 'somebody' : agent, textLengthMax)} (${id})`
@@ -38,6 +41,7 @@ interface Request {
   readonly path: string
   readonly id?: unknown
   readonly headers?: unknown
+  readonly heads?: unknown
 }
 
 const isRequest = (body: unknown): body is Request => isFields(body) && typeof body.method === 'string' && typeof body.path === 'string'

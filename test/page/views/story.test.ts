@@ -3,7 +3,7 @@
 import t from 'tap'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
 import { Playground } from '../../../lib/page/playground/index.js'
-import { Story } from '../../../lib/page/views/index.js'
+import { problemsAt, Story } from '../../../lib/page/views/index.js'
 import { cast, web } from '../playground/cast.js'
 
 const second = 1_000_000
@@ -285,4 +285,27 @@ t.test('a cluster that plays: an election, a deployment, a node that is lost', a
     from = Math.max(from, at)
   }
   t.ok(texts.length < 40, 'and not much more')
+})
+
+t.test('nobody says that everything is as asked for while something is not', async t => {
+  const chronicle = new Chronicle()
+  const story = new Story(chronicle)
+  const record = told => {
+    chronicle.add([told])
+    story.add([told])
+  }
+  const script = [
+    { atUs: 2 * second, deed: { deed: 'apply', text: web.replace('containers:', 'nodeSelector: {some: where}\n      containers:') } },
+    { atUs: 3 * second, deed: { deed: 'kill', target: 'control-0/store' } },
+    { atUs: 6 * second, deed: { deed: 'remove', key: 'deployments/default/web' } }
+  ]
+  const playground = new Playground({ cast, seed: 7, script, record })
+  const saidUs = () => story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
+  playground.run(5.9 * second)
+  t.match(problemsAt(chronicle, 5.9 * second)[0].text, /^Deployment default\/web: Pod web-\S+ has no node$/)
+  t.strictSame(saidUs(), [])
+  playground.run(12 * second)
+  const [atUs] = saidUs()
+  t.ok(atUs > 6 * second)
+  t.strictSame(problemsAt(chronicle, atUs), [])
 })

@@ -141,3 +141,17 @@ t.test('which of several watches was closed', t => {
   t.same(shown([met, change, between(20, 'items', api, 'c0/x', { stream: 9 })], second), ['c0/x pods 0'], 'nobody kept what it was told')
   t.end()
 })
+
+t.test('who asked for fewer changes is not behind for the others', t => {
+  const tied = digest({ method: 'GET', path: '/api/v1/pods?watch=true&resourceVersion=5', heads: 'tied' })
+  const done = object('Pod', 'a', { spec: { nodeName: 'w1' }, status: { phase: 'Succeeded' } })
+  const records: readonly TraceRecord[] = [
+    message(10, 'c0/collector', api, 'open', tied, { type: 'watch' }),
+    opens(10, 'c0/scheduler', '/api/v1/pods?watch=true&fieldSelector=status.phase!%3DSucceeded&resourceVersion=5'),
+    stored(20, 6, done),
+    removed(30, 7, done)
+  ]
+  t.strictSame(shown(records, 20), ['c0/collector pods ties only 0', 'c0/scheduler pods status.phase!=Succeeded 0'])
+  t.equal(shown(records, 30)[0], 'c0/collector pods ties only 1', 'a deletion it has to hear of')
+  t.end()
+})

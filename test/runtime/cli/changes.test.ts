@@ -7,11 +7,24 @@ const none = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0, state: 'running' }
 const actor = (address, facts = {}) => ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, ...none, ...facts })
 const container = address => actor(address, { actor: 'container' })
 const machines = (...states) => ['a', 'b', 'c'].map((name, at) => ({ name, state: states[at] ?? 'up', threads: 1 }))
-const well = { machines: machines(), actors: [actor('a/store', { term: 1 }), actor('b/store')], leaders: { store: 'a/store' }, cuts: [] }
+const well = {
+  machines: machines(),
+  actors: [actor('a/store', { term: 1 }), actor('b/store')],
+  leaders: { store: 'a/store' },
+  cuts: [],
+  problems: []
+}
 const cut = ['a>b', 'b>a']
 const alone = [...cut, 'b>c', 'c>b']
 
+const pressed = { subject: 'nodes/b', text: 'Node b: DiskPressure' }
+const blind = { subject: 'api', text: 'nodes and workloads cannot be judged' }
+
 const cases = [
+  [{}, { problems: [pressed] }, ['Node b: DiskPressure']],
+  [{ problems: [pressed] }, {}, ['over: Node b: DiskPressure']],
+  [{ problems: [pressed] }, { problems: [blind] }, [blind.text]],
+  [{}, { machines: machines('up', 'down'), problems: [{ subject: 'b', text: 'b is down' }] }, ['b is down']],
   [{}, {}, []],
   [{}, { machines: machines('down') }, ['a is down']],
   [{ machines: machines('down') }, {}, ['a runs again']],

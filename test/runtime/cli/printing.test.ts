@@ -1,10 +1,10 @@
 import t from 'tap'
 import {
   type ActorLine,
-  type ClusterStatus,
   fitted,
   folded,
   formatDuration,
+  type JudgedStatus,
   kabukiCommand,
   listed,
   located,
@@ -61,7 +61,7 @@ const actor = (address: string, state: ActorLine['state'] = 'running', facts: ob
   ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, state, ...none, ...facts }) as ActorLine
 const machine = (name: string, state: 'up' | 'down' | 'paused' = 'up') => ({ name, state, threads: 1 })
 
-const well: ClusterStatus = {
+const well: JudgedStatus = {
   id: 'x',
   pid: 7,
   dataDir: '/d',
@@ -84,7 +84,8 @@ const well: ClusterStatus = {
     actor('worker-2/kubelet', 'running', { ready: true, runtime: 'simulated', pods: 2, restarts: 2 })
   ],
   leaders: { store: 'control-0/store' },
-  cuts: []
+  cuts: [],
+  problems: []
 }
 
 t.test('the overview: who leads, what is wrong, what runs where', async t => {
@@ -102,23 +103,21 @@ control-0   up       store, apiserver
 worker-1    up       kubelet, 1 container
 worker-2    up       kubelet (restarted 2 times), 2 pods`
   )
-  const wrongs: [what: Partial<ClusterStatus>, says: string[]][] = [
-    [{ leaders: {} }, ['no store leads']],
-    [{ machines: [machine('control-0', 'paused'), machine('worker-1')], actors: [] }, ['control-0 is paused']],
-    [
-      { actors: [...well.actors, actor('worker-1/kube-proxy', 'held')] },
-      ['worker-1/kube-proxy is held down: `kabuki chaos resume worker-1/kube-proxy`']
-    ],
-    [{ actors: [...well.actors, actor('control-1/apiserver', 'running', { ready: false })] }, ['control-1/apiserver is not ready']],
-    [{ actors: [actor('control-0/store', 'running', { alarms: 'NOSPACE' })] }, ['control-0/store has raised the alarm NOSPACE']],
-    [{ cuts: ['worker-1>worker-2', 'worker-2>worker-1'] }, ['worker-1 and worker-2 are cut off from each other']],
-    [{ cuts: ['worker-1>worker-2', 'worker-2>worker-1', 'worker-1>control-0'] }, ['worker-1 is cut off from all others']]
-  ]
-  for (const [what, says] of wrongs) {
-    const text = renderOverview({ ...well, ...what })
-    const from = text.indexOf('wrong')
-    t.equal(text.slice(from, text.indexOf('\n\n')), `wrong        ${says.join(`\n${' '.repeat(13)}`)}`)
-  }
+  const problems = [
+    { subject: '', level: 'bad', text: 'worker-1/kube-proxy is held down', resume: 'worker-1/kube-proxy' },
+    { subject: '', level: 'bad', text: 'Pod default/web: \x1b[2J', detail: `one\nwrong  nothing ${'word '.repeat(12)}${'x'.repeat(200)}` }
+  ] as const
+  const wrong = renderOverview({ ...well, problems })
+  t.equal(
+    wrong.slice(wrong.indexOf('wrong'), wrong.indexOf('\n\n')),
+    `wrong        worker-1/kube-proxy is held down:
+               \`kabuki chaos resume worker-1/kube-proxy\`
+             Pod default/web: \\u001b[2J
+               one wrong nothing word word word word word word word word word
+               word word word
+               ${'x'.repeat(64)}…`,
+    'within 80 columns, and as text'
+  )
   const fabric = actor('root/fabric', 'running', { moved: 'TCP 127.9.0.5:8080 at 127.9.0.5:58080, TCP 127.9.0.5:80 at 127.9.0.5:50080' })
   t.match(
     renderOverview({ ...well, actors: [fabric] }),
@@ -129,6 +128,6 @@ worker-2    up       kubelet (restarted 2 times), 2 pods`
   t.match(text, /^worker-1 to worker-100 +up +kubelet$/m, 'those that are alike share a line')
   const simulated = many.map(({ name }, at) => actor(`${name}/kubelet`, 'running', { runtime: 'simulated', pods: at % 3 }))
   t.match(renderOverview({ ...well, machines: many, actors: simulated }), /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m)
-  const down = renderOverview({ ...well, machines: many.map(one => ({ ...one, state: 'down' as const })) })
+  const down = renderOverview({ ...well, problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` })) })
   t.match(down, 'worker-20 is down\n             and 80 more: `kabuki status --all`\n', 'what is wrong fits on a screen')
 })

@@ -105,6 +105,7 @@ export class Audience {
 
 /** Who watches what, for people who look at the cluster. */
 export interface AskedWatch {
+  readonly isTied?: boolean
   /** Its address; over HTTP that of the port. */
   readonly from: string
   /** As messages are told: `GET /api/v1/pods?watch=true`; over HTTP with ` by kubectl (7)`. */

@@ -6,6 +6,7 @@ import { countsOf, type Grouping, moment, Objects, type Row, rowsOf } from '../.
 import { useCalm } from '../calm.js'
 import { LongList } from '../long-list.js'
 import type { Play } from '../play.js'
+import { useProblems } from '../problems.js'
 import { ObjectDetails } from './objects-details.js'
 import type { View } from './view.js'
 
@@ -38,6 +39,7 @@ export const useObjects = (play: Play) => {
 
 function ObjectsView({ play }: { readonly play: Play }) {
   const known = useObjects(play)
+  const problems = useProblems(play)
   const grouping = useSignal<Grouping>('workloads')
   const search = useSignal('')
   const folds = useSignal<ReadonlyMap<string, boolean>>(new Map())
@@ -67,7 +69,7 @@ function ObjectsView({ play }: { readonly play: Play }) {
             value={search.value}
             onInput={event => (search.value = event.currentTarget.value)}
           />
-          <output>{search.value.trim() === '' ? sentenceOf(objects) : `${rows.length} found`}</output>
+          <output>{search.value.trim() === '' ? sentenceOf(objects, problems.value.length === 0) : `${rows.length} found`}</output>
         </div>
         <Tree
           play={play}
@@ -91,7 +93,7 @@ function emptyText({ source }: Play, us: number, isSearch: boolean): string {
   return source.perform === undefined ? when : `${when} Apply a Deployment, and see here what becomes of it.`
 }
 
-function sentenceOf(objects: Objects): string {
+function sentenceOf(objects: Objects, isWell: boolean): string {
   if (objects.isEmpty) return 'There are no objects yet.'
   const counts = Object.entries(countsOf(objects))
   const parts = counts.flatMap(([name, { total, bad, waiting }]) => {
@@ -100,7 +102,8 @@ function sentenceOf(objects: Objects): string {
   })
   const told = parts.filter(part => part !== '').join(', ')
   if (told !== '') return `${told}.`
-  return counts.every(([, { total }]) => total === 0) ? 'Nothing runs yet.' : 'Everything is as asked for.'
+  if (counts.every(([, { total }]) => total === 0)) return 'Nothing runs yet.'
+  return isWell ? 'Everything is as asked for.' : 'No workload or node reports a problem.'
 }
 
 interface TreeProps {

@@ -1,7 +1,7 @@
 // Watches: for each kind of object who watches it, those that have not heard of everything first.
 
 import { useSignal } from '@preact/signals'
-import { counted, duration, isUnserved, moment, type Watched, type Watcher, watchesAt } from '../../views/index.js'
+import { counted, duration, isStuck, isUnserved, moment, type Watched, type Watcher, watchesAt } from '../../views/index.js'
 import { useCalm } from '../calm.js'
 import type { Play } from '../play.js'
 import type { View } from './view.js'
@@ -38,7 +38,7 @@ function WatchesView({ play }: { readonly play: Play }) {
             'all have heard of everything.'
           )
         ) : (
-          <b class="bad">{behind} not up to date.</b>
+          <b class={watchers.some(one => isStuck(one, us)) ? 'bad' : ''}>{behind} not up to date.</b>
         )}{' '}
         <span class="soft">
           The store is at revision <span class="number">{revision}</span>
@@ -107,7 +107,7 @@ function Chip({ play, watcher, us }: { readonly play: Play; readonly watcher: Wa
     <li>
       <button
         type="button"
-        class={behind > 0 ? 'behind' : ''}
+        class={isStuck(watcher, us) ? 'behind' : ''}
         title={`${actor} is told by ${from}${revision === 0 ? '' : `, last of revision ${revision}`}`}
         onClick={() => play.select('actor', isOutside ? from : actor)}
       >

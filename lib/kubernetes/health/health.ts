@@ -1,7 +1,7 @@
 // Health: whether an object is as it was asked for, in words. What a condition says goes before what could be guessed.
 
-import { findCondition, isBeingDeleted } from '../../kubernetes/object/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
+import { findCondition, isBeingDeleted } from '../object/index.js'
 
 /** `bad`: it does not get there by itself. `waiting`: it is on its way. `over`: there is nothing more to come of it. */
 export type Level = 'bad' | 'waiting' | 'good' | 'over'
@@ -27,10 +27,19 @@ const known = new WeakMap<TracedObject, Health>() // What was told once is never
 export function healthOf(object: TracedObject): Health {
   let found = known.get(object)
   if (found === undefined) {
-    found = isBeingDeleted(object) ? ending(object) : (byKind[object.kind] ?? anything)(object)
+    found = isBeingDeleted(object) ? ending(object) : ofKind(object)
     known.set(object, found)
   }
   return found
+}
+
+const followers = new Set(['Deployment', 'ReplicaSet', 'ReplicationController', 'StatefulSet', 'DaemonSet'])
+
+function ofKind(object: TracedObject): Health {
+  const { kind, metadata, status } = object
+  const found = ((Object.hasOwn(byKind, kind) && byKind[kind]) || anything)(object)
+  const isUnseen = followers.has(kind) && Number(status?.observedGeneration ?? 0) < Number(metadata.generation ?? 0)
+  return isUnseen && found.level !== 'bad' ? health('waiting', 'not seen by its controller yet') : found
 }
 
 function ending({ metadata }: TracedObject): Health {
@@ -125,12 +134,11 @@ function replicasHealth(object: TracedObject, ready: number | undefined): Health
 }
 
 function deploymentHealth(object: TracedObject): Health {
-  const { metadata, spec, status } = object
+  const { spec, status } = object
   const progressing = condition(object, 'Progressing')
   if (progressing?.status === 'False') return health('bad', 'does not progress', said(progressing))
   const plain = replicasHealth(object, status?.readyReplicas)
   if (plain.level === 'bad') return plain
-  if (Number(status?.observedGeneration ?? 0) < Number(metadata.generation ?? 0)) return health('waiting', 'not seen by its controller yet')
   const asked = spec?.replicas ?? 1
   const updated = status?.updatedReplicas ?? 0
   const isRolling = updated < asked || (status?.replicas ?? 0) > updated
@@ -153,8 +161,8 @@ function nodeHealth(node: TracedObject): Health {
   const ready = condition(node, 'Ready')
   if (ready === undefined) return health('waiting', 'has not reported yet')
   if (ready.status !== 'True') return health('bad', ready.status === 'Unknown' ? 'is not heard of' : 'is not ready', said(ready))
-  const pressure = conditionsOf(node).find(({ type, status }) => type !== 'Ready' && status === 'True')
-  if (pressure !== undefined) return health('bad', pressure.type, said(pressure))
+  const pressures = conditionsOf(node).filter(({ type, status }) => status === 'True' && /Pressure$|^NetworkUnavailable$/.test(type))
+  if (pressures.length > 0) return health('bad', pressures.map(({ type }) => type).join(', '), pressures.map(said).join('; '))
   return node.spec?.unschedulable === true ? health('waiting', 'ready, takes no new pods') : health('good', 'ready')
 }
 

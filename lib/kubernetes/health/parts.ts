@@ -1,0 +1,76 @@
+// Parts: what is wrong with the actors of a cluster, as they are and by what they show of themselves.
+
+import { type Facts, machineOf } from '../../runtime/actor/index.js'
+import type { ActorLine, Problem } from '../../runtime/cli/index.js'
+
+export interface Part {
+  readonly address: string
+  readonly actor: string
+  readonly state: ActorLine['state']
+  /** Beside its own: `onDemand`, it is not started before somebody needs it; `removed`, it is no member of the store any more. */
+  readonly facts: Facts
+}
+
+/** They come and go, and stand still with who starts them. */
+const starters: Readonly<Record<string, string>> = { controller: 'controller-manager', container: 'containers' }
+const isUp = ({ state }: Part): boolean => state === 'running' || state === 'paused'
+
+/** Without those that nobody misses. */
+export const expected = (parts: readonly Part[]): Part[] =>
+  parts.filter(
+    ({ actor, state, facts }) =>
+      facts.removed !== true && facts.role !== 'removed' && (state !== 'down' || (facts.onDemand !== true && starters[actor] === undefined))
+  )
+
+/** A machine of which nothing runs is one problem. */
+export function partProblems(parts: readonly Part[]): Problem[] {
+  const machines = new Map<string, Part[]>()
+  for (const part of parts) {
+    const name = machineOf(part.address)
+    const others = machines.get(name)
+    if (others === undefined) machines.set(name, [part])
+    else others.push(part)
+  }
+  return [...machines].flatMap(([name, own]): Problem[] => {
+    if (name === 'root' || own.some(({ state }) => state === 'running')) return own.flatMap(part => problemsWith(part, own))
+    const state = own.some(isUp) ? 'paused' : 'down'
+    const isResumed = own.some(part => part.state !== 'down')
+    return [{ subject: name, level: 'bad', text: `${name} is ${state}`, ...(isResumed && { resume: name }) }]
+  })
+}
+
+const states = { paused: 'is paused', down: 'is down', held: 'is held down', 'given up': 'ended too often and was given up' } as const
+
+function problemsWith({ address, actor, state, facts }: Part, neighbours: readonly Part[]): Problem[] {
+  const { alarms = '', problem = '', down = '', ready } = facts
+  const starter = starters[actor]
+  if (state === 'paused' && neighbours.some(other => other.actor === starter && other.state === 'paused')) return []
+  const of = (level: Problem['level'], text: string, subject = address): Problem => ({ subject, level, text: `${subject}${text}` })
+  if (state !== 'running') return [{ ...of('bad', ` ${states[state]}`), ...(state !== 'down' && { resume: address }) }]
+  const missed = String(down)
+    .split(' ')
+    .filter(child => child !== '' && !neighbours.some(other => other.address === child))
+  return [
+    ...(alarms === '' ? [] : [of('bad', ` has raised the alarm ${alarms}`)]),
+    ...(problem === '' ? [] : [of('bad', `: ${problem}`)]),
+    ...(problem === '' && ready === false ? [of('waiting', ' is not ready')] : []),
+    ...missed.map(child => ({ ...of('bad', ' is down', child), resume: child }))
+  ]
+}
+
+export function leaderless(parts: readonly Part[], component: string): Problem[] {
+  const all = parts.filter(({ actor }) => actor === component)
+  const isLed = all.some(({ state, facts }) => state === 'running' && (facts.role === 'leader' || facts.leader === true))
+  return all.length === 0 || isLed ? [] : [{ subject: component, level: 'waiting', text: `no ${component} leads` }]
+}
+
+/** Why no member of the store can be followed by a majority; undefined: one can, or there is no store. `cuts`: `from>to`. */
+export function quorumLoss(parts: readonly Part[], cuts: readonly string[]): string | undefined {
+  const voters = parts.filter(({ actor, facts }) => actor === 'store' && facts.role !== 'learner')
+  const able = voters.filter(({ state, facts }) => state === 'running' && facts.role !== 'rejoining').map(one => machineOf(one.address))
+  const needed = (voters.length >> 1) + 1
+  const reached = (one: string): string[] => able.filter(other => !cuts.includes(`${one}>${other}`) && !cuts.includes(`${other}>${one}`))
+  if (voters.length === 0 || able.some(one => reached(one).length >= needed)) return undefined
+  if (able.length >= needed) return `no ${needed} of its ${voters.length} members reach each other`
+  return voters.length === 1 ? 'its only member cannot vote' : `${able.length} of its ${voters.length} members can vote`
+}
