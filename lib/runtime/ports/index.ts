@@ -86,7 +86,14 @@ export {
   heardBytesMax,
   type WantedStreams
 } from './http-streams.js'
-export { type LocalGrpcCall, type LocalGrpcProtocol, localAnswerBytesMax, localGrpcPort, localMessagesMax } from './local-grpc.js'
+export {
+  type LocalGrpcCall,
+  type LocalGrpcProtocol,
+  type LocalSocket,
+  localAnswerBytesMax,
+  localGrpcPort,
+  localMessagesMax
+} from './local-grpc.js'
 export { type Manifest, type ManifestsProtocol, manifestBytesMax, manifestsMax, manifestsPort } from './manifests.js'
 export {
   type ModuleMount,

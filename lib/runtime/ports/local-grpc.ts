@@ -12,8 +12,14 @@ export interface LocalGrpcProtocol {
   call(call: LocalGrpcCall): Uint8Array
   /** One request, and what the program says from then on, until one of both ends it. Its end is told as `call` tells a refusal. */
   follow(call: Omit<LocalGrpcCall, 'timeoutMs'>): Stream<Uint8Array>
-  /** Paths of the sockets in that directory, the oldest first. Refused with `not found`. */
-  sockets(of: { readonly directory: string }): readonly string[]
+  /** The sockets in that directory and below it, the oldest first, but for names that begin with a dot. Refused with `not found`. */
+  sockets(of: { readonly directory: string }): readonly LocalSocket[]
+}
+
+export interface LocalSocket {
+  readonly path: string
+  /** Differs for each socket that is made at that path. */
+  readonly file: string
 }
 
 export interface LocalGrpcCall {

@@ -1,7 +1,7 @@
 // Drivers of devices and volumes: programs that register with the kubelet, prepare what pods claim, fail, go and come back.
 
 import t from 'tap'
-import type { PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
+import type { CSINode, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
 import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/drivers/cdi.js'
 import { DevicePool } from '../../../lib/kubernetes/kubelet/drivers/device-pool.js'
 import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/drivers/messages.js'
@@ -19,6 +19,7 @@ const card: Manifest = { file: 'a', text: JSON.stringify({ kind: 'example.com/fp
 /** A driver, and the files that it writes. */
 class Driver {
   sockets: readonly string[] = [socket]
+  life = 1 // Each makes its socket anew.
   type = 'DRAPlugin'
   service = 'v1.DRAPlugin'
   error = ''
@@ -45,13 +46,15 @@ class Driver {
   }
 }
 
+const filesOf = ({ sockets, life }: Pick<Driver, 'sockets' | 'life'>) => sockets.map(path => ({ path, file: String(life) }))
+
 function clusterWith(own: Driver): Cluster {
   const local: Actor<LocalGrpcProtocol> = {
     name: 'local-grpc',
     init: () => undefined,
     on: {
-      sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? own.sockets : refuse('not found', directory)),
-      call: (_ctx, _state, { method, message }) => own.answer(method, message)
+      sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? filesOf(own) : refuse('not found', directory)),
+      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : own.answer(method, message))
     }
   }
   const files: Actor<ManifestsProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => own.files } }
@@ -130,6 +133,21 @@ t.test('who drives no devices is told so, once', async t => {
   t.same(own.calls, ['GetInfo', `NotifyRegistrationStatus ${why}`])
 })
 
+t.test('a driver that restarts between two looks is registered again, and one that does not answer holds nobody up', async t => {
+  const own = new Driver()
+  own.service = 'v0.Wrong'
+  own.sockets = ['/root/plugins_registry/stale.sock', socket]
+  const cluster = clusterWith(own)
+  cluster.pass(3_000)
+  t.match(own.calls.splice(0).join(), /^GetInfo,NotifyRegistrationStatus plugin .* offers v0.Wrong[^,]*$/)
+  own.service = 'v1.DRAPlugin'
+  for (const life of [2, 3]) {
+    own.life = life
+    cluster.pass(3_000)
+    t.strictSame(own.calls.splice(0), ['GetInfo', 'NotifyRegistrationStatus'])
+  }
+})
+
 t.test('variables of devices', async t => {
   const files = [
     {
@@ -152,6 +170,7 @@ t.test('variables of devices', async t => {
 /** A driver of volumes, its files, and the directory that it shares with the kubelet. */
 class VolumeDriver {
   sockets: readonly string[] = ['/root/plugins_registry/csi.sock']
+  life = 1
   error = ''
   readonly calls: string[] = []
   readonly files = new Map<string, string>()
@@ -177,7 +196,7 @@ class VolumeDriver {
     const local: Actor<LocalGrpcProtocol> = {
       name: 'local-grpc',
       init: () => undefined,
-      on: { sockets: () => this.sockets, call: (_ctx, _state, { method, message }) => this.answer(method, message) }
+      on: { sockets: () => filesOf(this), call: (_ctx, _state, { method, message }) => this.answer(method, message) }
     }
     const folders: Actor<FoldersProtocol> = {
       name: 'folders',
@@ -267,6 +286,16 @@ t.test('volumes of a driver: staged once for a node, given back by the next life
 })
 
 const gifts = { envs: [], mounts: [], cdiDevices: [] }
+
+t.test('a driver of volumes that restarts at once stays in the CSINode', async t => {
+  const driver = new VolumeDriver()
+  const cluster = driver.cluster()
+  const names = () => cluster.get<CSINode>('/apis/storage.k8s.io/v1/csinodes/worker-1')?.spec.drivers?.map(({ name }) => name)
+  cluster.until('it is registered', () => names()?.length === 1)
+  driver.life++
+  cluster.pass(5_000)
+  t.strictSame(names(), ['d.io'])
+})
 
 t.test('which devices of a plugin a container gets', async t => {
   const pool = new DevicePool()

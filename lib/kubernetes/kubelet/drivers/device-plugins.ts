@@ -53,6 +53,7 @@ export class DevicePlugins implements PluginHandler {
   readonly #options: DevicePluginsOptions
   readonly #calls: PluginCalls
   readonly #plugins = new Map<string, Connected>() // By resource.
+  readonly #forgetting = new Map<string, Running>() // By resource whose plugin went, since it last did.
   #pool = new DevicePool()
   #isBusy = false
 
@@ -74,7 +75,7 @@ export class DevicePlugins implements PluginHandler {
     if (text.ok && text.value !== null) this.#pool = new DevicePool(JSON.parse(text.value))
     const directory = `${root}/device-plugins`
     const old = yield* ask(local, portTimeoutMs, 'sockets', { directory })
-    for (const path of old.ok ? old.value : []) yield* ask(folders, portTimeoutMs, 'remove', { path })
+    for (const { path } of old.ok ? old.value : []) yield* ask(folders, portTimeoutMs, 'remove', { path })
     const methods = { [registerPath]: { requestStream: false } }
     const listened = yield* ask(server, portTimeoutMs, 'listen', {
       address: `${directory}/kubelet.sock`,
@@ -110,7 +111,7 @@ export class DevicePlugins implements PluginHandler {
     return ''
   }
 
-  gone({ name }: Plugin): void {
+  gone({ name }: Plugin): undefined {
     this.#plugins.get(name)?.run.cancel()
     this.#lost(name)
   }
@@ -151,7 +152,8 @@ export class DevicePlugins implements PluginHandler {
       yield* sleep('real', forgetMs)
       if (!this.#plugins.has(resource)) this.#set(resource, new Map())
     }
-    ctx.run(forget.call(this))
+    this.#forgetting.get(resource)?.cancel()
+    this.#forgetting.set(resource, ctx.run(forget.call(this)))
   }
 
   #set(resource: string, devices: ReadonlyMap<string, boolean>): void {

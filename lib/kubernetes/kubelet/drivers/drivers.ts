@@ -3,7 +3,7 @@
 //
 // Guarantee: a pod's containers start only when every driver of its claims has prepared them, and its claims are given back when it has ended.
 
-import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
+import { ask, type Flow, type Ref, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { LocalGrpcProtocol, ManifestsProtocol } from '../../../runtime/ports/index.js'
 import { type ApiClient, type ClientContext, resources } from '../../client/index.js'
 import { claimOf, isReservedFor } from '../../devices/index.js'
@@ -40,6 +40,7 @@ export class DeviceDrivers implements PluginHandler {
   readonly #options: DriversOptions
   readonly #calls: PluginCalls
   readonly #endpoints = new Map<string, { readonly socket: string; readonly service: string }>() // By driver: the latest that registered.
+  readonly #wipes = new Map<string, Running>() // By driver that has gone.
   readonly #prepared = new Map<string, Prepared>() // By the claim's uid.
 
   constructor(options: DriversOptions) {
@@ -51,19 +52,19 @@ export class DeviceDrivers implements PluginHandler {
     const service = driverServices.find(one => versions.includes(one))
     if (service === undefined) return `plugin ${name} offers ${versions.join(', ') || 'nothing'}: ${driverServices[0]} is needed`
     this.#endpoints.set(name, { socket: endpoint, service })
+    this.#wipes.get(name)?.cancel()
+    this.#wipes.delete(name)
     return ''
   }
 
-  gone({ name }: Plugin): void {
+  gone({ name }: Plugin): undefined {
     const { ctx, client, node } = this.#options
     this.#endpoints.delete(name)
-    const isBack = (): boolean => this.#endpoints.has(name)
     const wipe = function* (): Flow<void> {
       yield* sleep('real', wipeMs)
-      if (isBack()) return
       yield* client.deleteCollection(resources.resourceSlices, { fieldSelector: `spec.driver=${name},spec.nodeName=${node}` })
     }
-    ctx.run(wipe())
+    this.#wipes.set(name, ctx.run(wipe()))
   }
 
   /**

@@ -1,5 +1,8 @@
 // PluginRegistry: finds programs of the host that put a socket in a kubelet's `plugins_registry`, and gives them to whoever asks such programs
 // (upstream's pluginmanager).
+//
+// Guarantee: each socket file is registered once, also one that takes the place of another between two looks. A program that does not
+// answer holds up no other.
 
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { LocalGrpcProtocol } from '../../../runtime/ports/index.js'
@@ -17,7 +20,7 @@ export interface PluginHandler {
   readonly type: string // DRAPlugin, CSIPlugin
   /** Why it cannot be used; '': it can, from now on. */
   register(plugin: Plugin, versions: readonly string[]): Flow<string> | string
-  gone(plugin: Plugin): void
+  gone(plugin: Plugin): Flow<void> | undefined
 }
 
 interface Known {
@@ -27,6 +30,7 @@ interface Known {
 }
 
 const lookMs = 1_000
+const busyLookMs = 20
 const registrationTimeoutMs = 10_000
 const readTimeoutMs = 10_000
 
@@ -36,7 +40,9 @@ export class PluginRegistry {
   readonly #calls: PluginCalls
   readonly #handlers: readonly PluginHandler[]
   readonly #known = new Map<string, Known>() // By the socket of their registration.
-  readonly #refused = new Set<string>()
+  readonly #answered = new Map<string, string>() // The file that was registered or refused, by its path.
+  readonly #busySockets = new Set<string>()
+  readonly #busyNames = new Set<string>()
 
   constructor(ctx: ClientContext, local: Ref<LocalGrpcProtocol>, handlers: readonly PluginHandler[]) {
     this.#ctx = ctx
@@ -50,10 +56,32 @@ export class PluginRegistry {
     for (; ; yield* sleep('real', lookMs)) {
       const found = yield* ask(this.#local, readTimeoutMs, 'sockets', { directory })
       if (!found.ok) continue
-      const there = new Set(found.value)
-      for (const [socket, known] of [...this.#known]) if (!there.has(socket)) yield* this.#gone(socket, known)
-      for (const socket of this.#refused) if (!there.has(socket)) this.#refused.delete(socket)
-      for (const socket of there) if (!this.#known.has(socket) && !this.#refused.has(socket)) yield* this.#register(socket)
+      const files = new Map(found.value.map(({ path, file }) => [path, file]))
+      for (const socket of new Set([...this.#answered.keys(), ...files.keys()])) {
+        if (this.#busySockets.has(socket) || this.#answered.get(socket) === files.get(socket)) continue
+        this.#busySockets.add(socket)
+        this.#ctx.run(this.#changed(socket, files.get(socket)))
+      }
+    }
+  }
+
+  /** `file`: the one that is there now. */
+  *#changed(socket: string, file: string | undefined): Flow<void> {
+    const known = this.#known.get(socket)
+    if (known !== undefined) yield* this.#alone(known.plugin.name, this.#gone(socket, known))
+    this.#answered.delete(socket)
+    if (file !== undefined && (yield* this.#register(socket))) this.#answered.set(socket, file)
+    this.#busySockets.delete(socket)
+  }
+
+  /** Programs of one name come and go one after the other, so that the end of one does not undo the registration of the next. */
+  *#alone<T>(name: string, work: Flow<T>): Flow<T> {
+    while (this.#busyNames.has(name)) yield* sleep('real', busyLookMs)
+    this.#busyNames.add(name)
+    try {
+      return yield* work
+    } finally {
+      this.#busyNames.delete(name)
     }
   }
 
@@ -62,22 +90,29 @@ export class PluginRegistry {
     this.#known.delete(socket)
     this.#ctx.log('driver gone', { name: plugin.name, socket })
     const other = [...this.#known.values()].reverse().find(one => one.handler === handler && one.plugin.name === plugin.name)
-    if (other === undefined) handler.gone(plugin)
+    if (other === undefined) yield* handler.gone(plugin) ?? []
     else yield* registered(handler, other.plugin, other.versions)
   }
 
-  *#register(socket: string): Flow<void> {
+  /** False: it does not answer. It may not listen yet. */
+  *#register(socket: string): Flow<boolean> {
     const info = yield* this.#calls.ask<PluginInfo>(socket, driverMethods.info, {}, registrationTimeoutMs)
-    if (!info.ok) return // It may not listen yet.
-    const { type, name, endpoint, supportedVersions } = info.value
-    const handler = this.#handlers.find(one => one.type === type)
-    const plugin = { name, endpoint: endpoint || socket }
-    const unknown = `RegisterPlugin error -- no handler registered for plugin type: ${type} at socket ${socket}`
-    const fault = handler === undefined ? unknown : yield* registered(handler, plugin, supportedVersions)
-    if (fault === '' && handler !== undefined) this.#known.set(socket, { handler, plugin, versions: supportedVersions })
-    else this.#refused.add(socket)
+    if (!info.ok) return false
+    const { name } = info.value
+    const fault = yield* this.#alone(name, this.#accept(socket, info.value))
     this.#ctx.log(fault === '' ? 'driver registered' : 'driver refused', { name, socket, ...(fault !== '' && { why: fault }) })
     yield* this.#calls.ask(socket, driverMethods.notify, { pluginRegistered: fault === '', error: fault }, registrationTimeoutMs)
+    return true
+  }
+
+  /** Why it cannot be used; '': it can. */
+  *#accept(socket: string, { type, name, endpoint, supportedVersions: versions }: PluginInfo): Flow<string> {
+    const handler = this.#handlers.find(one => one.type === type)
+    if (handler === undefined) return `RegisterPlugin error -- no handler registered for plugin type: ${type} at socket ${socket}`
+    const plugin = { name, endpoint: endpoint || socket }
+    const fault = yield* registered(handler, plugin, versions)
+    if (fault === '') this.#known.set(socket, { handler, plugin, versions })
+    return fault
   }
 }
 

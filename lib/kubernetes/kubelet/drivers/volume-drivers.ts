@@ -97,9 +97,9 @@ export class VolumeDrivers implements PluginHandler {
     return fault
   }
 
-  gone({ name }: Plugin): void {
+  *gone({ name }: Plugin): Flow<void> {
     this.#endpoints.delete(name)
-    this.#options.ctx.run(this.#entry.uninstall(name))
+    yield* this.#entry.uninstall(name)
   }
 
   // Volumes ------------------------------------------------------------------------------------------------

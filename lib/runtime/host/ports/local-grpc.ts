@@ -1,11 +1,19 @@
-// local-grpc: the real implementation: HTTP/2 on a Unix socket, a connection for each program, made when it is first needed and again when it broke.
+// local-grpc: the real implementation: HTTP/2 on a Unix socket, a connection for each program, made when it is first needed and again when it broke,
+// or when another program has made its socket in that place.
 
-import { readdirSync, statSync } from 'node:fs'
+import { type BigIntStats, readdirSync, statSync } from 'node:fs'
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants, type IncomingHttpHeaders } from 'node:http2'
 import { connect as dial } from 'node:net'
 import { join } from 'node:path'
 import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../actor/index.js'
-import { frameHeaderBytes, type LocalGrpcCall, type LocalGrpcProtocol, localAnswerBytesMax, writeFrameHeader } from '../../ports/index.js'
+import {
+  frameHeaderBytes,
+  type LocalGrpcCall,
+  type LocalGrpcProtocol,
+  type LocalSocket,
+  localAnswerBytesMax,
+  writeFrameHeader
+} from '../../ports/index.js'
 import { FollowedCalls, type FollowedEvents } from './local-grpc-follow.js'
 import { failed, refusalOf } from './local-grpc-status.js'
 
@@ -14,10 +22,11 @@ interface Events {
 }
 
 type Outcome = Uint8Array | Refusal
-type Sessions = Map<string, ClientHttp2Session>
+type Sessions = Map<string, { readonly session: ClientHttp2Session; readonly file: string | undefined }>
 
 const retryMs = 50
 const socketsMax = 64
+const depthMax = 4 // Of directories that are searched for sockets.
 
 export const localGrpc = (): PortFactory => (_owner, post) => {
   const followed = new FollowedCalls(post)
@@ -52,20 +61,46 @@ export const localGrpc = (): PortFactory => (_owner, post) => {
     },
     sink: (_ctx, _sessions, sink, event) => followed.told(sink, event),
     stopping(_ctx, sessions) {
-      for (const session of sessions.values()) session.destroy()
+      for (const { session } of sessions.values()) session.destroy()
     }
   }
   return port as AnyActor
 }
 
-function socketsIn(directory: string): readonly string[] {
-  const found = readdirSync(directory, { withFileTypes: true }).filter(entry => entry.isSocket())
-  const aged = found.slice(0, socketsMax).map(({ name }) => {
-    const path = join(directory, name)
-    return { path, madeMs: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0 }
-  })
-  return aged.sort((a, b) => a.madeMs - b.madeMs).map(({ path }) => path)
+function socketsIn(directory: string): readonly LocalSocket[] {
+  const found: (LocalSocket & { readonly madeMs: number })[] = []
+  for (const path of socketPaths(directory, depthMax)) {
+    const stats = statsOf(path)
+    const file = fileOf(stats)
+    if (file !== undefined) found.push({ path, file, madeMs: Number(stats?.mtimeMs) })
+    if (found.length === socketsMax) break
+  }
+  return found.sort((a, b) => a.madeMs - b.madeMs).map(({ path, file }) => ({ path, file }))
 }
+
+function* socketPaths(directory: string, depth: number): Generator<string> {
+  for (const entry of readdirSync(directory, { withFileTypes: true })) {
+    if (entry.name.startsWith('.')) continue
+    const path = join(directory, entry.name)
+    if (entry.isSocket()) yield path
+    try {
+      if (entry.isDirectory() && depth > 1) yield* socketPaths(path, depth - 1)
+    } catch {
+      // A directory that went or is closed hides no other's sockets.
+    }
+  }
+}
+
+function statsOf(path: string): BigIntStats | undefined {
+  try {
+    return statSync(path, { bigint: true, throwIfNoEntry: false })
+  } catch {
+    return undefined
+  }
+}
+
+/** Filesystems give the number of a removed file to the next, so the time of its making is a part of it. */
+const fileOf = (stats: BigIntStats | undefined): string | undefined => stats && `${stats.ino} ${stats.mtimeNs}`
 
 /** Until there is a connection, and no longer than there is time. */
 function attempt(sessions: Sessions, call: LocalGrpcCall, deadlineMs: number, done: (outcome: Outcome) => void): void {
@@ -97,15 +132,18 @@ function attempt(sessions: Sessions, call: LocalGrpcCall, deadlineMs: number, do
 
 function sessionOf(sessions: Sessions, socket: string): ClientHttp2Session {
   const known = sessions.get(socket)
-  if (known !== undefined && !known.closed && !known.destroyed) return known
+  const file = socket.startsWith('@') ? undefined : fileOf(statsOf(socket))
+  const isReplaced = file !== undefined && file !== known?.file
+  if (known !== undefined && !isReplaced && !known.session.closed && !known.session.destroyed) return known.session
+  known?.session.close() // Calls that are under way go on.
   const path = socket.replace(/^@/, '\0')
   const session = connect('http://localhost', { createConnection: () => dial({ path }) })
   session.on('error', () => undefined) // `close` follows.
   session.once('close', () => {
-    if (sessions.get(socket) === session) sessions.delete(socket)
+    if (sessions.get(socket)?.session === session) sessions.delete(socket)
   })
   session.unref()
-  sessions.set(socket, session)
+  sessions.set(socket, { session, file })
   return session
 }
 
