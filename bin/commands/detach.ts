@@ -54,8 +54,8 @@ export async function detach(options: UpOptions): Promise<void> {
 
 /** Until it is. The cluster of somebody else who was faster is not it. */
 async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
-  const socket = controlSocketPath(dataDir)
   for (;;) {
+    const socket = controlSocketPath(dataDir) // That of a long path is known once the cluster has made it.
     const ready = (await callControl(socket, { method: 'ready', params: {} }, askTimeoutMs).catch(() => undefined)) as Ready | undefined
     if (ready !== undefined && ready.pid === pid) return ready
     await sleep(lookEveryMs)

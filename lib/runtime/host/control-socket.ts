@@ -17,13 +17,58 @@ const requestBytesMax = 1 << 20
 const connectionsMax = 64
 const socketPathMax = 100 // The system's own limit is about 107 bytes.
 const idleTimeoutMs = 10 * 60_000
+const folderPrefix = 'kabuki-control-'
 
-/** Beside the data, or, if that path is too long for a socket, in a temporary directory under a name made of it. */
+const besideOf = (dataDir: string): string => path.join(path.resolve(dataDir), 'control.sock')
+const fits = (socket: string): boolean => Buffer.byteLength(socket) <= socketPathMax
+const inTemporary = (name: string): string => path.join(fits(path.join(os.tmpdir(), name)) ? os.tmpdir() : '/tmp', name)
+
+/**
+ * Beside the data. If that path is too long for a socket, a link is there while the cluster runs, and this is where it leads. Without the
+ * link it is the name that earlier releases used, unless another user has put something there.
+ */
 export function controlSocketPath(dataDir: string): string {
-  const beside = path.join(path.resolve(dataDir), 'control.sock')
-  const name = `kabuki-${createHash('sha256').update(beside).digest('hex').slice(0, 16)}.sock`
-  const places = [beside, path.join(os.tmpdir(), name)]
-  return places.find(place => Buffer.byteLength(place) <= socketPathMax) ?? path.join('/tmp', name)
+  const beside = besideOf(dataDir)
+  const linked = linkedFrom(beside)
+  if (linked !== undefined) return linked
+  if (fits(beside)) return beside
+  const named = inTemporary(`kabuki-${createHash('sha256').update(beside).digest('hex').slice(0, 16)}.sock`)
+  const owner = fs.lstatSync(named, { throwIfNoEntry: false })?.uid
+  return owner === undefined || owner === process.getuid?.() ? named : path.join(os.devNull, 'control.sock')
+}
+
+function linkedFrom(beside: string): string | undefined {
+  try {
+    const target = fs.readlinkSync(beside)
+    const folder = path.dirname(target)
+    // After a restart of the machine the folder is gone, and anybody may have made one of its name.
+    return path.basename(folder).startsWith(folderPrefix) && fs.lstatSync(folder).uid === fs.lstatSync(beside).uid ? target : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** As `serveControl`, at the socket of a data directory. One that cannot be beside the data gets a folder that nobody else can foresee. */
+export async function serveControlOf(dataDir: string, handle: Parameters<typeof serveControl>[1]): Promise<() => Promise<void>> {
+  const beside = besideOf(dataDir)
+  if (fits(beside)) return serveControl(beside, handle)
+  const pattern = path.dirname(inTemporary(`${folderPrefix}XXXXXX/control.sock`))
+  const socket = path.join(fs.mkdtempSync(pattern.slice(0, -'XXXXXX'.length)), 'control.sock')
+  fs.symlinkSync(socket, beside)
+  const close = await serveControl(socket, handle)
+  return () => {
+    if (linkedFrom(beside) === socket) removeControlSocket(dataDir) // From then on the directory is the next one's.
+    return close()
+  }
+}
+
+/** With its link and its folder, if it has them. */
+export function removeControlSocket(dataDir: string): void {
+  const [beside, socket] = [besideOf(dataDir), controlSocketPath(dataDir)]
+  const linked = linkedFrom(beside)
+  if (fs.existsSync(socket)) fs.rmSync(socket)
+  if (linked !== undefined) fs.rmdirSync(path.dirname(linked))
+  if (fs.lstatSync(beside, { throwIfNoEntry: false }) !== undefined) fs.unlinkSync(beside)
 }
 
 /** Answers requests until closed, which nobody who is connected holds up. An error of the handler becomes the reply's `error`. */

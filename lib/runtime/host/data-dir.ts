@@ -7,7 +7,8 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { kabukiCommand } from '../cli/index.js'
 import { exclusively } from './claim.js'
-import { type ControlRequest, callControl, controlSocketPath, NotRunning, serveControl } from './control-socket.js'
+import { type ControlRequest, callControl, controlSocketPath, NotRunning, removeControlSocket, serveControlOf } from './control-socket.js'
+import { removeScratch } from './scratch.js'
 
 export interface ClusterFacts {
   readonly id: string
@@ -32,7 +33,17 @@ const freeBytesMin = 16 * 2 ** 20 // What a new cluster writes in its first minu
  * socket, and nobody else gets the directory. Throws an Error that says what to do.
  */
 export async function holdDataDir(dataDir: string, answer: (request: ControlRequest) => Promise<unknown>): Promise<() => Promise<void>> {
-  return withDirectory(dataDir, () => serveControl(controlSocketPath(dataDir), answer))
+  return withDirectory(dataDir, async () => {
+    removeScratch(dataDir)
+    const close = await serveControlOf(dataDir, answer)
+    return async () => {
+      try {
+        removeScratch(dataDir)
+      } finally {
+        await close()
+      }
+    }
+  })
 }
 
 /** Makes the directory, and sees that nobody uses it now. Throws an Error that says what to do. */
@@ -84,9 +95,9 @@ function refuseFull(dataDir: string): void {
 
 async function refuseRunning(dataDir: string): Promise<void> {
   const socket = controlSocketPath(dataDir)
-  if (!fs.existsSync(socket)) return
+  if (!fs.existsSync(socket)) return removeControlSocket(dataDir)
   const running = await callControl(socket, { method: 'ping', params: {} }, probeTimeoutMs).catch((error: Error) => error)
-  if (running instanceof NotRunning) return fs.rmSync(socket, { force: true })
+  if (running instanceof NotRunning) return removeControlSocket(dataDir)
   const pid = (running as { pid?: number }).pid
   throw new Error(
     `a cluster already runs on ${dataDir}${pid === undefined ? '' : ` (pid ${pid})`}: ` +

@@ -3,6 +3,7 @@
 // It gives a Dispatcher what it needs: a network to other threads, one timer on the earliest deadline, the two
 // clocks, journals, ports. Of other threads it knows what the directory (the main thread) told it.
 
+import { dirname } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
 import { Dispatcher, downNotice, type Envelope, type Facts, type PortFactory, type Shell, type SpawnEffect } from '../actor/index.js'
 import { type Fences, noFences } from '../ports/index.js'
@@ -27,6 +28,7 @@ import { Journals } from './journals.js'
 import { Network, type NetworkEvents } from './network.js'
 import { Patience } from './patience.js'
 import type { PortServices } from './port-services.js'
+import { scratchIn } from './scratch.js'
 import type { ThreadOptions } from './thread-options.js'
 import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
 import { Unsent } from './unsent.js'
@@ -152,6 +154,10 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   // What ports ask (PortServices) -------------------------------------------------------------------
+
+  get scratch(): string {
+    return scratchIn(dirname(this.#options.journalRoot))
+  }
 
   get faults(): NetworkFaults {
     return this.#network.faults

@@ -106,6 +106,31 @@ t.test('a path too long for a socket is replaced by a short one of the same clus
   await close()
 })
 
+t.test('nothing is left in the temporary directory, and nothing that others put there is in the way', async t => {
+  const long = path.join(newDirectory(), 'x'.repeat(100))
+  const before = { ...process.env }
+  const temporary = newDirectory()
+  process.env.TMPDIR = temporary
+  t.teardown(() => {
+    process.env = before
+  })
+  const foreseen = controlSocketPath(long)
+  if (process.getuid?.() === 0) {
+    fs.mkdirSync(foreseen)
+    fs.chownSync(foreseen, 65_534, 65_534)
+  }
+  const others = fs.readdirSync(temporary)
+  const scratch = path.join(long, 'scratch.tmp', 'mounts')
+  fs.mkdirSync(scratch, { recursive: true })
+  const release = await holdDataDir(long, async () => ({ pid: 7 }))
+  t.notOk(fs.existsSync(scratch), 'what a killed cluster left')
+  fs.mkdirSync(scratch, { recursive: true })
+  process.env.TMPDIR = newDirectory()
+  await t.rejects(claimDataDir(long), /already runs .*pid 7/, 'it is found with another TMPDIR')
+  await release()
+  t.strictSame([fs.readdirSync(temporary), fs.readdirSync(long)], [others, []])
+})
+
 t.test('one running cluster per data directory', async t => {
   const dataDir = path.join(newDirectory(), 'new')
   await claimDataDir(dataDir)

@@ -25,7 +25,7 @@ import { seededRandom } from '../../../lib/runtime/std/index.js'
 type Untyped = Record<string, (body: unknown) => unknown>
 
 /** Of all harnesses of this process. */
-export const disks = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
+const disks = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
 process.once('exit', () => fs.rmSync(disks, { recursive: true, force: true }))
 
 export class PortHarness implements Shell, PortServices {
@@ -34,6 +34,7 @@ export class PortHarness implements Shell, PortServices {
   readonly clock: ClusterClock
   faults: NetworkFaults = noFaults
   fences: Fences = noFences
+  readonly scratch = path.join(disks, 'scratch')
   readonly #kind: string
   readonly #owner: string
   readonly #shared = new SharedArrayBuffer(clockBytes)

@@ -5,12 +5,10 @@
 
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
-import * as os from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ModuleMount, ModuleVolume } from '../../ports/index.js'
 
-const prefix = 'kabuki-mounts-'
 const linkToData = '..data'
 /** Functions of `node:fs` whose first argument is the path of something to be read. */
 const readers = [
@@ -39,11 +37,12 @@ export class ModuleFiles {
   readonly #root: string | undefined
   #writes = 0
 
-  constructor(mounts: readonly ModuleMount[], volumes: readonly ModuleVolume[]) {
+  /** `folder`: where it makes its directory. Throws if it cannot be written. */
+  constructor(mounts: readonly ModuleMount[], volumes: readonly ModuleVolume[], folder: string) {
     this.#mounts = [...mounts].sort((a, b) => b.path.length - a.path.length) // The innermost counts.
     if (mounts.length === 0) return
-    removeLeftOver()
-    this.#root = fs.mkdtempSync(path.join(os.tmpdir(), `${prefix}${process.pid}-`)) // For this user alone.
+    fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
+    this.#root = fs.mkdtempSync(path.resolve(folder, 'mounts-'))
     for (const [index, { name }] of volumes.entries()) this.#directories.set(name, path.join(this.#root, String(index)))
     this.refresh(volumes)
     for (const functions of [fs, fs.promises] as unknown as Record<string, Read | undefined>[]) {
@@ -88,22 +87,5 @@ export class ModuleFiles {
     const mount = this.#mounts.find(one => wanted === one.path || wanted.startsWith(`${one.path}/`))
     const directory = mount && this.#directories.get(mount.volume)
     return directory === undefined ? at : path.join(directory, mount?.subPath ?? '', wanted.slice(mount?.path.length))
-  }
-}
-
-/** Of processes that were killed. */
-function removeLeftOver(): void {
-  for (const name of fs.readdirSync(os.tmpdir())) {
-    const pid = name.startsWith(prefix) ? Number.parseInt(name.slice(prefix.length), 10) : Number.NaN
-    if (Number.isNaN(pid) || isRunning(pid)) continue
-    fs.rmSync(path.join(os.tmpdir(), name), { recursive: true, force: true })
-  }
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }

@@ -33,9 +33,8 @@ export const module =
       routeDials(network, run.pod.ip, find)
       routeLookups(find)
       routeListens(services.addresses)
-      files = new ModuleFiles(run.mounts, run.volumes)
       Object.assign(process.env, run.env)
-      const main = await mainOf(run.url)
+      const main = mount(run) ?? (await mainOf(run.url))
       if (typeof main === 'string') return tell('loaded', { error: main })
       try {
         const ending = (async () => main(containerOf(run)))()
@@ -46,6 +45,16 @@ export const module =
         tell('ended', { code: typeof code === 'number' && Number.isInteger(code) ? code & 255 : 0 })
       } catch (error) {
         tell('ended', { code: 1, detail: error instanceof Error ? (error.stack ?? error.message) : String(error) })
+      }
+    }
+
+    /** Why its volumes cannot be had. */
+    function mount({ mounts, volumes }: ModuleRun): string | undefined {
+      try {
+        files = new ModuleFiles(mounts, volumes, services.scratch)
+        return undefined
+      } catch (error) {
+        return `its volumes cannot be written: ${(error as Error).message}`
       }
     }
 
