@@ -115,7 +115,7 @@ export class SimulatedRuntime implements ContainerRuntime {
 
   // biome-ignore lint/correctness/useYield: a flow that need not wait.
   *openVolume(): Flow<Outcome<OpenedVolume>> {
-    return { ok: true, value: { isNew: false, missingCount: 0, missing: [] } }
+    return { ok: true, value: { was: 'there', missingCount: 0, missing: [] } }
   }
 
   // biome-ignore lint/correctness/useYield: a flow that need not wait.

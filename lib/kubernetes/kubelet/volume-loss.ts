@@ -14,11 +14,11 @@ interface Mounted {
 const timestampStepMs = 1000
 
 /**
- * Undefined: nothing is known to be lost. Of a volume that is gone whole nothing on the node tells, but its PersistentVolume does: one
- * is made when its first pod comes, so one that is older than the kubelet has most likely been used.
+ * Undefined: nothing is known to be lost. After a backup was restored nothing on the node tells of a volume, but its
+ * PersistentVolume does: one is made when its first pod comes, so one that is older than the kubelet has most likely been used.
  */
 export function volumeLoss(
-  { isNew, missingCount, missing }: OpenedVolume,
+  { was, missingCount, missing }: OpenedVolume,
   { name, persistent, node, startedMs }: Mounted
 ): string | undefined {
   const volume = `volume "${persistent?.metadata.name ?? name}"`
@@ -27,6 +27,6 @@ export function volumeLoss(
     return `${volume} is damaged or was changed from outside: missing on the disk of ${node}: ${paths}`
   }
   const madeMs = parseTime(persistent?.metadata.creationTimestamp ?? '') ?? startedMs
-  if (!isNew || madeMs + timestampStepMs > startedMs) return undefined
+  if (was === 'there' || (was === 'new' && madeMs + timestampStepMs > startedMs)) return undefined
   return `${volume} is missing on the disk of ${node}, and begins empty: if it had files, they are lost`
 }

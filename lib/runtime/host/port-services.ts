@@ -9,8 +9,7 @@ import type { Journal } from './journal.js'
 
 export interface PortServices {
   journal(owner: string): Journal
-  /** A folder, perhaps not made yet, for files that go when the cluster stops. */
-  readonly scratch: string
+  readonly dataDir: string
   readonly faults: NetworkFaults
   /** Calls back whenever `faults` changed, until the function returned is called. */
   onFaults(changed: () => void): () => void

@@ -28,7 +28,6 @@ import { Journals } from './journals.js'
 import { Network, type NetworkEvents } from './network.js'
 import { Patience } from './patience.js'
 import type { PortServices } from './port-services.js'
-import { scratchIn } from './scratch.js'
 import type { ThreadOptions } from './thread-options.js'
 import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
 import { Unsent } from './unsent.js'
@@ -155,8 +154,8 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   // What ports ask (PortServices) -------------------------------------------------------------------
 
-  get scratch(): string {
-    return scratchIn(dirname(this.#options.journalRoot))
+  get dataDir(): string {
+    return dirname(this.#options.journalRoot)
   }
 
   get faults(): NetworkFaults {

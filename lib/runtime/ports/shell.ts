@@ -100,7 +100,8 @@ export interface ShellVolume {
 
 /** What was found of a volume on disk. */
 export interface OpenedVolume {
-  readonly isNew: boolean // Nothing was there.
+  /** `lost`: it had been there, and is made anew. `new`: nothing tells of an earlier one. */
+  readonly was: 'there' | 'lost' | 'new'
   readonly missingCount: number // Of files that it had, and that no run has removed.
   readonly missing: readonly string[] // The paths of the first of them.
 }

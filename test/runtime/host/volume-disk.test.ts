@@ -17,8 +17,10 @@ const nowMs = (): number => 1_700_000_000_123
 const viewIn = (tree: FileTree): FileView => viewOf(Mount.of({ tree, type: 'ext4', source: 'test' }))
 const empty = (): FileTree => new FileTree(2 ** 30, nowMs, 0o777)
 
+const folderOf = (t: Test): string => path.join(t.testdir(), 'volumes')
+
 async function open(folder: string, bytesMax = 2 ** 30) {
-  const disk = new VolumeDisk(folder, 'host/claim')
+  const disk = new VolumeDisk({ volumes: folder, marks: `${folder}-marks` }, 'host/claim')
   const opened = await disk.open(bytesMax, nowMs, empty)
   const index = path.join(folder, fs.readdirSync(folder).find(name => /^volume-\w+$/.test(name)) as string)
   return { ...opened, disk, index, files: viewIn(opened.tree) }
@@ -61,7 +63,7 @@ async function crashAt(t: Test, count: number, work: () => Promise<unknown>): Pr
 }
 
 t.test('drawn changes come to the same as in memory, also after each restart', async t => {
-  const [folder, model, random] = [t.testdir(), empty(), seededRandom(7)]
+  const [folder, model, random] = [folderOf(t), empty(), seededRandom(7)]
   const pick = <T>(all: readonly T[]): T => all[Math.floor(random() * all.length)] as T
   const files = ['/a', '/b', '/d/a', '/d/b\n"ü', '/e/a', '/d/e/a']
   const directories = ['/d', '/e', '/d/e']
@@ -117,7 +119,7 @@ t.test('drawn changes come to the same as in memory, also after each restart', a
 })
 
 t.test('an index that is full is replaced', async t => {
-  const folder = t.testdir()
+  const folder = folderOf(t)
   const { files, tree, index } = await open(folder)
   await files.writeFile('/a', 'kept')
   await files.link('/a', '/b')
@@ -159,7 +161,7 @@ t.test('a crash at any moment leaves a change made or not made', async t => {
 })
 
 t.test('a write costs what it writes, and a volume holds what it says', async t => {
-  const { files } = await open(t.testdir(), 2 ** 30)
+  const { files } = await open(folderOf(t), 2 ** 30)
   await files.truncate('/large', 2 ** 30 - 10)
   let written = 0
   const restore = intercept(t, ['writeSync'], (_, call) => {
@@ -178,7 +180,7 @@ t.test('a write costs what it writes, and a volume holds what it says', async t 
 })
 
 t.test('sync syncs what was changed, and fails if the disk does', async t => {
-  const { files, disk, index } = await open(t.testdir())
+  const { files, disk, index } = await open(folderOf(t))
   await files.writeFile('/old', 'x')
   await files.sync()
   await files.mkdir('/d')
@@ -203,7 +205,7 @@ t.test('a full disk fails the writer, and removing files helps', { skip: !hasMou
   const ports = new URL('../../../lib/runtime/host/ports/', import.meta.url)
   const script = `
     const { ShellVolumes } = await import('${ports}shell-volumes.js'), { viewOf } = await import('${ports}mount-points.js')
-    const open = () => new ShellVolumes(Date.now, () => process.argv[1]).set({ name: 'claim', files: {}, lasts: true }).then(viewOf)
+    const open = () => new ShellVolumes({ nowMs: Date.now, folders: () => ({ volumes: process.argv[1], marks: process.argv[1] + '/marks' }) }).set({ name: 'claim', files: {}, lasts: true }).then(viewOf)
     const tried = work => work.then(() => 'ok', error => error.code), files = await open()
     await files.writeFile('/kept', 'precious')
     const said = [await tried(files.writeFile('/large', new Uint8Array(2 << 20)))]
@@ -249,7 +251,7 @@ t.test('nothing leads out of a volume', async t => {
 })
 
 t.test('nothing is moved deeper than the host can remove it', async t => {
-  const { files } = await open(t.testdir())
+  const { files } = await open(folderOf(t))
   for (const [top, levels] of [
     ['a', '/n'.repeat(70)],
     ['b', `/${'n'.repeat(250)}`.repeat(9)]
@@ -281,13 +283,17 @@ t.test('damage is refused with what to do, and nothing is changed', async t => {
     t.strictSame(fs.readdirSync(folder, { recursive: true }), left)
   }
   const folder = path.join(top, 'emptied')
-  const { files, disk, isNew } = await open(folder)
+  const { files, disk, was } = await open(folder)
   await files.writeFile('/a', 'precious')
   fs.rmSync(path.join(disk.directory, 'a'))
   const again = await open(folder)
-  t.strictSame([isNew, again.isNew, again.missing], [true, false, ['/a']])
+  t.strictSame([was, again.was, again.missing], ['new', 'there', ['/a']])
   fs.rmSync(disk.directory, { recursive: true })
   await t.rejects(again.files.readdir('/'), { code: 'EIO' }, 'gone while it is mounted')
+  fs.rmSync(folder, { recursive: true })
+  t.equal((await open(folder)).was, 'lost')
+  await disk.remove()
+  t.equal((await open(folder)).was, 'new', 'after it was removed on purpose')
 })
 
 t.test('a volume of the first format is migrated', async t => {
@@ -314,10 +320,10 @@ t.test('a volume of the first format is migrated', async t => {
   for (let count = 0, hasCrashed = true; hasCrashed; count++) {
     const folder = written(`crash-${count}`, pack(saved))
     hasCrashed = await crashAt(t, count, () => open(folder))
-    const { tree, files, isNew } = await open(folder)
+    const { tree, files, was } = await open(folder)
     const [{ links }, { deviceBytes }] = [await files.stat('/b'), await files.stat('/x')]
     const times = new Set(Array.from(walk(tree.root), ([, node]) => node.mtimeMs))
-    t.strictSame([listOf(tree), [...times], links, deviceBytes, isNew], [whole, [facts.mtimeMs], 2, 8192, false], `after ${count} steps`)
+    t.strictSame([listOf(tree), [...times], links, deviceBytes, was], [whole, [facts.mtimeMs], 2, 8192, 'there'], `after ${count} steps`)
   }
   const bytes = pack(saved)
   const cuts = [0, 1, 100, bytes.indexOf('precious') + 3, bytes.length - 1].map(length => bytes.subarray(0, length))

@@ -25,8 +25,8 @@ import { seededRandom } from '../../../lib/runtime/std/index.js'
 type Untyped = Record<string, (body: unknown) => unknown>
 
 /** Of all harnesses of this process. */
-const disks = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
-process.once('exit', () => fs.rmSync(disks, { recursive: true, force: true }))
+const dataDir = path.join(os.tmpdir(), `kabuki-test-${process.pid}`)
+process.once('exit', () => fs.rmSync(dataDir, { recursive: true, force: true }))
 
 export class PortHarness implements Shell, PortServices {
   readonly dispatcher = new Dispatcher(this)
@@ -34,7 +34,7 @@ export class PortHarness implements Shell, PortServices {
   readonly clock: ClusterClock
   faults: NetworkFaults = noFaults
   fences: Fences = noFences
-  readonly scratch = path.join(disks, 'scratch')
+  readonly dataDir = dataDir
   readonly #kind: string
   readonly #owner: string
   readonly #shared = new SharedArrayBuffer(clockBytes)
@@ -130,7 +130,7 @@ export class PortHarness implements Shell, PortServices {
 
   // PortServices, Shell
   journal(owner: string): Journal {
-    return new Journal(path.join(disks, owner), new SharedArrayBuffer(syncedBytes))
+    return new Journal(path.join(dataDir, 'disks', owner), new SharedArrayBuffer(syncedBytes))
   }
   onFaults(changed: () => void): () => void {
     this.#changed.add(changed)

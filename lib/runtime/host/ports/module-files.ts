@@ -65,7 +65,7 @@ export class ModuleFiles {
       for (const [at, content] of Object.entries(files)) {
         const file = path.join(directory, data, at)
         fs.mkdirSync(path.dirname(file), { recursive: true })
-        fs.writeFileSync(file, content, { mode: modes[at] ?? 0o644 })
+        fs.writeFileSync(file, content, { mode: Object.hasOwn(modes, at) ? modes[at] : 0o644 })
       }
       fs.mkdirSync(path.join(directory, data), { recursive: true })
       fs.symlinkSync(data, path.join(directory, `${linkToData}_new`))

@@ -3,6 +3,7 @@
 import { type AnyActor, type Context, type Later, type PortFactory, type Ref, type Refusal, refuse } from '../../actor/index.js'
 import { type ModuleOwner, type ModuleProtocol, type ModuleRun, type ModuleVolume, readResolvConf } from '../../ports/index.js'
 import type { PortServices } from '../port-services.js'
+import { scratchIn } from '../scratch.js'
 import { routeDials } from './module-dials.js'
 import { ModuleFiles } from './module-files.js'
 import { findIn, routeLookups } from './module-names.js'
@@ -34,7 +35,7 @@ export const module =
       routeLookups(find)
       routeListens(services.addresses)
       Object.assign(process.env, run.env)
-      const main = mount(run) ?? (await mainOf(run.url))
+      const main = await mainOf(run.url, () => (files = new ModuleFiles(run.mounts, run.volumes, scratchIn(services.dataDir))))
       if (typeof main === 'string') return tell('loaded', { error: main })
       try {
         const ending = (async () => main(containerOf(run)))()
@@ -45,16 +46,6 @@ export const module =
         tell('ended', { code: typeof code === 'number' && Number.isInteger(code) ? code & 255 : 0 })
       } catch (error) {
         tell('ended', { code: 1, detail: error instanceof Error ? (error.stack ?? error.message) : String(error) })
-      }
-    }
-
-    /** Why its volumes cannot be had. */
-    function mount({ mounts, volumes }: ModuleRun): string | undefined {
-      try {
-        files = new ModuleFiles(mounts, volumes, services.scratch)
-        return undefined
-      } catch (error) {
-        return `its volumes cannot be written: ${(error as Error).message}`
       }
     }
 
@@ -100,9 +91,10 @@ export const module =
     return { name: 'module', init: () => undefined, on: on as unknown as AnyActor['on'], stopping }
   }
 
-/** Or why there is none. */
-async function mainOf(url: string): Promise<Main | string> {
+/** Or why there is none. `mount` comes first, since a module may read files while it loads. */
+async function mainOf(url: string, mount: () => unknown): Promise<Main | string> {
   try {
+    mount()
     const main = ((await import(url)) as { default?: unknown }).default
     return typeof main === 'function' ? (main as Main) : 'its default export is no function'
   } catch (error) {

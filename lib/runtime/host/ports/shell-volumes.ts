@@ -8,7 +8,7 @@ import { format, formatOf } from './loop-devices.js'
 import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
 import { bootNode, hideOnNode, showOnNode } from './node-root.js'
-import { VolumeDisk } from './volume-disk.js'
+import { VolumeDisk, type VolumeFolders } from './volume-disk.js'
 
 export const volumeBytesMax = 128 << 20
 const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` that a node says it has.
@@ -17,22 +17,27 @@ const missingToldMax = 3
 const linkToData = '..data'
 const sources = { ext4: '/dev/kabuki', tmpfs: 'tmpfs', cgroup2: 'cgroup' } as const
 const encoder = new TextEncoder()
-const nothingToTell: OpenedVolume = { isNew: false, missingCount: 0, missing: [] }
+const nothingToTell: OpenedVolume = { was: 'there', missingCount: 0, missing: [] }
+
+export interface VolumesMachine {
+  readonly nowMs: () => number
+  folders(): VolumeFolders
+  log(event: string, fields: Readonly<Record<string, unknown>>): void
+}
 
 export class ShellVolumes {
   readonly #mounts = new Map<string, Mount>()
   readonly #onNode = new Map<string, { readonly mount: Mount; readonly nodePath: string }>()
   #node: Mount | undefined
   readonly #nowMs: () => number
-  readonly #folder: () => string
+  readonly #machine: VolumesMachine
   /** Those that are open on disk, with what was found then and nobody was told yet. */
   readonly #onDisk = new Map<string, OpenedVolume>()
   readonly #busy = new Map<string, Promise<unknown>>()
 
-  /** `folder`: where the machine keeps its volumes. */
-  constructor(nowMs: () => number, folder: () => string) {
-    this.#nowMs = nowMs
-    this.#folder = folder
+  constructor(machine: VolumesMachine) {
+    this.#nowMs = machine.nowMs
+    this.#machine = machine
   }
 
   get(name: string): Mount | undefined {
@@ -74,13 +79,15 @@ export class ShellVolumes {
       known.tree.bytesMax = bytesMax // Its claim may have grown.
       return furnished(known, volume)
     }
-    const { tree, isNew, missing } = await disk.open(bytesMax, this.#nowMs, () => {
+    const { tree, was, missing } = await disk.open(bytesMax, this.#nowMs, () => {
       const first = new FileTree(bytesMax, this.#nowMs, rootMode)
       refill(first, volume)
       return first
     })
+    const found = { was, missingCount: missing.length, missing: missing.slice(0, missingToldMax) }
+    if (was === 'lost' || missing.length > 0) this.#machine.log('volume is damaged or missing', { directory: disk.directory, ...found })
     const mount = this.#mount(volume, tree)
-    this.#onDisk.set(name, { isNew, missingCount: missing.length, missing: missing.slice(0, missingToldMax) })
+    this.#onDisk.set(name, found)
     return furnished(mount, volume)
   }
 
@@ -89,7 +96,7 @@ export class ShellVolumes {
   }
 
   #diskOf(name: string): VolumeDisk {
-    return new VolumeDisk(this.#folder(), name)
+    return new VolumeDisk(this.#machine.folders(), name)
   }
 
   /** What is done to the disk of one volume does not overlap. */
@@ -189,14 +196,18 @@ const kindOf = (node: Inode | undefined): Inode['kind'] | Special | undefined =>
 
 // Content ------------------------------------------------------------------------------------------------
 
+/** A key of a ConfigMap may be `constructor`. */
+const ownOf = (byPath: Readonly<Record<string, number>>, path: string): number | undefined =>
+  Object.hasOwn(byPath, path) ? byPath[path] : undefined
+
 function refill(tree: FileTree, { files, modes = {}, owners = {}, isProjected = false }: ShellVolume): void {
   const write = (into: DirectoryNode): void => {
     for (const [path, content] of Object.entries(files)) {
       if (path.endsWith('/')) {
-        enterAt(tree, into, path, tree.newDirectory(root, modes[path] ?? 0o755))
+        enterAt(tree, into, path, tree.newDirectory(root, ownOf(modes, path) ?? 0o755))
         continue
       }
-      const file = tree.newFile({ uid: owners[path] ?? 0, gid: 0 }, modes[path] ?? 0o644)
+      const file = tree.newFile({ uid: ownOf(owners, path) ?? 0, gid: 0 }, ownOf(modes, path) ?? 0o644)
       tree.write(file, typeof content === 'string' ? encoder.encode(content) : content, path)
       enterAt(tree, into, path, file)
     }

@@ -50,6 +50,7 @@ import { ShellTerminal } from './shell-terminal.js'
 import { ShellVolumes } from './shell-volumes.js'
 import { Network } from './sockets-network.js'
 import { provideSubPath } from './sub-paths.js'
+import { volumeFolders } from './volume-disk.js'
 
 const runsMax = 512
 const resolveTimeoutMs = 5000
@@ -59,10 +60,11 @@ const mailboxMax = 1 << 18 // Bounded by runs and what each has under way; none 
 
 export const loadShell: PortLoader = async () => services => {
   let machine = ''
-  const volumes = new ShellVolumes(
-    () => services.clock.nowMs(),
-    () => services.journal(`${machine}/volumes`).directory
-  )
+  const volumes = new ShellVolumes({
+    nowMs: () => services.clock.nowMs(),
+    folders: () => volumeFolders(services.dataDir, machine),
+    log: (event, fields) => services.log(`${machine}/volumes`, event, fields)
+  })
   return (owner, post) => {
     machine = machineOf(owner)
     return shellActor(new Shell(services, owner, post, volumes), owner)

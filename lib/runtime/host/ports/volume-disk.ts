@@ -3,21 +3,33 @@
 // A volume exists from the moment that its index does. Its directory is filled under another name before that, and takes that name again
 // before the index is removed. So after a crash a volume is there whole or not at all, and a directory or an index without the other is
 // damage. The index takes the place of the one file that a volume was in the first format, which makes migration as safe.
+// A mark outside of the machine's disk says that the volume was there, also when all of that disk is gone.
 
 import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
+import type { OpenedVolume } from '../../ports/index.js'
+import { markFileOf } from '../journal-mark.js'
 import { type DirectoryNode, type FileTree, type Inode, walk } from './file-tree.js'
 import { syncPath } from './host-tree.js'
 import { readVolumeFile } from './volume-file.js'
 import { DamagedFile, VolumeIndex } from './volume-index.js'
 import { VolumeTree } from './volume-tree.js'
 
+export interface VolumeFolders {
+  readonly volumes: string
+  readonly marks: string
+}
+
+export const volumeFolders = (dataDir: string, machine: string): VolumeFolders => ({
+  volumes: path.join(dataDir, 'disks', machine, 'volumes'),
+  marks: markFileOf(dataDir, `${machine}/volumes`)
+})
+
 export interface DiskVolume {
   readonly tree: VolumeTree
-  /** Nothing of it was on disk. */
-  readonly isNew: boolean
+  readonly was: OpenedVolume['was']
   /** Files that were there, and that no container has removed. */
   readonly missing: readonly string[]
 }
@@ -28,16 +40,17 @@ const asideEnding = '.aside'
 
 export class VolumeDisk {
   readonly #index: string
+  readonly #mark: string
   readonly directory: string
   /** What the directory is called while it is made or removed. */
   readonly #aside: string
 
-  /** Of one volume. `folder`: that of all volumes of the machine. */
-  constructor(folder: string, name: string) {
+  constructor({ volumes: folder, marks }: VolumeFolders, name: string) {
     const hash = createHash('sha256').update(name).digest('hex')
     const label = path.basename(name).replace(/[^\w.-]/g, '_')
     this.#index = path.join(folder, `volume-${hash.slice(0, 40)}`)
     this.directory = path.join(folder, `${label.slice(0, labelLengthMax)}-${hash.slice(0, 8)}`)
+    this.#mark = path.join(marks, path.basename(this.#index))
     this.#aside = this.directory + asideEnding
   }
 
@@ -45,15 +58,21 @@ export class VolumeDisk {
   async open(bytesMax: number, nowMs: () => number, first: () => FileTree): Promise<DiskVolume> {
     try {
       const isNew = !exists(this.#index) && !exists(this.directory)
+      const was = !isNew ? 'there' : exists(this.#mark) ? 'lost' : 'new'
       if (isNew) await this.#make(first(), nowMs)
       else if (exists(this.#index) && !VolumeIndex.isAt(this.#index)) await this.#make(readVolumeFile(fs.readFileSync(this.#index)), nowMs)
       if (!exists(this.directory) && exists(this.#aside)) {
         fs.renameSync(this.#aside, this.directory)
-        await syncPath(path.dirname(this.directory))
+        await syncPath(fs.realpathSync(path.dirname(this.directory)))
       }
       this.check()
       const tree = new VolumeTree(this.directory, bytesMax, nowMs)
-      return { tree, isNew, missing: await tree.load(new VolumeIndex(this.#index)) }
+      const missing = await tree.load(new VolumeIndex(this.#index))
+      if (!exists(this.#mark)) {
+        fs.mkdirSync(path.dirname(this.#mark), { recursive: true, mode: 0o700 })
+        fs.writeFileSync(this.#mark, '')
+      }
+      return { tree, was, missing }
     } catch (error) {
       throw error instanceof DamagedFile ? this.#damage(`${this.#index} is damaged: ${error.message}`) : error
     }
@@ -78,7 +97,8 @@ export class VolumeDisk {
     try {
       await copy(content, tree)
       await tree.sync()
-      await syncPath(path.dirname(this.#aside))
+      // The folders of the machine may be new as well.
+      for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.#aside, up)))
     } catch (error) {
       await removeAll(this.#aside) // It would keep a full disk full.
       throw error
@@ -88,6 +108,7 @@ export class VolumeDisk {
 
   /** Links in it are removed, not followed. */
   async remove(): Promise<void> {
+    fs.rmSync(this.#mark, { force: true })
     if (exists(this.directory)) {
       await removeAll(this.#aside)
       fs.renameSync(this.directory, this.#aside)

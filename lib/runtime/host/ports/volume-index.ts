@@ -119,7 +119,7 @@ export class VolumeIndex {
     this.#bytes = bytes.length
     this.#end = headBytes + lines.length
     this.isBehind = false
-    opened(path.dirname(this.#file), O_RDONLY, fs.fsyncSync)
+    opened(fs.realpathSync(path.dirname(this.#file)), O_RDONLY, fs.fsyncSync)
   }
 
   async sync(): Promise<void> {
