@@ -72,6 +72,9 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   await t.test('files that are lost are told at once, and only who accepts the loss saves what is left', async t => {
     truncateSync(path.join(dataDir, 'disks/control-0/store/segment-00000001'), 1_000)
     await t.rejects(up(t, dataDir), /the store cannot start\. control-0\/store: .*segment 1 was cut short.*--accept-loss/)
+    rmSync(path.join(dataDir, 'disks/control-0/store'), { recursive: true })
+    writeFileSync(path.join(dataDir, 'disks/control-0/store'), '')
+    await t.rejects(up(t, dataDir), /control-0\/store: the disk cannot be read: EEXIST/, 'what a port knows is told too')
     for (const machine of ['control-0', 'control-2']) rmSync(path.join(source.dataDir, 'disks', machine), { recursive: true })
     const save = (...flags: string[]) => runNode([command, 'store', 'save', broken, '--data-dir', source.dataDir, ...flags])
     const whole = await save()

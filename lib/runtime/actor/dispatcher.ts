@@ -13,7 +13,7 @@ import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type Spa
 import { farewell } from './farewell.js'
 import { Alarms, Line, Member, type Place } from './member.js'
 import { Post, type Recipients } from './post.js'
-import type { ActorMetrics, Counters, Occasion, Shell } from './shell.js'
+import { type ActorMetrics, type Counters, type Occasion, portAt, type Shell } from './shell.js'
 
 const turnsPerSlice = 64 // Before the next actor of the thread has its turn.
 const settleRoundsMax = 16 // Before what arrives from elsewhere has its turn.
@@ -300,15 +300,15 @@ export class Dispatcher implements Recipients {
   }
 
   openPort(envelope: Envelope, owner: string): void {
-    const factory = this.#shell.port(envelope.to.slice(owner.length + 1))
-    if (factory === undefined) return void this.#post.undeliverable(envelope, 'unreachable', `no port ${envelope.to}`)
     let life = 0
     const post = (type: string, body: unknown): void => {
       if (this.#members.get(envelope.to)?.cell.life !== life) return
       this.deliver({ kind: 'tell', from: envelope.to, to: envelope.to, life: 0, id: 0, type, body, count: 0, stamp: 0 })
       this.#shell.posted()
     }
-    this.start(envelope.to, factory(owner, post), undefined, owner)
+    const port = portAt(this.#shell, envelope.to, owner, post)
+    if (typeof port === 'string') return void this.#post.undeliverable(envelope, 'unreachable', port)
+    this.start(envelope.to, port, undefined, owner)
     life = this.#members.get(envelope.to)?.cell.life ?? 0
     this.deliver(envelope)
   }

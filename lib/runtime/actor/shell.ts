@@ -56,6 +56,15 @@ export interface Shell extends Clocks {
  */
 export type PortFactory = (owner: string, post: (type: string, body: unknown) => void) => AnyActor
 
+/** The port at that address, or why there is none. What its factory throws must reach the owner, and must not unwind the dispatcher. */
+export function portAt(shell: Shell, address: string, owner: string, post: Parameters<PortFactory>[1]): AnyActor | string {
+  try {
+    return shell.port(address.slice(owner.length + 1))?.(owner, post) ?? `no port ${address}`
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error)
+  }
+}
+
 export interface ActorMetrics {
   readonly address: string
   readonly actor: string
