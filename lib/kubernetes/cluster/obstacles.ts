@@ -92,7 +92,8 @@ export class Obstacles {
       return voters !== undefined && 2 * voters.filter(voter => out.includes(voter)).length >= voters.length
     }
     if (this.fatal !== undefined || out.length === 0 || !members.every(member => out.includes(member) || lacksMajority(member))) return
-    const causes = out.map(member => `${member}: ${this.#trouble(member)}.`).join(' ')
+    const troubles = [...new Set(out.map(member => this.#trouble(member)))]
+    const causes = troubles.map(one => `${out.filter(member => this.#trouble(member) === one).join(', ')}: ${one}.`).join(' ')
     const others = members.filter(member => !out.includes(member))
     const why = others.length === 0 ? '' : ` That leaves ${others.join(', ')}: no majority, so acknowledged writes may be missing there.`
     this.fatal = { kind: 'store', text: `the store cannot start. ${causes}${why}` }

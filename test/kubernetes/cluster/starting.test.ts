@@ -47,7 +47,7 @@ t.test('what a cluster cannot do without is an obstacle, in the words of who kno
     ['the page', dying('root/dashboard'), undefined],
     ['one member of three', [lost(a), waiting(b), waiting(c)], undefined],
     ['two, and the third has not spoken', [lost(a), lost(c)], undefined],
-    ['two', [lost(a), lost(c), waiting(b)], /control-0\/store: the log is missing\. control-2\/store: .* That leaves control-1\/store/],
+    ['two', [lost(a), lost(c), waiting(b)], /control-0\/store, control-2\/store: the log is missing\. That leaves control-1\/store/],
     ['one is lost and one keeps dying', [lost(a), waiting(b), ...dying(c)], /control-2\/store: no luck/],
     ['all', [lost(a), lost(b), lost(c)], /^the store cannot start/],
     ['all founders, while a later member has not spoken', [lost(a), lost(b), lost(c)], undefined, [d]],

@@ -2,7 +2,9 @@
 
 import t from 'tap'
 import { isOfMember, isOfTls, refusalOf } from '../../../lib/store/etcd-storage/failures.js'
+import { History } from '../../../lib/store/etcd-storage/history.js'
 import { KeyPrefix, Translation } from '../../../lib/store/etcd-storage/index.js'
+import { type Call, verify } from '../../../lib/store/etcd-storage/verification.js'
 import { misfitOfVersion, progressIsReliable } from '../../../lib/store/etcd-storage/version.js'
 
 t.test('keys: ours are under the prefix, with and without slashes around it', async t => {
@@ -88,4 +90,21 @@ t.test('failures: what they are called, whether anything may have happened, whet
   ])
     t.ok(isOfTls({ code: 'UNAVAILABLE', detail, definite: true }), detail)
   t.notOk(isOfTls({ code: 'UNAVAILABLE', detail: 'connect ECONNREFUSED 127.0.0.1:1', definite: true }))
+})
+
+t.test('a member that tells its version to root alone is fit; so is one that has compacted what was last seen', async t => {
+  const history = new History()
+  const kv = { key: '/registry/a', createRevision: 5, modRevision: 5, version: 1, value: new Uint8Array(1), lease: 0 }
+  history.watched({ created: false, canceled: false, compactRevision: 0, cancelReason: '', events: [{ type: 0, kv }] })
+  const outcomes = [
+    { ok: false, error: { code: 'PERMISSION_DENIED', detail: 'etcdserver: permission denied', definite: true } },
+    { ok: true, value: { header: { clusterId: 7n, revision: 1_000 }, kvs: [] } },
+    { ok: false, error: { code: 'OUT_OF_RANGE', detail: 'etcdserver: mvcc: required revision has been compacted', definite: true } }
+  ]
+  const call: Call = function* () {
+    return yield { step: 'sleep', clock: 'real', delayMs: 0 }
+  }
+  const flow = verify('e', call, { prefix: new KeyPrefix('/registry'), clusterId: 7n, history })
+  const last = outcomes.reduce((_step, outcome) => flow.next(outcome), flow.next())
+  t.strictSame(last, { done: true, value: { clusterId: 7n, version: '' } })
 })
