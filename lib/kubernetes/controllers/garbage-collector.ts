@@ -61,7 +61,9 @@ export const garbageCollector: ControllerDefinition = {
 
 const discoverEveryMs = 30_000 // As upstream; CRDs that come and go are noticed at once.
 const removalsMax = 10 // Of one object that others change all the time, before it has to wait.
-const listPatienceMs = 15_000 // For a kind that does not answer. Where nothing answers, the manager loses its Lease sooner.
+// How long a new kind that gives no answer is waited for. A dependent that is missed would be deleted instead of orphaned, so orphaning waits
+// until the manager would have lost its Lease if nothing answered. In the foreground it would only go later than its owner.
+const patienceMs = { orphan: 15_000, foreground: 4_000 }
 const refusalsMax = 3 // A kind whose list was refused so often is not waited for.
 const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
@@ -70,7 +72,7 @@ class GarbageCollector {
   readonly #scope: ControllerScope
   readonly #graph = new OwnerGraph()
   readonly #informers = new Map<string, Informer<ApiObject>>()
-  readonly #unlisted = new Map<Informer<ApiObject>, number>() // With the time until which each is waited for.
+  readonly #unlisted = new Map<Informer<ApiObject>, number>() // With the time at which each began.
   readonly #probed = new Set<string>() // Kinds that cannot be followed, of which an object is being read.
   readonly #recorder: Recorder
   readonly #queue
@@ -110,7 +112,7 @@ class GarbageCollector {
   #follow(name: string, resource: Resource): void {
     const isDefinition = resource.group === crdGroup // Each brings a kind.
     const informer = this.#scope.optionalInformer({ resource, metadataOnly: true, tiedOnly: !isDefinition })
-    this.#unlisted.set(informer, this.#scope.ctx.nowMs + listPatienceMs)
+    this.#unlisted.set(informer, this.#scope.ctx.nowMs)
     this.#informers.set(name, informer)
     informer.addHandler({
       add: object => this.#due(this.#graph.observed(object, resource)),
@@ -127,14 +129,14 @@ class GarbageCollector {
   }
 
   /** Whether some dependents may not be known yet, but will be in a moment. If so, the work of that key is queued again. */
-  #waitsForLists(key: string): boolean {
-    for (const [informer, untilMs] of this.#unlisted) {
+  #waitsForLists(key: string, waitMs = patienceMs.foreground): boolean {
+    for (const informer of this.#unlisted.keys()) {
       const { synced, failure } = informer
-      const isRefused = failure !== undefined && failure.error.code !== 0 && failure.count >= refusalsMax
-      if (synced || isRefused || this.#scope.ctx.nowMs >= untilMs) this.#unlisted.delete(informer)
+      if (synced || (failure !== undefined && failure.error.code !== 0 && failure.count >= refusalsMax)) this.#unlisted.delete(informer)
     }
-    if (this.#unlisted.size > 0) this.#queue.addAfter(key, listPollMs, 'real')
-    return this.#unlisted.size > 0
+    const waits = [...this.#unlisted.values()].some(beganMs => this.#scope.ctx.nowMs < beganMs + waitMs)
+    if (waits) this.#queue.addAfter(key, listPollMs, 'real')
+    return waits
   }
 
   #due({ examine, orphan, misplaced }: Due): void {
@@ -225,7 +227,7 @@ class GarbageCollector {
 
   *#orphan(uid: string): Flow<Reconciled> {
     const owner = this.#graph.get(uid)
-    if (owner === undefined || !owner.orphansDependents || this.#waitsForLists(`orphan/${uid}`)) return 'done'
+    if (owner === undefined || !owner.orphansDependents || this.#waitsForLists(`orphan/${uid}`, patienceMs.orphan)) return 'done'
     for (const dependent of this.#graph.dependentsOf(uid)) {
       const live = yield* this.#live(dependent)
       if (live === 'unknown') return 'retry'

@@ -22,7 +22,8 @@ export const resourceQuotaController: ControllerDefinition = {
 const recountEveryMs = 300_000
 /** As often as upstream looks for new kinds. */
 const rediscoverEveryMs = 30_000
-const listTimeoutMs = 10_000
+/** Outside the core group a webhook or another server may hang, and the limits of all kinds wait for the count. */
+const foreignListTimeoutMs = 2_000
 
 type Amounts = Readonly<Record<string, string>>
 
@@ -85,7 +86,8 @@ class ResourceQuotaController {
 
   *#countKind(quota: ResourceQuota, kind: Resource): Flow<Count> {
     const limited = Object.keys(quota.spec.hard ?? {}).filter(name => isOf(name, kind))
-    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, timeoutMs: listTimeoutMs })
+    const patience = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
+    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, ...patience })
     if (!list.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${list.error.message}`] }
     const used = Object.fromEntries(limited.map(name => [name, '0']))
     for (const object of list.value.items) {

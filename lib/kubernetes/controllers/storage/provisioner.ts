@@ -53,7 +53,8 @@ class VolumeProvisioner {
     if (this.#volumes.store.get(name) !== undefined) return 'done'
     const itsClass = this.#classes.store.get(classNameOf(claim))
     const chosen = claim.metadata.annotations?.[annotations.selectedNode]
-    if (itsClass === undefined || (isDelayed(itsClass) && chosen === undefined)) return 'done'
+    if (itsClass === undefined) return 'retry' // The binder may have seen it first.
+    if (isDelayed(itsClass) && chosen === undefined) return 'done'
     const fault = faultOf(claim)
     const node = fault === undefined ? (chosen ?? (yield* this.#anyNode())) : undefined
     if (node === undefined) {
@@ -64,7 +65,15 @@ class VolumeProvisioner {
     }
     this.#recorder.event(claim, 'Normal', 'Provisioning', `External provisioner is provisioning volume for claim "${key}"`)
     const made = yield* this.#scope.client.create(resources.persistentVolumes, volumeFor(claim, itsClass, by, node))
-    if (!made.ok && made.error.reason !== 'AlreadyExists') return 'retry'
+    if (!made.ok && made.error.reason !== 'AlreadyExists') {
+      this.#recorder.event(
+        claim,
+        'Warning',
+        'ProvisioningFailed',
+        `Error creating provisioned PV object for claim ${key}: ${made.error.message}`
+      )
+      return 'retry'
+    }
     this.#recorder.event(claim, 'Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`)
     return 'done'
   }
