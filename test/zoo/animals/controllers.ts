@@ -43,9 +43,7 @@ export const controllerAnimals: readonly Animal[] = [
     modelledOn:
       'client-go’s [informers](https://pkg.go.dev/k8s.io/client-go/tools/cache#SharedInformer): a client’s handlers are notified of the states of an object in order',
     file: 'lib/kubernetes/client/informer.ts',
-    replace: [
-      ['    if (old !== undefined && !isNewer(object, old)) return\n', '    if (old !== undefined && isNewer(old, object)) return\n']
-    ],
+    replace: [['!isNewer(object, old) && !(isListed && isNewer(old, object))) return', '!isListed && isNewer(old, object)) return']],
     habitat: 'holders',
     caught: { seeds: 7, of: 8 },
     seedsMax: 10,
