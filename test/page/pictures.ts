@@ -27,8 +27,8 @@ const deployment = `2500:apply:${[
   .join('%0A')}`
 
 const pictures = [
-  { name: 'election', link: `seed=7&deeds=${deployment},4000:kill:control-0:power&at=4009&span=12&view=messages`, scheme: 'light' },
-  { name: 'raft', link: 'seed=7&deeds=4000:kill:control-0:power&at=4010&view=raft', scheme: 'dark' },
+  { name: 'election', link: `seed=7&deeds=${deployment},4000:kill:control-0:power&at=4326&span=8&view=messages`, scheme: 'light' },
+  { name: 'raft', link: 'seed=7&deeds=4000:kill:control-0:power&at=4330&view=raft', scheme: 'dark' },
   { name: 'deployment', link: `seed=7&deeds=${deployment}&at=2520&span=20&view=messages`, scheme: 'dark' }
 ] as const
 
