@@ -33,7 +33,7 @@ export async function watchStatus(options: CommandOptions): Promise<void> {
     objects = await reader.read(now)
     readAtMs = typeof objects === 'string' ? 0 : beganMs + (performance.now() - beganMs) / readShareMax
   }
-  const teller = options.output === 'json' ? asJson() : process.stdout.isTTY ? onScreen() : inLines()
+  const teller = options.output === 'json' ? asJson() : process.stdout.isTTY ? onScreen(options) : inLines(options)
   try {
     teller.tell(status, [])
     for (;;) {
@@ -77,11 +77,11 @@ function asJson(): Teller {
   }
 }
 
-function inLines(): Teller {
+function inLines({ dataDir }: CommandOptions): Teller {
   let isFirst = true
   return {
     tell(status, news) {
-      if (isFirst) say(`${renderOverview(status, process.stdout.columns)}\n`)
+      if (isFirst) say(`${renderOverview(status, process.stdout.columns, dataDir)}\n`)
       isFirst = false
       for (const line of news) say(line)
     },
@@ -93,7 +93,7 @@ const sizeDefault = { columns: 80, rows: 24 }
 const newsKept = 200
 
 /** On a screen of its own, so that what stood in the terminal is there again afterwards. */
-function onScreen(): Teller {
+function onScreen({ dataDir }: CommandOptions): Teller {
   const kept: string[] = []
   const leave = (): void => void process.stdout.write('\x1b[?25h\x1b[?1049l')
   process.stdout.write('\x1b[?1049h\x1b[?25l')
@@ -107,7 +107,7 @@ function onScreen(): Teller {
       kept.push(...news)
       kept.splice(0, kept.length - newsKept)
       const { columns = sizeDefault.columns, rows = sizeDefault.rows } = process.stdout
-      process.stdout.write(`\x1b[H${screenOf(status, kept, columns, rows).join('\x1b[K\n')}\x1b[K\x1b[J`)
+      process.stdout.write(`\x1b[H${screenOf(renderOverview(status, columns, dataDir), kept, columns, rows).join('\x1b[K\n')}\x1b[K\x1b[J`)
     },
     end() {
       leave()
@@ -117,8 +117,8 @@ function onScreen(): Teller {
 }
 
 /** What happened last stands first; what does not fit is left out. */
-function screenOf(status: JudgedStatus, kept: readonly string[], columns: number, rows: number): string[] {
-  const overview = renderOverview(status, columns).split('\n')
+function screenOf(shown: string, kept: readonly string[], columns: number, rows: number): string[] {
+  const overview = shown.split('\n')
   const news = kept.length === 0 ? ['nothing has happened since'] : kept.toReversed()
   const room = Math.max(3, rows - overview.length - 2)
   return [...overview, '', ...news.slice(0, room)].map(line => fitted(printable(line), columns)).slice(0, rows)

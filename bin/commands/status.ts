@@ -10,5 +10,5 @@ export async function status(options: CommandOptions & { readonly all?: boolean;
   const reader = new ObjectReader()
   const answer = judged(status, await reader.read(status))
   reader.close()
-  print(options, answer, options.all === true ? renderStatus(answer) : renderOverview(answer, process.stdout.columns))
+  print(options, answer, options.all === true ? renderStatus(answer) : renderOverview(answer, process.stdout.columns, options.dataDir))
 }

@@ -5,9 +5,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
 import type { ChaosParams, RunningCluster, StartOptions } from '../../lib/kubernetes/cluster/index.js'
-import type { ClusterStatus } from '../../lib/runtime/cli/index.js'
+import type { ClusterStatus, JudgedStatus } from '../../lib/runtime/cli/index.js'
 import { callControl, controlSocketPath } from '../../lib/runtime/host/index.js'
-import { portStart, until } from './cluster.js'
+import { command, portStart, runNode, until } from './cluster.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
 const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
@@ -111,6 +111,13 @@ t.test('a controller stays down, and what has no power is silent', { timeout }, 
 
   const container = (await statusOf(cluster)).actors.find(({ actor }) => actor === 'container')?.address as string
   await cluster.chaos.kill('worker-1/kube-proxy', { stayDown: true })
+  await cluster.client.apply(pod({ containers: [{ name: 'c', image: 'example.com/none' }] })('broken'))
+  await cluster.client.until(pod({})('broken'), made => made?.status?.containerStatuses?.[0].state.waiting?.reason.includes('Image'))
+  const { problems } = JSON.parse((await runNode([command, 'status', '-o', 'json', '--data-dir', cluster.dataDir])).stdout) as JudgedStatus
+  t.strictSame(
+    problems.filter(({ level }) => level === 'bad').map(({ subject }) => subject),
+    ['worker-1/kube-proxy', 'pods/default/broken']
+  )
   await cluster.chaos.pause('worker-1/containers')
   const refusals: [Fault, string[], RegExp][] = [
     [{ action: 'kill' }, [container], /is in the paused thread worker-1\/containers/],
@@ -148,6 +155,24 @@ t.test('machines, threads and controllers; nodes that share a thread', { skip, t
   ])
   for (const [target, faults] of [['worker-9', linked] as const, ['worker-9/kubelet', powered] as const])
     for (const fault of faults) await strike(t, cluster, target, runsOn('worker-9'), fault, () => runsOn('worker-10')(cluster, next()))
+  await made(
+    pod({ nodeName: 'worker-5', containers: [{ name: 'c', image: 'busybox', command: ['sleep', '1h'] }] }),
+    ({ status }) => status.phase === 'Running'
+  )(cluster, 'shell')
+  const shell = (await statusOf(cluster)).actors.find(({ pod }) => pod === 'default/shell')?.address as string
+  await t.rejects(cluster.chaos.pause(shell), /cannot be paused alone/)
+  await cluster.chaos.kill(shell)
+  await cluster.client.until(pod({})('shell'), made => made?.status?.containerStatuses?.[0].restartCount === 1)
+
+  const isPressed = (made: any): boolean =>
+    made.status.conditions.some(({ type, status }: any) => type === 'DiskPressure' && status === 'True')
+  for (const name of ['worker-6', 'worker-10']) {
+    await cluster.break({ action: 'exhaust', targets: [name, 'disk'] })
+    await cluster.client.until({ apiVersion: 'v1', kind: 'Node', metadata: { name } }, isPressed)
+    await cluster.break({ action: 'shutdown', targets: [name], graces: [{ priority: 0, seconds: 1 }] })
+    await until(`${name} is off`, async () => (await actorOf(cluster, `${name}/kubelet`))?.state === 'held')
+  }
+  await runsOn('worker-9')(cluster, next())
   await t.rejects(cluster.chaos.slow(10, 'worker-1', 'worker-2'), /connections of pods cannot be slowed/)
 
   for (const action of ['kill', 'pause'] as const) {
@@ -182,4 +207,10 @@ t.test('members that were added, and one of two apiservers', { skip, timeout }, 
     ['control-2', writes, linked],
     ['control-2/store', writes, powered]
   ])
+  await ask(cluster, 'members', { action: 'move-leader', address: 'control-2/store' })
+  await ask(cluster, 'members', { action: 'remove', address: 'control-0/store' })
+  await until('nobody misses a member that was removed', async () => {
+    const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
+    return (await actorOf(cluster, 'control-0/store'))?.state === 'down' && /wrong +nothing/.test(stdout)
+  })
 })

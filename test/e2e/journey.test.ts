@@ -165,7 +165,7 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
   await t.test('a kind of one’s own', t => makeGears(t, cluster))
 
   for (const power of [false, true]) {
-    await t.test(`the store's leader is killed${power ? ' with its power' : ''}: writes go on within 1 s`, async t => {
+    await t.test(`the store's leader is killed${power ? ' with its power' : ''}: writes go on`, async t => {
       const leader = await leaderOf('store')
       await cluster.kubectlOk('create', 'configmap', `before-${power}`, '--from-literal=a=b')
       await cluster.kabukiOk('chaos', 'kill', leader, ...(power ? ['--power'] : []))

@@ -110,7 +110,11 @@ function stateOf(shown: readonly { readonly state: State }[]): State {
 
 function nodeTroubles(node: TracedObject | null | undefined): string[] {
   if (node === null || node === undefined) return []
-  return [...(isNodeReady(node) ? [] : ['NotReady']), ...(node.spec?.unschedulable === true ? ['takes no new pods'] : [])]
+  const { level, text } = healthOf(node)
+  return [
+    ...(!isNodeReady(node) ? ['NotReady'] : level === 'bad' ? [text] : []),
+    ...(node.spec?.unschedulable === true ? ['takes no new pods'] : [])
+  ]
 }
 
 function podsAt(chronicle: Chronicle, us: number): Map<string, Pod[]> {

@@ -58,7 +58,9 @@ function actorsBetween(before: ClusterStatus, after: ClusterStatus, told: Readon
     if (isStartedAgain) return [`${actor.address} was started again`]
     const is = stateOf(actor)
     if (is === stateOf(was)) return []
-    return [`${actor.address} ${is === 'is running' ? (was.ready === false ? 'is ready' : 'goes on') : is}`]
+    return [
+      `${actor.address} ${is === 'is running' ? (was.ready === false ? 'is ready' : was.state === 'paused' ? 'goes on' : 'runs') : is}`
+    ]
   })
 }
 

@@ -1,6 +1,7 @@
 // Overview: what `kabuki status` shows first: who leads, what is wrong, what runs where. `--all` shows the rest.
 
 import { printableLine } from '../std/index.js'
+import { dataDirDefault, kabukiCommand } from './command-line.js'
 import { formatDuration } from './duration.js'
 import { fitted, folded, listed } from './lines.js'
 import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from './status.js'
@@ -13,9 +14,10 @@ const indent = '  '
 const mib = 1 << 20
 const movedShownMax = 6 // `--all` shows more.
 
-export function renderOverview(status: JudgedStatus, width = 80): string {
+/** `dataDir`: by which the cluster was reached, for the commands that it names. */
+export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataDirDefault): string {
   const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
-  const wrong = wrongLines(status.problems, width - labelWidth)
+  const wrong = wrongLines(status.problems, width - labelWidth, dataDir)
   const lines: [label: string, words: readonly string[]][] = [
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
     ['api', [api]],
@@ -44,13 +46,13 @@ const nameIn = (address: string): string => address.slice(address.indexOf('/') +
 // What is wrong --------------------------------------------------------------------------------------
 
 /** Each problem begins a line, and goes on further in. */
-function wrongLines(problems: readonly Problem[], width: number): string[] {
+function wrongLines(problems: readonly Problem[], width: number, dataDir: string): string[] {
   const linesOf = (text: string): string[] =>
     folded(printableLine(text), width - indent.length)
       .split('\n')
       .map(line => (line.startsWith('`') ? line : fitted(line, width - indent.length)))
   const lines = problems.slice(0, wrongMax).flatMap(({ text, detail, resume }) => {
-    const [first = '', ...rest] = linesOf(resume === undefined ? text : `${text}: \`kabuki chaos resume ${resume}\``)
+    const [first = '', ...rest] = linesOf(resume === undefined ? text : `${text}: \`${kabukiCommand(`chaos resume ${resume}`, dataDir)}\``)
     const why = detail === undefined ? [] : linesOf(fitted(printableLine(detail), detailLengthMax))
     return [first, ...[...rest, ...why].map(line => indent + line)]
   })
