@@ -117,3 +117,36 @@ t.test('a webhook that fails fails the request', async t => {
   fault = undefined
   t.match(await cluster.get(`${doors('v2')}/a`), { status: 200, body: { host: 'x' } })
 })
+
+t.test('managers of several versions', async t => {
+  fault = undefined
+  const cluster = await TestCluster.start({ ports: { sockets } })
+  t.teardown(() => cluster.close())
+  await cluster.post(definitions, definition('v1'))
+  const apply = (manager: string, version: string, fields: object, query = '') =>
+    cluster.patch(`${doors(version)}/front?fieldManager=${manager}${query}`, 'apply-patch+yaml', door(version, 'front', fields))
+  const managers = ({ metadata }: any): string[] => metadata.managedFields.map((entry: any) => entry.manager).sort()
+  await apply('one', 'v1', { address: 'a:1' })
+  t.equal((await apply('two', 'v2', { port: '2' })).body.message, 'Apply failed with 1 conflict: conflict with "one": .address')
+  t.strictSame(managers((await apply('two', 'v2', { host: 'a', port: '1' })).body), ['one', 'two'], 'who agrees owns it, too')
+  t.equal((await apply('one', 'v1', {})).body.address, 'a:1', 'what another owns under another name stays')
+  const patched = await cluster.patch(`${doors('v1')}/front?fieldManager=three`, 'merge-patch+json', { address: 'b:2' })
+  t.strictSame(managers(patched.body), ['three'], 'an update takes it in every version')
+  t.strictSame(managers((await apply('one', 'v2', { host: 'c', port: '3' }, '&force=true')).body), ['one'])
+  t.match((await apply('one', 'v2', { host: null })).body.message, /host in body must be of type string: "null"/)
+})
+
+t.test('a field goes when its owner leaves it out in another version', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const apply = (version: string, more: object) =>
+    cluster.patch(`/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers/a?fieldManager=one`, 'apply-patch+yaml', {
+      apiVersion: `autoscaling/${version}`,
+      kind: 'HorizontalPodAutoscaler',
+      metadata: { name: 'a' },
+      spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' }, maxReplicas: 5, ...more }
+    })
+  await apply('v2', { minReplicas: 2, behavior: { scaleUp: { stabilizationWindowSeconds: 3 } } })
+  const { body } = await apply('v1', {})
+  t.strictSame([body.spec.minReplicas, body.metadata.annotations], [1, undefined])
+})
