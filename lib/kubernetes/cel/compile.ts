@@ -3,6 +3,7 @@
 import { type Checked, check, type Messages, type Variables } from './checking/checker.js'
 import { literalFaults } from './checking/literals.js'
 import type { Type } from './checking/typing.js'
+import { TooComplex } from './checking/unifier.js'
 import { estimateCost, type SizeAt } from './cost/estimator.js'
 import { compilePattern } from './library/patterns.js'
 import { compileProgram, type Program } from './running/program.js'
@@ -32,7 +33,16 @@ export interface Purpose {
   readonly hasBindings?: boolean
 }
 
-export function compileExpression(source: string, { variables, gives, sizeAt, messages, hasBindings = false }: Purpose): CompileResult {
+export function compileExpression(source: string, purpose: Purpose): CompileResult {
+  try {
+    return compile(source, purpose)
+  } catch (error) {
+    if (error instanceof TooComplex) return { ok: false, fault: 'compilation failed: the types of the expression are too complex to check' }
+    throw error
+  }
+}
+
+function compile(source: string, { variables, gives, sizeAt, messages, hasBindings = false }: Purpose): CompileResult {
   const read = readExpression(source, hasBindings)
   if (typeof read === 'string') return { ok: false, fault: `compilation failed: ${read}` }
   const { checked, faults } = check(read, variables, messages)

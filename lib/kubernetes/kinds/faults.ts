@@ -13,10 +13,24 @@ export class Faults extends Walk {
   readonly errors: FieldError[] = []
   /** Rules may depend on them. */
   readonly gates: Gates
+  #firsts: Map<readonly unknown[], ReadonlyMap<unknown, number>> | undefined
 
   constructor(root = '', gates = defaultGates) {
     super(...(root === '' ? [] : [root]))
     this.gates = gates
+  }
+
+  protected override isDone(): boolean {
+    return field.isOverfull(this.errors)
+  }
+
+  /** Whether an earlier item is the same, or has the same key. A list is looked through once, however long it is. */
+  isRepeated<T>(items: readonly T[], index: number, keyOf: (item: T) => unknown = item => item): boolean {
+    if (index === 0) return false
+    this.#firsts ??= new Map()
+    const firsts = this.#firsts.get(items) ?? new Map(items.map((item, at) => [keyOf(item), at] as const).reverse())
+    this.#firsts.set(items, firsts)
+    return firsts.get(keyOf(items[index] as T)) !== index
   }
 
   required(name: string, detail = ''): void {

@@ -87,8 +87,9 @@ function validateFinalizers(
   old: readonly string[] | undefined
 ): readonly FieldError[] {
   if (anyFinalizer === true || finalizers === undefined) return noFaults
+  const before = new Set(old)
   return finalizers.flatMap((name, index) => {
-    if (name.includes('/') || standardFinalizers.includes(name) || old?.includes(name)) return []
+    if (name.includes('/') || standardFinalizers.includes(name) || before.has(name)) return []
     return [field.invalid(`metadata.finalizers[${index}]`, name, 'name is neither a standard finalizer name nor is it fully qualified')]
   })
 }

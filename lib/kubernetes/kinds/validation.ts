@@ -143,7 +143,7 @@ export function checkFamilies(faults: Faults, name: string, texts: readonly stri
   const six = texts.filter(text => text.includes(':')).length
   if (texts.length > 2 || six !== 1) faults.invalid(name, texts, `may specify no more than one ${what} for each IP family`)
   texts.forEach((text, index) => {
-    if (texts.indexOf(text) < index) faults.duplicate(`${name}[${index}]`, text)
+    if (faults.isRepeated(texts, index)) faults.duplicate(`${name}[${index}]`, text)
   })
 }
 

@@ -20,11 +20,16 @@ export class Walk {
     this.#steps.pop()
   }
 
+  /** It has found more than anybody is told: the rest of a list is passed over. */
+  protected isDone(): boolean {
+    return false
+  }
+
   /** Visits every element of a list at its place. */
   each<T, C = undefined>(name: string, items: readonly T[] | undefined, visit: Visit<this, T, C>, context?: C): void {
     if (items === undefined || items.length === 0) return
     this.#steps.push(name)
-    for (let index = 0; index < items.length; index++) {
+    for (let index = 0; index < items.length && !this.isDone(); index++) {
       this.#steps.push(index)
       visit(this, items[index] as T, context as C, index)
       this.#steps.pop()

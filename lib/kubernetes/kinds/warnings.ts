@@ -8,12 +8,19 @@ import { Walk } from './walk.js'
 
 const { quote } = field
 
+/** More than the header of an answer has room for. */
+const textsMax = 256
+
 export class Warnings extends Walk {
   readonly texts: string[] = []
 
+  protected override isDone(): boolean {
+    return this.texts.length >= textsMax
+  }
+
   /** `spec.nodeSelector[beta.kubernetes.io/os]: deprecated since …` */
   tell(name: string, what: string): void {
-    this.texts.push(`${this.path(name)}: ${what}`)
+    if (!this.isDone()) this.texts.push(`${this.path(name)}: ${what}`)
   }
 
   /** An address that is right but not written as it should be (k8s.io/apimachinery, util/validation/ip.go). */

@@ -68,6 +68,9 @@ const faultCharactersMax = 16 << 10
 /** Stands for the faults that are not listed. */
 const unlisted: FieldError = { reason: 'FieldValueTooMany', field: '<nil>', message: 'Too many: further faults are not listed' }
 
+/** Whether faults are only counted by now: who looks for more may stop. */
+export const isOverfull = (faults: readonly FieldError[]): boolean => faults.at(-1) === unlisted
+
 /** Adds a fault. Once there are enough, or one is very long, further ones are counted but not put into words. */
 export function addFault(faults: FieldError[], make: () => FieldError): void {
   const last = faults.at(-1)

@@ -1,7 +1,7 @@
 // Duplicate fields: names that occur twice in one object of a JSON text, which a parsed value no longer shows.
 //
 // The text must be valid JSON (parse it first). One pass, no recursion; what is found is the path upstream's strict decoder names:
-// `spec.containers[0].image`. Upstream looks only into what it knows; this looks everywhere.
+// `spec.containers[0].image`. As upstream, it does not look into the unknown fields of a built-in kind.
 
 import { pathText } from './field.js'
 
@@ -26,12 +26,13 @@ export const findDuplicateFields = (text: string): string[] => {
 /** What a strict decoder of a Go type finds, as it comes to it: the names of `unknown` paths, and those that occur again. */
 export function faultsInOrder(text: string, unknown: readonly string[]): readonly { readonly path: string; readonly isUnknown: boolean }[] {
   const left = new Set(unknown)
+  const isSkipped = (place: string): boolean => unknown.some(path => place.startsWith(path) && /^[.[]?$/.test(place.charAt(path.length)))
   const found = new Map<string, { readonly path: string; readonly isUnknown: boolean }>()
   visitNames(text, (path, isAgain) => {
     if (!isAgain && left.size === 0) return
     const place = path()
     if (left.delete(place)) found.set(`unknown ${place}`, { path: place, isUnknown: true })
-    else if (isAgain && found.size < duplicatesMax && !unknown.includes(place)) found.set(place, { path: place, isUnknown: false })
+    else if (isAgain && found.size < duplicatesMax && !isSkipped(place)) found.set(place, { path: place, isUnknown: false })
   })
   return [...found.values(), ...[...left].map(path => ({ path, isUnknown: true }))]
 }

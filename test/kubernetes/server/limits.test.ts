@@ -28,6 +28,10 @@ const review = (type: string, body: string): Promise<Answer> => post('/apis/auth
 const many = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, index) => make(index))
 const nested = (depth: number, inner = ''): string => '['.repeat(depth) + inner + ']'.repeat(depth)
 const withMetadata = (metadata: object): Promise<Answer> => cluster.post(configMaps, { metadata: { name: 'a', ...metadata } })
+const withCondition = (expression: string): Promise<Answer> =>
+  cluster.post('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {
+    webhooks: [{ matchConditions: [{ name: 'a', expression }] }]
+  })
 const owner = (index: number) => ({ apiVersion: 'v1', kind: 'Pod', name: 'a', uid: `${index}`, controller: true })
 const move = (from: string, path: string) => ({ op: 'move', from, path })
 
@@ -67,6 +71,13 @@ const hostile: readonly [name: string, ask: () => Promise<Answer>, status: numbe
     400,
     /max depth of 1000/
   ],
+  [
+    'topologies that are compared',
+    () => cluster.post('/apis/storage.k8s.io/v1/storageclasses', { allowedTopologies: many(20_000, () => ({})) }),
+    422,
+    /further faults/
+  ],
+  ['types that double', () => withCondition(`[1]${'.map(a, {a: a})'.repeat(40)} == []`), 422, /too complex to check/],
   ['a duration that backtracks', () => cluster.get(`${configMaps}?timeout=${'11s'.repeat(60)}x`), 400, /invalid timeout/]
 ]
 
@@ -94,6 +105,18 @@ t.test('defaults of a custom kind do not multiply a body', async t => {
     })
   t.hasStrict(await bag(50_000), { status: 413 })
   t.hasStrict(await bag(2), { status: 201 })
+})
+
+t.test('a role is not taken apart into billions of permissions', async t => {
+  const names = many(300, index => `a${index}`)
+  const rules = [{ apiGroups: names, resources: names, resourceNames: names, verbs: names }]
+  const at = '/apis/rbac.authorization.k8s.io/v1/namespaces/default'
+  const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'maker' }
+  await cluster.post(`${at}/roles`, { metadata: { name: 'maker' }, rules: [{ apiGroups: ['*'], resources: ['roles'], verbs: ['create'] }] })
+  const subjects = [{ kind: 'User', name: 'system:kube-scheduler' }]
+  await cluster.post(`${at}/rolebindings`, { metadata: { name: 'maker' }, roleRef, subjects })
+  await cluster.until('the role counts', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  t.match((await cluster.post(`${at}/roles`, { metadata: { name: 'a' }, rules }, 'control-0/scheduler')).body.message, /too many to check/)
 })
 
 t.test('what people do bring is taken', async t => {

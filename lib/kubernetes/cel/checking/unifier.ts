@@ -7,8 +7,16 @@ import { isOpen, isSameType, type Type, types, variable } from './typing.js'
 
 const nullable = new Set(['optional', 'special', 'object', 'timestamp', 'duration'])
 
+/** For one expression. A type can double with every call of `map`; the longest expressions that mean something take a tenth of this. */
+const stepsMax = 2_000_000
+
+export class TooComplex extends Error {}
+
 export class Unifier {
-  #known = new Map<string, Type>()
+  readonly #known = new Map<string, Type>()
+  /** What the running attempt has replaced, so that it can be taken back. */
+  #replaced: (readonly [name: string, before: Type | undefined])[] = []
+  #steps = 0
   #count = 0
 
   fresh(): Type {
@@ -17,9 +25,12 @@ export class Unifier {
 
   /** Whether all of these go with those. What was learned of variables is kept only then. */
   areAssignable(these: readonly Type[], those: readonly Type[]): boolean {
-    const before = new Map(this.#known)
+    this.#replaced = []
     if (this.#allAgree(these, those)) return true
-    this.#known = before
+    for (const [name, before] of this.#replaced.reverse()) {
+      if (before === undefined) this.#known.delete(name)
+      else this.#known.set(name, before)
+    }
     return false
   }
 
@@ -29,6 +40,7 @@ export class Unifier {
 
   /** With every variable that is known replaced; the others stay, or become `dyn`. */
   resolve(type: Type, closes = false): Type {
+    this.#step()
     if (type.kind === 'variable') {
       const known = this.#known.get(type.name)
       if (known !== undefined) return this.resolve(known, closes)
@@ -37,11 +49,21 @@ export class Unifier {
     return type.parts.length === 0 ? type : { ...type, parts: type.parts.map(part => this.resolve(part, closes)) }
   }
 
+  #step(): void {
+    if (++this.#steps > stepsMax) throw new TooComplex()
+  }
+
+  #learn(name: string, type: Type): void {
+    this.#replaced.push([name, this.#known.get(name)])
+    this.#known.set(name, type)
+  }
+
   #allAgree(these: readonly Type[], those: readonly Type[]): boolean {
     return these.length === those.length && these.every((type, index) => this.#agrees(type, those[index] as Type))
   }
 
   #agrees(a: Type, b: Type): boolean {
+    this.#step()
     if (b.kind === 'variable') {
       const isKnown = this.#known.has(b.name)
       if (this.#stands(b, a)) return true
@@ -62,17 +84,18 @@ export class Unifier {
     const known = this.#known.get(open.name)
     if (known === undefined) {
       if (this.#occurs(open, type)) return false
-      this.#known.set(open.name, type)
+      this.#learn(open.name, type)
       return true
     }
     if (isSameType(known, type)) return true
     if (!this.#agrees(type, known)) return false
     const general = moreGeneral(type, known)
-    if (!this.#occurs(open, general)) this.#known.set(open.name, general)
+    if (!this.#occurs(open, general)) this.#learn(open.name, general)
     return true
   }
 
   #occurs(open: Type, type: Type): boolean {
+    this.#step()
     if (type.kind !== 'variable') return type.parts.some(part => this.#occurs(open, part))
     if (type.name === open.name) return true
     const known = this.#known.get(type.name)

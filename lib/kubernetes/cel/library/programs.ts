@@ -49,7 +49,10 @@ export class Programs {
   }
 }
 
+const charactersMax = 32 << 10 // The longest in use, for addresses and URLs, have some thousand.
+
 export function compileProgram(text: string): Program {
+  if (text.length > charactersMax) return `error parsing regexp: expression too large: more than ${charactersMax} characters`
   try {
     return RE2JS.compile(text)
   } catch (error) {

@@ -26,7 +26,7 @@ function validateBinding({ spec }: ValidatingAdmissionPolicyBinding): readonly F
   const { validationActions: chosen = [] } = spec
   faults.each('validationActions', chosen, (_faults, action, _context, index) => {
     if (!actions.includes(action)) faults.notSupported('', action, actions)
-    if (chosen.indexOf(action) < index) faults.duplicate('', action)
+    if (faults.isRepeated(chosen, index)) faults.duplicate('', action)
   })
   if (chosen.includes('Deny') && chosen.includes('Warn')) {
     const why = 'repeating the same validation failure information in the API response and headers serves no purpose'

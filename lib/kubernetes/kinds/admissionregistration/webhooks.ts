@@ -137,7 +137,7 @@ const reviewVersions = ['v1', 'v1beta1']
 export function checkReviewVersions(faults: Faults, place: string, versions: readonly string[] = [], missing: string): void {
   if (versions.length === 0) return faults.required(place, missing)
   faults.each(place, versions, (_faults, version, _context, index) => {
-    if (versions.indexOf(version) < index) faults.invalid('', version, 'duplicate version')
+    if (faults.isRepeated(versions, index)) faults.invalid('', version, 'duplicate version')
     else faults.match('', version, dns1035LabelFaults)
   })
   if (!versions.some(version => reviewVersions.includes(version))) {

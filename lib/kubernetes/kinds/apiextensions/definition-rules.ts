@@ -237,7 +237,7 @@ function checkSelectable(faults: Faults, { selectableFields = [], schema }: Defi
       const detail = 'must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.'
       faults.invalid('jsonPath', path, detail)
     }
-    if (paths.indexOf(path) < index) faults.duplicate('jsonPath', path)
+    if (faults.isRepeated(paths, index)) faults.duplicate('jsonPath', path)
   })
   const count = new Set(paths).size
   if (count > selectableFieldsMax) faults.tooMany('selectableFields', count, selectableFieldsMax)

@@ -122,7 +122,7 @@ function checkMapItems(faults: Faults, schema: JsonSchema, items: JsonSchema | u
   }
   for (const [index, key] of keys.entries()) {
     const part = items.properties?.[key]
-    if (keys.indexOf(key) < index) faults.invalid('x-kubernetes-list-map-keys', keys, 'must not contain duplicate entries')
+    if (faults.isRepeated(keys, index)) faults.invalid('x-kubernetes-list-map-keys', keys, 'must not contain duplicate entries')
     if (part === undefined) {
       faults.invalid('x-kubernetes-list-map-keys', keys, 'entries must all be names of item properties')
       continue

@@ -130,7 +130,7 @@ function validateRequest({ spec }: CertificateSigningRequest): readonly FieldErr
   if (usages.length === 0) faults.required('usages')
   faults.each('usages', usages, (_faults, usage, _context, index) => {
     if (!usagesKnown.includes(usage)) faults.notSupported('', usage, usagesKnown)
-    if (usages.indexOf(usage) < index) faults.duplicate('', usage)
+    if (faults.isRepeated(usages, index)) faults.duplicate('', usage)
   })
   if (signerName === legacySigner) faults.invalid('signerName', signerName, 'the legacy signerName is not allowed via this API version')
   else checkSigner(faults, 'signerName', signerName)

@@ -30,8 +30,9 @@ function validateChange(pod: Pod, old: Pod): readonly FieldError[] {
     return faults.errors
   }
   faults.enter('spec')
+  const byName = new Map(pod.spec.ephemeralContainers?.map(one => [one.name, one] as const).reverse())
   for (const before of old.spec.ephemeralContainers ?? []) {
-    const now = (pod.spec.ephemeralContainers ?? []).find(({ name }) => name === before.name)
+    const now = byName.get(before.name)
     const change = now === undefined ? 'removed' : semanticEqual(now, before) ? undefined : 'changed'
     if (change !== undefined)
       faults.forbidden('ephemeralContainers', `existing ephemeral containers "${before.name}" may not be ${change}\n`)

@@ -47,15 +47,13 @@ function checkStates(
   spec: PodSpec,
   containers: readonly Container[] = []
 ): void {
-  before[list]?.forEach((was, index) => {
+  if (!before[list]?.some(was => was.state?.terminated !== undefined)) return
+  const byName = new Map(containers.map(one => [one.name, one]))
+  const going = new Set(status[list]?.flatMap(is => (is.state?.terminated === undefined ? is.name : [])))
+  before[list].forEach((was, index) => {
     const { terminated } = was.state ?? {}
-    if (terminated === undefined) return
-    const container = containers.find(({ name }) => name === was.name) ?? {}
-    if (isToRestart(spec, container, terminated.exitCode ?? 0)) return
-    for (const is of status[list] ?? []) {
-      if (is.name !== was.name || is.state?.terminated !== undefined) continue
-      faults.forbidden(`${list}[${index}].state`, 'may not be transitioned to non-terminated state')
-    }
+    if (terminated === undefined || !going.has(was.name) || isToRestart(spec, byName.get(was.name) ?? {}, terminated.exitCode ?? 0)) return
+    faults.forbidden(`${list}[${index}].state`, 'may not be transitioned to non-terminated state')
   })
 }
 
@@ -76,9 +74,9 @@ function checkList(faults: Faults, name: string, list: readonly { ip?: string }[
 
 function checkClaims(faults: Faults, { resourceClaimStatuses }: PodStatus, { resourceClaims = [] }: PodSpec): void {
   const seen = new Set<string>()
+  const known = new Set(resourceClaims.map(claim => claim.name))
   faults.each('resourceClaimStatuses', resourceClaimStatuses, (_faults, { name, resourceClaimName }) => {
-    const isKnown = resourceClaims.some(claim => claim.name === name)
-    if (!isKnown) faults.invalid('name', name, 'must match the name of an entry in `spec.resourceClaims`')
+    if (!known.has(name)) faults.invalid('name', name, 'must match the name of an entry in `spec.resourceClaims`')
     if (seen.has(name)) faults.duplicate('name', name)
     seen.add(name)
     if (resourceClaimName !== undefined) faults.match('name', resourceClaimName, dns1123SubdomainFaults)

@@ -61,12 +61,9 @@ function checkDeadline(faults: Faults, seconds: number | undefined, old: number 
 }
 
 function checkTolerations(faults: Faults, { tolerations = [] }: PodSpec, { tolerations: old = [] }: PodSpec): void {
-  const isKept = old.every(before =>
-    tolerations.some(({ tolerationSeconds: _seconds, ...toleration }) => {
-      const { tolerationSeconds: _before, ...rest } = before
-      return semanticEqual(toleration, rest)
-    })
-  )
+  const textOf = ({ key, operator, value, effect }: (typeof old)[number]): string => JSON.stringify([key, operator, value, effect])
+  const kept = new Set(tolerations.map(textOf))
+  const isKept = old.every(before => kept.has(textOf(before)))
   if (!isKept) faults.forbidden('tolerations', 'existing toleration can not be modified except its tolerationSeconds')
 }
 

@@ -16,7 +16,7 @@ import { checkPodAnnotations, checkProfilesAgree } from './pod-rules/annotations
 import { checkResourceClaims } from './pod-rules/claims.js'
 import { checkContainers, checkEphemeralContainers, checkImageText, checkInitContainers } from './pod-rules/containers.js'
 import { checkOverhead, checkPodResources } from './pod-rules/resources.js'
-import { checkAffinity, checkSpread, checkToleration } from './pod-rules/scheduling.js'
+import { checkAffinity, checkSpreads, checkToleration } from './pod-rules/scheduling.js'
 import { checkPodSecurityContext } from './pod-rules/security.js'
 import { checkVolumes } from './pod-rules/volumes.js'
 import { checkHostProcess, checkOperatingSystem } from './pod-rules/windows.js'
@@ -84,7 +84,7 @@ function checkPodSpec(faults: Faults, spec: PodSpec, podName: string): void {
   checkDns(faults, spec)
   faults.each('readinessGates', spec.readinessGates, checkReadinessGate)
   faults.each('schedulingGates', spec.schedulingGates, checkSchedulingGate, spec)
-  faults.each('topologySpreadConstraints', spec.topologySpreadConstraints, checkSpread, spec.topologySpreadConstraints ?? [])
+  checkSpreads(faults, spec.topologySpreadConstraints)
   checkHostProcess(faults, spec)
   if (spec.hostUsers === false) checkOwnUsers(faults, spec)
   checkNames(faults, spec)
@@ -193,7 +193,7 @@ function checkReadinessGate(faults: Faults, { conditionType = '' }: { conditionT
 
 function checkSchedulingGate(faults: Faults, { name = '' }: { name?: string }, { schedulingGates = [] }: PodSpec, index: number): void {
   faults.match('', name, qualifiedNameFaults)
-  if (schedulingGates.findIndex(gate => gate.name === name) < index) faults.duplicate('', name)
+  if (faults.isRepeated(schedulingGates, index, gate => gate.name)) faults.duplicate('', name)
 }
 
 function checkHostAlias(faults: Faults, { ip, hostnames }: { ip?: string; hostnames?: readonly string[] }): void {

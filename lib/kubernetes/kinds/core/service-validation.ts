@@ -144,7 +144,7 @@ function checkClusterIPs(faults: Faults, spec: ServiceSpec): void {
   }
   ipFamilies.forEach((family, index) => {
     if (!families.includes(family)) faults.notSupported(`ipFamilies[${index}]`, family, families)
-    if (ipFamilies.indexOf(family) < index) faults.duplicate(`ipFamilies[${index}]`, family)
+    if (faults.isRepeated(ipFamilies, index)) faults.duplicate(`ipFamilies[${index}]`, family)
   })
   faults.oneOfGiven('ipFamilyPolicy', spec.ipFamilyPolicy, familyPolicies)
   const before = faults.errors.length

@@ -60,7 +60,7 @@ function checkDriver(faults: Faults, { name, nodeID = '', allocatable, topologyK
   // Upstream tells of all keys at the driver.
   for (const [index, key] of topologyKeys.entries()) {
     if (key === '') faults.required('')
-    if (topologyKeys.indexOf(key) < index) faults.duplicate('', key)
+    if (faults.isRepeated(topologyKeys, index)) faults.duplicate('', key)
     faults.match('', key, qualifiedNameFaults)
   }
 }

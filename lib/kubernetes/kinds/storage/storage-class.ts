@@ -1,7 +1,7 @@
 // StorageClass: how volumes are made for the claims that name it.
 
 import { names } from '../../names/index.js'
-import { type ApiObject, age, ageColumn, column, deepEqual, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
+import { type ApiObject, age, ageColumn, column, type FieldError, nameColumn, qualifiedNameFaults } from '../../object/index.js'
 import { oldLabels } from '../core/pod-warnings.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
@@ -81,11 +81,13 @@ function validateClass(storage: StorageClass): readonly FieldError[] {
   if (storage.reclaimPolicy !== '') faults.oneOfGiven('reclaimPolicy', storage.reclaimPolicy, reclaimPolicies)
   faults.oneOfGiven('volumeBindingMode', storage.volumeBindingMode, bindingModes)
   const { allowedTopologies: topologies = [] } = storage
-  faults.each('allowedTopologies', topologies, (_faults, topology, _context, index) => {
+  // Upstream's list of those before begins with empty ones.
+  const seen = new Set([textOf({})])
+  faults.each('allowedTopologies', topologies, (_faults, topology) => {
     checkTopology(faults, topology)
-    // Upstream's list of those before begins with as many empty ones as there are in all.
-    const before = [...topologies.map(() => ({})), ...topologies.slice(0, index)]
-    for (const other of before) if (sameTopology(other, topology)) faults.duplicate('matchLabelExpressions', '')
+    const text = textOf(topology)
+    if (seen.has(text)) faults.duplicate('matchLabelExpressions', '')
+    seen.add(text)
   })
   return faults.errors
 }
@@ -94,18 +96,16 @@ function checkTopology(faults: Faults, { matchLabelExpressions: expressions }: T
   const keys = new Set<string>()
   faults.each('matchLabelExpressions', expressions, (_faults, { key = '', values = [] }) => {
     if (values.length === 0) faults.required('values')
-    for (const [index, value] of values.entries()) if (values.indexOf(value) < index) faults.duplicate(`values[${index}]`, value)
+    for (const [index, value] of values.entries()) if (faults.isRepeated(values, index)) faults.duplicate(`values[${index}]`, value)
     faults.match('key', key, qualifiedNameFaults)
     if (keys.has(key)) faults.duplicate('key', key)
     keys.add(key)
   })
 }
 
-function sameTopology(a: Topology, b: Topology): boolean {
-  const sorted = ({ matchLabelExpressions: expressions = [] }: Topology): object =>
-    Object.fromEntries(expressions.map(({ key = '', values = [] }) => [key, [...values].sort()]))
-  return deepEqual(sorted(a), sorted(b))
-}
+/** The same for those that differ only in their order. */
+const textOf = ({ matchLabelExpressions: expressions = [] }: Topology): string =>
+  JSON.stringify(expressions.map(({ key = '', values = [] }) => JSON.stringify([key, [...values].sort()])).sort())
 
 function validateClassUpdate(storage: StorageClass, old: StorageClass): readonly FieldError[] {
   const faults = new Faults()

@@ -27,6 +27,13 @@ export function uncovered(owned: readonly PolicyRule[], rules: readonly PolicyRu
   return rules.flatMap(broken).filter(part => !owned.some(rule => covers(rule, part)))
 }
 
+/** How many rules of one verb and one resource these stand for: four short lists can make billions. */
+export const combinationsOf = (rules: readonly PolicyRule[]): number =>
+  rules.reduce((sum, { verbs = none, apiGroups = none, resources = none, resourceNames = none, nonResourceURLs = none }) => {
+    const pairs = apiGroups.length * resources.length
+    return sum + pairs + verbs.length * (pairs * Math.max(1, resourceNames.length) + nonResourceURLs.length)
+  }, 0)
+
 function broken({ verbs = [], apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }: PolicyRule): PolicyRule[] {
   const parts: PolicyRule[] = []
   for (const group of apiGroups) {
@@ -63,8 +70,8 @@ export function describeRules(parts: readonly PolicyRule[]): string {
   for (const part of parts) {
     const key = JSON.stringify(part.nonResourceURLs === undefined ? [part.apiGroups, part.resources, part.resourceNames] : part)
     const known = whole.get(key)
-    if (known === undefined) whole.set(key, { ...part })
-    else if (part.nonResourceURLs === undefined) known.verbs = [...(known.verbs ?? none), ...(part.verbs ?? none)]
+    if (known === undefined) whole.set(key, { ...part, verbs: [...(part.verbs ?? none)] })
+    else if (part.nonResourceURLs === undefined) known.verbs?.push(...(part.verbs ?? none))
   }
   const texts = new Set([...whole.values()].map(describe))
   return [...texts].sort().join('\n')

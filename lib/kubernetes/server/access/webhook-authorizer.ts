@@ -28,6 +28,8 @@ interface ReviewStatus {
 }
 
 const knownMax = 8192
+/** Of all questions that are kept: anybody may ask one of megabytes by a review. */
+const knownCharactersMax = 16 << 20
 const triesMax = 5
 const retryMs = 500
 const growth = 1.5
@@ -41,6 +43,7 @@ export class WebhookAuthorizer implements Authorizer {
   readonly #settings: WebhookAuthorizerSettings
   readonly #conditions: readonly SettingExpression[]
   readonly #known = new Map<string, Known>()
+  #knownCharacters = 0
 
   constructor(ctx: ServerContext, settings: WebhookAuthorizerSettings) {
     this.#ctx = ctx
@@ -87,7 +90,11 @@ export class WebhookAuthorizer implements Authorizer {
     const decision = denied ? 'deny' : allowed ? 'allow' : 'no opinion'
     const verdict: Verdict = typeof status === 'string' ? this.#failed : { decision, ...(reason !== undefined && { reason }) }
     const keptMs = typeof status === 'string' ? 0 : allowed ? allowedMs : deniedMs
-    if (this.#known.size >= knownMax) this.#known.clear()
+    if (this.#known.size >= knownMax || this.#knownCharacters >= knownCharactersMax) {
+      this.#known.clear()
+      this.#knownCharacters = 0
+    }
+    if (!this.#known.has(question)) this.#knownCharacters += question.length
     this.#known.set(question, { verdict, untilMs: this.#ctx.nowMs + Math.max(keptMsMin, keptMs) })
   }
 

@@ -6,12 +6,14 @@ import type { Binding, ClusterRole, PolicyRule } from '../../kinds/index.js'
 import { type ApiObject, deepEqual, errors, type StatusError } from '../../object/index.js'
 import { mastersGroup } from '../access/authentication.js'
 import { verdictOf } from '../access/authorizer.js'
-import { describeRules, quotedList, uncovered } from '../access/rule-match.js'
+import { combinationsOf, describeRules, quotedList, uncovered } from '../access/rule-match.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
 import type { Admission, Plugin } from './plugin.js'
 
 const group = 'rbac.authorization.k8s.io'
+
+const combinationsMax = 100_000 // The largest roles of operators have a few thousand.
 
 export const roleEscalation: Plugin = {
   name: 'RoleEscalation',
@@ -74,6 +76,12 @@ function refusalOfBinding(serving: Serving, admission: Admission, { roleRef }: B
 
 function refusalOfRules(serving: Serving, admission: Admission, rules: readonly PolicyRule[]): StatusError | undefined {
   const { user, target } = admission.call
+  if (combinationsOf(rules) > combinationsMax) {
+    return refusal(
+      admission,
+      `its rules make more than ${combinationsMax} permissions, too many to check: use "*", or the verb escalate or bind`
+    )
+  }
   const missing = uncovered(serving.roles.rulesOf(user, target.namespace), rules)
   if (missing.length === 0) return undefined
   const who = `user ${JSON.stringify(user.name)} (groups=${quotedList(user.groups)})`

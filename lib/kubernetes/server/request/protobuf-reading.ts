@@ -3,7 +3,7 @@
 // Unknown fields are passed over, as protobuf wants it; what is damaged throws a WireFault.
 
 import { type Reader, WireFault } from '../../../runtime/protobuf/index.js'
-import { formatMicroTime, formatTime, type Json, readJson, setOwn } from '../../object/index.js'
+import { formatMicroTime, formatTime, type Json, parseJson, setOwn } from '../../object/index.js'
 import type { Field, Message } from './protobuf-messages.js'
 
 type JsonObject = { [name: string]: Json }
@@ -141,7 +141,7 @@ function readTexts(reader: Reader): string[] {
 /** Fields that upstream keeps as JSON: FieldsV1, RawExtension. */
 function jsonOf(json: string): Json {
   try {
-    return readJson(json || 'null') as Json
+    return parseJson(json || 'null') as Json
   } catch {
     throw new WireFault('what should be JSON is not')
   }

@@ -130,7 +130,7 @@ function replaceFinalizers({ metadata }: ApiObject, orphans: boolean, waits: boo
   if (orphans) finalizers.push(orphan)
   if (waits) finalizers.push(foreground)
   // Their order is no change.
-  if (finalizers.length === had.length && finalizers.every(name => had.includes(name))) return
+  if (finalizers.length === had.length && orphans === had.includes(orphan) && waits === had.includes(foreground)) return
   if (finalizers.length > 0) metadata.finalizers = finalizers
   else delete metadata.finalizers
 }

@@ -47,7 +47,7 @@ export function identityFaults(object: unknown, schema: ObjectSchema): readonly 
       const text = writeJson(identity)
       const times = (seen.get(text) ?? 0) + 1
       seen.set(text, times)
-      if (times === 2) faults.push(field.duplicate(`${path}[${index}]`, identity))
+      if (times === 2) field.addFault(faults, () => field.duplicate(`${path}[${index}]`, identity))
     }
   })
   return faults

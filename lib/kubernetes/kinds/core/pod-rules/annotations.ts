@@ -17,6 +17,7 @@ const costForm = /^(?:0|-?[1-9][0-9]*)$/
 
 /** The walk is at the metadata. */
 export function checkPodAnnotations(faults: Faults, annotations: Annotations | undefined, spec: PodSpec): void {
+  let names: ReadonlySet<string> | undefined
   for (const name in annotations) {
     const value = annotations[name] as string
     if (name === mirrorAnnotation) {
@@ -24,7 +25,10 @@ export function checkPodAnnotations(faults: Faults, annotations: Annotations | u
     } else if (name === deletionCost) {
       if (!costForm.test(value) || Math.abs(Number(value)) > int32Max) faults.invalid(at(name), value, 'must be a 32bit integer')
     } else if (name === seccompPod || name.startsWith(seccompPrefix)) checkSeccomp(faults, name, value)
-    else if (name.startsWith(appArmorPrefix)) checkAppArmor(faults, name, value, spec)
+    else if (name.startsWith(appArmorPrefix)) {
+      names ??= new Set(allContainers(spec).map(one => one.name))
+      checkAppArmor(faults, name, value, names)
+    }
   }
 }
 
@@ -37,9 +41,9 @@ function checkSeccomp(faults: Faults, name: string, value: string): void {
   else faults.invalid(path, value, 'must be a valid seccomp profile')
 }
 
-function checkAppArmor(faults: Faults, name: string, value: string, spec: PodSpec): void {
+function checkAppArmor(faults: Faults, name: string, value: string, containers: ReadonlySet<string>): void {
   const container = name.slice(appArmorPrefix.length)
-  if (!allContainers(spec).some(one => one.name === container)) faults.invalid(at(name), container, 'container not found')
+  if (!containers.has(container)) faults.invalid(at(name), container, 'container not found')
   if (value === '' || value === 'runtime/default' || value === 'unconfined' || value.startsWith('localhost/')) return
   faults.invalid(at(name), value, `invalid AppArmor profile name: ${JSON.stringify(value)}`)
 }

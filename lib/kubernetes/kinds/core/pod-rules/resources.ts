@@ -164,6 +164,7 @@ function amountOf(list: ResourceList | undefined, name: string): Quantity | unde
 
 function checkClaims(faults: Faults, claims: readonly { name: string; request?: string }[], known: ReadonlySet<string>): void {
   const names = new Set<string>()
+  const partial = new Set<string>() // Those of which a single request was named.
   faults.each('claims', claims, (_faults, { name = '', request = '' }) => {
     if (name === '') {
       faults.required('')
@@ -171,10 +172,11 @@ function checkClaims(faults: Faults, claims: readonly { name: string; request?: 
     }
     const key = request === '' ? name : `${name}/${request}`
     if (request !== '') faults.match('request', request, dns1123LabelFaults)
-    const overlaps = request === '' && [...names].some(one => one.startsWith(`${name}/`))
+    const overlaps = request === '' && partial.has(name)
     if (names.has(name) || overlaps) faults.duplicate('', name)
     else if (names.has(key)) faults.duplicate('', key)
     names.add(key)
+    if (request !== '') partial.add(name)
     if (known.has(name)) return
     const list = known.size === 0 ? ' which is empty' : `: ${[...known].sort().join(', ')}`
     faults.notFound('', name, `must be one of the names in pod.spec.resourceClaims${list}`)

@@ -141,13 +141,14 @@ function checkLabelKeys(
     else faults.each(name, keys, (_faults, key) => faults.match('', key, qualifiedNameFaults))
   }
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}))
+  const [places, excluded] = [new Map(matching?.map((key, index) => [key, index])), new Set(mismatching)]
   for (const { key } of selector?.matchExpressions ?? []) {
-    const index = (matching ?? []).lastIndexOf(key)
+    const index = places.get(key) ?? -1
     if (index >= 0 && seen.has(key)) faults.invalid(`[${index}]`, key, 'exists in both matchLabelKeys and labelSelector')
     seen.add(key)
   }
   matching?.forEach((key, index) => {
-    if (!mismatching?.includes(key)) return
+    if (!excluded.has(key)) return
     faults.invalid(`matchLabelKeys[${index}]`, key, 'exists in both matchLabelKeys and mismatchLabelKeys')
   })
 }
@@ -155,21 +156,20 @@ function checkLabelKeys(
 const actions = ['DoNotSchedule', 'ScheduleAnyway']
 const inclusions = ['Honor', 'Ignore']
 
-export function checkSpread(
-  faults: Faults,
-  constraint: TopologySpreadConstraint,
-  all: readonly TopologySpreadConstraint[],
-  index: number
-): void {
+const spreadKey = ({ topologyKey = '', whenUnsatisfiable = '' }: TopologySpreadConstraint): string =>
+  `{${topologyKey}, ${whenUnsatisfiable}}`
+
+export function checkSpreads(faults: Faults, constraints: readonly TopologySpreadConstraint[] | undefined): void {
+  if (constraints === undefined) return
+  faults.each('topologySpreadConstraints', constraints, checkSpread, new Map(constraints.map((one, index) => [spreadKey(one), index])))
+}
+
+function checkSpread(faults: Faults, constraint: TopologySpreadConstraint, lasts: ReadonlyMap<string, number>, index: number): void {
   const { maxSkew = 0, minDomains, topologyKey = '', whenUnsatisfiable = '' } = constraint
   if (maxSkew <= 0) faults.invalid('maxSkew', maxSkew, notPositive)
   if (topologyKey === '') faults.required('topologyKey', 'can not be empty')
   if (!actions.includes(whenUnsatisfiable)) faults.notSupported('whenUnsatisfiable', whenUnsatisfiable, actions)
-  for (let other = index + 1; other < all.length; other++) {
-    if (all[other]?.topologyKey !== topologyKey || all[other]?.whenUnsatisfiable !== whenUnsatisfiable) continue
-    faults.duplicate('{topologyKey, whenUnsatisfiable}', `{${topologyKey}, ${whenUnsatisfiable}}`)
-    break
-  }
+  if ((lasts.get(spreadKey(constraint)) ?? 0) > index) faults.duplicate('{topologyKey, whenUnsatisfiable}', spreadKey(constraint))
   if (minDomains !== undefined) {
     if (minDomains <= 0) faults.invalid('minDomains', minDomains, notPositive)
     if (whenUnsatisfiable !== 'DoNotSchedule') {

@@ -17,6 +17,7 @@ const noVolumes: KnownVolumes = new Map()
 export function checkVolumes(faults: Faults, volumes: readonly Volume[] | undefined, podName: string): KnownVolumes {
   if (volumes === undefined || volumes.length === 0) return noVolumes
   const known = new Map<string, Volume>()
+  let made: ReadonlySet<string> | undefined // The claims of its ephemeral volumes.
   faults.enter('volumes')
   for (let index = 0; index < volumes.length; index++) {
     const volume = volumes[index] as Volume
@@ -27,7 +28,8 @@ export function checkVolumes(faults: Faults, volumes: readonly Volume[] | undefi
     if (known.has(volume.name)) faults.duplicate('name', volume.name)
     if (faults.errors.length === before) known.set(volume.name, volume)
     const claim = volume.persistentVolumeClaim?.claimName
-    if (claim !== undefined && volumes.some(other => other.ephemeral !== undefined && `${podName}-${other.name}` === claim)) {
+    if (claim !== undefined) made ??= new Set(volumes.flatMap(other => (other.ephemeral === undefined ? [] : other.name)))
+    if (claim?.startsWith(`${podName}-`) && made?.has(claim.slice(podName.length + 1))) {
       const detail = 'must not reference a PVC that gets created for an ephemeral volume'
       faults.invalid('persistentVolumeClaim.claimName', claim, detail)
     }
