@@ -64,7 +64,7 @@ export class HttpListener {
   readonly #options: HttpListenOptions
   readonly #events: ListenerEvents
   readonly #sockets: ReadonlySet<Socket>
-  readonly #http2Connections = new Set<Http2Connection>()
+  readonly #http2Connections = new Map<Http2Connection, string>() // With the address and port of its client.
   readonly #incomplete = new Set<Exchange>()
   readonly #leftovers = new Leftovers()
   readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, intake: new Intake(largeBodiesBytesMax), leftovers: this.#leftovers }
@@ -94,8 +94,10 @@ export class HttpListener {
     closed(this)
     clearInterval(this.#sweep)
     this.server.close()
-    for (const connection of this.#http2Connections) connection.close() // GOAWAY tells a client which requests it may send again.
-    for (const socket of this.#sockets) socket.destroy()
+    // GOAWAY tells a client which requests it may send again. These connections end by themselves, when that has left.
+    for (const connection of this.#http2Connections.keys()) connection.close()
+    const leaving = new Set(this.#http2Connections.values())
+    for (const socket of this.#sockets) if (!leaving.has(clientAt(socket))) socket.destroy()
   }
 
   #prepare(): void {
@@ -143,7 +145,7 @@ export class HttpListener {
       }
     }
     const connection = new Http2Connection(socket, host, peer.events)
-    this.#http2Connections.add(connection)
+    this.#http2Connections.set(connection, clientAt(socket))
     socket.on('close', () => this.#http2Connections.delete(connection))
     socket.setTimeout(idleTimeoutMs, () => {
       if (connection.isIdle) connection.close()
@@ -205,6 +207,8 @@ export class HttpListener {
     for (const exchange of this.#incomplete) if (exchange.startedMs < byMs && !exchange.isHeld) exchange.abort()
   }
 }
+
+const clientAt = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
 
 function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined, peer: Peer): HttpRequest {
   const { method, path, headers, repeated } = exchange.asked

@@ -99,10 +99,7 @@ export class Http2Connection implements Carrier {
       2 * host.headBytesMax
     )
     socket.on('data', (chunk: Buffer) => this.#read(chunk))
-    socket.on('close', () => {
-      this.#isOver = true
-      for (const exchange of [...this.#streams.values()]) this.#forget(exchange)
-    })
+    socket.on('close', () => this.#end())
     this.#outbox.add(
       settingsFrame([
         [settings.streamsMax, streamsMax],
@@ -121,11 +118,16 @@ export class Http2Connection implements Carrier {
   /** Tells the client that no further request is answered, and closes. */
   close(code: number = codes.none): void {
     if (this.#isOver) return
-    this.#isOver = true
     this.#outbox.add(goawayFrame(this.#lastId, code))
     this.#outbox.end()
     this.#socket.resume()
     setTimeout(() => this.#socket.destroy(), lingerMs).unref()
+    this.#end()
+  }
+
+  #end(): void {
+    this.#isOver = true
+    for (const exchange of [...this.#streams.values()]) this.#forget(exchange)
   }
 
   // Carrier -----------------------------------------------------------------------------------------
