@@ -10,6 +10,7 @@ import { extension } from './extension.js'
 import { gatedFeatures } from './features.js'
 import { fullDisks } from './full-disks.js'
 import { guarding } from './guarding.js'
+import { hostPorts } from './host-ports.js'
 import { clusterNames } from './names.js'
 import { placesForPods } from './places.js'
 import { pluggedDevices } from './plugged-devices.js'
@@ -38,6 +39,7 @@ export const topics: readonly Topic[] = [
   extension,
   entrances,
   networkPolicies,
+  hostPorts,
   scaling,
   mountedSettings,
   scraping,

@@ -1,5 +1,7 @@
 import * as dgram from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
+import { connect } from 'node:net'
+import { decode, streamEncode } from 'dns-packet'
 import t from 'tap'
 import { loadDns } from '../../../lib/runtime/host/ports/dns.js'
 import { PortHarness } from '../ports/port-harness.js'
@@ -53,4 +55,11 @@ t.test('what its owner knows is told to resolvers', async t => {
   for (const bytes of ['', 'no message', '\0'.repeat(12), '\xff'.repeat(600)]) socket.send(Buffer.from(bytes, 'latin1'), port, '127.0.0.1')
   t.same(await resolver.resolve('web.test', 'A'), ['127.9.0.10'], 'it goes on after what is no question')
   socket.close()
+
+  const ids = Array.from({ length: 40 }, (_, id) => id)
+  const queries = ids.map(id => streamEncode({ type: 'query', id, questions: [{ name: 'web.test', type: 'A' }] }))
+  const came = Buffer.concat(await connect(port, '127.0.0.1').end(Buffer.concat(queries)).toArray())
+  const answered: unknown[] = []
+  for (let at = 0; at < came.length; at += 2 + came.readUInt16BE(at)) answered.push(decode(came.subarray(at + 2)).id)
+  t.strictSame(answered, ids, 'a client of TCP that has said all has all its answers')
 })

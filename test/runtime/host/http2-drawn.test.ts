@@ -215,7 +215,7 @@ function play(server: net.Server, { sent, asked }: Client, fault: Buffer): Promi
     const socket = net.connect({ host: '127.0.0.1', port: (server.address() as net.AddressInfo).port, noDelay: true })
     let came = Buffer.alloc(0)
     let isFaultSent = false
-    socket.setTimeout(Number(process.env.X ?? 60_000), () => socket.destroy())
+    socket.setTimeout(60_000, () => socket.destroy())
     socket.on('error', () => undefined).on('close', () => resolve(heardIn(came, asked)))
     socket.on('data', bytes => {
       came = Buffer.concat([came, bytes])

@@ -298,6 +298,8 @@ t.test('one-shot clients', async t => {
   t.match(await port.ask('fetch', { ...base, path: '/moved' }), { ok: true, value: { status: 302 } }, 'redirects are not followed')
   t.match(await port.ask('fetch', { ...base, path: '/slow', timeoutMs: 50 }), { ok: false, error: { code: 'ETIMEDOUT', definite: true } })
   t.match(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
+  for (const odd of [{ path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
+    t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'what cannot be sent is refused')
   t.same(await port.ask('dial', { ...at, timeoutMs: limitMs }), { ok: true, value: undefined })
   t.match(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
   if (!oneAddress) {
