@@ -220,7 +220,7 @@ export class ApiServer {
     const remote = call === undefined ? this.serving.remotes.serving(incoming.url) : undefined
     const begin = (contentType: string): void => {
       audited?.begins(200)
-      stream.begin({ contentType }, call?.warnings ?? [], marks)
+      stream.begin({ status: 200, contentType }, call?.warnings ?? [], marks)
     }
     if (call?.target.verb === 'watch') {
       const type = call.accepted.form === 'protobuf' ? `${protobufType};stream=watch` : jsonType

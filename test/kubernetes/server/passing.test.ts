@@ -93,6 +93,11 @@ t.test('answers over 128 KiB are compressed for who names gzip', async t => {
     }
 })
 
+t.test('an answer that is written in pieces keeps its status', async t => {
+  const body = JSON.stringify({ metadata: { name: 'pieces' }, data: { text: 'a'.repeat(600_000) } })
+  t.equal((await overHttp2('POST', `${base}/configmaps?pretty=true`, json, body)).status, 201)
+})
+
 t.test('an offer of an upgrade is overheard', async t => {
   for (const upgrade of ['h2c', 'websocket']) {
     const body = JSON.stringify({ metadata: { name: upgrade } })

@@ -17,10 +17,10 @@ export class StreamedAnswer {
     this.#ids = [id]
   }
 
-  begin(reply: Pick<Reply, 'contentType' | 'headers'>, warnings: readonly string[], marks: Marks, encoding?: 'gzip'): void {
+  begin(reply: Pick<Reply, 'status' | 'contentType' | 'headers'>, warnings: readonly string[], marks: Marks, encoding?: 'gzip'): void {
     this.hasBegun = true
     const headers = headersOf(reply, warnings, marks)
-    this.#ctx.tell(this.#ctx.port(httpPort), 'begin', { id: this.#ids[0], status: 200, headers, ...(encoding && { encoding }) })
+    this.#ctx.tell(this.#ctx.port(httpPort), 'begin', { id: this.#ids[0], status: reply.status, headers, ...(encoding && { encoding }) })
   }
 
   /** Whoever does not read is told of as stalled. */
