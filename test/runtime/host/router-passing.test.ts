@@ -25,7 +25,7 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
   fields = request.rawHeaders
   if (request.url === '/unasked') return void request.socket.end(switching)
   const own = { 'set-cookie': cookies, 'www-authenticate': ['Basic', 'Bearer a="b, c"'], connection: 'x-hop', 'x-hop': '1' }
-  response.writeHead(200, own).end()
+  response.writeHead(200, own).end(request.url === '/large' ? `${'a'.repeat(300_000)}\n` : '')
 }
 
 const declining = http.createServer(answer)
@@ -88,14 +88,31 @@ const rows: readonly (readonly [what: string, sent: readonly string[], statuses:
     '200 401',
     ['GET /echo']
   ],
-  ['a backend declines: nothing behind the offer reaches it', [request('GET /a', offer('websocket'), hidden)], '200', ['GET /a']],
+  [
+    'a backend declines: what is behind the offer is checked',
+    [request('GET /a', offer('websocket'), request('GET /admin', [last]))],
+    '200 401',
+    ['GET /a']
+  ],
+  [
+    'offer after offer, with large answers',
+    [...Array<string>(12).fill(request('GET /large', offer('websocket'))), request('GET /b', [last])],
+    Array(13).fill(200).join(' '),
+    [...Array<string>(12).fill('GET /large'), 'GET /b']
+  ],
   [
     'an offer with a body',
     [request('POST /a', [...offer('websocket'), 'Content-Length: 2'], 'hi'), request('GET /b', [last])],
     '200 200',
     ['POST /a hi', 'GET /b']
   ],
-  ['an offer without a password', [request('GET /admin', offer('websocket'))], '401', []],
+  ['an offer without a password', [request('GET /admin', offer('websocket')), request('GET /b', [last])], '401 200', ['GET /b']],
+  [
+    'an offer behind a request that is not answered yet',
+    [request('GET /a') + request('GET /admin', ['Connection: Upgrade, close', 'Upgrade: echo'])],
+    '200 401',
+    ['GET /a']
+  ],
   ['a backend that switches unasked', [request('GET /unasked', [last])], '502', ['GET /unasked']],
   [
     'a GET with chunks hides no request',

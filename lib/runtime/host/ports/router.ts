@@ -33,7 +33,7 @@ import { isPassword } from './passwords.js'
 import { bind } from './sockets-bind.js'
 import { faultOf, Network, refusalOf } from './sockets-network.js'
 import { join } from './streams/forwarding.js'
-import { lastResponseOn, OfferingRequest, switchProtocols } from './upgrade-offer.js'
+import { OfferingRequest, responseOn, switchProtocols } from './upgrade-offer.js'
 
 interface RouterEvents {
   routed(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
@@ -91,7 +91,7 @@ class Router {
   readonly #services: PortServices
   readonly #network: Network
   readonly #listening = new Map<number, Listening>()
-  readonly #upgraded = new Set<Duplex>() // Node's servers no longer know these connections.
+  readonly #offering = new Set<Duplex>() // Node's servers forget a connection that offers an upgrade.
   readonly #turns = new Map<string, number>()
   #table: RouteTable = { address: '', hosts: [], certificates: [] }
   #contexts = new Map<RoutedCertificate, SecureContext>()
@@ -139,13 +139,7 @@ class Router {
     server.on('error', () => undefined)
     server.on('clientError', (_error, socket) => void socket.destroy())
     server.on('request', (request, response) => this.#pass(request, response, isSecure))
-    server.on('upgrade', (request, socket, head) => {
-      socket.on('error', () => undefined)
-      this.#upgraded.add(socket)
-      socket.on('close', () => this.#upgraded.delete(socket))
-      if (head.length > 0) socket.unshift(head)
-      this.#pass(request, lastResponseOn(socket, request), isSecure, socket)
-    })
+    server.on('upgrade', (request, socket, head) => this.#offer(server, request, socket, head, isSecure))
     this.#listening.set(port, { server, at })
   }
 
@@ -185,6 +179,17 @@ class Router {
       ...(manners.cookie !== undefined && kept === undefined && { 'set-cookie': cookieText(manners.cookie, path, to, isSecure) })
     }
     return { to, path, added, asked: askedOf(path, url), headers: onwardHeaders(request, asked, manners) }
+  }
+
+  /** If the offer is declined, the server gets its connection back, and the next request is judged as any other. */
+  #offer(server: http.Server, request: http.IncomingMessage, socket: Duplex, head: Buffer, isSecure: boolean): void {
+    if (!this.#offering.has(socket)) {
+      this.#offering.add(socket)
+      socket.on('error', () => undefined).on('close', () => this.#offering.delete(socket))
+    }
+    if (head.length > 0) socket.unshift(head)
+    const serveNext = (): void => void server.emit(isSecure ? 'secureConnection' : 'connection', socket)
+    this.#pass(request, responseOn(socket, request, serveNext), isSecure, socket)
   }
 
   /** `socket`: the request offers an upgrade. Nothing more of its connection is passed on unless the backend has answered 101. */
@@ -252,7 +257,7 @@ class Router {
       this.#services.addresses.note('TCP', this.#table.address, port, null)
     }
     this.#listening.clear()
-    for (const socket of this.#upgraded) socket.destroy()
+    for (const socket of this.#offering) socket.destroy()
   }
 }
 

@@ -7,7 +7,7 @@ import type { Duplex } from 'node:stream'
 import type { SentHeaders } from '../../ports/index.js'
 import { type ExchangeEvents, Http1Exchange } from './http-exchange.js'
 import { Messages } from './streams/messages.js'
-import { lastResponseOn, switchProtocols } from './upgrade-offer.js'
+import { responseOn, switchProtocols } from './upgrade-offer.js'
 
 export class UpgradeExchange extends Http1Exchange {
   readonly request: IncomingMessage
@@ -17,7 +17,7 @@ export class UpgradeExchange extends Http1Exchange {
 
   /** `head`: what the client sent after its request. */
   constructor(id: number, request: IncomingMessage, socket: Duplex, head: Buffer, events: ExchangeEvents) {
-    const response = lastResponseOn(socket, request)
+    const response = responseOn(socket, request)
     super(id, request, response, 0, { leftBytes: 0 }, events)
     this.request = request
     this.#response = response

@@ -13,7 +13,7 @@ export class OfferingRequest extends IncomingMessage {
   declare isOffered: boolean
 
   get upgrade(): boolean {
-    return this.isOffered && (this.method === 'CONNECT' || isTaken(this.headers))
+    return this.isOffered && (this.method === 'CONNECT' || (isTaken(this.headers) && isFree(this.socket)))
   }
 
   set upgrade(isOffered: boolean | null) {
@@ -25,12 +25,27 @@ export class OfferingRequest extends IncomingMessage {
 const isTaken = ({ upgrade = '', 'content-length': length = '0', 'transfer-encoding': coding }: IncomingMessage['headers']): boolean =>
   Number(length) === 0 && coding === undefined && !/\bh2c?\b/i.test(upgrade)
 
-/** For an answer other than 101 to a request whose connection Node has given away. It is the last on that connection. */
-export function lastResponseOn(socket: Duplex, request: IncomingMessage): ServerResponse {
+/** A connection cannot be given away while an earlier request waits for its answer. Node keeps that answer in this field. */
+const isFree = (socket: Socket): boolean => !(socket as { _httpMessage?: unknown })._httpMessage
+
+/**
+ * For an answer other than 101 to a request whose connection Node has given away. After it `serveNext` gets the connection, if its client keeps
+ * it; without one it is the last.
+ */
+export function responseOn(socket: Duplex, request: IncomingMessage, serveNext?: () => void): ServerResponse {
   const response = new ServerResponse(request)
-  response.shouldKeepAlive = false
+  const isKept = serveNext !== undefined && request.httpVersion === '1.1' && !/\bclose\b/i.test(request.headers.connection ?? '')
+  response.shouldKeepAlive = isKept
   response.assignSocket(socket as Socket)
-  response.on('finish', () => socket.end().resume()) // Unread, the socket would never learn that its client has closed.
+  const drained = (): void => void response.emit('drain') // A server would tell it.
+  socket.on('drain', drained)
+  response.on('finish', () => {
+    socket.off('drain', drained)
+    if (!isKept) return void socket.end().resume() // Unread, the socket would never learn that its client has closed.
+    response.detachSocket(socket as Socket)
+    socket.removeAllListeners('pause').removeAllListeners('resume') // The server adds its own again.
+    serveNext()
+  })
   return response
 }
 
