@@ -24,6 +24,7 @@ async function answer(request: http.IncomingMessage, response: http.ServerRespon
   seen.push(`${request.method} ${request.url} ${Buffer.concat(body)}`.trim())
   fields = request.rawHeaders
   if (request.url === '/unasked') return void request.socket.end(switching)
+  if (request.url === '/odd') return void request.socket.end('HTTP/1.1 099 Odd\r\n\r\n')
   const own = { 'set-cookie': cookies, 'www-authenticate': ['Basic', 'Bearer a="b, c"'], connection: 'x-hop', 'x-hop': '1' }
   response.writeHead(200, own).end(request.url === '/large' ? `${'a'.repeat(300_000)}\n` : '')
 }
@@ -113,6 +114,7 @@ const rows: readonly (readonly [what: string, sent: readonly string[], statuses:
     '200 401',
     ['GET /a']
   ],
+  ['a status that is none', [request('GET /odd', [last])], '502', ['GET /odd']],
   ['a backend that switches unasked', [request('GET /unasked', [last])], '502', ['GET /unasked']],
   [
     'a GET with chunks hides no request',

@@ -285,6 +285,7 @@ t.test('one-shot clients', async t => {
   const server = http.createServer((request, response) => {
     seen.push([request.method, request.url, request.headers.host, request.socket.remoteAddress])
     if (request.url === '/slow') return
+    if (request.url === '/odd') return void request.socket.end('HTTP/1.1 099 Odd\r\n\r\n')
     response.writeHead(request.url === '/moved' ? 302 : 200, { 'X-One': 'a', location: '/x' })
     response.end('x'.repeat(1000))
   })
@@ -298,8 +299,8 @@ t.test('one-shot clients', async t => {
   t.match(await port.ask('fetch', { ...base, path: '/moved' }), { ok: true, value: { status: 302 } }, 'redirects are not followed')
   t.match(await port.ask('fetch', { ...base, path: '/slow', timeoutMs: 50 }), { ok: false, error: { code: 'ETIMEDOUT', definite: true } })
   t.match(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
-  for (const odd of [{ path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
-    t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'what cannot be sent is refused')
+  for (const odd of [{ path: '/odd' }, { path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
+    t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'what cannot be sent or passed on is refused')
   t.same(await port.ask('dial', { ...at, timeoutMs: limitMs }), { ok: true, value: undefined })
   t.match(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
   if (!oneAddress) {

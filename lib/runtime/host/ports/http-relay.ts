@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream'
 import { endToEnd, type HttpRelay } from '../../ports/index.js'
 import type { Exchange } from './http-exchange.js'
 import { encoded, fieldsOf } from './http-fields.js'
-import { faultOf, type Network, socketError } from './sockets-network.js'
+import { faultOf, type Network, noFinalStatus, socketError } from './sockets-network.js'
 import { distrustOf, trusting } from './sockets-trust.js'
 import { join } from './streams/forwarding.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
@@ -48,7 +48,7 @@ export function relay(
   call.on('upgrade', (response: http.IncomingMessage, socket: Duplex, head: Buffer) => {
     if (!(exchange instanceof UpgradeExchange)) {
       socket.destroy()
-      return answered(socketError('EPROTO', 'it switched protocols unasked'))
+      return answered(noFinalStatus(101))
     }
     answered({ status: 101 })
     const client = exchange.take(response.rawHeaders)
@@ -56,8 +56,10 @@ export function relay(
     join(client, socket)
   })
   call.on('response', (response: http.IncomingMessage) => {
-    answered({ status: response.statusCode ?? 502 })
-    exchange.begin(response.statusCode ?? 502, { ...endToEnd(fieldsOf(response)), ...marks })
+    const { statusCode: status = 0 } = response
+    if (status < 200) return void call.destroy(noFinalStatus(status))
+    answered({ status })
+    exchange.begin(status, { ...endToEnd(fieldsOf(response)), ...marks })
     response.on('data', (chunk: Buffer) => {
       if (exchange.write(chunk)) return
       response.pause()

@@ -31,7 +31,7 @@ import type { PortServices } from '../port-services.js'
 import { encoded, fieldsOf } from './http-fields.js'
 import { isPassword } from './passwords.js'
 import { bind } from './sockets-bind.js'
-import { faultOf, Network, refusalOf } from './sockets-network.js'
+import { faultOf, Network, noFinalStatus, refusalOf } from './sockets-network.js'
 import { join } from './streams/forwarding.js'
 import { OfferingRequest, responseOn, switchProtocols } from './upgrade-offer.js'
 
@@ -214,7 +214,7 @@ class Router {
     const backend = joinHostPort(to.address, to.port)
     onward.on('response', answer => {
       const { statusCode = 0 } = answer
-      if (statusCode < 200) return fail(502, `${backend}: it answered with the status ${statusCode}`)
+      if (statusCode < 200) return fail(502, `${backend}: ${noFinalStatus(statusCode).message}`)
       response.writeHead(statusCode, answerHeaders(answer, added))
       answer.pipe(response)
       answer.on('error', () => response.destroy())
@@ -222,10 +222,10 @@ class Router {
     onward.on('upgrade', (answer: http.IncomingMessage, upstream: net.Socket, head: Buffer) => {
       if (socket === undefined) {
         upstream.destroy()
-        return fail(502, `${backend}: it switched protocols unasked`)
+        return fail(502, `${backend}: ${noFinalStatus(101).message}`)
       }
       response.detachSocket(socket as net.Socket)
-      switchProtocols(socket, [...answer.rawHeaders, ...Object.entries(added).flat()])
+      switchProtocols(socket, [...answer.rawHeaders, ...Object.entries(encoded(added)).flat(2)])
       if (head.length > 0) upstream.unshift(head)
       join(socket, upstream.setTimeout(0))
     })

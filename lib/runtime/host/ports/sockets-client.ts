@@ -6,7 +6,7 @@ import * as https from 'node:https'
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../../ports/index.js'
 import { joinHostPort } from '../../std/index.js'
 import { encoded, fieldsOf } from './http-fields.js'
-import { faultOf, type Network, socketError } from './sockets-network.js'
+import { faultOf, type Network, noFinalStatus, socketError } from './sockets-network.js'
 import { distrustOf, trusting } from './sockets-trust.js'
 import { familyOf } from './sockets-udp.js'
 
@@ -53,14 +53,16 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
     }
     const call = (secure ? https : http).request(options)
     call.on('error', error => finish(trust === undefined ? error : distrustOf(error)))
-    call.on('upgrade', (response, socket) => {
+    call.on('upgrade', (_, socket) => {
       socket.destroy()
-      finish(undefined, { status: 101, ...fieldsOf(response), body: new Uint8Array(0) })
+      finish(noFinalStatus(101))
     })
     call.on('response', response => {
+      const { statusCode: status = 0 } = response
+      if (status < 200) return finish(noFinalStatus(status))
       const chunks: Buffer[] = []
       let left = bodyBytesMax
-      const complete = (): void => finish(undefined, { status: response.statusCode ?? 0, ...fieldsOf(response), body: joined(chunks) })
+      const complete = (): void => finish(undefined, { status, ...fieldsOf(response), body: joined(chunks) })
       response.on('data', (chunk: Buffer) => {
         chunks.push(chunk.subarray(0, left))
         left -= chunk.length

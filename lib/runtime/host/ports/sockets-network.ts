@@ -157,6 +157,9 @@ export function socketError(code: string, detail: string): NodeJS.ErrnoException
   return Object.assign(new Error(`${code}: ${detail}`), { code })
 }
 
+/** A pod may answer anything. Passed on, such a status would make Node throw, or leave the client waiting for another. */
+export const noFinalStatus = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
+
 /** As a definite failure: nothing was sent. */
 export function refusalOf(error: unknown): Pick<Failure, 'code' | 'detail'> {
   const { code, message } = error as NodeJS.ErrnoException
