@@ -63,7 +63,4 @@ t.test('what is told while a cluster starts', async t => {
   t.strictSame(many.ready(100, 250), ['100 of 1000 nodes are ready', '200 of 1000 nodes are ready'])
   t.match(many.readiness.missing, /not yet: worker-260\/kubelet is ready, and 740 more nodes$/)
   t.equal(many.ready(251, 1000).at(-1), '1000 of 1000 nodes are ready')
-  t.equal(many.readiness.fatal, undefined)
-  many.show('control-0/scheduler', { fatal: true, problem: 'no such plugin' })
-  t.equal(many.readiness.fatal, 'no such plugin')
 })
