@@ -253,6 +253,7 @@ program
 program
   .command('envtest')
   .description('the control plane for tests of operators: KUBEBUILDER_ASSETS=$(npx kabuki envtest) go test ./...')
+  .option('--plain', 'only what envtest has: no garbage collector, no deletion of namespaces, no other controller')
   .option('--tar <file>', 'write it for `setup-envtest sideload` instead; -: to standard output', filePath)
   .action(async options => (await import('./commands/envtest.js')).envtest(options))
 

@@ -16,6 +16,7 @@ export interface GoField {
   /** The JSON name; empty for an inlined struct, whose fields count as this struct's own. */
   readonly json: string
   readonly omitEmpty: boolean
+  readonly omitZero?: boolean
   readonly type: GoType
   readonly tags: Readonly<Record<string, string>>
 }
@@ -117,6 +118,7 @@ class TypeReader {
       fields.push({
         json: json || (name.embedded ? '' : name.text),
         omitEmpty: options.includes('omitempty'),
+        omitZero: options.includes('omitzero'),
         type: this.#type(this.#word(start + i * fieldBytes + 8)),
         tags
       })

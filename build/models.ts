@@ -77,9 +77,11 @@ function buildModel(name: string, struct: GoStruct, fields: readonly OwnedField[
     if (zero !== undefined) zeros[field.json] = zero
   }
   const structs = fields.filter(isAlwaysThere).map(({ field }) => field.json)
+  const written = fields.map(({ field }) => [field.json, writtenZero(field)]).filter(([, zero]) => zero !== undefined)
   const schema: Schema = {
     type: 'object',
     properties,
+    ...(written.length > 0 ? { zeros: Object.fromEntries(written) } : {}),
     ...(structs.length > 0 ? { structs } : {}),
     ...(required.length > 0 ? { required: required.sort() } : {}),
     ...(atomicStructs.has(overlayKey(struct)) ? { mapType: 'atomic' as const } : {})
@@ -185,6 +187,17 @@ function zeroValue(field: GoField): unknown {
   if (type.kind === 'string') return ''
   if (type.kind === 'bool') return false
   return ['int32', 'int64', 'uint32', 'uint64', 'float64'].includes(type.kind) ? 0 : undefined
+}
+
+/** Of the types with a JSON form of their own, those whose zero is not null. */
+const ownZeros: Readonly<Record<string, unknown>> = { Quantity: '0', IntOrString: 0, Duration: '0s' }
+
+/** What encoding/json writes of a field that nobody set; undefined if it is left out. */
+function writtenZero(field: GoField): unknown {
+  const { type } = field
+  if (field.omitZero === true) return undefined
+  if (type.kind === 'struct' && ownForms[modelName(type.struct)]) return ownZeros[type.struct.split('.').at(-1) ?? ''] ?? null
+  return zeroValue(field) ?? (field.omitEmpty ? undefined : null)
 }
 
 /** A fact about what does not exist is a typing error, or has been overtaken by upstream. */

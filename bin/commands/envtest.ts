@@ -5,8 +5,9 @@ import { archiveOf } from '../envtest/archive.js'
 import { envtestFolder, envtestPrograms } from '../envtest/folder.js'
 import { write } from '../output.js'
 
-export function envtest({ tar }: { readonly tar?: string }): void {
-  if (tar === undefined) write(`${envtestFolder()}\n`)
-  else if (tar === '-') process.stdout.write(archiveOf(envtestPrograms()))
-  else writeFileSync(tar, archiveOf(envtestPrograms()))
+export function envtest({ tar, plain = false }: { readonly tar?: string; readonly plain?: boolean }): void {
+  const programs = envtestPrograms(plain)
+  if (tar === undefined) write(`${envtestFolder(programs)}\n`)
+  else if (tar === '-') process.stdout.write(archiveOf(programs))
+  else writeFileSync(tar, archiveOf(programs))
 }

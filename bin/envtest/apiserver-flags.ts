@@ -46,6 +46,7 @@ export const apiserverForms: FlagForms = {
   nodes: 'text',
   'permit-address-sharing': 'idle switch',
   'permit-port-sharing': 'idle switch',
+  plain: 'switch',
   profiling: 'idle switch',
   'request-timeout': 'idle',
   'runtime-config': 'text',
@@ -90,6 +91,10 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
   const nodes = countOf(last(flags, 'nodes') ?? environment.KABUKI_NODES ?? '0', 'nodes (KABUKI_NODES)', nodesMax)
   const asked = last(flags, 'controllers') ?? environment.KABUKI_CONTROLLERS ?? ''
   const controllers = asked === 'all' ? ['*'] : asked.split(',').filter(name => name !== '')
+  const isPlain = last(flags, 'plain') === 'true'
+  if (isPlain && (nodes > 0 || controllers.length > 0)) {
+    throw new Error('--plain runs no controllers and no nodes: unset KABUKI_CONTROLLERS and KABUKI_NODES, or leave --plain out')
+  }
   const modes = listed(flags, 'authorization-mode')
   const serviceCidr = last(flags, 'service-cluster-ip-range') ?? '10.0.0.0/24'
   if (!isServiceRange(serviceCidr)) throw new Error(`--service-cluster-ip-range: ${serviceCidr} is not ${rangeForm}`)
@@ -99,6 +104,7 @@ export function clusterOptionsOf(flags: Flags, environment: Readonly<Record<stri
   return {
     nodes,
     stores: 1,
+    controllerManagers: isPlain ? 0 : 1,
     schedulers: nodes > 0 ? 1 : 0,
     controllers: controllers.length > 0 ? controllers : nodes > 0 ? ['*'] : controllersDefault,
     threads: nodes > 0 ? 'each' : 'one',

@@ -27,7 +27,13 @@ async function main(words: readonly string[]): Promise<void> {
   const { idle } = flags
   if (idle.length > 0) say(`without effect here: ${idle.map(name => `--${name}`).join(', ')}`)
   const gates = gateChoiceOf(flags, say)
-  const cluster = await Cluster.start({ ...options, ...gates, ...(await storeOf(flags)), listedTokens, settings })
+  const cluster = await Cluster.start({
+    ...options,
+    ...gates,
+    ...(await storeOf(flags)),
+    listedTokens,
+    settings: { ...settings, isPlain: options.controllerManagers === 0 }
+  })
   await cluster.ready(say)
   say(`serves ${cluster.apiUrl}`)
   await cluster.ended

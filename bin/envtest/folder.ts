@@ -17,17 +17,17 @@ export type Programs = Readonly<Record<string, string>>
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-/** `bundle`: where the programs' own files are. */
-export function programsOf(node: string, bundle: string): Programs {
-  const start = (file: string): string => `#!/bin/sh
+/** `bundle`: where the programs' own files are. `isPlain`: the API server runs alone, as upstream's does. */
+export function programsOf(node: string, bundle: string, isPlain = false): Programs {
+  const start = (file: string, flags = ''): string => `#!/bin/sh
 # kabuki, for envtest
 node=${quoted(node)}
 [ -x "$node" ] || node=node
 export KABUKI_PARENT=$PPID
-set -- ${quoted(path.join(bundle, file))} "$@"
+set -- ${quoted(path.join(bundle, file))}${flags} "$@"
 ${launchText('"$node"')}
 `
-  return { etcd: start('envtest-etcd.cjs'), 'kube-apiserver': start('envtest-apiserver.cjs'), kubectl }
+  return { etcd: start('envtest-etcd.cjs'), 'kube-apiserver': start('envtest-apiserver.cjs', isPlain ? ' --plain' : ''), kubectl }
 }
 
 const kubectl = `#!/bin/sh
@@ -46,11 +46,10 @@ exit 127
 `
 
 /** Those of this package, run by the Node that runs now. */
-export const envtestPrograms = (): Programs => programsOf(process.execPath, bundleDirectory)
+export const envtestPrograms = (isPlain: boolean): Programs => programsOf(process.execPath, bundleDirectory, isPlain)
 
 /** Makes the folder if need be, and says where it is. */
-export function envtestFolder(): string {
-  const programs = envtestPrograms()
+export function envtestFolder(programs: Programs): string {
   const digest = createHash('sha256').update(JSON.stringify(programs)).digest('hex').slice(0, 12)
   const parent = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache'), 'kabuki')
   const folder = path.join(parent, `envtest-${digest}`)

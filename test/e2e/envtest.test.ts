@@ -10,6 +10,7 @@ import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { freePort } from '../../lib/runtime/host/free-port.js'
 import { makeAuthority, makeLeaf } from '../../lib/runtime/host/pki/certificates.js'
+import { Server } from '../compare/server.js'
 import { command, kubectlEnv, portStart, until } from './cluster.js'
 
 const assets = execFileSync(process.execPath, [command, 'envtest'], { encoding: 'utf8' }).trim()
@@ -173,6 +174,43 @@ t.test('fabric8: the client’s own certificate is its authority; killed, it lea
     await exitOf(child)
     t.throws(() => process.kill(-(child.pid as number), 0), 'its group is empty')
   }
+})
+
+t.test('--plain: nothing is collected, no namespace goes, and nobody leads', async t => {
+  const plain = execFileSync(process.execPath, [command, 'envtest', '--plain'], { encoding: 'utf8' }).trim()
+  const directory = t.testdir({ etcd: {} })
+  const file = (name: string): string => path.join(directory, name)
+  const authority = makeAuthority(period)
+  const leaf = makeLeaf(authority, { commonName: 'admin', organizations: ['system:masters'], hosts: [] }, period)
+  writeFileSync(file('apiserver.crt'), leaf.certPem)
+  writeFileSync(file('apiserver.key'), leaf.keyPem)
+  const etcdPort = await freePort('127.0.0.1', portStart)
+  const port = await freePort('127.0.0.1', etcdPort + 1)
+  const url = `http://127.0.0.1:${etcdPort}`
+  const flags = [`--cert-dir=${directory}`, `--etcd-servers=${url}`, `--secure-port=${port}`, `--token-auth-file=${file('tokens.csv')}`]
+  writeFileSync(file('tokens.csv'), 'secret,admin,admin,system:masters\n')
+  const run = (program: string, ...its: string[]): void => {
+    const child = spawn(path.join(plain, program), its, { env, stdio: 'ignore' })
+    t.teardown(() => (child.kill('SIGKILL') ? exitOf(child) : undefined))
+  }
+  run('etcd', `--listen-client-urls=${url}`, `--data-dir=${file('etcd')}`)
+  await healthy(etcdPort)
+  run('kube-apiserver', ...flags)
+  await until('the apiserver is ready', async () => (await statusOf(port, '/readyz')) === 200)
+  const server = new Server(`https://127.0.0.1:${port}`, { rejectUnauthorized: false, headers: { authorization: 'Bearer secret' } })
+  const read = async (at: string) => (await server.send({ method: 'GET', path: at })).body
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name: 'none', uid: 'none' }]
+  await server.send({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: 'a' } } })
+  await server.send({ method: 'POST', path: '/api/v1/namespaces/a/configmaps', body: { metadata: { name: 'owned', ownerReferences } } })
+  await server.send({ method: 'DELETE', path: '/api/v1/namespaces/a' })
+  await new Promise(resolve => setTimeout(resolve, 2000)) // By default both are gone long before.
+  t.equal((await read('/api/v1/namespaces/a/configmaps/owned')).kind, 'ConfigMap')
+  t.equal((await read('/api/v1/namespaces/a')).status.phase, 'Terminating')
+  t.strictSame((await read('/apis/coordination.k8s.io/v1/leases')).items, [])
+  t.equal((await read('/apis/rbac.authorization.k8s.io/v1/clusterroles/view')).rules, null)
+  t.equal((await read('/apis/metrics.k8s.io')).code, 404)
+  const refused = spawnSync(path.join(plain, 'kube-apiserver'), flags, { env: { ...env, KABUKI_NODES: '1' }, encoding: 'utf8' })
+  t.match(refused.stderr, /--plain runs no controllers and no nodes/)
 })
 
 t.test('the folder is made once, and wrong flags are named', async t => {

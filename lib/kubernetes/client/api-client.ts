@@ -5,7 +5,7 @@
 // Answers 429 and 5xx that say when to retry are honoured, as client-go does.
 
 import { ask, type Context, type Failure, type Flow, type Outcome, open, type Source } from '../../runtime/actor/index.js'
-import { type ApiList, type ApiObject, apiVersionOf, type DeleteOptions, type Json } from '../object/index.js'
+import { type ApiList, type ApiObject, apiVersionOf, type DeleteOptions, type Json, withoutNulls } from '../object/index.js'
 import type { ApiRef, ApiRequest, ApiResponse, Heads } from './api-protocol.js'
 import { BackOff } from './back-off.js'
 import type { OwnWrites } from './own-writes.js'
@@ -320,7 +320,7 @@ function decodeResponse({ status, body }: ApiResponse, isBlind: boolean): Result
   const text = decoder.decode(body)
   let value: unknown
   try {
-    value = text === '' ? undefined : JSON.parse(text)
+    value = text === '' ? undefined : withoutNulls(JSON.parse(text), text)
   } catch {
     value = text
   }

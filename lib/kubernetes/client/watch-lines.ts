@@ -1,7 +1,7 @@
 // Watch lines: what a piece of a watch says, as events. A piece is read once for all who are handed the same bytes, as many
 // watchers of one apiserver are where threads share them: so its objects are frozen.
 
-import type { ApiObject } from '../object/index.js'
+import { type ApiObject, withoutNulls } from '../object/index.js'
 import { deepFreeze } from './object-store.js'
 
 export interface WatchEvent<T> {
@@ -27,7 +27,7 @@ function reader(kept: (object: ApiObject) => ApiObject): <T extends ApiObject>(p
   const known = new WeakMap<Uint8Array, readonly WatchEvent<ApiObject>[]>() // Bytes that were sent are never changed.
   const read = (line: string): WatchEvent<ApiObject> => {
     const { type, object } = JSON.parse(line) as WatchEvent<ApiObject>
-    return deepFreeze({ type, object: kept(object) })
+    return deepFreeze({ type, object: withoutNulls(kept(object), line) })
   }
   return <T extends ApiObject>(piece: Uint8Array) => {
     let events = known.get(piece)
@@ -54,12 +54,14 @@ export function watchHeads<T extends ApiObject>(piece: Uint8Array): readonly Wat
     const line = piece.subarray(from, end < 0 ? piece.length : end)
     from += line.length + 1
     if (line.length === 0) continue
-    const event = headOf<T>(line) ?? (JSON.parse(decoder.decode(line)) as WatchEvent<T>)
+    const event = headOf<T>(line) ?? wholeOf<T>(decoder.decode(line))
     withoutManagedFields(event.object)
     events.push(deepFreeze(event))
   }
   return events
 }
+
+const wholeOf = <T>(line: string): WatchEvent<T> => withoutNulls(JSON.parse(line) as WatchEvent<T>, line)
 
 /** Undefined: metadata is not the first that the object has in braces. */
 function headOf<T extends ApiObject>(line: Uint8Array): WatchEvent<T> | undefined {

@@ -37,9 +37,11 @@ function dropImages(spec: PodSpec): void {
   const images = new Set(spec.volumes?.filter(({ image }) => image !== undefined).map(({ name }) => name))
   if (images.size === 0) return
   spec.volumes = (spec.volumes ?? []).filter(({ name }) => !images.has(name))
+  if (spec.volumes.length === 0) delete spec.volumes
   for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])]) {
     if (container.volumeMounts === undefined) continue
     container.volumeMounts = container.volumeMounts.filter(({ name }) => !images.has(name))
+    if (container.volumeMounts.length === 0) delete container.volumeMounts
   }
 }
 

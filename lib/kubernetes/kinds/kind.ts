@@ -46,7 +46,7 @@ export interface Kind<T extends ApiObject = ApiObject> {
   /** Carries over from `old` what an update of the main resource may not change (status, for most). */
   prepareForUpdate(object: T, old: T): void
   /** The same for `/status`: everything but status and what upstream lets through comes from `old`. */
-  prepareForStatusUpdate(object: T, old: T): void
+  prepareForStatusUpdate(object: T, old: T, nowMs: number): void
   /** Whether the change from `old` is one `metadata.generation` counts. Absent: this kind has no generation. */
   generationChanged?(object: T, old: T): boolean
   /** Faults of any state of the object, metadata excluded. Run on every write: an object that is right must cost little. */
@@ -62,6 +62,11 @@ export interface Kind<T extends ApiObject = ApiObject> {
   readonly anyFinalizer?: true
   /** What whoever writes the object should know though it is accepted. `old`: undefined for a new object. */
   warnings?(object: T, old: T | undefined): readonly string[]
+  /** The same of a new object before `prepareForCreate` has changed it, and of a status that is written. */
+  sentWarnings?(object: T): readonly string[]
+  statusWarnings?(object: T): readonly string[]
+  /** Told to who deletes one without a word of its dependents. */
+  readonly orphanWarning?: string
   /** Why to use another kind instead: told with every request. */
   readonly deprecation?: string
   /** Whether PUT may create, and whether an update may leave out the resource version. */

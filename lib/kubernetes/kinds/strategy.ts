@@ -102,9 +102,9 @@ export function warningsOf<T extends ApiObject>(kind: Kind<T>, object: T, old: T
 const noWarnings: readonly string[] = []
 
 /** The same for an update through `/status`. */
-export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T, old: T): FieldError[] {
+export function beforeStatusUpdate<T extends ApiObject>(kind: Kind<T>, object: T, old: T, nowMs: number): FieldError[] {
   carryOverMetadata(object.metadata, old.metadata)
-  kind.prepareForStatusUpdate(object, old)
+  kind.prepareForStatusUpdate(object, old, nowMs)
   return [...validateMetadataUpdate(object.metadata, old.metadata), ...kind.validateStatusUpdate(object, old)]
 }
 

@@ -89,6 +89,12 @@ export function checkIP(faults: Faults, name: string, address = ''): void {
   else faults.invalid(name, address, 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)')
 }
 
+/** Newer fields take an address in one form only. */
+export function checkCanonicalIP(faults: Faults, name: string, address: string): void {
+  const canonical = ipaddr.parse(address).toString()
+  if (canonical !== address) faults.invalid(name, address, `must be in canonical form (${JSON.stringify(canonical)})`)
+}
+
 // Upstream also refuses loopback addresses; a cluster whose pods live on 127/8 cannot.
 const specialRanges: Readonly<Record<string, string>> = {
   linkLocal: 'may not be in the link-local range (169.254.0.0/16, fe80::/10)',

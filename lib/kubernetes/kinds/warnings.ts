@@ -42,18 +42,37 @@ export class Warnings extends Walk {
   /** The same of a range. One whose address has bits beyond its prefix may be meant as the range or as the address. */
   range(name: string, text: string): void {
     if (!ipaddr.isValidCIDR(text)) return
-    const [address, bits] = ipaddr.parseCIDR(text)
+    const { address, bits, isStandard } = legacyRange(text)
     const isFour = address.kind() === 'ipv4'
-    const network = (isFour ? ipaddr.IPv4 : ipaddr.IPv6).networkAddressFromCIDR(text).toString()
+    const network = (isFour ? ipaddr.IPv4 : ipaddr.IPv6).networkAddressFromCIDR(`${address}/${bits}`).toString()
     const range = `${network}/${bits}`
     if (network !== address.toString()) {
-      const single = `${address.toString()}/${isFour ? 32 : 128}`
+      const single = `${address}/${text.includes(':') ? 128 : 32}`
       this.tell(name, `CIDR value ${quote(text)} is ambiguous in this context (should be ${quote(range)} or ${quote(single)}?)`)
-    } else if (!isFour && range !== text) {
+    } else if (isStandard && range !== text) {
       this.tell(name, `IPv6 CIDR value ${quote(text)} should be in RFC 5952 canonical format (${quote(range)})`)
     }
+    if (isStandard) return
+    this.tell(name, `non-standard CIDR value ${quote(text)} will be considered invalid in a future Kubernetes release: use ${quote(range)}`)
   }
 }
 
 const warnOfAddress = (warnings: Warnings, address: string): void => warnings.address('', address)
 const warnOfRange = (warnings: Warnings, range: string): void => warnings.range('', range)
+
+/** As upstream reads it: leading zeros are not there, and an IPv4 range in the form of IPv6 is one of IPv4. */
+function legacyRange(text: string): { address: ipaddr.IPv4 | ipaddr.IPv6; bits: number; isStandard: boolean } {
+  const decimal = text.includes(':') ? text : text.replace(/\b0+(?=\d)/g, '')
+  const [address, bits] = ipaddr.parseCIDR(ipaddr.isValidCIDR(decimal) ? decimal : text)
+  if (address instanceof ipaddr.IPv6 && address.isIPv4MappedAddress() && bits >= 96) {
+    return { address: address.toIPv4Address(), bits: bits - 96, isStandard: false }
+  }
+  return { address, bits, isStandard: decimal === text }
+}
+
+/** Of the status of a Service or an Ingress. */
+export function balancerWarnings({ status }: { status?: { loadBalancer?: { ingress?: readonly { ip?: string }[] } } }): readonly string[] {
+  const warnings = new Warnings('status.loadBalancer')
+  warnings.each('ingress', status?.loadBalancer?.ingress, (_warnings, { ip }) => warnings.address('', ip))
+  return warnings.texts
+}

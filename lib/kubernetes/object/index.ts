@@ -114,3 +114,4 @@ export {
   type Validation
 } from './validate-schema.js'
 export { wholeNumber } from './whole-number.js'
+export { withoutNulls, withZeros } from './zeros.js'

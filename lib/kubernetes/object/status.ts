@@ -173,6 +173,9 @@ export function notAcceptable(accepted: readonly string[]): StatusError {
   return failure(406, 'NotAcceptable', `only the following media types are accepted: ${accepted.join(', ')}`)
 }
 
+export const notAcceptableList = (kind: string): StatusError =>
+  failure(406, 'NotAcceptable', `you requested PartialObjectMetadata, but the requested object is a list (${kind}List)`)
+
 export function unsupportedMediaType(accepted: readonly string[]): StatusError {
   return failure(
     415,

@@ -43,5 +43,5 @@ function* renewRange(serving: Serving, send: Send): Flow<void> {
   const { finalizers: _, resourceVersion: __, ...metadata } = range.metadata
   yield* send('PUT', `${rangesPath}/${firstServiceRange}`, { ...range, metadata })
   yield* send('DELETE', `${rangesPath}/${firstServiceRange}`, {})
-  yield* send('POST', rangesPath, firstRange(serviceCidrs, serving.ctx.clusterMs))
+  yield* send('POST', rangesPath, firstRange(serviceCidrs, serving.ctx.clusterMs, serving.settings.isPlain))
 }

@@ -21,7 +21,7 @@ export function admit(serving: Serving, incoming: Incoming, protobuf: ProtobufFo
   authorize(serving, incoming, target)
   if (incoming.tooLarge) throw errors.requestEntityTooLarge(`limit is ${bodyBytesMax}`)
   const wanted = target.resource
-  if (wanted === undefined || serving.remotes.serving(target.path) !== undefined || virtualOf(target) !== undefined) {
+  if (wanted === undefined || serving.remotes.serving(target.path) !== undefined || virtualOf(serving, target) !== undefined) {
     if (wanted?.verb !== 'watch' && !connections.includes(wanted?.subresource ?? '')) timeoutOf(target.query) // Refused if it is none.
     return undefined
   }

@@ -21,6 +21,7 @@ import type { ServedSchemas } from './schemas.js'
 import type { Sealer } from './sealing/sealer.js'
 import type { ServerContext, ServerOptions, Serving } from './serving.js'
 import { Turns } from './turns.js'
+import { virtualsOf } from './virtual.js'
 
 interface Known {
   readonly catalogue: Catalogue
@@ -58,7 +59,7 @@ export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogu
   kubeletClient: options.kubeletClient,
   frontProxy: options.frontProxy,
   clientCaPem: options.clientCaPem,
-  remotes: new Remotes(cache, catalogue),
+  remotes: new Remotes(cache, catalogue, virtualsOf(options.settings ?? {})),
   listedTokens: new Map(options.listedTokens?.map(({ token, user }) => [token, user])),
   identity: new Identity(ctx, options.settings ?? {}),
   catalogue

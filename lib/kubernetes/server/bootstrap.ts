@@ -28,6 +28,7 @@ export interface Surroundings {
   readonly nameServers: readonly NameServer[]
   /** Else no claim would ever get a volume, and there is no class of them. */
   readonly hasNodes: boolean
+  readonly isPlain: boolean
 }
 
 /** Who answers the names of the cluster, on each node. */
@@ -49,7 +50,7 @@ export function* bootstrap(send: Send, serviceCidrs: readonly string[], around: 
   }
   const standard = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...standardStorageClass }
   if (hasNodes) yield* ensure(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
-  yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs))
+  yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs, around.isPlain))
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   const clusterIP = addressAt(parseCidr(serviceCidr), 1)
   yield* ensure(send, 'POST', '/api/v1/namespaces/default/services', {
@@ -105,13 +106,21 @@ function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: str
   return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: kubeconfig.join('\n') } }
 }
 
-/** Where addresses of services are from. It is ready, which the controller would say a moment later. */
-export const firstRange = (cidrs: readonly string[], nowMs: number): object => ({
+/** Where addresses of services are from. It is made as its controller would leave it, who then need not start; a plain server has no controller. */
+export const firstRange = (cidrs: readonly string[], nowMs: number, isPlain = false): object => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'ServiceCIDR',
-  metadata: { name: firstServiceRange, finalizers: [serviceRangeFinalizer] },
+  metadata: { name: firstServiceRange, ...(!isPlain && { finalizers: [serviceRangeFinalizer] }) },
   spec: { cidrs },
-  status: { conditions: [{ ...serviceRangeReady, lastTransitionTime: formatTime(nowMs) }] }
+  status: {
+    conditions: [
+      {
+        ...serviceRangeReady,
+        ...(isPlain && { message: 'Kubernetes default Service CIDR is ready' }),
+        lastTransitionTime: formatTime(nowMs)
+      }
+    ]
+  }
 })
 
 /** The names of services. A node asks its own server: `internalTrafficPolicy: Local`. */

@@ -5,7 +5,7 @@
 // a kind of its own, and the others convert.
 
 import { apiVersionOf, type Kind, type View } from '../kinds/index.js'
-import type { GroupKind, GroupResource } from '../object/index.js'
+import { type GroupKind, type GroupResource, type Schemas, withZeros } from '../object/index.js'
 
 export interface Resource {
   readonly kind: Kind
@@ -18,6 +18,8 @@ export interface Resource {
   readonly prefix: string
   /** Absent: stored as it is served. */
   readonly convert?: View
+  /** An object of it as Go writes it: with the fields that are never left out. */
+  withZeros<T extends object>(object: T, writesNulls?: boolean): T
 }
 
 /** What is replaced is in both: who watches it begins anew. */
@@ -35,7 +37,11 @@ export class Catalogue {
   #groups = new Map<string, readonly string[]>() // Versions, the preferred one first.
   readonly #followers: ((change: Change) => void)[] = []
 
-  constructor(kinds: readonly Kind[] = []) {
+  readonly #schemas: Schemas
+
+  /** `schemas`: asked once objects are written. */
+  constructor(kinds: readonly Kind[] = [], schemas: Schemas = { get: () => undefined }) {
+    this.#schemas = schemas
     this.add(kinds)
   }
 
@@ -46,7 +52,7 @@ export class Catalogue {
 
   /** A kind of the same group, version and plural as one that is there takes its place. */
   add(kinds: readonly Kind[]): void {
-    const added = kinds.map(resourceOf)
+    const added = kinds.map(kind => resourceOf(kind, this.#schemas))
     this.#change(added, added.map(pathOf))
   }
 
@@ -121,9 +127,10 @@ export const keyOf = (resource: Resource, namespace: string, name: string): stri
 
 const pathOf = ({ kind }: Pick<Resource, 'kind'>): string => `${kind.group}/${kind.version}/${kind.plural}`
 
-function resourceOf(kind: Kind): Resource {
+function resourceOf(kind: Kind, schemas: Schemas): Resource {
   const stored = kind.viewOf?.kind ?? kind
   return {
+    withZeros: (object, writesNulls) => (kind.schema === undefined ? withZeros(schemas, kind.schemaName, object, writesNulls) : object),
     kind,
     apiVersion: apiVersionOf(kind),
     groupResource: { group: kind.group, resource: kind.plural },

@@ -80,7 +80,8 @@ export function* prepareShelf(serving: Serving, resource: Resource, shelf: Shelf
 /** As it is to be stored. */
 export function* storedAs(serving: Serving, resource: Resource, object: ApiObject): Flow<ApiObject> {
   const { convert, stored, apiVersion } = resource
-  if (convert === undefined) return object
+  if (convert === undefined) return resource.withZeros(object)
+  if (stored.schema === undefined) return serving.catalogue.of(stored).withZeros(convert.toStored(object))
   const wanted = apiVersionOf(stored)
   if (convert.webhook === undefined || apiVersion === wanted) return convert.toStored(object)
   const [converted] = yield* convertAll(serving, resource, [{ ...object, apiVersion }], wanted)

@@ -75,7 +75,7 @@ export class ApiServer {
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
-    const catalogue = new Catalogue(options.kinds)
+    const catalogue = new Catalogue(options.kinds, { get: name => this.#schemas.schemas.get(name) })
     this.#schemas = new ServedSchemas(catalogue, options.gates)
     const cache = new WatchCache(catalogue)
     this.serving = servingOf(ctx, options, {
@@ -218,9 +218,9 @@ export class ApiServer {
     const { audited } = incoming
     const call = yield* this.#admitted(incoming)
     const remote = call === undefined ? this.serving.remotes.serving(incoming.url) : undefined
-    const begin = (contentType: string): void => {
-      audited?.begins(200)
-      stream.begin({ status: 200, contentType }, call?.warnings ?? [], marks)
+    const begin = (contentType: string, status = 200): void => {
+      audited?.begins(status)
+      stream.begin({ status, contentType }, call?.warnings ?? [], marks)
     }
     if (call?.target.verb === 'watch') {
       const type = call.accepted.form === 'protobuf' ? `${protobufType};stream=watch` : jsonType
@@ -232,7 +232,7 @@ export class ApiServer {
       yield* measuredStay(this.serving, incoming, call, watch(this.serving, this.broadcast, call, channel))
       stream.end()
     } else if (call?.handler !== undefined && 'stream' in call.handler) {
-      const channel: LogChannel = { begin: () => begin('text/plain'), send: stream.send }
+      const channel: LogChannel = { begin: status => begin('text/plain', status), send: stream.send }
       yield* measuredStay(this.serving, incoming, call, call.handler.stream(this.serving, call, channel))
       stream.end()
     } else if (call !== undefined && wayOf(call, incoming) !== undefined) {
@@ -328,7 +328,7 @@ export class ApiServer {
       }
       if (call === undefined) {
         const target = parseTarget(incoming.method, incoming.url)
-        const virtual = virtualOf(target)
+        const virtual = virtualOf(this.serving, target)
         if (virtual !== undefined) asked = target.resource
         return { reply: yield* this.#answerOther(incoming, target, virtual, warnings), warnings, asked }
       }

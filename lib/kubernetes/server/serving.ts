@@ -104,6 +104,8 @@ export interface ApiserverSettings {
   readonly authorizers?: readonly AuthorizerSettings[]
   /** The Lease by which schedulers elect their leader, if their configuration names one. */
   readonly schedulerLease?: string
+  /** No controller and no node runs beside it, and it does nothing in their place: it is what kube-apiserver is alone. */
+  readonly isPlain?: boolean
   /** Proxies that say whom they speak for. */
   readonly proxies?: ProxySettings
 }

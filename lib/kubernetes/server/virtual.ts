@@ -9,7 +9,7 @@ import type { Incoming } from './request/incoming.js'
 import { isShapedOnly, jsonType } from './request/negotiation.js'
 import { jsonReply } from './request/presentation.js'
 import type { Query, RequestTarget, ResourceRequest } from './request/request.js'
-import type { Reply, Serving } from './serving.js'
+import type { ApiserverSettings, Reply, Serving } from './serving.js'
 import { nodeMetrics, podMetrics } from './verbs/usage.js'
 
 export interface VirtualResource {
@@ -60,15 +60,18 @@ export const virtualResources: readonly VirtualResource[] = [
   virtual('authorization.k8s.io', 'LocalSubjectAccessReview', reviewLocalSubject, true),
   virtual('authorization.k8s.io', 'SelfSubjectAccessReview', reviewAccess),
   virtual('authorization.k8s.io', 'SelfSubjectRulesReview', reviewRules),
-  virtual('authorization.k8s.io', 'SubjectAccessReview', reviewSubject),
-  usage('NodeMetrics', 'nodes', false, nodeMetrics),
-  usage('PodMetrics', 'pods', true, podMetrics)
+  virtual('authorization.k8s.io', 'SubjectAccessReview', reviewSubject)
 ]
 
-export function virtualOf({ resource }: RequestTarget): VirtualResource | undefined {
+const withUsage = [...virtualResources, usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
+
+/** Usage is an add-on's to tell upstream, so a plain server does not. */
+export const virtualsOf = ({ isPlain }: ApiserverSettings): readonly VirtualResource[] => (isPlain === true ? virtualResources : withUsage)
+
+export function virtualOf({ settings }: Serving, { resource }: RequestTarget): VirtualResource | undefined {
   if (resource === undefined) return undefined
   const { name, group, version, resource: plural } = resource
-  const found = virtualResources.find(one => one.plural === plural && one.group === group && one.version === version)
+  const found = virtualsOf(settings).find(one => one.plural === plural && one.group === group && one.version === version)
   return found !== undefined && (name === '' || 'read' in found.serve) ? found : undefined
 }
 

@@ -32,6 +32,8 @@ export interface SecretsProtocol {
   publicKey(of: { readonly keyPem: string }): PublicKey
   /** The certificate that was requested, in PEM. Refused `invalid`: that is no request, or not signed by its own key. */
   certify(order: CertificateOrder): string
+  /** Whether a request in PEM is not signed by its own key. False, too, if its algorithm is not known here: another signer may know it. */
+  isForged(of: { readonly requestPem: string }): boolean
   /** Each piece encrypted, never twice the same. Refused `invalid`: that is no key for it. */
   seal(order: SealOrder): readonly Uint8Array[]
   /** Each piece as it was; a text says why this key does not open it. Refused `invalid`: that is no key for it. */

@@ -32,6 +32,7 @@ export function secretsPortOf(): Actor<SecretsProtocol, void, null> {
       sign: (_ctx, _state, { keyPem, text }) => signatureOf(keyPem, text),
       isSigned: (_ctx, _state, { keyPem, text, signature }) => signature === signatureOf(keyPem, text),
       isSignedBy: () => false,
+      isForged: () => false, // A simulated world has no keys to check by.
       publicKey: (_ctx, _state, { keyPem }) => {
         const jwk = { kty: 'EC', crv: 'P-256', x: signatureOf(keyPem, 'x'), y: signatureOf(keyPem, 'y') }
         return { id: signatureOf(keyPem, 'id'), algorithm: 'ES256', jwk }

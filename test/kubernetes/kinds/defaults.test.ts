@@ -329,7 +329,7 @@ t.test('binding and finalizing', async t => {
     status: { phase: 'Odd' }
   }
   keepAllButFinalizers(edited, namespace)
-  t.strictSame([edited.spec, edited.status, edited.metadata.labels], [{ finalizers: [] }, namespace.status, namespace.metadata.labels])
+  t.strictSame([edited.spec, edited.status, edited.metadata.labels], [{}, namespace.status, namespace.metadata.labels])
 })
 
 t.test('scale, fields, the registry and the two events', async t => {

@@ -53,16 +53,18 @@ function created(object: ApiObject): string[] {
   const kind = kindOf(object.apiVersion, object.kind)
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
+  const sent = kind.sentWarnings?.(object) ?? []
   const faults = beforeCreate(kind, object, creation).map(field.fieldErrorText)
-  return faults.length > 0 ? faults : warningsOf(kind, object, undefined).map(text => `warning: ${text}`)
+  return faults.length > 0 ? faults : [...sent, ...warningsOf(kind, object, undefined)].map(text => `warning: ${text}`)
 }
 
 function updated(object: ApiObject, old: ApiObject, ofStatus: boolean): string[] {
   const kind = kindOf(object.apiVersion, object.kind)
   if (kind === undefined) throw new Error(`no kind ${object.apiVersion} ${object.kind}`)
   kind.defaults(object)
-  const faults = (ofStatus ? beforeStatusUpdate : beforeUpdate)(kind, object, old).map(field.fieldErrorText)
-  return faults.length > 0 ? faults : warningsOf(kind, object, old).map(text => `warning: ${text}`)
+  const faults = (ofStatus ? beforeStatusUpdate : beforeUpdate)(kind, object, old, 0).map(field.fieldErrorText)
+  const warnings = (): readonly string[] => (ofStatus ? (kind.statusWarnings?.(object) ?? []) : warningsOf(kind, object, old))
+  return faults.length > 0 ? faults : warnings().map(text => `warning: ${text}`)
 }
 
 /** Sets what `change` says at that place: `spec.containers[0] {image: x}`. */

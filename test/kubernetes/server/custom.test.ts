@@ -58,8 +58,10 @@ const more = {
 t.test('a definition makes a kind; its objects are pruned, filled in and checked', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const made = await cluster.post(definitions, definition(schema, more))
-  t.match(made, { status: 201, body: { status: { acceptedNames: { listKind: 'WidgetList' }, storedVersions: ['v1'] } } })
+  const answered = await cluster.post(definitions, definition(schema, more))
+  t.strictSame(answered.body.status, { storedVersions: ['v1'], acceptedNames: { kind: '', plural: '' }, conditions: null }, 'as upstream')
+  const made = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
+  t.equal(made.body.status.acceptedNames.listKind, 'WidgetList', 'and by then it has its names')
   t.same(
     made.body.status.conditions.map(({ type, status }) => [type, status]),
     [
@@ -194,14 +196,16 @@ t.test('of two that want a name the first has it, and the other gets it later; w
   const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
   await cluster.post(definitions, definition(schema))
   const rival = { ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }), metadata: { name: 'gadgets.example.com' } }
-  const made = await cluster.post(definitions, rival)
+  await cluster.post(definitions, rival)
+  const made = await cluster.get(`${definitions}/gadgets.example.com`)
   t.same(statuses(made), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
-  t.match(made.body.status, { acceptedNames: { plural: 'gadgets', kind: undefined } })
+  t.match(made.body.status, { acceptedNames: { plural: 'gadgets', kind: /^$/ } })
   t.equal((await cluster.get(objects.replace('widgets', 'gadgets'))).status, 404)
   const ofKubernetes = definition(schema, {}, { plural: 'tools', singular: 'tool', kind: 'Tool' })
   const metadata = { name: 'tools.x.k8s.io', annotations: { 'api-approved.kubernetes.io': 'unapproved, a test' } }
-  t.match(
-    statuses(await cluster.post(definitions, { ...ofKubernetes, metadata, spec: { ...ofKubernetes.spec, group: 'x.k8s.io' } })).at(-1),
+  await cluster.post(definitions, { ...ofKubernetes, metadata, spec: { ...ofKubernetes.spec, group: 'x.k8s.io' } })
+  t.equal(
+    statuses(await cluster.get(`${definitions}/tools.x.k8s.io`)).at(-1),
     'KubernetesAPIApprovalPolicyConformant False UnapprovedAnnotation'
   )
 

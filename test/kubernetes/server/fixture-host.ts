@@ -9,6 +9,7 @@ export class TestHost implements Shell {
   readonly #ports: Readonly<Record<string, PortFactory>>
   #life = 0
   #ticking = false
+  #aheadMs = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(ports: Readonly<Record<string, PortFactory>> = {}) {
@@ -19,7 +20,12 @@ export class TestHost implements Shell {
     return performance.now()
   }
   clusterMs(): number {
-    return Date.now()
+    return Date.now() + this.#aheadMs
+  }
+  /** Moves the cluster's clock on. */
+  advance(ms: number): void {
+    this.#aheadMs += ms
+    this.posted()
   }
   newLife(): number {
     return ++this.#life

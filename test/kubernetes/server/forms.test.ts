@@ -8,6 +8,7 @@ import { TestCluster } from './fixture-cluster.js'
 
 const protobuf = 'application/vnd.kubernetes.protobuf'
 const partial = ';as=PartialObjectMetadata;g=meta.k8s.io;v=v1'
+const partialList = partial.replace('Metadata', 'MetadataList')
 const form = new ProtobufForm(JSON.parse(readFileSync(new URL('../../../resources/protobuf.json', import.meta.url), 'utf8')))
 const cluster = await TestCluster.start({ listen: true })
 const { pki, port } = cluster
@@ -77,7 +78,7 @@ t.test('objects, lists, metadata and errors in protobuf', async t => {
     [configMaps, protobuf, configMap('a'), 201, { kind: 'ConfigMap', metadata: { name: 'a' }, data: { a: 'a' } }],
     [`${configMaps}/a`, `${protobuf},application/json`, undefined, 200, { kind: 'ConfigMap', data: { a: 'a' } }],
     [configMaps, protobuf, undefined, 200, { kind: 'ConfigMapList', items: [{ metadata: { name: 'a' }, data: { a: 'a' } }] }],
-    [configMaps, protobuf + partial, undefined, 200, { kind: 'PartialObjectMetadataList', items: [{ metadata: { name: 'a' } }] }],
+    [configMaps, protobuf + partialList, undefined, 200, { kind: 'PartialObjectMetadataList', items: [{ metadata: { name: 'a' } }] }],
     [
       `${configMaps}/a`,
       `${protobuf}${partial}beta1`,
@@ -102,7 +103,7 @@ t.test('objects, lists, metadata and errors in protobuf', async t => {
     ['/apis/apiextensions.k8s.io/v1/customresourcedefinitions', protobuf, definition, 201, definition],
     [things, protobuf, undefined, 406, { kind: 'Status', reason: 'NotAcceptable' }],
     [things, `${protobuf},application/json`, undefined, 200, 'application/json'],
-    [things, protobuf + partial, undefined, 200, { kind: 'PartialObjectMetadataList' }],
+    [things, protobuf + partialList, undefined, 200, { kind: 'PartialObjectMetadataList' }],
     [`${configMaps}?watch=1`, 'application/yaml', undefined, 406, 'application/json']
   ]
   for (const [path, accept, body, status, expected] of rows) {
@@ -231,7 +232,10 @@ t.test('whole numbers of custom objects have 64 bits, whichever way they go', as
     return Buffer.concat(chunks).toString()
   }
   const json = 'application/json'
-  t.match(await send('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', json, JSON.stringify(definition)), /"Established"/)
+  t.match(
+    await send('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', json, JSON.stringify(definition)),
+    /"storedVersions"/
+  )
   const numbers = '/apis/example.com/v1/numbers'
   const seen: Buffer[] = []
   await ask(`${numbers}?watch=1`, json, undefined, 'GET', seen)

@@ -218,7 +218,7 @@ t.test('the outline of a definition is all but its schemas', async t => {
     spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema }, served: true }, { name: 'v2' }, { schema: { openAPIV3Schema } }] }
   })
   t.same(outlineOf(JSON.stringify(of(awkward))), of({}))
-  t.same(outlineOf(JSON.stringify(of(null))), of(null))
+  t.same(outlineOf(JSON.stringify(of(null))), JSON.parse(JSON.stringify(of(undefined))))
 })
 
 t.test('tokens, addresses, uids', async t => {

@@ -122,8 +122,16 @@ function defaultDeployment(deployment: Deployment): void {
   spec.progressDeadlineSeconds ??= progressDeadlineSeconds
 }
 
-function validateDeployment({ spec }: Deployment, gates?: Gates): readonly FieldError[] {
+/** Upstream keeps a field of older versions in this annotation, and validates it as that field. */
+function checkRollback(faults: Faults, revision: string | undefined): void {
+  if (!revision) return
+  if (/^[-+]?\d+$/.test(revision)) faults.nonNegative('rollback.version', Number(revision))
+  else faults.invalid('rollback.version', revision, 'the annotation deprecated.deployment.rollback.to must be a number')
+}
+
+function validateDeployment({ metadata, spec }: Deployment, gates?: Gates): readonly FieldError[] {
   const faults = new Faults('spec', gates)
+  checkRollback(faults, metadata.annotations?.['deprecated.deployment.rollback.to'])
   faults.nonNegative('replicas', spec.replicas)
   checkSelectorAndTemplate(faults, spec.selector, spec.template)
   checkStrategy(faults, spec.strategy ?? {})

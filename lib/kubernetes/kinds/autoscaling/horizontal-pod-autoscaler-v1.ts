@@ -1,7 +1,6 @@
 // HorizontalPodAutoscaler, version 1: a view of version 2 that knows the CPU alone.
 //
-// What version 1 has no field for is in annotations, as upstream has it, so that nothing is lost when such an object is written back. Their
-// text is that of version 2.
+// What version 1 has no field for is in annotations, as upstream has it, so that nothing is lost when such an object is written back.
 
 import { names } from '../../names/index.js'
 import { type ApiObject, setOwn } from '../../object/index.js'
@@ -18,6 +17,7 @@ import {
   usualMetrics
 } from './horizontal-pod-autoscaler.js'
 import { shaped, shapes } from './metric-shapes.js'
+import { behaviorOfVersion1, behaviorOfVersion2, metricsOfVersion1, metricsOfVersion2 } from './version-1-parts.js'
 
 export interface HorizontalPodAutoscalerV1 extends ApiObject {
   spec: { maxReplicas: number; minReplicas?: number; scaleTargetRef: ScaleTarget; targetCPUUtilizationPercentage?: number }
@@ -71,8 +71,8 @@ function toVersion2({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler
   const { targetCPUUtilizationPercentage: percent, ...kept } = spec
   const target = { type: 'Utilization', averageUtilization: percent ?? 0 }
   const cpu: MetricSpec[] = percent === undefined ? [] : [{ type: 'Resource', resource: { name: 'cpu', target } }]
-  const all = [...cpu, ...(shaped<MetricSpec[]>(metrics, shapes.metrics) ?? [])]
-  const rules = shaped<NonNullable<HorizontalPodAutoscalerSpec['behavior']>>(behavior, shapes.behavior)
+  const all = [...cpu, ...(shaped<MetricSpec[]>(metrics, shapes.metrics, value => metricsOfVersion2(value, 'target')) ?? [])]
+  const rules = shaped<NonNullable<HorizontalPodAutoscalerSpec['behavior']>>(behavior, shapes.behavior, behaviorOfVersion2)
   const made: HorizontalPodAutoscaler = {
     ...rest,
     apiVersion: 'autoscaling/v2',
@@ -82,21 +82,26 @@ function toVersion2({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler
   // There always is one, since the other way shows one.
   made.status = statusOf(
     status ?? { currentReplicas: 0, desiredReplicas: 0 },
-    shaped(current, shapes.current) ?? [],
+    shaped(current, shapes.current, value => metricsOfVersion2(value, 'current')) ?? [],
     shaped(conditions, shapes.conditions) ?? []
   )
   return made
 }
 
 function statusOf(
-  { currentCPUUtilizationPercentage: percent, ...kept }: NonNullable<HorizontalPodAutoscalerV1['status']>,
+  { currentCPUUtilizationPercentage: percent, currentReplicas, ...kept }: NonNullable<HorizontalPodAutoscalerV1['status']>,
   current: MetricStatus[],
   conditions: NonNullable<HorizontalPodAutoscalerStatus['conditions']>
 ): HorizontalPodAutoscalerStatus {
   const cpu: MetricStatus[] =
     percent === undefined ? [] : [{ type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: percent } } }]
   const metrics = current.length > 0 ? current : cpu
-  return { ...kept, ...(metrics.length > 0 ? { currentMetrics: metrics } : {}), ...(conditions.length > 0 ? { conditions } : {}) }
+  return {
+    ...kept,
+    ...(currentReplicas ? { currentReplicas } : {}),
+    ...(metrics.length > 0 ? { currentMetrics: metrics } : {}),
+    ...(conditions.length > 0 ? { conditions } : {})
+  }
 }
 
 function toVersion1({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler): HorizontalPodAutoscalerV1 {
@@ -107,10 +112,10 @@ function toVersion1({ metadata, spec, status, ...rest }: HorizontalPodAutoscaler
   const tell = (name: string, value: unknown, isThere: boolean): void => {
     if (isThere) setOwn(annotations, name, JSON.stringify(value))
   }
-  tell(parts.metrics, others, others.length > 0)
-  tell(parts.behavior, behavior, behavior !== undefined)
+  tell(parts.metrics, metricsOfVersion1(others, 'target'), others.length > 0)
+  tell(parts.behavior, behaviorOfVersion1(behavior), behavior !== undefined)
   const { currentMetrics = [], conditions = [], ...state } = status ?? { desiredReplicas: 0 }
-  tell(parts.current, currentMetrics, currentMetrics.length > 0)
+  tell(parts.current, metricsOfVersion1(currentMetrics, 'current'), currentMetrics.length > 0)
   tell(parts.conditions, conditions, conditions.length > 0)
   const use = currentMetrics.find(isCpu)?.resource?.current?.averageUtilization
   return {

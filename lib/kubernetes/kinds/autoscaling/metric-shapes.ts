@@ -32,10 +32,10 @@ export const shapes = {
 } satisfies Readonly<Record<string, Shape>>
 
 /** The value of a text if it has that form. What a client wrote there may be anything: what does not fit is as if it were not there. */
-export function shaped<T>(text: string | undefined, shape: Shape): T | undefined {
+export function shaped<T>(text: string | undefined, shape: Shape, converted = (value: unknown) => value): T | undefined {
   if (text === undefined) return undefined
   try {
-    const value: unknown = JSON.parse(text)
+    const value = converted(JSON.parse(text))
     return fits(value, shape) ? (value as T) : undefined
   } catch {
     return undefined

@@ -91,6 +91,8 @@ export interface JobStatus {
 export const jobKind: Kind<Job> = defineKind<Job>({
   ...names.jobs,
   orphansDependents: true,
+  orphanWarning:
+    'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning',
   subresources: [statusSubresource('Job')],
   defaults: defaultJob,
   prepareForCreate: job => {

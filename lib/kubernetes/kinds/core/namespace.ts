@@ -81,7 +81,8 @@ export const namespaceKind: Kind<Namespace> = defineKind<Namespace>({
 export function keepAllButFinalizers(namespace: Namespace, old: Namespace): void {
   const { resourceVersion } = namespace.metadata
   namespace.metadata = { ...old.metadata, ...(resourceVersion === undefined ? {} : { resourceVersion }) }
-  namespace.spec = { ...old.spec, finalizers: namespace.spec?.finalizers ?? [] }
+  const finalizers = namespace.spec?.finalizers ?? []
+  namespace.spec = finalizers.length === 0 ? {} : { finalizers }
   if (old.status === undefined) delete namespace.status
   else namespace.status = old.status
 }

@@ -11,6 +11,7 @@ import {
   findCondition,
   formatQuantity,
   type Json,
+  jsonFault,
   labelValueFaults,
   nameColumn,
   parseQuantity,
@@ -96,8 +97,11 @@ export const nodeKind: Kind<Node> = defineKind<Node>({
     if (node.status.allocatable !== undefined) roundResources(node.status.allocatable)
   },
   // A kubelet registers with its status: it is not reset.
-  prepareForCreate: () => {},
+  prepareForCreate: node => {
+    delete node.spec?.configSource // The feature is gone.
+  },
   prepareForUpdate: (node, old) => {
+    if (old.spec?.configSource === undefined) delete node.spec?.configSource
     node.status = old.status ?? {}
   },
   validate: validateNode,
@@ -151,8 +155,10 @@ function nodeRoles(node: Node): string {
   return [...new Set(roles)].sort().join(',') || '<none>'
 }
 
-function validateNode({ spec = {}, status = {} }: Node): readonly FieldError[] {
+function validateNode({ metadata, spec = {}, status = {} }: Node): readonly FieldError[] {
   const faults = new Faults()
+  const avoided = metadata.annotations?.[avoidAnnotation]
+  if (avoided) faults.within('metadata.annotations', avoided, checkAvoidedPods)
   // Upstream looks for taints in the metadata.
   if (spec.taints !== undefined) checkTaints(faults, spec.taints)
   faults.enter('status')
@@ -169,6 +175,27 @@ function validateNode({ spec = {}, status = {} }: Node): readonly FieldError[] {
     addresses.add(key)
   })
   return faults.errors
+}
+
+const avoidAnnotation = 'scheduler.alpha.kubernetes.io/preferAvoidPods'
+
+type AvoidedPods = { preferAvoidPods?: ({ podSignature?: { podController?: { controller?: boolean } } } | null)[] } | null
+
+/** The annotation is JSON, and names controllers. */
+function checkAvoidedPods(faults: Faults, text: string): void {
+  let entries: NonNullable<AvoidedPods>['preferAvoidPods']
+  try {
+    entries = (JSON.parse(text) as AvoidedPods)?.preferAvoidPods ?? []
+  } catch {
+    return faults.invalid('AvoidPods', avoidAnnotation, jsonFault(text) ?? 'must be JSON')
+  }
+  if (!Array.isArray(entries)) return faults.invalid('AvoidPods', avoidAnnotation, 'preferAvoidPods must be a list')
+  entries.forEach((entry, index) => {
+    const path = `${avoidAnnotation}[${index}].PodSignature`
+    const owner = entry?.podSignature?.podController
+    if (!owner) faults.required(path)
+    else if (owner.controller !== true) faults.invalid(`${path}.PodController.Controller`, false, 'must point to a controller')
+  })
 }
 
 function checkTaints(faults: Faults, taints: readonly Taint[]): void {

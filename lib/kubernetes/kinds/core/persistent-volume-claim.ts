@@ -14,6 +14,7 @@ import {
   nameColumn,
   parseQuantity,
   type Quantity,
+  qualifiedNameFaults,
   semanticEqual,
   wideColumn
 } from '../../object/index.js'
@@ -24,6 +25,7 @@ import { checkImmutable } from '../validation.js'
 import { Warnings } from '../warnings.js'
 import { roundResources } from './pod-defaults.js'
 import { checkClaimSpec, type DataSource } from './pod-rules/claims.js'
+import { isNative } from './pod-rules/resources.js'
 import type { ResourceList, ResourceRequirements } from './pod-spec.js'
 import { warnOfFraction } from './pod-warnings.js'
 
@@ -215,18 +217,28 @@ const resizeStates = [
 
 function validateClaimStatus({ status = {} }: PersistentVolumeClaim): readonly FieldError[] {
   const faults = new Faults('status')
-  for (const list of ['capacity', 'allocatedResources'] as const) {
-    for (const [name, text] of Object.entries(status[list] ?? {})) {
-      const parsed = parseQuantity(text)
-      if (parsed.ok && parsed.quantity.nano >= 0n) continue
-      const shown = parsed.ok ? formatQuantity(parsed.quantity) : text
-      faults.invalid(`${list}[${name}]`, shown, 'must be a valid resource quantity')
-    }
-  }
+  for (const [name, text] of Object.entries(status.capacity ?? {})) checkAmount(faults, `capacity[${name}]`, text)
   for (const [name, state] of Object.entries(status.allocatedResourceStatuses ?? {})) {
+    checkResourceKey(faults, 'allocatedResourceStatuses', name)
     if (!resizeStates.includes(state)) faults.notSupported('allocatedResourceStatuses', name, resizeStates)
   }
+  for (const [name, text] of Object.entries(status.allocatedResources ?? {})) {
+    checkResourceKey(faults, 'allocatedResources', name)
+    checkAmount(faults, `allocatedResources[${name}]`, text)
+  }
   return faults.errors
+}
+
+function checkAmount(faults: Faults, name: string, text: string): void {
+  const parsed = parseQuantity(text)
+  if (parsed.ok && parsed.quantity.nano >= 0n) return
+  faults.invalid(name, parsed.ok ? formatQuantity(parsed.quantity) : text, 'must be a valid resource quantity')
+}
+
+/** Of Kubernetes' own resources a claim has only storage. */
+function checkResourceKey(faults: Faults, list: string, name: string): void {
+  if (qualifiedNameFaults(name).length > 0) faults.match(list, name, qualifiedNameFaults)
+  else if (isNative(name) && name !== 'storage') faults.notSupported(list, name, ['storage'])
 }
 
 // Warnings ----------------------------------------------------------------------------------------

@@ -7,12 +7,13 @@ import {
   ageColumn,
   column,
   type FieldError,
+  formatTime,
   nameColumn,
   type ObjectReference,
   semanticEqual,
   wideColumn
 } from '../../object/index.js'
-import { defineKind, statusSubresource } from '../definition.js'
+import { defineKind, keepAllButStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
 import { checkImmutable } from '../validation.js'
@@ -89,6 +90,14 @@ export const persistentVolumeKind: Kind<PersistentVolume> = defineKind<Persisten
   },
   prepareForUpdate: (volume, old) => {
     volume.status = old.status ?? { phase: 'Pending' }
+  },
+  prepareForStatusUpdate: (volume, old, nowMs) => {
+    keepAllButStatus(volume, old)
+    const { phase, lastPhaseTransitionTime: given } = volume.status ?? {}
+    const before = old.status?.lastPhaseTransitionTime
+    if (given !== undefined && given !== before) return
+    const lastPhaseTransitionTime = phase === old.status?.phase ? before : formatTime(nowMs)
+    if (lastPhaseTransitionTime !== undefined) volume.status = { ...volume.status, lastPhaseTransitionTime }
   },
   validate: validateVolume,
   validateUpdate: validateVolumeUpdate,

@@ -2,6 +2,7 @@
 
 import { dns1123LabelFaults, field, type ObjectMeta, parseQuantity } from '../../object/index.js'
 import { Warnings } from '../warnings.js'
+import { annotatedContainers, appArmorWarning } from './pod-app-armor.js'
 import { appArmorPrefix, seccompPod, seccompPrefix } from './pod-rules/annotations.js'
 import { warnOfPorts } from './pod-rules/port-warnings.js'
 import { warnOfVolume } from './pod-rules/volume-warnings.js'
@@ -19,6 +20,12 @@ export function podWarnings(pod: Pod, old: Pod | undefined): readonly string[] {
   return warnings.texts
 }
 
+export function podStatusWarnings({ status }: Pod): readonly string[] {
+  const warnings = new Warnings('status')
+  for (const list of ['podIPs', 'hostIPs'] as const) warnings.each(list, status?.[list], (_warnings, { ip }) => warnings.address('ip', ip))
+  return warnings.texts
+}
+
 /** Of Deployments and ReplicaSets, whose names become a part of their pods' names. */
 export function workloadWarnings(name: string | undefined, template: PodTemplateSpec, isNew: boolean): readonly string[] {
   const warnings = new Warnings()
@@ -33,6 +40,9 @@ export const warnOfPodNames = (warnings: Warnings, name: string | undefined): vo
 
 /** A template, at the place the walk is at. */
 export function warnOfTemplate(warnings: Warnings, template: PodTemplateSpec): void {
+  for (const { name } of annotatedContainers(template.spec, template.metadata?.annotations)) {
+    warnings.tell(`metadata.annotations[${appArmorPrefix}${name}]`, appArmorWarning)
+  }
   warnOfSpec(warnings, template.spec, template.metadata ?? {})
 }
 
@@ -79,10 +89,6 @@ function warnOfAnnotations(warnings: Warnings, annotations: Annotations, spec: P
   for (const { name, securityContext } of [...(spec.initContainers ?? []), ...spec.containers]) {
     if (securityContext?.seccompProfile === undefined && Object.hasOwn(annotations, seccompPrefix + name)) {
       warnings.tell(`[${seccompPrefix}${name}]`, oldSeccomp)
-    }
-    const profile = securityContext?.appArmorProfile ?? spec.securityContext?.appArmorProfile
-    if (profile === undefined && Object.hasOwn(annotations, appArmorPrefix + name)) {
-      warnings.tell(`[${appArmorPrefix}${name}]`, 'deprecated since v1.30; use the "appArmorProfile" field instead')
     }
   }
 }
@@ -155,8 +161,10 @@ function warnOfLists(warnings: Warnings, { hostAliases, imagePullSecrets }: PodS
   const secrets = new Set<string>()
   warnings.each('imagePullSecrets', imagePullSecrets, (_warnings, { name = '' }) => {
     if (secrets.has(name)) warnings.tell('name', `duplicate name ${quote(name)}`)
-    if (name === '') warnings.tell('name', 'invalid empty name ""')
     secrets.add(name)
+  })
+  warnings.each('imagePullSecrets', imagePullSecrets, (_warnings, { name = '' }) => {
+    if (name === '') warnings.tell('name', 'invalid empty name ""')
   })
 }
 

@@ -4,6 +4,7 @@ import { names } from '../../names/index.js'
 import { podQuality } from '../../usage/index.js'
 import { defineKind, keepMetadata, specChanged, statusSubresource } from '../definition.js'
 import type { Kind, Subresource } from '../kind.js'
+import { appArmorWarnings, copyAppArmor } from './pod-app-armor.js'
 import { podCells, podColumns } from './pod-columns.js'
 import { defaultPod } from './pod-defaults.js'
 import { ephemeralContainers } from './pod-ephemeral.js'
@@ -14,7 +15,7 @@ import type { PodStatus } from './pod-status.js'
 import { validatePodStatusUpdate } from './pod-status-rules.js'
 import { validatePodUpdate } from './pod-update.js'
 import { validateNewPod, validatePod } from './pod-validation.js'
-import { podWarnings } from './pod-warnings.js'
+import { podStatusWarnings, podWarnings } from './pod-warnings.js'
 
 const connect = (name: string): Subresource => ({ name, kind: 'PodExecOptions', verbs: ['create', 'get'] })
 
@@ -49,6 +50,7 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   },
   prepareForCreate: pod => {
     mergeLabelKeys(pod)
+    copyAppArmor(pod)
     pod.status = { phase: 'Pending', qosClass: pod.status?.qosClass || podQuality(pod.spec) }
     if ((pod.spec.schedulingGates ?? []).length > 0) {
       pod.status.conditions = [
@@ -78,6 +80,8 @@ export const podKind: Kind<Pod> = defineKind<Pod>({
   validateUpdate: validatePodUpdate,
   validateStatusUpdate: validatePodStatusUpdate,
   warnings: podWarnings,
+  sentWarnings: appArmorWarnings,
+  statusWarnings: podStatusWarnings,
   selectableFields: [
     'spec.nodeName',
     'spec.restartPolicy',

@@ -16,6 +16,7 @@ import {
 } from '../../object/index.js'
 import { defineKind, statusSubresource } from '../definition.js'
 import type { Kind } from '../kind.js'
+import { balancerWarnings } from '../warnings.js'
 import { serviceWarnings, validateService, validateServiceStatus, validateServiceUpdate } from './service-validation.js'
 
 /** The domain of the cluster's names: kubelets search it, and who answers names answers those in it. */
@@ -94,6 +95,7 @@ export const serviceKind: Kind<Service> = defineKind<Service>({
   validateUpdate: validateServiceUpdate,
   validateStatusUpdate: validateServiceStatus,
   warnings: serviceWarnings,
+  statusWarnings: balancerWarnings,
   selectableFields: ['spec.clusterIP', 'spec.type'],
   fields: service => ({ 'spec.clusterIP': service.spec.clusterIP ?? '', 'spec.type': service.spec.type ?? '' }),
   columns: [

@@ -19,7 +19,7 @@ import {
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable, checkIP, checkOrdinaryIP, isIPv4, isIPv6, protocols } from '../validation.js'
+import { checkCanonicalIP, checkImmutable, checkIP, checkOrdinaryIP, isIPv4, isIPv6, protocols } from '../validation.js'
 import { Warnings } from '../warnings.js'
 
 export interface EndpointSlice extends ApiObject {
@@ -150,6 +150,7 @@ function checkAddress(faults: Faults, address: string, type: string): void {
   if (type === 'FQDN') return checkDomain(faults, address)
   const before = faults.errors.length
   checkIP(faults, '', address)
+  if (type === 'IPv6' && faults.errors.length === before) checkCanonicalIP(faults, '', address)
   if (faults.errors.length > before) return
   checkOrdinaryIP(faults, '', address)
 }
@@ -185,8 +186,5 @@ function sliceWarnings(slice: EndpointSlice, old: EndpointSlice | undefined): re
   const warnings = new Warnings()
   // Upstream's path: slices have no spec.
   if (slice.addressType === 'FQDN' && old === undefined) warnings.tell('spec.addressType', 'FQDN endpoints are deprecated')
-  if (slice.addressType === 'IPv6') {
-    warnings.each('endpoints', slice.endpoints, (_warnings, { addresses }) => warnings.addresses('addresses', addresses))
-  }
   return warnings.texts
 }

@@ -91,10 +91,11 @@ export function toCoreEvent(event: EventsEvent): Event {
 }
 
 /** A stored event as events.k8s.io/v1 shows it. Shares its parts with the event given. */
-export const toEventsEvent = (event: Event): EventsEvent => ({
-  ...renamed<EventsEvent>(event, eventsNames),
-  apiVersion: 'events.k8s.io/v1'
-})
+export function toEventsEvent({ reportingComponent, reportingInstance, ...rest }: Event): EventsEvent {
+  // The core group writes these even if they are empty.
+  const event = { ...rest, ...(reportingComponent && { reportingComponent }), ...(reportingInstance && { reportingInstance }) }
+  return { ...renamed<EventsEvent>(event, eventsNames), apiVersion: 'events.k8s.io/v1' }
+}
 
 function renamed<T>(event: object, names: Readonly<Record<string, string>>): T {
   return Object.fromEntries(Object.entries(event).map(([name, value]) => [Object.hasOwn(names, name) ? names[name] : name, value])) as T

@@ -5,6 +5,7 @@ import { type ApiObject, age, ageColumn, column, nameColumn } from '../../object
 import { defineKind, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
+import { balancerWarnings } from '../warnings.js'
 import { validateIngress, validateIngressStatus } from './ingress-rules.js'
 
 export interface Ingress extends ApiObject {
@@ -63,6 +64,7 @@ export const ingressKind: Kind<Ingress> = defineKind<Ingress>({
     return faults.errors
   },
   validateStatusUpdate: validateIngressStatus,
+  statusWarnings: balancerWarnings,
   warnings: ({ metadata, spec }, old) => {
     if (old !== undefined || metadata.annotations?.[classAnnotation] === undefined || spec.ingressClassName !== undefined) return []
     return [`annotation "${classAnnotation}" is deprecated, please use 'spec.ingressClassName' instead`]

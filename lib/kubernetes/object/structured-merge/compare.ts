@@ -37,6 +37,8 @@ export function wholeOf(value: unknown, given: Schema, schemas: Schemas, depth =
     for (const name of Object.keys(value)) {
       if (value[name] !== undefined) below[`f:${name}`] = wholeOf(value[name], fieldSchema(schema, name) ?? {}, schemas, depth + 1)
     }
+    // Upstream compares Go's structs, which have these fields whether a client sent them or not.
+    for (const name in schema.zeros) below[`f:${name}`] ??= wholeOf(schema.zeros[name], fieldSchema(schema, name) ?? {}, schemas, depth + 1)
   }
   return memberNode(below)
 }
@@ -92,14 +94,14 @@ class Comparer {
       const before = Object.hasOwn(old, name) ? old[name] : undefined
       if (before === after) continue // Most of them.
       const field = fieldSchema(schema, name) ?? {}
-      if (before === undefined && isNothing(after, field)) continue
+      if (before === undefined && (isNothing(after, field) || isZero(schema, name, after))) continue
       if (before !== undefined) found = gather(found, `f:${name}`, this.compare(before, after, field, depth + 1))
       else if (isStruct(schema, name, after)) found = gather(found, `f:${name}`, this.compare(null, after, field, depth + 1))
       else found = gather(found, `f:${name}`, added(wholeOf(after, field, this.#schemas, depth + 1)))
     }
     for (const name of Object.keys(old)) {
       const before = old[name]
-      if (before === undefined || (Object.hasOwn(now, name) && now[name] !== undefined)) continue
+      if (before === undefined || (Object.hasOwn(now, name) && now[name] !== undefined) || isZero(schema, name, before)) continue
       const field = fieldSchema(schema, name) ?? {}
       if (isStruct(schema, name, before)) found = gather(found, `f:${name}`, this.compare(before, null, field, depth + 1))
       else found = gather(found, `f:${name}`, removed(wholeOf(before, field, this.#schemas, depth + 1)))
@@ -156,6 +158,9 @@ function isNothing(value: unknown, { omitEmpty }: Schema): boolean {
   if (omitEmpty !== true) return false
   return typeof value === 'object' ? Object.keys(value).length === 0 : value === '' || value === 0 || value === false
 }
+
+/** It is what the field holds if nobody sets it. */
+const isZero = ({ zeros }: Schema, name: string, value: unknown): boolean => zeros?.[name] !== undefined && deepEqual(zeros[name], value)
 
 const isStruct = (schema: Schema, name: string, value: unknown): boolean =>
   typeof value === 'object' && schema.structs?.includes(name) === true

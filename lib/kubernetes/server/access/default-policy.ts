@@ -51,7 +51,7 @@ const subjects: readonly (readonly [role: string, subjects: readonly Subject[], 
   ],
   [
     'kube-system/system::leader-locking-kube-controller-manager',
-    [user('system:kube-controller-manager'), account('kube-controller-manager')]
+    [user('system:kube-controller-manager'), account('kube-controller-manager'), account('leader-election-controller')]
   ],
   ['kube-system/system::leader-locking-kube-scheduler', [user('system:kube-scheduler'), account('kube-scheduler')]],
   ['kube-system/system:controller:bootstrap-signer', [account('bootstrap-signer')]],
@@ -122,14 +122,15 @@ export function defaultPolicy(): Policy {
   return known
 }
 
-/** Upstream's roles let a scheduler have one Lease, by its name. Who names another there binds a role by hand; here the cluster does. */
-export function withSchedulerLease(policy: Policy, lease: string | undefined): Policy {
-  if (lease === undefined) return policy
-  const path = 'kube-system/kabuki:leader-locking-kube-scheduler'
+/** As an API server has it where no controller runs: nobody aggregates roles, and kabuki's controllers need none. */
+export function plainPolicy(): Policy {
+  const { clusterRoles, clusterRoleBindings, ...rest } = defaultPolicy()
+  const isUpstreams = ({ metadata: { name = '' } }: ApiObject): boolean => !name.startsWith(ownPrefix)
+  const emptied = ({ rules: _, ...role }: ClusterRole): ClusterRole => role
   return {
-    ...policy,
-    roles: [...policy.roles, { ...headOf('Role', path), rules: [rule('read update', 'coordination.k8s.io', 'leases', lease)] }],
-    roleBindings: [...policy.roleBindings, binding('Role', path, [user('system:kube-scheduler')])]
+    ...rest,
+    clusterRoles: clusterRoles.filter(isUpstreams).map(role => (role.aggregationRule === undefined ? role : emptied(role))),
+    clusterRoleBindings: clusterRoleBindings.filter(isUpstreams)
   }
 }
 

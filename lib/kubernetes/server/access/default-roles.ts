@@ -18,7 +18,7 @@ const node = [
   rule('create read', 'core', 'nodes'),
   rule('update patch', 'core', 'nodes/status'),
   rule('update patch', 'core', 'nodes'),
-  events,
+  rule('create update patch', 'core', 'events'),
   rule('read', 'core', 'pods'),
   rule('create delete', 'core', 'pods'),
   rule('update patch', 'core', 'pods/status'),
@@ -217,6 +217,8 @@ export const clusterRoleRows: RoleRows = {
   'system:kube-scheduler': scheduler
 }
 
+const electing = ['leases', 'leasecandidates'].map(resource => rule('read create update', 'coordination.k8s.io', resource))
+
 /** Of a namespace: `kube-system/token-cleaner`. */
 export const roleRows: RoleRows = {
   'kube-system/extension-apiserver-authentication-reader': [rule('read', 'core', 'configmaps', 'extension-apiserver-authentication')],
@@ -225,11 +227,13 @@ export const roleRows: RoleRows = {
   'kube-system/system:controller:token-cleaner': [rule('read delete', 'core', 'secrets'), events],
   'kube-system/system::leader-locking-kube-controller-manager': [
     rule('watch', 'core', 'configmaps'),
-    rule('get update', 'core', 'configmaps', 'kube-controller-manager')
+    rule('get update', 'core', 'configmaps', 'kube-controller-manager'),
+    ...electing
   ],
   'kube-system/system::leader-locking-kube-scheduler': [
     rule('watch', 'core', 'configmaps'),
-    rule('get update', 'core', 'configmaps', 'kube-scheduler')
+    rule('get update', 'core', 'configmaps', 'kube-scheduler'),
+    ...electing
   ],
   'kube-public/system:controller:bootstrap-signer': [
     rule('read', 'core', 'configmaps'),

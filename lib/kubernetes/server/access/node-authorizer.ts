@@ -1,6 +1,7 @@
 // Node: an authorizer of kubelets: upstream's rules of nodes, and of Leases only a node's own (plugin/pkg/auth/authorizer/node).
 //
-// It sees its own node and pods, and the Secrets, ConfigMaps and service accounts that these name. Volumes and claims it may read by their names.
+// It sees its own node and pods, and the Secrets, ConfigMaps, claims and service accounts that these name. A volume it may read by its name: it removes
+// a volume's directory once the volume is gone, long after its pods.
 
 import { nodesGroup, type User } from './authentication.js'
 import { type Attributes, type Authorizer, allowed, noOpinion, type Verdict } from './authorizer.js'
@@ -51,7 +52,8 @@ function judge(node: string, attributes: Attributes, relations: PodRelations): V
     if (namespace === '') return refused('can only read namespaced object of this type')
     return name === '' ? refused('No Object name found') : related(resource)
   }
-  if (group === '' && resource === 'serviceaccounts' && verb === 'create') return related('serviceaccounts')
+  if (group === '' && resource === 'serviceaccounts') return related('serviceaccounts')
+  if (group === '' && resource === 'persistentvolumeclaims') return related('claims')
   if (group === '' && subresource === '' && reading.includes(verb)) {
     if (resource === 'nodes' && name !== node) {
       return refused(`node '${node}' cannot read ${name === '' ? 'all nodes' : `'${name}'`}, only its own Node object`)

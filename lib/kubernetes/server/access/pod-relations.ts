@@ -8,7 +8,7 @@ import type { Entry } from '../cache/entry.js'
 import type { Shelf, WatchCache } from '../cache/watch-cache.js'
 import { prefixOf } from '../catalogue.js'
 
-export type Related = 'secrets' | 'configmaps' | 'serviceaccounts'
+export type Related = 'secrets' | 'configmaps' | 'serviceaccounts' | 'claims'
 
 export class PodRelations {
   readonly #cache: WatchCache

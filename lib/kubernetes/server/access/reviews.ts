@@ -2,7 +2,7 @@
 // who am I (kubectl auth whoami), whose token is this.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { type ApiObject, errors, type FieldError, field, labelValueFaults, qualifiedNameFaults } from '../../object/index.js'
+import { type ApiObject, errors, type FieldError, field, formatTime, labelValueFaults, qualifiedNameFaults } from '../../object/index.js'
 import type { ResourceRequest } from '../request/request.js'
 import type { Serving } from '../serving.js'
 import { type User, userInfoOf } from './authentication.js'
@@ -82,8 +82,9 @@ export function reviewRules(serving: Serving, user: User, review: RulesReview): 
   return { ...review, spec: {}, status: rulesFor(serving, user, namespace) }
 }
 
-export const reviewSelf = (_serving: Serving, user: User, review: ApiObject): object => ({
+export const reviewSelf = ({ ctx }: Serving, user: User, review: ApiObject): object => ({
   ...review,
+  metadata: { creationTimestamp: formatTime(ctx.clusterMs) },
   status: { userInfo: userInfoOf(user) }
 })
 
@@ -151,6 +152,22 @@ function metadataFaults({ metadata }: ApiObject, detail = 'must be empty'): Fiel
 const subjectFaults = ({ spec: { user = '', groups = [] } = {} }: SubjectReview): FieldError[] =>
   user === '' && groups.length === 0 ? [field.invalid('spec.user', '', 'at least one of user or group must be specified')] : []
 
+type Requirement = NonNullable<Selector['requirements']>[number]
+
+/** As a query has it. What a query cannot say is left out, which only widens the question. */
+const selectorText = (selector: Selector | undefined, textOf: (requirement: Requirement) => string | undefined): string | undefined =>
+  selector?.rawSelector || selector?.requirements?.flatMap(one => textOf(one) ?? []).join(',')
+
+function fieldText({ key = '', operator, values = [] }: Requirement): string | undefined {
+  const sign = operator === 'In' ? '=' : operator === 'NotIn' ? '!=' : undefined
+  return sign === undefined || values.length !== 1 || /[,=!\\]/.test(key + values[0]) ? undefined : key + sign + values[0]
+}
+
+function labelText({ key = '', operator, values = [] }: Requirement): string | undefined {
+  if (operator === 'In' || operator === 'NotIn') return `${key} ${operator.toLowerCase()} (${values.join(',')})`
+  return operator === 'Exists' ? key : operator === 'DoesNotExist' ? `!${key}` : undefined
+}
+
 function mayThey(serving: Serving, user: User, { spec }: AccessReview): object {
   const asked = spec?.resourceAttributes
   const path = spec?.nonResourceAttributes
@@ -162,6 +179,8 @@ function mayThey(serving: Serving, user: User, { spec }: AccessReview): object {
     subresource: asked?.subresource ?? '',
     namespace: asked?.namespace ?? '',
     name: asked?.name ?? '',
+    selector: selectorText(asked?.fieldSelector, fieldText),
+    labels: selectorText(asked?.labelSelector, labelText),
     ...(path === undefined ? {} : { path: path.path ?? '' })
   })
   return {

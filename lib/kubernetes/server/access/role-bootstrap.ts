@@ -10,7 +10,7 @@ import { freshTimeoutMs } from '../cache/feed.js'
 import { keyOf, type Resource } from '../catalogue.js'
 import { type Default as Created, createAll, defaultsOf } from '../defaults/created.js'
 import type { Serving } from '../serving.js'
-import { defaultPolicy, isOfController, withSchedulerLease } from './default-policy.js'
+import { defaultPolicy, isOfController, plainPolicy } from './default-policy.js'
 import { type Correction, correctedBinding, correctedRole } from './role-reconciliation.js'
 
 const retryMs = 200
@@ -39,7 +39,7 @@ export class RoleBootstrap {
 }
 
 function* bootstrapRoles(serving: Serving, send: Send): Flow<void> {
-  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = withSchedulerLease(defaultPolicy(), serving.settings.schedulerLease)
+  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = serving.settings.isPlain === true ? plainPolicy() : defaultPolicy()
   const defaults = (kind: Kind, objects: readonly ApiObject[], correct: Default['correct']): Default[] =>
     defaultsOf(serving, kind, objects).map(one => ({ ...one, correct }))
   const ofCluster = [

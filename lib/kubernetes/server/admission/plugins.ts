@@ -5,6 +5,7 @@ import { definitionNames } from '../custom/definition-names.js'
 import { objectLifecycle } from '../custom/object-lifecycle.js'
 import { certificateApproval, certificateSigning } from './certificate-approval.js'
 import { certificateRequester } from './certificate-requester.js'
+import { certificateSignature } from './certificate-signature.js'
 import { certificateSubjectRestriction } from './certificate-subject-restriction.js'
 import { claimResize } from './claim-resize.js'
 import { defaultIngressClass } from './default-ingress-class.js'
@@ -27,6 +28,7 @@ import { roleEscalation } from './role-escalation.js'
 import { runtimeClass } from './runtime-class.js'
 import { serviceAccount } from './service-account.js'
 import { serviceAllocation } from './service-allocation.js'
+import { serviceEndpoints } from './service-endpoints.js'
 import { storageProtection } from './storage-protection.js'
 import { taintNodesByCondition } from './taint-nodes.js'
 import { mutatingWebhooks } from './webhooks/mutating.js'
@@ -46,6 +48,7 @@ export const plugins: readonly Plugin[] = [
   ownerReferences,
   claimResize,
   runtimeClass,
+  certificateSignature,
   certificateApproval,
   certificateSigning,
   certificateSubjectRestriction,
@@ -63,5 +66,7 @@ export const plugins: readonly Plugin[] = [
   objectLifecycle,
   roleEscalation,
   serviceAllocation,
+  serviceEndpoints,
+  deviceAdmin,
   resourceQuota
 ]

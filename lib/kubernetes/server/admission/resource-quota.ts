@@ -31,6 +31,8 @@ export const resourceQuota: Plugin = {
   ],
   ride(serving, admission) {
     const { resource, target } = admission.call
+    // What is given back is upstream's controller's to notice.
+    if (serving.settings.isPlain === true && !isDemand(admission)) return undefined
     if (resource.kind.plural === 'events' || entriesOf(serving, resourceQuotaKind, target.namespace).length === 0) return undefined
     return admission.dryRun ? tried(serving, admission) : counted(serving, admission)
   }

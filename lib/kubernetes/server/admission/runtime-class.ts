@@ -2,7 +2,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pod, type RuntimeClass, runtimeClassKind } from '../../kinds/index.js'
-import { semanticEqual } from '../../object/index.js'
+import { field, semanticEqual } from '../../object/index.js'
 import type { Serving } from '../serving.js'
 import { findEntry } from './lookup.js'
 import type { Plugin } from './plugin.js'
@@ -29,7 +29,7 @@ const overheadOther = "pod rejected: Pod's Overhead doesn't match RuntimeClass's
 function* classOf(serving: Serving, pod: Pod): Flow<RuntimeClass> {
   const { runtimeClassName: name = '' } = pod.spec
   const found = yield* findEntry(serving, runtimeClassKind, name)
-  if (found === undefined) throw refusedPod(pod, `pod rejected: RuntimeClass ${JSON.stringify(name)} not found`)
+  if (found === undefined) throw refusedPod(pod, `pod rejected: RuntimeClass ${field.quote(name)} not found`)
   return found.object() as RuntimeClass
 }
 

@@ -8,7 +8,7 @@ import type { Entry } from '../cache/entry.js'
 import type { WatchCache } from '../cache/watch-cache.js'
 import type { Catalogue } from '../catalogue.js'
 import { type Order, orderOf } from '../defaults/api-services.js'
-import { virtualResources } from '../virtual.js'
+import type { VirtualResource } from '../virtual.js'
 import type { DiscoveredResource } from './resources.js'
 
 export interface Remote {
@@ -38,13 +38,15 @@ const versionPath = /^(?:\/openapi\/v3)?\/apis\/([^/?]+)\/([^/?]+)/
 export class Remotes {
   readonly #cache: WatchCache
   readonly #catalogue: Catalogue
+  readonly #virtuals: readonly VirtualResource[]
   readonly #read = new WeakMap<Entry, ApiService>()
   readonly #heard = new Map<string, Heard>()
   #isStale = true
   #all = new Map<string, Remote>() // By `GROUP/VERSION`, as the next.
   #orders = new Map<string, Order>()
 
-  constructor(cache: WatchCache, catalogue: Catalogue) {
+  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly VirtualResource[]) {
+    this.#virtuals = virtuals
     this.#cache = cache
     this.#catalogue = catalogue
     cache.follow(apiServiceKind, () => {
@@ -90,7 +92,7 @@ export class Remotes {
   #isKnownHere(group: string, version: string): boolean {
     return (
       this.#catalogue.versions(group)?.includes(version) === true ||
-      virtualResources.some(one => one.group === group && one.version === version)
+      this.#virtuals.some(one => one.group === group && one.version === version)
     )
   }
 

@@ -9,7 +9,7 @@
 import { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, selectableFields } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import { readJson, writeJson } from '../../object/index.js'
+import { readJson, withoutNulls, writeJson } from '../../object/index.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
@@ -168,7 +168,9 @@ export class Entry {
 
   /** A fresh copy: the caller may change it. */
   object(): ApiObject {
-    return readJson(decoder.decode(this.bytes)) as ApiObject
+    const text = decoder.decode(this.bytes)
+    const object = readJson(text) as ApiObject
+    return this.#format.kind.schema === undefined ? withoutNulls(object, text) : object // In a custom object a null is a value.
   }
 
   /** What selectors look at; kept, since every list and watch asks again. */

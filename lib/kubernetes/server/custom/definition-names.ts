@@ -1,7 +1,8 @@
-// DefinitionNames: whoever writes a CustomResourceDefinition is told in the same transaction which of its names are its own, and whether its
-// group is approved. Upstream's controllers say so a moment later, in two or three more writes; the entry in managedFields is as theirs.
+// DefinitionNames: whoever changes a CustomResourceDefinition is told in the same transaction which of its names are its own, and whether its
+// group is approved; the entry in managedFields is as that of upstream's controllers. A new one is stored without conditions, as upstream's,
+// and gets them in a write of its own (upkeep.ts): who watches for `Established` waits for a change.
 
-import { ask } from '../../../runtime/actor/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type CustomResourceDefinition, judgeApproval, judgeNames } from '../../kinds/index.js'
 import { type ApiObject, formatTime, type ManagedFieldsEntry, updateManagedFields } from '../../object/index.js'
 import type { Plugin } from '../admission/plugin.js'
@@ -13,7 +14,7 @@ const none: readonly never[] = []
 
 export const definitionNames: Plugin = {
   name: 'DefinitionNames',
-  handles: [{ operations: ['CREATE', 'UPDATE'], group: 'apiextensions.k8s.io', resources: ['customresourcedefinitions'] }],
+  handles: [{ operations: ['UPDATE'], group: 'apiextensions.k8s.io', resources: ['customresourcedefinitions'] }],
   *ride(serving, { object, call }) {
     if (object === undefined) return undefined
     // Whatever was written before this was asked for counts.
@@ -24,6 +25,18 @@ export const definitionNames: Plugin = {
     const managedFields = entriesWith(serving, call.resource, definition, status)
     const written = { ...definition, metadata: { ...definition.metadata, ...(managedFields && { managedFields }) }, status }
     return { compares: none, ops: none, keys: none, object: written }
+  }
+}
+
+const pauseMs = 2
+const pausesMax = 2500
+
+/** Waits until the definitions that are new now have their conditions. So who has made one can use its kind at once. */
+export function* awaitJudged({ ctx, definitions }: Serving): Flow<void> {
+  yield* ask(ctx.self, freshTimeoutMs, 'fresh')
+  const waiting = [...definitions.all].filter(({ isNew }) => isNew)
+  for (let pauses = 0; pauses < pausesMax && waiting.some(({ name }) => definitions.get(name)?.isNew === true); pauses++) {
+    yield* sleep('real', pauseMs)
   }
 }
 

@@ -20,6 +20,8 @@ export interface Definition {
   readonly key: string
   readonly revision: number
   readonly acceptedNames: Names
+  /** Nobody has judged its names yet. */
+  readonly isNew: boolean
   /** Not all of the names it wants are its own. */
   readonly isContested: boolean
   readonly isTerminating: boolean
@@ -108,6 +110,7 @@ export class Definitions {
       key: entry.key,
       revision: entry.revision,
       acceptedNames,
+      isNew: deletionTimestamp === undefined && findCondition(status?.conditions, 'NamesAccepted') === undefined,
       isContested: findCondition(status?.conditions, 'NamesAccepted')?.status !== 'True',
       isTerminating: deletionTimestamp !== undefined,
       holdsObjects: finalizers.includes(cleanupFinalizer),

@@ -1,6 +1,7 @@
 // Outline: a definition without its schemas, read from its text without making them: a fifth of the time that all of a megabyte takes.
 
 import type { CustomResourceDefinition } from '../../kinds/index.js'
+import { withoutNulls } from '../../object/index.js'
 
 const schemaName = '"openAPIV3Schema":'
 const quoteMark = 0x22
@@ -19,7 +20,8 @@ export function outlineOf(text: string): CustomResourceDefinition {
     if (end > start) outline += '{}'
     from = end
   }
-  return JSON.parse(outline + text.slice(from)) as CustomResourceDefinition
+  outline += text.slice(from)
+  return withoutNulls(JSON.parse(outline) as CustomResourceDefinition, outline)
 }
 
 function endOfObject(text: string, start: number): number {

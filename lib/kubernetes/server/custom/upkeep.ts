@@ -1,5 +1,5 @@
 // Upkeep: what becomes of CustomResourceDefinitions after they were written: one that is deleted goes once its objects have gone, and a name
-// that becomes free is given to whoever wants it.
+// that is free is given to whoever wants it.
 //
 // Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
 
@@ -25,10 +25,13 @@ const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions
 const firstWaitMs = 20
 const waitMaxMs = 1000 // For objects that somebody holds.
 
+/** A definition may be deleted while it is being named. */
+const task = (uid: string, goes: boolean): string => `${goes ? 'empty' : 'name'} ${uid}`
+
 export class Upkeep {
   readonly #serving: Serving
   readonly #send: Send
-  readonly #busy = new Set<string>() // By uid.
+  readonly #busy = new Set<string>()
 
   constructor(serving: Serving, send: Send) {
     this.#serving = serving
@@ -45,8 +48,8 @@ export class Upkeep {
   }
 
   #start({ name, uid }: Definition, goes: boolean): void {
-    if (this.#busy.has(uid)) return
-    this.#busy.add(uid)
+    if (this.#busy.has(task(uid, goes))) return
+    this.#busy.add(task(uid, goes))
     this.#serving.ctx.run(this.#work(name, uid, goes))
   }
 
@@ -56,15 +59,19 @@ export class Upkeep {
       if (goes) yield* this.#empty(name, uid)
       else yield* this.#name(name)
     } finally {
-      this.#busy.delete(uid)
+      this.#busy.delete(task(uid, goes))
     }
   }
 
   *#name(name: string): Flow<void> {
-    const definition = this.#read(name)
-    if (definition === undefined) return
-    const status = judged(this.#serving, definition)
-    if (status !== definition.status) yield* this.#write(definition, { status })
+    for (let round = 0; ; round++) {
+      const definition = this.#read(name)
+      if (definition === undefined) return
+      const status = judged(this.#serving, definition)
+      if (status === definition.status || (yield* this.#write(definition, { status })) < 300) return
+      yield* sleep('real', Math.min(waitMaxMs, firstWaitMs * 4 ** round))
+      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+    }
   }
 
   /** Deletes the objects of a definition, and then lets it go. */

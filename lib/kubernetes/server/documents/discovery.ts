@@ -7,7 +7,7 @@ import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
 import { type MediaType, parseAccept } from '../request/negotiation.js'
 import type { Serving } from '../serving.js'
 import { handlerOf } from '../subresources.js'
-import { type VirtualResource, verbsOf, virtualResources } from '../virtual.js'
+import { type VirtualResource, verbsOf, virtualsOf } from '../virtual.js'
 
 const aggregated = { g: 'apidiscovery.k8s.io', v: 'v2', as: 'APIGroupDiscoveryList' }
 export const aggregatedType = `application/json;g=${aggregated.g};v=${aggregated.v};as=${aggregated.as}`
@@ -37,7 +37,7 @@ function discoveredVersion(serving: Serving, group: string, version: string): ob
     const { resources, isCurrent } = serving.remotes.heard(remote)
     return { version, freshness: isCurrent ? 'Current' : 'Stale', ...(resources !== undefined && { resources }) }
   }
-  const virtuals = virtualOf(group, version).map(one => ({
+  const virtuals = virtualOf(serving, group, version).map(one => ({
     resource: one.plural,
     responseKind: responseKindOf({ kind: one.kind }),
     scope: one.namespaced ? 'Namespaced' : 'Cluster',
@@ -132,7 +132,7 @@ export function resourceList(serving: Serving, group: string, version: string): 
       verbs: subresource.verbs
     }))
   ])
-  const virtuals = virtualOf(group, version).map(one => ({
+  const virtuals = virtualOf(serving, group, version).map(one => ({
     name: one.plural,
     singularName: one.singular,
     namespaced: one.namespaced,
@@ -140,7 +140,13 @@ export function resourceList(serving: Serving, group: string, version: string): 
     verbs: verbsOf(one)
   }))
   const groupVersion = apiVersionOf({ group, version })
-  return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources: [...virtuals, ...entries].sort(byName) }
+  // Upstream names no version in the oldest of these documents.
+  return {
+    kind: 'APIResourceList',
+    ...(group !== '' && { apiVersion: 'v1' }),
+    groupVersion,
+    resources: [...virtuals, ...entries].sort(byName)
+  }
 }
 
 const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1)
@@ -154,27 +160,27 @@ function storageVersionHash({ group, version, kind }: Kind): string {
 const hashBytes = 8
 
 /** The groups that clients should look into first come first: by the priorities of their APIServices, as upstream. */
-function groupsOf({ catalogue, remotes }: Serving): string[] {
-  const all = new Set([...catalogue.groups, ...virtualResources.map(one => one.group), ...[...remotes.all].map(one => one.group)])
+function groupsOf({ catalogue, remotes, settings }: Serving): string[] {
+  const all = new Set([...catalogue.groups, ...virtualsOf(settings).map(one => one.group), ...[...remotes.all].map(one => one.group)])
   const ranked = [...all].map(group => ({
     group,
-    rank: Math.max(...servedVersions({ catalogue, remotes }, group).map(version => remotes.order(group, version).group))
+    rank: Math.max(...servedVersions({ catalogue, remotes, settings }, group).map(version => remotes.order(group, version).group))
   }))
   return ranked.sort((a, b) => b.rank - a.rank || (a.group < b.group ? -1 : 1)).map(({ group }) => group)
 }
 
-function versionsOf(serving: Pick<Serving, 'catalogue' | 'remotes'>, group: string): string[] {
+function versionsOf(serving: Pick<Serving, 'catalogue' | 'remotes' | 'settings'>, group: string): string[] {
   const rank = (version: string): number => serving.remotes.order(group, version).version
   return servedVersions(serving, group).sort((a, b) => rank(b) - rank(a))
 }
 
-function servedVersions({ catalogue, remotes }: Pick<Serving, 'catalogue' | 'remotes'>, group: string): string[] {
-  const others = [...virtualResources, ...remotes.all].filter(one => one.group === group).map(one => one.version)
+function servedVersions({ catalogue, remotes, settings }: Pick<Serving, 'catalogue' | 'remotes' | 'settings'>, group: string): string[] {
+  const others = [...virtualsOf(settings), ...remotes.all].filter(one => one.group === group).map(one => one.version)
   return [...new Set([...(catalogue.versions(group) ?? []), ...others])]
 }
 
 const kindsOf = ({ catalogue }: Serving, group: string, version: string): Kind[] =>
   catalogue.all.map(({ kind }) => kind).filter(kind => kind.group === group && kind.version === version)
 
-const virtualOf = (group: string, version: string): VirtualResource[] =>
-  virtualResources.filter(one => one.group === group && one.version === version)
+const virtualOf = ({ settings }: Serving, group: string, version: string): VirtualResource[] =>
+  virtualsOf(settings).filter(one => one.group === group && one.version === version)

@@ -1,5 +1,5 @@
 // Upkeep: what flow schemas say of their priority level, `Dangling`; and the objects without which some request would have no level, made again if somebody
-// deletes them (apiserver, pkg/util/flowcontrol and pkg/registry/flowcontrol/ensurer).
+// deletes them. The other default objects come back after a minute, as they were (apiserver, pkg/util/flowcontrol and pkg/registry/flowcontrol/ensurer).
 //
 // Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
 
@@ -11,7 +11,7 @@ import {
   type PriorityLevelConfiguration,
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
-import { type ApiObject, type Condition, findCondition, formatTime } from '../../object/index.js'
+import { type ApiObject, type Condition, findCondition, formatTime, semanticEqual } from '../../object/index.js'
 import { entriesOf } from '../admission/lookup.js'
 import type { Send } from '../bootstrap.js'
 import { freshTimeoutMs } from '../cache/feed.js'
@@ -22,6 +22,8 @@ import { isOf, mandatory } from './levels.js'
 const root = '/apis/flowcontrol.apiserver.k8s.io/v1'
 const manager = 'api-priority-and-fairness-config-consumer-v1'
 const retryMs = 500
+const restoreMs = 60_000
+const autoUpdate = 'apf.kubernetes.io/autoupdate-spec'
 const kinds = [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly [Kind, Kind]
 
 export class FlowUpkeep {
@@ -29,6 +31,7 @@ export class FlowUpkeep {
   readonly #send: Send
   #isStale = false
   #isBusy = false
+  #isRestoring = false
 
   constructor(serving: Serving, send: Send) {
     this.#serving = serving
@@ -63,17 +66,14 @@ export class FlowUpkeep {
 
   /** False: the store does not answer. */
   *#reconcile(): Flow<boolean> {
-    const [schemas, levels] = kinds.map(kind => entriesOf(this.#serving, kind).map(entry => entry.object())) as [
-      FlowSchema[],
-      PriorityLevelConfiguration[]
-    ]
+    const [schemas, levels] = this.#read()
     const now = formatTime(this.#serving.ctx.clusterMs)
     let isDone = true
-    for (const [plural, found, defaults] of [
-      ['prioritylevelconfigurations', levels, priorityLevels],
-      ['flowschemas', schemas, flowSchemas(now)]
-    ] as const)
-      for (const object of missing(found, defaults)) isDone = (yield* this.#send('POST', `${root}/${plural}`, object)) < 500 && isDone
+    for (const { method, path, object } of this.#repairs()) {
+      if (method === 'POST' && mandatory.includes(object.metadata.name ?? ''))
+        isDone = (yield* this.#send(method, path, object)) < 500 && isDone
+      else if (!this.#isRestoring) this.#serving.ctx.run(this.#restore())
+    }
     for (const schema of schemas) {
       const condition = danglingOf(schema, levels)
       const known = findCondition(schema.status?.conditions, condition.type)
@@ -86,10 +86,44 @@ export class FlowUpkeep {
     }
     return isDone
   }
+
+  *#restore(): Flow<void> {
+    this.#isRestoring = true
+    yield* sleep('cluster', restoreMs)
+    for (const { method, path, object } of this.#repairs()) yield* this.#send(method, path, object)
+    this.#isRestoring = false
+    this.#changed()
+  }
+
+  #read(): [FlowSchema[], PriorityLevelConfiguration[]] {
+    return kinds.map(kind => entriesOf(this.#serving, kind).map(entry => entry.object())) as [FlowSchema[], PriorityLevelConfiguration[]]
+  }
+
+  #repairs(): readonly Repair[] {
+    const [schemas, levels] = this.#read()
+    const defaults = flowSchemas(formatTime(this.#serving.ctx.clusterMs))
+    return [...repairsOf('prioritylevelconfigurations', levels, priorityLevels), ...repairsOf('flowschemas', schemas, defaults)]
+  }
 }
 
-const missing = (found: readonly ApiObject[], defaults: readonly ApiObject[]): readonly ApiObject[] =>
-  defaults.filter(({ metadata: { name = '' } }) => mandatory.includes(name) && !found.some(({ metadata }) => metadata.name === name))
+interface Repair {
+  readonly method: 'POST' | 'PUT'
+  readonly path: string
+  readonly object: ApiObject
+}
+
+type Specified = ApiObject & { readonly spec?: unknown }
+
+/** Whoever wants to keep a change of a default object sets its annotation to `false`. */
+function repairsOf(plural: string, found: readonly Specified[], defaults: readonly Specified[]): readonly Repair[] {
+  return defaults.flatMap((wanted): Repair[] => {
+    const { name } = wanted.metadata
+    const stored = found.find(({ metadata }) => metadata.name === name)
+    if (stored === undefined) return [{ method: 'POST', path: `${root}/${plural}`, object: wanted }]
+    if (stored.metadata.annotations?.[autoUpdate] !== 'true' || semanticEqual(stored.spec, wanted.spec)) return []
+    return [{ method: 'PUT', path: `${root}/${plural}/${name}`, object: { ...stored, spec: wanted.spec } as Specified }]
+  })
+}
 
 /** Whether the level of a schema is there. */
 export function danglingOf(schema: FlowSchema, levels: readonly PriorityLevelConfiguration[]): Condition {

@@ -13,6 +13,8 @@ export interface Accepted {
   readonly include: IncludeObject // Of a table's rows.
   /** Of a table, or of metadata alone. */
   readonly metaVersion: MetaVersion
+  /** The metadata of one object was asked for, which a list has not. */
+  readonly isOfOne?: boolean
   /** Items of lists say what they are, as upstream's typed lists do not. */
   readonly namesItems?: boolean
   /** Large objects are shown without anything but their metadata. */
@@ -65,7 +67,8 @@ export function negotiate(accept: string | undefined, query: Query, isCustom = f
     if (g !== 'meta.k8s.io' || (v !== 'v1' && v !== 'v1beta1')) continue
     const metaVersion = `${g}/${v}` as const
     if (as === 'Table' && form !== 'protobuf') return { shape: 'table', form, include: includeOf(query), metaVersion }
-    if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList') return { ...plain, shape: 'partial', form, metaVersion }
+    if (as === 'PartialObjectMetadata' || as === 'PartialObjectMetadataList')
+      return { ...plain, shape: 'partial', form, metaVersion, isOfOne: as === 'PartialObjectMetadata' }
   }
   throw errors.notAcceptable(served)
 }

@@ -73,7 +73,7 @@ export class Presentation {
   }
 
   value(entry: Entry, nowMs: number): object {
-    return shaped(this.#object(entry), this.accepted, this.#source(), nowMs)
+    return this.accepted.shape === 'object' ? this.#written(entry) : shaped(this.#object(entry), this.accepted, this.#source(), nowMs)
   }
 
   /** An event of a watch. */
@@ -110,6 +110,10 @@ export class Presentation {
     return entryAs(this.resource, entry)
   }
 
+  #written(entry: Entry): ApiObject {
+    return this.resource.withZeros(this.#object(entry))
+  }
+
   #source(): TableSource {
     return this.resource.kind
   }
@@ -139,14 +143,16 @@ export class Presentation {
         return { head, member: 'rows', entries, value: entry => tableRow(source, this.#object(entry), include, nowMs, metaVersion) }
       }
       case 'object': {
-        const head = { kind: kind.listKind ?? `${kind.kind}List`, apiVersion, metadata }
+        // Upstream's lists of custom objects always have the field.
+        const whole = kind.schema === undefined ? metadata : { continue: '', ...metadata }
+        const head = { kind: kind.listKind ?? `${kind.kind}List`, apiVersion, metadata: whole }
         const bytes = (entry: Entry): Uint8Array => this.bytes(entry, nowMs)
         // As upstream: only the typed lists of built-in kinds leave the names out.
         if (namesItems || kind.schema !== undefined)
-          return { head, member: 'items', entries, value: entry => this.#object(entry), json: { bytes, namesBytes: 0 } }
+          return { head, member: 'items', entries, value: entry => this.#written(entry), json: { bytes, namesBytes: 0 } }
         // Every object begins with its kind and apiVersion.
         const namesBytes = encoder.encode(JSON.stringify({ kind: kind.kind, apiVersion })).length
-        return { head, member: 'items', entries, value: entry => unnamed(this.#object(entry)), json: { bytes, namesBytes } }
+        return { head, member: 'items', entries, value: entry => unnamed(this.#written(entry)), json: { bytes, namesBytes } }
       }
     }
   }

@@ -1,7 +1,7 @@
 // Create: POST of a new object.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { beforeCreate, warningsOf, wipeSystemFields } from '../../kinds/index.js'
+import { beforeCreate, customResourceDefinitionKind, warningsOf, wipeSystemFields } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
 import { admit, allocate, ride, validate } from '../admission/admission.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
@@ -10,6 +10,7 @@ import { attributeNew } from '../apply/fields.js'
 import { Entry } from '../cache/entry.js'
 import { keyOf } from '../catalogue.js'
 import { learn, storedAs } from '../conversion.js'
+import { awaitJudged } from '../custom/definition-names.js'
 import { decodeObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { Presentation } from '../request/presentation.js'
 import { type Call, type Reply, type Serving, warn } from '../serving.js'
@@ -66,7 +67,10 @@ export function* createObject(serving: Serving, call: Call, object: ApiObject, d
   for (let tries = 1; ; tries++) {
     const candidate = isGenerated ? cloneJson(object) : object
     const made = yield* tryCreate(serving, call, candidate, dryRun)
-    if ('reply' in made) return made.reply
+    if ('reply' in made) {
+      if (call.resource.kind.schemaName === customResourceDefinitionKind.schemaName && !dryRun) yield* awaitJudged(serving)
+      return made.reply
+    }
     if (!isGenerated || tries >= generatedNameTries) throw nameTaken(call, candidate, made.taken)
   }
 }
@@ -79,6 +83,7 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
   const { ctx } = serving
   const version = versionOf(object)
   const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
+  warn(call, resource.kind.sentWarnings?.(object) ?? [])
   const faults = beforeCreate(resource.kind, object, {
     namespace: target.namespace,
     nowMs: ctx.clusterMs,

@@ -3,7 +3,7 @@
 import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
 import { parseBody } from '../request/decoding.js'
 import { flag, type Query } from '../request/request.js'
-import type { Call, Serving } from '../serving.js'
+import { type Call, type Serving, warn } from '../serving.js'
 import { integer } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'
@@ -12,6 +12,9 @@ const policies = ['Foreground', 'Background', 'Orphan']
 export function deleteOptionsOf(serving: Serving, call: Call): DeleteOptions {
   const options = call.body.length > 0 ? bodyOptions(serving, call) : queryOptions(call.query, call.target.name !== '')
   if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' }) // As upstream's log has it.
+  const { orphanWarning } = call.resource.kind
+  const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
+  if (orphanWarning !== undefined && isSilent) warn(call, [orphanWarning])
   return checkedOptions(options)
 }
 

@@ -61,8 +61,11 @@ function listFaults({ match, version, continued, sendInitialEvents }: ListOption
   return faults
 }
 
-function watchFaults({ match, continued, sendInitialEvents }: ListOptions): FieldError[] {
+function watchFaults({ match, version, continued, sendInitialEvents }: ListOptions): FieldError[] {
   const faults: FieldError[] = []
+  // Upstream gives a watch that names no state a match, and sendInitialEvents.
+  const isDefaulted = match === '' && sendInitialEvents === undefined && (version === '' || version === '0')
+  if (isDefaulted && continued !== '') return [field.forbidden(matchField, 'resourceVersionMatch is forbidden when continue is provided')]
   if (sendInitialEvents !== undefined && match !== notOlderThan) {
     faults.push(field.forbidden(matchField, `sendInitialEvents requires setting resourceVersionMatch to ${notOlderThan}`))
   }

@@ -14,7 +14,7 @@ const openTimeoutMs = 10_000
 const windowItems = 16
 
 export interface LogChannel {
-  begin(): void
+  begin(status?: 204): void
   /** False: the client is gone. */
   send(bytes: Uint8Array): Flow<boolean>
 }
@@ -29,7 +29,7 @@ export function* logs(serving: Serving, call: Call, channel: LogChannel): Flow<v
   const pod = entry.object() as Pod
   const request: LogRequest = { ...options, namespace: target.namespace, pod: target.name, container: containerOf(pod, options.container) }
   const node = pod.spec.nodeName
-  if (!node) return channel.begin() // As upstream: nobody has written anything yet.
+  if (!node) return channel.begin(204) // As upstream: nobody has written anything yet.
   const opened = yield* open(`${node}/kubelet` as KubeletRef, openTimeoutMs, 'logs', request, windowItems)
   if (!opened.ok) throw logRefusal(opened.error, target.name, node)
   const source = opened.value

@@ -22,6 +22,7 @@ import {
   type StatusError,
   strictErrorText,
   unknownFieldText,
+  withZeros,
   writeJson
 } from '../../object/index.js'
 import { attribute } from '../apply/fields.js'
@@ -78,7 +79,8 @@ export function patchOf(serving: Serving, call: Call, expected: Expected): Patch
   const { value, faults } = readPatch(call.body, type, validation)
   call.audited?.patches(value)
   const apply = (current: Json): PatchResult => {
-    if (type === patchTypes.json) return applyJsonPatch(current, value)
+    // Its paths are those of what the client saw, nulls included.
+    if (type === patchTypes.json) return applyJsonPatch(withZeros(serving.schemas, expected.schemaName, current as object) as Json, value)
     if (type === patchTypes.merge) return applyMergePatch(current, value)
     return applyStrategicMergePatch(current, value, expected.schemaName, serving.schemas)
   }

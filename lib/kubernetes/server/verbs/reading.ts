@@ -32,6 +32,7 @@ function missing({ sealer }: Serving, { resource, target }: Call): StatusError {
 
 export function* list(serving: Serving, call: Call): Flow<Reply> {
   const options = listOptionsOf(call.query)
+  if (call.accepted.isOfOne === true) throw errors.notAcceptableList(call.resource.kind.kind)
   const shown = listPresentation(call)
   // As upstream: "any version" is answered whole.
   const page = yield* readPage(

@@ -102,7 +102,10 @@ function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (
 }
 
 function replyOf({ ctx }: Serving, call: Call, object: ApiObject): Reply {
-  const shown = shaped(scaleOf(call, object), call.accepted, scaleTable, ctx.clusterMs)
+  const { spec, status, ...head } = scaleOf(call, object)
+  // Go leaves out a zero and an empty selector.
+  const scale = { ...head, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }
+  const shown = shaped(scale as Scale, call.accepted, scaleTable, ctx.clusterMs)
   return formatted(200, new TextEncoder().encode(JSON.stringify(shown)), call.accepted.form)
 }
 

@@ -50,7 +50,7 @@ export function* requestToken(serving: Serving, call: Call): Flow<Reply> {
   const token = yield* issueToken(serving, { aud, bound, ...life })
   if (token === undefined) throw errors.serviceUnavailable('serviceaccounts/token is not served by this server: it has no key to sign with')
   const status = { token, expirationTimestamp: formatTime(serving.ctx.clusterMs + seconds * 1000) }
-  return jsonReply({ ...request, status }, 201)
+  return jsonReply({ ...request, spec: { boundObjectRef: null, ...spec }, status }, 201)
 }
 
 /** A request need not name its account; if it does, it must be this one. */

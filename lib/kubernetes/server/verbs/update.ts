@@ -91,11 +91,14 @@ export function* decideAdmitted(
   const { call } = admission
   const { resource, target } = call
   const [object, old] = [admission.object as ApiObject, admission.old as ApiObject]
+  // What is stored has its zeros: who leaves one out changes nothing.
+  for (const one of [object, old]) Object.assign(one, resource.withZeros(one, false))
   checkVersion(call, object, found)
   checkNamespace(call, object) // A webhook may have changed it.
-  const faults = prepare(call, object, old)
+  const faults = prepare(call, object, old, serving.ctx.clusterMs)
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
   if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
+  else if (target.subresource === 'status') warn(call, resource.kind.statusWarnings?.(object) ?? [])
   keepTimes(object, found.object)
   const allocated = yield* allocate(serving, admission)
   yield* judge(allocated)
@@ -133,9 +136,9 @@ function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject,
   } else if (expected !== String(revision)) throw errors.conflict(resource.groupResource, target.name)
 }
 
-function prepare({ resource, target }: Call, object: ApiObject, old: ApiObject): readonly FieldError[] {
+function prepare({ resource, target }: Call, object: ApiObject, old: ApiObject, nowMs: number): readonly FieldError[] {
   if (target.subresource === 'status') {
-    const faults = beforeStatusUpdate(resource.kind, object, old)
+    const faults = beforeStatusUpdate(resource.kind, object, old, nowMs)
     if (object.metadata.labels === undefined) resource.kind.defaults(object) // A Job's are those of its template, which is back now.
     return faults
   }

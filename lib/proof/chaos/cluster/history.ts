@@ -2,7 +2,7 @@
 //
 // That the watches of the store tell the truth is the store workload's to prove; here they are the measure of everything else.
 
-import type { ApiObject } from '../../../kubernetes/object/index.js'
+import { type ApiObject, withoutNulls } from '../../../kubernetes/object/index.js'
 import { type Flow, open, sleep } from '../../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../../store/storage/index.js'
 import type { ApiChange, ApiRecorder } from '../../check/index.js'
@@ -30,7 +30,10 @@ interface ObjectChange<T extends ApiObject> {
 }
 
 const decoder = new TextDecoder()
-const parse = <T extends ApiObject>(value: Uint8Array): T => JSON.parse(decoder.decode(value)) as T
+function parse<T extends ApiObject>(value: Uint8Array): T {
+  const text = decoder.decode(value)
+  return withoutNulls(JSON.parse(text) as T, text)
+}
 
 /** Where the apiserver stores what has no place of its own name. */
 const placed = new Map([

@@ -149,6 +149,17 @@ export function certify({ authority, requestPem, usages, fromMs, untilMs }: Cert
   return signed({ issuer: issuer.name, subject, publicKey, extensions, ...period }, createPrivateKey(authority.keyPem))
 }
 
+const forgery = 'the request is not signed by its own key'
+
+export function isForged(requestPem: string): boolean {
+  try {
+    requestOf(requestPem)
+    return false
+  } catch (error) {
+    return (error as Error).message === forgery
+  }
+}
+
 /** The cluster's clock may be ahead of that by which programs look at certificates. */
 export const periodOf = (fromMs: number, untilMs: number): Period => ({
   notBefore: new Date(Math.min(fromMs, Date.now())),
@@ -263,8 +274,7 @@ function requestOf(pem: string): { readonly subject: Buffer; readonly publicKey:
   const known = signatures.find(([id]) => isOid(read(algorithm.content)[0], id))
   if (known === undefined) throw new Error('the request is signed by an algorithm that is not known here')
   const publicKey = createPublicKey({ key: key.bytes, type: 'spki', format: 'der' })
-  if (!verify(known[1], content.bytes, publicKey, signature.content.subarray(1)))
-    throw new Error('the request is not signed by its own key')
+  if (!verify(known[1], content.bytes, publicKey, signature.content.subarray(1))) throw new Error(forgery)
   const asked = attributes && extensionOf(read(attributes.content), ids.extensionRequest)
   const extensions = asked && within(read(asked.content)[1]?.content ?? Buffer.of())
   return { subject: subject.bytes, publicKey: key.bytes, names: extensions && extensionOf(extensions, ids.alternativeNames)?.bytes }

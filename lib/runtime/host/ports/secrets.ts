@@ -14,7 +14,7 @@ import {
 } from 'node:crypto'
 import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../actor/index.js'
 import { hashesMax, type IssuedCertificate, type PublicKey, type SecretsProtocol, tokenLength, tokenLetters } from '../../ports/index.js'
-import { certify, type Issued, makeAuthority, makeLeaf } from '../pki/certificates.js'
+import { certify, type Issued, isForged, makeAuthority, makeLeaf } from '../pki/certificates.js'
 import { examine, issue } from '../pki/issuing.js'
 import { forms } from './sealing.js'
 import { isSignedBy } from './web-signature.js'
@@ -49,13 +49,8 @@ export const secrets = (): PortFactory => (_owner, post) => {
       matches: (ctx, state, secret) => make(ctx.defer(), state, done => compare(secret, done)),
       token: () => Array.from({ length: tokenLength }, () => tokenLetters.charAt(randomInt(tokenLetters.length))).join(''),
       key: () => randomBytes(sealingKeyBytes).toString('base64'),
-      sign: (_ctx, _state, { keyPem, text }) => {
-        try {
-          return sign('sha256', Buffer.from(text), { key: keysOf(keyPem).own, dsaEncoding: 'ieee-p1363' }).toString('base64url')
-        } catch (error) {
-          return refuse('invalid', (error as Error).message)
-        }
-      },
+      sign: (_ctx, _state, { keyPem, text }) =>
+        attempt(() => sign('sha256', Buffer.from(text), { key: keysOf(keyPem).own, dsaEncoding: 'ieee-p1363' }).toString('base64url')),
       certificate: (_ctx, _state, { hosts }) => selfSigned(hosts),
       issue: (ctx, state, order) =>
         make(ctx.defer(), state, done => issue(order, (error, issued) => done(issued ?? refuse('invalid', error?.message ?? '')))),
@@ -78,6 +73,7 @@ export const secrets = (): PortFactory => (_owner, post) => {
           return refuse('invalid', (error as Error).message)
         }
       },
+      isForged: (_ctx, _state, { requestPem }) => isForged(requestPem),
       certify: (_ctx, _state, order) => attempt(() => certify(order)),
       seal: (_ctx, _state, { cipher, secret, pieces }) => attempt(() => pieces.map(piece => forms[cipher].seal(bytesOf(secret), piece))),
       unseal: (_ctx, _state, { cipher, secret, pieces }) =>

@@ -105,7 +105,7 @@ export function checkEphemeralContainers(faults: Faults, context: ContainerConte
   faults.each('ephemeralContainers', ephemeralContainers, (_faults, container) => {
     checkCommon(faults, container, context)
     checkImageText(faults, container)
-    if (taken.has(container.name)) faults.duplicate('name', container.name)
+    if (taken.has(container.name)) faults.duplicate('name', container.name ?? '')
     taken.add(container.name)
     checkEphemeral(faults, container, others)
   })

@@ -34,7 +34,7 @@ export function checkSecurityContext(faults: Faults, context: SecurityContext, h
 
 const changePolicies = ['Always', 'OnRootMismatch']
 const groupPolicies = ['Merge', 'Strict']
-const linuxPolicies = ['MountOption', 'Recursive']
+const linuxPolicies = ['Recursive'] // `MountOption` needs upstream's gate SELinuxMount, which is off.
 
 export function checkPodSecurityContext(faults: Faults, context: PodSecurityContext, spec: PodSpec): void {
   checkId(faults, 'fsGroup', context.fsGroup)

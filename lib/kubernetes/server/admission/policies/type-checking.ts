@@ -15,7 +15,7 @@ export const policyTypes: Plugin = {
   ride(serving, { object }) {
     const policy = object as ValidatingAdmissionPolicy
     const { generation = 1 } = policy.metadata
-    if (policy.status?.observedGeneration === generation) return undefined
+    if (policy.status?.observedGeneration === generation || serving.settings.isPlain === true) return undefined
     const expressionWarnings = warningsOf(serving, policy)
     const typeChecking = expressionWarnings.length === 0 ? {} : { expressionWarnings }
     const written = { ...policy, status: { ...policy.status, observedGeneration: generation, typeChecking } }

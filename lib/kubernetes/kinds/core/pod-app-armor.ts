@@ -1,0 +1,43 @@
+// AppArmor of pods: an annotation is the older way to give a container a profile. A new pod gets the field that says the same
+// (pkg/registry/core/pod/strategy.go, applyAppArmorVersionSkew).
+
+import { deepEqual } from '../../object/index.js'
+import { allContainers, appArmorPrefix } from './pod-rules/annotations.js'
+import type { Container, Pod, PodSpec, SecurityProfile } from './pod-spec.js'
+
+const localPrefix = 'localhost/'
+
+/** Undefined: the annotation names no profile. */
+function profileOf(annotation: string): SecurityProfile | undefined {
+  if (annotation === 'unconfined') return { type: 'Unconfined' }
+  if (annotation === 'runtime/default') return { type: 'RuntimeDefault' }
+  const localhostProfile = annotation.startsWith(localPrefix) ? annotation.slice(localPrefix.length) : ''
+  return localhostProfile === '' || localhostProfile !== localhostProfile.trim() ? undefined : { type: 'Localhost', localhostProfile }
+}
+
+/** The containers whose profile only an annotation tells. */
+export function annotatedContainers(spec: PodSpec, annotations: Readonly<Record<string, string>> | undefined): readonly Container[] {
+  if (annotations === undefined) return []
+  return allContainers(spec).filter(({ name, securityContext }) => {
+    const annotation = annotations[appArmorPrefix + name]
+    if (annotation === undefined || securityContext?.appArmorProfile !== undefined) return false
+    const shared = spec.securityContext?.appArmorProfile
+    return shared === undefined || !deepEqual(shared, profileOf(annotation))
+  })
+}
+
+export function copyAppArmor({ metadata: { annotations }, spec }: Pod): void {
+  if (spec.os?.name === 'windows') return
+  for (const container of annotatedContainers(spec, annotations)) {
+    const appArmorProfile = profileOf(annotations?.[appArmorPrefix + container.name] ?? '')
+    if (appArmorProfile !== undefined) container.securityContext = { ...container.securityContext, appArmorProfile }
+  }
+}
+
+export const appArmorWarning = 'deprecated since v1.30; use the "appArmorProfile" field instead'
+
+/** Of a pod as it was sent: afterwards it has the fields. */
+export const appArmorWarnings = ({ metadata: { annotations }, spec }: Pod): readonly string[] =>
+  spec.os?.name === 'windows'
+    ? []
+    : annotatedContainers(spec, annotations).map(({ name }) => `metadata.annotations[${appArmorPrefix}${name}]: ${appArmorWarning}`)
