@@ -1,125 +1,85 @@
-// Compare: what a real kube-apiserver and this one answer to the same drawn objects. It found more than any suite did.
+// Compare: what a real control plane 1.34 and kabuki make of the same requests. It found more than any suite did.
 //
-//     npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG [--count 3000] [--seed 1] [--kind Pod]
+//     npm run compare                                  everything, on servers that it starts: the real ones from the PATH
+//     npm run compare -- --only drawn,job              `drawn`, `requests`, `controllers`, or stories whose names begin so
+//     npm run compare -- REAL_KUBECONFIG OUR_KUBECONFIG   the drawn objects alone, on servers that run
 //
-// Right objects of every kind are changed at random and created by dry run on both, in a namespace `compare`. Answers that differ are printed once
-// each, the real one first. What differs by intent stands in docs/fidelity.md. A real server calls the webhooks it has: give it none.
+// `--count 3000`, `--seed 1` and `--kind Pod` say what is drawn. Each difference is printed once, the real value first. The exit code is 1
+// if one of them is not in known.ts, and 2 if nothing could be compared. A new story is one entry in a list of stories/.
 
-import https from 'node:https'
 import { parseArgs } from 'node:util'
-import { KubeConfig } from '@kubernetes/client-node'
-import { type Kind, kindOf } from '../../lib/kubernetes/kinds/index.js'
-import type { ApiObject } from '../../lib/kubernetes/object/index.js'
-import { seededRandom } from '../../lib/runtime/std/index.js'
-import { bases, Mutator } from '../kubernetes/kinds/drawn.js'
-import { differences, type Json, plain } from './difference.js'
+import { ClusterStage, prepareCluster } from './cluster-stage.js'
+import { compareDrawn, type Drawing } from './drawn-objects.js'
+import { Planes, requirePrograms } from './planes.js'
+import { Report } from './report.js'
+import { onBoth, Server } from './server.js'
+import { Stage, type Story } from './stage.js'
+import { controllerStories, requestStories } from './stories/index.js'
 
-const together = 8
-const namespace = 'compare'
+const options = {
+  count: { type: 'string', default: '3000' },
+  seed: { type: 'string', default: '1' },
+  kind: { type: 'string' },
+  only: { type: 'string' }
+} as const
 
-interface Answer {
-  readonly status: number
-  readonly body: Json
-  readonly warnings: Json
+async function run(): Promise<boolean> {
+  const { values, positionals } = parseArgs({ allowPositionals: true, options })
+  const drawing: Drawing = { count: Number(values.count), seed: Number(values.seed), kind: values.kind }
+  if (!(drawing.count > 0) || !Number.isInteger(drawing.seed)) throw new Error('--count and --seed take whole numbers')
+  const report = new Report()
+  if (positionals.length > 0) {
+    const [real, own, ...more] = positionals
+    if (real === undefined || own === undefined || more.length > 0 || values.only !== undefined) {
+      throw new Error('name no kubeconfig, or two and no --only: that of a real kube-apiserver, and that of kabuki')
+    }
+    await compareDrawn(await onBoth([real, own], Server.of), report, drawing)
+    return report.finish(false)
+  }
+  const only = values.only?.split(',')
+  const chosen = <S>(group: string, stories: readonly Story<S>[]) =>
+    stories.filter(({ name }) => only === undefined || only.some(word => word === group || name.startsWith(word)))
+  const [requests, controllers] = [chosen('requests', requestStories), chosen('controllers', controllerStories)]
+  const draws = only === undefined || only.includes('drawn')
+  if (!draws && requests.length + controllers.length === 0) throw new Error(`--only: no story is called ${values.only}`)
+  requirePrograms()
+  if (draws || requests.length > 0) await compareApiServers(report, requests, draws ? drawing : undefined)
+  if (controllers.length > 0) await compareClusters(report, controllers)
+  return report.finish(only === undefined)
 }
 
-class Server {
-  readonly #url: string
-  readonly #options: https.RequestOptions = {}
-  readonly #agent = new https.Agent({ keepAlive: true, maxSockets: together })
+/** One story after the other: the first ones look at all that a new server has. */
+async function compareApiServers(report: Report, stories: readonly Story[], drawing: Drawing | undefined): Promise<void> {
+  const planes = new Planes()
+  const servers = await planes.startApiServers()
+  for (const story of stories) await play(report, story, new Stage(servers, report, story.name))
+  if (drawing !== undefined) await compareDrawn(servers, report, drawing)
+  planes.stop()
+}
 
-  private constructor(url: string) {
-    this.#url = url
-  }
+/** All stories at once: most of their time is waiting. */
+async function compareClusters(report: Report, stories: readonly Story<ClusterStage>[]): Promise<void> {
+  const planes = new Planes()
+  const servers = await planes.startClusters()
+  const mirrors = await onBoth(servers, prepareCluster)
+  await new Stage(servers, report, 'default').until('nodes', ({ items }) => items.every((node: any) => node.spec.taints === undefined))
+  await Promise.all(stories.map(story => play(report, story, new ClusterStage(mirrors, report, story.name))))
+  planes.stop()
+}
 
-  static async of(kubeconfig: string): Promise<Server> {
-    const config = new KubeConfig()
-    config.loadFromFile(kubeconfig)
-    const server = new Server(config.getCurrentCluster()?.server ?? '')
-    await config.applyToHTTPSOptions(server.#options)
-    return server
-  }
-
-  create(path: string, object: object): Promise<Answer> {
-    const { promise, resolve, reject } = deferred<Answer>()
-    const headers = { ...this.#options.headers, 'content-type': 'application/json', accept: 'application/json' }
-    const request = https.request(this.#url + path, { ...this.#options, headers, agent: this.#agent, method: 'POST' }, response => {
-      const chunks: Buffer[] = []
-      response.on('data', chunk => chunks.push(chunk))
-      response.on('end', () => {
-        const text = Buffer.concat(chunks).toString()
-        const body = text.startsWith('{') ? JSON.parse(text) : text
-        resolve({ status: response.statusCode ?? 0, body, warnings: warningsOf(response.headers.warning) })
-      })
-    })
-    request.on('error', reject)
-    request.end(JSON.stringify(object))
-    return promise
+async function play<S extends Stage>(report: Report, story: Story<S>, stage: S): Promise<void> {
+  try {
+    await stage.begin()
+    await story.play(stage)
+  } catch (error) {
+    report.fail(story.name, (error as Error).message)
   }
 }
 
-/** But for those that only kabuki has. */
-const warningsOf = (header: unknown): string[] =>
-  String(header ?? '')
-    .split(', 299 - ')
-    .filter(text => !text.includes('in kabuki'))
-
-function deferred<T>() {
-  let resolve = (_value: T): void => {}
-  let reject = (_reason: unknown): void => {}
-  const promise = new Promise<T>((settle, fail) => {
-    resolve = settle
-    reject = fail
-  })
-  return { promise, resolve, reject }
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(2)) // The servers end at `exit`.
+try {
+  process.exit((await run()) ? 0 : 1)
+} catch (error) {
+  console.error(`compare: ${(error as Error).message}`)
+  process.exit(2)
 }
-
-function pathOf({ group, version, namespaced, plural }: Kind): string {
-  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
-  return `${root}${namespaced ? `/namespaces/${namespace}` : ''}/${plural}?dryRun=All`
-}
-
-async function run(): Promise<void> {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: { count: { type: 'string', default: '3000' }, seed: { type: 'string', default: '1' }, kind: { type: 'string' } }
-  })
-  const [realConfig, ownConfig] = positionals
-  if (realConfig === undefined || ownConfig === undefined) {
-    throw new Error('name two kubeconfigs: of a real kube-apiserver, and of kabuki')
-  }
-  const servers = await Promise.all([realConfig, ownConfig].map(config => Server.of(config)))
-  for (const server of servers) {
-    await server.create('/api/v1/namespaces', { metadata: { name: namespace } })
-    // Pods need one; a server without controllers makes none.
-    const account = { metadata: { name: 'default' }, automountServiceAccountToken: false }
-    await server.create(`/api/v1/namespaces/${namespace}/serviceaccounts`, account)
-  }
-  const drawn = bases.filter(
-    ({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (values.kind === undefined || kind === values.kind)
-  )
-  const mutator = new Mutator(seededRandom(Number(values.seed)))
-  const told = new Set<string>()
-  const count = Number(values.count)
-  let same = 0
-  const compare = async (base: ApiObject): Promise<void> => {
-    const { apiVersion, kind, ...fields } = base
-    const served = kindOf(apiVersion, kind) as Kind
-    const change = mutator.change({ ...fields, metadata: { name: 'x' } }, { ref: served.schemaName }) as object
-    const object = { ...change, apiVersion, kind }
-    const [real, own] = (await Promise.all(servers.map(server => server.create(pathOf(served), object)))) as [Answer, Answer]
-    const found = differences(plain({ ...real }), plain({ ...own }))
-    if (found.length === 0) return void same++
-    const text = found.slice(0, 3).join('\n  ')
-    if (told.has(kind + text)) return
-    told.add(kind + text)
-    console.log(`${kind}\n  ${text}\n  of ${JSON.stringify(object).slice(0, 400)}`)
-  }
-  for (let index = 0; index < count; index += together) {
-    await Promise.all(Array.from({ length: together }, (_, at) => compare(drawn[(index + at) % drawn.length] as ApiObject)))
-  }
-  console.log(`${same} of ${count} answers are the same, ${told.size} differences`)
-}
-
-await run()
-process.exit()

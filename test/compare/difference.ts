@@ -1,35 +1,56 @@
-// Difference: where two answers of API servers differ in meaning: not in what is drawn anew for each object, nor in how nothing is written.
+// Difference: where what two servers say differs in meaning.
+//
+// What each server draws or counts for itself is replaced by a word, so that it still counts whether it is there. `null`, `{}` and a field
+// that is left out are three different things, as they are for a client that reads JSON.
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json }
 
-/** Drawn or counted by each server for itself. */
-const own = new Set(['uid', 'resourceVersion', 'creationTimestamp', 'time', 'lastTransitionTime', 'nodePort', 'healthCheckNodePort'])
-
-/** The same without it. */
-export function plain(value: unknown): Json {
-  if (Array.isArray(value)) return value.map(plain)
-  if (typeof value === 'object' && value !== null) {
-    return Object.fromEntries(Object.entries(value).flatMap(([name, part]) => (own.has(name) ? [] : [[name, plain(part)]])))
-  }
-  if (typeof value !== 'string') return (value ?? null) as Json
-  return value
-    .replace(/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID')
-    .replace(/\b(?:10|127)\.\d+\.\d+\.\d+\b/g, 'ADDRESS')
-    .replace(/\b3\d{4}\b/g, 'PORT')
+export interface Difference {
+  /** `body.spec.type` */
+  readonly path: string
+  readonly real: Json | undefined
+  readonly own: Json | undefined
 }
 
-/** Go writes nothing as null, '' or {}, where it writes it at all. */
-const isNothing = (value: Json | undefined): boolean =>
-  value === undefined || value === null || value === '' || (typeof value === 'object' && Object.values(value).every(isNothing))
+/** Fields whose whole value is a server's own. */
+const drawnFields = new Set(['resourceVersion', 'nodePort', 'healthCheckNodePort', 'continue', 'token', 'ca.crt'])
 
-/** `body.spec.type: "A" | "B"` */
-export function differences(a: Json | undefined, b: Json | undefined, path = ''): string[] {
-  if (a === b || (isNothing(a) && isNothing(b))) return []
-  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) {
-    return [`${path}: ${JSON.stringify(a)} | ${JSON.stringify(b)}`]
-  }
-  const left = a as Record<string, Json>
-  const right = b as Record<string, Json>
-  const names = new Set([...Object.keys(left), ...Object.keys(right)])
-  return [...names].flatMap(name => differences(left[name], right[name], path === '' ? name : `${path}.${name}`))
+const drawnTexts: readonly (readonly [RegExp, string])[] = [
+  [/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID'],
+  [/\b20[2-9]\d-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, 'TIME'],
+  [/\b10\.(?:96|244)\.\d+\.\d+\b/g, 'ADDRESS'],
+  [/\b(kube-api-access|generated)-[a-z0-9]{5}\b/g, '$1-*'],
+  [/(ResourceVersion in (?:record|object meta):? \(?|current: )\d+/g, '$1VERSION']
+]
+
+/** Lists whose order means nothing, with what tells their items apart. */
+const identities: Readonly<Record<string, (item: any) => string>> = {
+  conditions: item => item?.type,
+  managedFields: item => [item?.manager, item?.operation, item?.subresource].filter(Boolean).join(' ')
 }
+
+export function plain(value: unknown, field = ''): Json {
+  if (drawnFields.has(field) && typeof value !== 'object' && value !== '' && value !== 0) return field.toUpperCase()
+  if (typeof value === 'string') return drawnTexts.reduce((text, [pattern, word]) => text.replace(pattern, word), value)
+  if (typeof value !== 'object' || value === null) return (value ?? null) as Json
+  if (!Array.isArray(value)) return Object.fromEntries(Object.entries(value).map(([name, part]) => [plain(name), plain(part, name)]))
+  const items = value.map(item => plain(item))
+  const names = Object.hasOwn(identities, field) ? value.map(item => identities[field]?.(item)) : []
+  const isKeyed = names.length > 0 && new Set(names).size === names.length
+  return isKeyed ? Object.fromEntries(names.map((name, index) => [`[${name}]`, items[index] as Json])) : items
+}
+
+export function differences(real: Json | undefined, own: Json | undefined, path = ''): Difference[] {
+  if (real === own) return []
+  if (typeof real !== 'object' || typeof own !== 'object' || real === null || own === null || Array.isArray(real) !== Array.isArray(own)) {
+    return [{ path, real, own }]
+  }
+  const [left, right] = [new Map(Object.entries(real)), new Map(Object.entries(own))]
+  return [...new Set([...left.keys(), ...right.keys()])].flatMap(name =>
+    differences(left.get(name), right.get(name), path === '' || name.startsWith('[') ? path + name : `${path}.${name}`)
+  )
+}
+
+/** `body.spec.type: "A" | "B"`, the real one first. */
+export const textOf = ({ path, real, own }: Difference): string =>
+  `${path}: ${JSON.stringify(real) ?? 'absent'} | ${JSON.stringify(own) ?? 'absent'}`

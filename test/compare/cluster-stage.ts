@@ -1,0 +1,98 @@
+// Cluster stage: a stage with controllers, a scheduler and two nodes made by hand. The story plays their kubelets, the same on both.
+//
+// What a pod does, its image says: `succeeds` and `fails` end so, `unready` runs and is never ready, any other is ready at once.
+
+import { Mirror } from './mirror.js'
+import type { Report } from './report.js'
+import { type Answer, onBoth, type Pair, type Server } from './server.js'
+import { Stage } from './stage.js'
+
+const nodes = ['a', 'b']
+const heartbeatMs = 5000
+const asKubelet = { 'content-type': 'application/strategic-merge-patch+json', 'user-agent': 'kubelet' }
+
+export class ClusterStage extends Stage {
+  readonly #mirrors: Pair<Mirror>
+
+  constructor(mirrors: Pair<Mirror>, report: Report, namespace: string) {
+    super([mirrors[0].server, mirrors[1].server], report, namespace)
+    this.#mirrors = mirrors
+  }
+
+  override async begin(): Promise<void> {
+    await this.post('namespaces', { metadata: { name: this.namespace } })
+    await this.until('serviceaccounts/default', ({ kind }) => kind === 'ServiceAccount')
+  }
+
+  /** Compares everything in the namespace once the controllers have come to rest. The kubelets do nothing meanwhile. */
+  look(step: string): Promise<void> {
+    return this.agree(step, () => onBoth(this.#mirrors, async mirror => mirror.view(this.namespace)))
+  }
+
+  /** The same, while the kubelets start the pods that come and end those that are deleted. */
+  run(step: string): Promise<void> {
+    return this.agree(step, () =>
+      onBoth(this.#mirrors, async mirror => {
+        for (const pod of mirror.objects(this.namespace, 'Pod')) await tend(mirror.server, pod)
+        return mirror.view(this.namespace)
+      })
+    )
+  }
+
+  /** Controllers write while an answer is made: what became of a request is compared at the next look. */
+  protected override comparable([real, own]: Pair<Answer>): Pair<unknown> {
+    return real.status < 300 && own.status < 300 ? [real.status, own.status] : super.comparable([real, own])
+  }
+}
+
+/** Makes the nodes, and keeps them ready until this process ends. */
+export async function prepareCluster(server: Server): Promise<Mirror> {
+  const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
+  for (const name of nodes) {
+    const room = { cpu: '64', memory: '256Gi', pods: '500' }
+    const ready = { type: 'Ready', status: 'True', reason: 'KubeletReady', lastHeartbeatTime: now(), lastTransitionTime: now() }
+    const labels = { 'kubernetes.io/hostname': name, 'kubernetes.io/os': 'linux', 'topology.kubernetes.io/zone': `zone-${name}` }
+    const body = { metadata: { name, labels }, status: { capacity: room, allocatable: room, conditions: [ready] } }
+    await server.send({ method: 'POST', path: '/api/v1/nodes', body })
+    const spec = () => ({ holderIdentity: name, renewTime: new Date().toISOString().replace('Z', '000Z') })
+    await server.send({ method: 'POST', path: leases, body: { metadata: { name }, spec: spec() } })
+    const renew = () =>
+      server.send({ method: 'PATCH', path: `${leases}/${name}`, body: { spec: spec() }, headers: asKubelet }).catch(() => undefined)
+    setInterval(renew, heartbeatMs).unref()
+  }
+  return await Mirror.of(server)
+}
+
+const now = (): string => new Date().toISOString().replace(/\.\d+/, '')
+
+let addresses = 0
+
+async function tend(server: Server, pod: any): Promise<void> {
+  const { metadata, spec, status } = pod
+  if (spec.nodeName === undefined) return
+  const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`
+  const tell = (body: object) => server.send({ method: 'PATCH', path: `${path}/status`, body, headers: asKubelet })
+  const [{ image }] = spec.containers
+  const isOver = status.phase === 'Succeeded' || status.phase === 'Failed'
+  if (metadata.deletionTimestamp !== undefined) {
+    if (!isOver) await tell({ status: statusOf(pod, 'Failed') })
+    else if (metadata.deletionGracePeriodSeconds > 0) await server.send({ method: 'DELETE', path: `${path}?gracePeriodSeconds=0` })
+  } else if (status.phase === 'Pending') {
+    addresses++
+    const podIP = `10.244.${addresses >> 8}.${addresses & 255}`
+    await tell({ status: { ...statusOf(pod, image === 'succeeds' ? 'Succeeded' : image === 'fails' ? 'Failed' : 'Running'), podIP } })
+  }
+}
+
+function statusOf({ spec, status }: any, phase: string): object {
+  const [{ name, image }] = spec.containers
+  const ready = phase === 'Running' && image !== 'unready'
+  const ended = { exitCode: phase === 'Failed' ? 42 : 0, startedAt: now(), finishedAt: now() }
+  const state = phase === 'Running' ? { running: { startedAt: now() } } : { terminated: ended }
+  return {
+    phase,
+    startTime: status.startTime ?? now(),
+    conditions: ['Ready', 'ContainersReady'].map(type => ({ type, status: ready ? 'True' : 'False', lastTransitionTime: now() })),
+    containerStatuses: [{ name, image, imageID: '', ready, restartCount: 0, state }]
+  }
+}

@@ -1,0 +1,41 @@
+// Drawn objects: right objects of every kind are changed at random, and created by dry run on both servers.
+//
+// Nothing that was drawn is stored, so no server calls an address that was drawn. A real server calls the webhooks it has: give it none.
+
+import { type Kind, kindOf } from '../../lib/kubernetes/kinds/index.js'
+import type { ApiObject } from '../../lib/kubernetes/object/index.js'
+import { seededRandom } from '../../lib/runtime/std/index.js'
+import { bases, Mutator } from '../kubernetes/kinds/drawn.js'
+import type { Report } from './report.js'
+import { onBoth, type Pair, type Server } from './server.js'
+import { briefly, collectionOf } from './stage.js'
+
+const together = 8
+const namespace = 'compare'
+
+export interface Drawing {
+  readonly count: number
+  readonly seed: number
+  /** Undefined: all kinds. */
+  readonly kind: string | undefined
+}
+
+export async function compareDrawn(servers: Pair<Server>, report: Report, { count, seed, kind: only }: Drawing): Promise<void> {
+  const create = (path: string, body: object) => onBoth(servers, server => server.send({ method: 'POST', path, body }))
+  await create('/api/v1/namespaces', { metadata: { name: namespace } })
+  // Pods need one; a server without controllers makes none.
+  await create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' }, automountServiceAccountToken: false })
+  const drawn = bases.filter(({ apiVersion, kind }) => kindOf(apiVersion, kind) !== undefined && (only === undefined || kind === only))
+  if (drawn.length === 0) throw new Error(`--kind: no kind is called ${only}`)
+  const mutator = new Mutator(seededRandom(seed))
+  const compare = async ({ apiVersion, kind, ...fields }: ApiObject): Promise<void> => {
+    const served = kindOf(apiVersion, kind) as Kind
+    const change = mutator.change({ ...fields, metadata: { name: 'x' } }, { ref: served.schemaName }) as object
+    const object = { ...change, apiVersion, kind }
+    const answers = await create(`${collectionOf(served, namespace)}?dryRun=All`, object)
+    report.compare(`drawn: ${kind}`, briefly(answers), `of ${JSON.stringify(object)}`)
+  }
+  for (let index = 0; index < count; index += together) {
+    await Promise.all(Array.from({ length: together }, (_, at) => compare(drawn[(index + at) % drawn.length] as ApiObject)))
+  }
+}

@@ -1,0 +1,111 @@
+// Known: the one list of what differs by intent, each with its reason. Anything else fails the comparison.
+//
+// "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/fidelity.md.
+
+export interface Known {
+  /** Where, as it is printed: `STORY: STEP`. Absent: anywhere. */
+  readonly at?: RegExp
+  /** The difference, as it is printed: `PATH: REAL | KABUKI`. */
+  readonly is: RegExp
+  readonly why: string
+}
+
+export const known: readonly Known[] = [
+  // Each server's own.
+  {
+    is: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/127/,
+    why: 'each server names its own port; the real one runs without Endpoints here, which it refuses to make for a loopback address'
+  },
+  {
+    at: /^new-server/,
+    is: /^\[kube-system\/extension-apiserver-authentication\]/,
+    why: 'kabuki always has an authority for clients and proxies, and publishes it; the real server is given none here'
+  },
+  {
+    is: /^(ConfigMap\[kube-root-ca\.crt\].*|\[system-\w+-critical\]\.)description: /,
+    why: "descriptions are kabuki's own sentences: no upstream prose is in this repository"
+  },
+  {
+    is: /storageVersionHash: /,
+    why: 'upstream stores these kinds in older versions, which kabuki does not have; the hash tells what is stored'
+  },
+
+  // Absent, and said so in docs/fidelity.md.
+  {
+    at: /^new-server/,
+    is: /^\[kube-system\/(apiserver-\w+|kube-apiserver-legacy-service-account-token-tracking)\]: .* \| absent$/,
+    why: 'Leases that identify API servers, and the tracking of old tokens, serve upgrades between versions, which kabuki does not have'
+  },
+
+  // Pods have loopback addresses here.
+  {
+    is: /^(answer: "422 |faults\[).*may not be in the loopback range/,
+    why: 'pods and load balancers have loopback addresses here, so Endpoints and externalIPs may name them'
+  },
+  {
+    is: /^(answer: "201" \| "422 |faults\[).*must not (have leading 0s|be an IPv4-mapped IPv6 address)/,
+    why: 'programs read such an address in different ways, and a guard must read it as the socket does; upstream warns, and will refuse it'
+  },
+
+  {
+    is: /whole numbers of built-in kinds end at 2\^53/,
+    why: "JavaScript's numbers are exact up to there; a larger one is refused rather than rounded"
+  },
+
+  // Upstream's accidents.
+  {
+    is: /^order: /,
+    why: "upstream tells some faults twice, and those of labels in the order of Go's maps, which changes with each request"
+  },
+  {
+    is: /: null \| \[\]$|fieldsV1\.f:(endpoints|ports): (\{\} \| absent|absent \| \{\})$/,
+    why: 'an empty list is stored as it was sent; upstream makes it null on the way through protobuf, and every client reads both alike'
+  },
+  {
+    at: /^drawn/,
+    is: /^body\.metadata\.resourceVersion: "RESOURCEVERSION" \| absent/,
+    why: 'a dry run upstream shows a resource version that is no number as it was sent; here it shows none, as of any new object'
+  },
+  {
+    at: /^drawn: Event/,
+    is: /^faults\[metadata\.name: Required value.*: absent \| /,
+    why: 'upstream looks at the name of an Event only once all else is right; kabuki tells all faults at once'
+  },
+  {
+    is: /^answer: "400 .*deprecated\.deployment\.rollback\.to.* \| "422 /,
+    why: 'upstream fails as it converts this annotation to an internal field; kabuki has no internal types, and tells it as a fault'
+  },
+  {
+    is: /^body\.message: "you requested PartialObjectMetadata, /,
+    why: 'upstream names its internal Go type; kabuki names the kind'
+  },
+  {
+    is: /conditions\[NamespaceContentRemaining\]\.\w+: "(False|ContentRemoved|All content)/,
+    why: 'while pods remain in a namespace that is deleted, upstream says that all content is removed; kabuki says what remains'
+  },
+  {
+    is: /^answer: "500 (resourceVersion: Invalid value|couldn't get version\/kind|invalid resource name).* \| "40[03] /,
+    why: "a client's mistake is answered as one; upstream's 500 would make clients try again"
+  },
+  {
+    at: /^deletions: DELETE configmaps\?limit=1&resourceVersion=0/,
+    is: /^answer: "409 /,
+    why: 'upstream reads the version of the list as a precondition of each object, too, which none can meet'
+  },
+  {
+    is: /^body\.(message|details): ("4(06|15): |\{\} \| absent)/,
+    why: "upstream's router refuses some media types before its API does, in other words; kabuki always uses those of the API"
+  },
+  {
+    is: /^body: "404 page not found\\n" \| \{"kind":"Status"/,
+    why: 'upstream answers a path that nobody serves with text or with a Status, by which of its three servers is last; clients read the code'
+  },
+  {
+    is: /^faults\[spec[\w.]*: Forbidden: [\w.]+ is immutable after creation[^\n]*\n/,
+    why: "a forbidden change is shown by the fields that a user writes, not as a diff of Go's internal structs"
+  },
+  {
+    is: /pod has unbound immediate PersistentVolumeClaims\. (not found|no new claims)/,
+    why: 'upstream ends this message with an internal error of its preemption, "not found"; kabuki says what preemption found'
+  }
+]

@@ -1,0 +1,105 @@
+// Mirror: what a cluster has in each namespace, kept by watches, and shown under names that are the same on both clusters.
+
+import type { Server } from './server.js'
+import { collectionOf, kindCalled } from './stage.js'
+
+const mirrored = [
+  ...['configmaps', 'controllerrevisions', 'cronjobs', 'daemonsets', 'deployments', 'endpoints', 'endpointslices', 'events', 'jobs'],
+  ...['namespaces', 'persistentvolumeclaims', 'poddisruptionbudgets', 'pods', 'replicasets', 'replicationcontrollers'],
+  ...['resourcequotas', 'secrets', 'serviceaccounts', 'services', 'statefulsets']
+]
+
+/** Lists that controllers fill in the order of a map, or of a hash. */
+const unordered = new Set(['endpoints', 'addresses', 'notReadyAddresses', 'subsets'])
+
+interface Namespace {
+  readonly objects: Map<string, any>
+  /** Hashes of templates, each with the image that it stands for. They are kept, since events tell of objects that are gone. */
+  readonly hashes: Map<string, string>
+  readonly generated: Map<string, string>
+}
+
+export class Mirror {
+  readonly server: Server
+  readonly #namespaces = new Map<string, Namespace>()
+
+  private constructor(server: Server) {
+    this.server = server
+  }
+
+  static async of(server: Server): Promise<Mirror> {
+    const mirror = new Mirror(server)
+    for (const plural of mirrored) {
+      await server.watch(`${collectionOf(kindCalled(plural))}?watch=1&resourceVersion=0`, ({ type, object }) => mirror.#learn(type, object))
+    }
+    return mirror
+  }
+
+  objects(namespace: string, kind: string): any[] {
+    return [...this.#namespace(namespace).objects.values()].filter(object => object.kind === kind)
+  }
+
+  /** By kind and name: `Pod[web-<v1>-*]`. Objects of one generated name are numbered. Of events it counts which were told, not how often. */
+  view(namespace: string): Record<string, Record<string, unknown>> {
+    const { objects, hashes, generated } = this.#namespace(namespace)
+    let text = JSON.stringify([...objects.values()])
+    for (const [name, word] of [...generated, ...hashes].sort(([a], [b]) => b.length - a.length)) text = text.replaceAll(name, word)
+    const all: any[] = JSON.parse(text, (field, value) =>
+      unordered.has(field) && Array.isArray(value) ? sorted(value, endpointKey) : value
+    )
+    const view: Record<string, Record<string, unknown>> = { Event: {} }
+    for (const kind of mirrored) view[kindCalled(kind).kind] = {}
+    for (const object of sorted(all, objectKey)) {
+      const shelf = view[object.kind] ?? {}
+      const isEvent = object.kind === 'Event'
+      const name = isEvent ? eventText(object) : object.metadata.name
+      let count = 1
+      while (!isEvent && `[${name}#${count}]` in shelf) count++
+      shelf[object.metadata.generateName?.endsWith('-') && name.endsWith('*') ? `[${name}#${count}]` : `[${name}]`] = isEvent
+        ? true
+        : object
+    }
+    return view
+  }
+
+  #learn(type: string, object: any): void {
+    const { metadata, kind } = object
+    if (metadata?.uid === undefined) return
+    const { objects, hashes, generated } = this.#namespace(metadata.namespace ?? metadata.name)
+    if (type === 'DELETED') objects.delete(metadata.uid)
+    else objects.set(metadata.uid, object)
+    const { name, generateName, labels = {} } = metadata
+    if (generateName !== undefined && /^[a-z0-9]{5}$/.test(name.slice(generateName.length))) generated.set(name, `${generateName}*`)
+    if (kind === 'Job' && /-\d{8}$/.test(name)) hashes.set(name.slice(-8), '<minute>')
+    const hash = labels['pod-template-hash'] ?? labels['controller.kubernetes.io/hash'] ?? labels['controller-revision-hash']
+    const template = kind === 'ReplicaSet' ? object.spec.template : object.data?.spec?.template
+    if (hash !== undefined && template !== undefined) hashes.set(hash, `<${template.spec.containers[0].image}>`)
+  }
+
+  #namespace(name: string): Namespace {
+    const namespace = this.#namespaces.get(name) ?? { objects: new Map(), hashes: new Map(), generated: new Map() }
+    this.#namespaces.set(name, namespace)
+    return namespace
+  }
+}
+
+const eventText = ({ involvedObject: { kind, name }, source, reportingComponent, type, reason, message }: any): string =>
+  `${kind} ${name}, ${source?.component ?? reportingComponent}: ${type} ${reason}: ${message}`
+
+const sorted = <T>(items: readonly T[], keyOf: (item: T) => string): T[] =>
+  [...items].sort((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)))
+
+const endpointKey = (item: any): string =>
+  JSON.stringify([item?.targetRef?.name, item?.conditions?.ready, item?.conditions?.terminating, item?.ports])
+
+/** What tells apart objects of one generated name. */
+const objectKey = ({ metadata, spec, status, ports }: any): string =>
+  JSON.stringify([
+    metadata.name,
+    Object.entries(metadata.labels ?? {}).sort(),
+    spec?.nodeName,
+    spec?.affinity,
+    status?.phase,
+    'deletionTimestamp' in metadata,
+    ports
+  ])

@@ -1,0 +1,52 @@
+// Report: the differences that were found, each printed once, but for those that stand in the list of known ones.
+
+import { type Difference, differences, plain, textOf } from './difference.js'
+import { type Known, known } from './known.js'
+import type { Pair } from './server.js'
+
+const lineCharsMax = 900
+
+export class Report {
+  readonly #printed = new Set<string>()
+  readonly #met = new Set<Known>()
+  #compared = 0
+
+  /** `place`: the story and its step. */
+  unknown(place: string, [real, own]: Pair<unknown>): Difference[] {
+    return differences(plain(real), plain(own)).filter(difference => knownAs(place, difference) === undefined)
+  }
+
+  /** `context`: what helps to understand a difference, such as the object that was sent. */
+  compare(place: string, [real, own]: Pair<unknown>, context = ''): void {
+    this.#compared++
+    const lines = differences(plain(real), plain(own)).flatMap(difference => {
+      const entry = knownAs(place, difference)
+      if (entry !== undefined) this.#met.add(entry)
+      // The same field of another object of the kind is the same difference.
+      const key = textOf({ ...difference, path: difference.path.replace(/^(\w+)\[[^\]]*\](?=\.)/, '$1') })
+      if (entry !== undefined || this.#printed.has(key)) return []
+      this.#printed.add(key)
+      return [textOf(difference)]
+    })
+    if (lines.length === 0) return
+    console.log([place, ...[...lines, context].filter(Boolean).map(line => `  ${line.slice(0, lineCharsMax)}`)].join('\n'))
+  }
+
+  /** A story that cannot go on is a difference, too. */
+  fail(place: string, why: string): void {
+    this.#printed.add(`${place}: ${why}`)
+    console.log(`${place}\n  ${why}`)
+  }
+
+  /** Answers whether all differences are known. `isWhole`: everything was compared, so that each known one could be met. */
+  finish(isWhole: boolean): boolean {
+    for (const entry of isWhole ? known : []) if (!this.#met.has(entry)) console.log(`known, and not met in this run: ${entry.why}`)
+    console.log(`${this.#compared} comparisons: ${this.#met.size} known differences, ${this.#printed.size} others`)
+    return this.#printed.size === 0
+  }
+}
+
+function knownAs(place: string, difference: Difference): Known | undefined {
+  const text = textOf(difference)
+  return known.find(({ at, is }) => (at === undefined || at.test(place)) && is.test(text))
+}

@@ -1,0 +1,151 @@
+// Stage: where a story is played: a namespace of its name on both servers. Each step is taken on both, and their answers are compared.
+//
+// A path is written in full, or from the resource on: `pods/a/status` is in the story's namespace, `nodes/a` in none.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Kind, kinds } from '../../lib/kubernetes/kinds/index.js'
+import type { Report } from './report.js'
+import { type Answer, onBoth, type Pair, type Request, type Server, type WatchEvent } from './server.js'
+
+export interface Story<S = Stage> {
+  /** Also the name of its namespace. */
+  readonly name: string
+  play(stage: S): Promise<unknown>
+}
+
+/** Reads an object of the server that a body is made for. */
+export type Read = (path: string) => Promise<any>
+/** A function makes it for each server, of what that server has: uids and versions are its own. */
+type Body = object | string | ((read: Read) => Promise<object>)
+type Headers = NonNullable<Request['headers']>
+
+const pollMs = 250
+/** What is the same on both, and has not changed for so long, is taken as final. */
+const quietMs = 1500
+/** What differs is taken as final after so long: upstream's controllers batch, and back off for up to ten seconds. */
+const patienceMs = 15_000
+const waitMsMax = 120_000
+
+export class Stage {
+  readonly namespace: string
+  protected readonly servers: Pair<Server>
+  protected readonly report: Report
+
+  constructor(servers: Pair<Server>, report: Report, namespace: string) {
+    this.servers = servers
+    this.report = report
+    this.namespace = namespace
+  }
+
+  /** Makes the namespace, and the account that pods need. */
+  async begin(): Promise<void> {
+    await this.post('namespaces', { metadata: { name: this.namespace } })
+    await this.post('serviceaccounts', { metadata: { name: 'default' } })
+  }
+
+  get = (path: string, headers?: Headers) => this.send('GET', path, undefined, headers)
+  post = (path: string, body: Body, headers?: Headers) => this.send('POST', path, body, headers)
+  put = (path: string, body: Body) => this.send('PUT', path, body)
+  delete = (path: string, body?: Body) => this.send('DELETE', path, body)
+  patch = (path: string, body: Body, type = 'merge-patch+json') => this.send('PATCH', path, body, { 'content-type': `application/${type}` })
+  apply = (path: string, manager: string, body: Body, force = false) =>
+    this.patch(`${path}?fieldManager=${manager}${force ? '&force=true' : ''}`, body, 'apply-patch+yaml')
+
+  async send(method: Request['method'], path: string, body?: Body, headers: Headers = {}): Promise<Pair<Answer>> {
+    const answers = await onBoth(this.servers, async server => {
+      const made = typeof body === 'function' ? await body((at: string) => this.read(server, at)) : body
+      return await server.send({ method, path: this.pathOf(path), body: made, headers })
+    })
+    const sent = body === undefined || typeof body === 'function' ? '' : `of ${JSON.stringify(body)}`
+    this.report.compare(`${this.namespace}: ${method} ${path}`, this.comparable(answers), sent)
+    return answers
+  }
+
+  /** Compares what a function makes of each server's answer, where the whole of it is too much. */
+  async view(path: string, shown: (body: any) => unknown, headers: Headers = {}): Promise<void> {
+    const request: Request = { method: 'GET', path: this.pathOf(path), headers }
+    this.report.compare(`${this.namespace}: GET ${path}`, await onBoth(this.servers, async one => shown((await one.send(request)).body)))
+  }
+
+  /**
+   * Begins to watch. What it answers compares the events since then, one by one. A watch begins with what the cache has: on an etcd before
+   * 3.4.31 a real server cannot begin one with the latest state.
+   */
+  async watch(path: string): Promise<() => Promise<void>> {
+    const events = await onBoth(this.servers, async server => {
+      const told: WatchEvent[] = []
+      await server.watch(`${this.pathOf(path)}${path.includes('?') ? '&' : '?'}watch=1&resourceVersion=0`, event => told.push(event))
+      return told
+    })
+    return () => this.agree(`WATCH ${path}`, async () => events)
+  }
+
+  /** Waits until it holds of an object on both servers. An object that is not there is a Status. */
+  async until(path: string, holds: (object: any) => boolean): Promise<void> {
+    const deadline = Date.now() + waitMsMax
+    await onBoth(this.servers, async server => {
+      while (!holds(await this.read(server, path))) {
+        if (Date.now() > deadline) throw new Error(`${server === this.servers[0] ? 'upstream' : 'kabuki'} never had ${path} so: ${holds}`)
+        await sleep(pollMs)
+      }
+    })
+  }
+
+  /** Compares what comes about by itself, once it has come to rest. */
+  protected async agree(step: string, look: () => Promise<Pair<unknown>>): Promise<void> {
+    const place = `${this.namespace}: ${step}`
+    const deadline = Date.now() + waitMsMax
+    let [before, changedMs] = ['', 0]
+    for (; ; await sleep(pollMs)) {
+      const views = await look()
+      const text = JSON.stringify(views)
+      if (text !== before) [before, changedMs] = [text, Date.now()]
+      const restMs = Date.now() - changedMs
+      const isFinal = restMs > patienceMs || (restMs > quietMs && this.report.unknown(place, views).length === 0)
+      if (isFinal || Date.now() > deadline) return this.report.compare(place, views)
+    }
+  }
+
+  protected comparable(answers: Pair<Answer>): Pair<unknown> {
+    return briefly(answers)
+  }
+
+  protected pathOf(path: string): string {
+    if (path.startsWith('/')) return path
+    const [plural = ''] = path.split(/[/?]/)
+    return collectionOf(kindCalled(plural), this.namespace) + path.slice(plural.length)
+  }
+
+  private async read(server: Server, path: string): Promise<any> {
+    return (await server.send({ method: 'GET', path: this.pathOf(path) })).body
+  }
+}
+
+export function kindCalled(plural: string): Kind {
+  const kind = kinds.find(one => one.plural === plural)
+  if (kind === undefined) throw new Error(`no resource is called ${plural}`)
+  return kind
+}
+
+/** Of all namespaces, if none is given. */
+export function collectionOf({ group, version, namespaced, plural }: Kind, namespace?: string): string {
+  const root = group === '' ? `/api/${version}` : `/apis/${group}/${version}`
+  return `${root}${namespaced && namespace !== undefined ? `/namespaces/${namespace}` : ''}/${plural}`
+}
+
+/** Answers with other codes differ in everything: of them one line is enough. */
+export function briefly(answers: Pair<Answer>): Pair<unknown> {
+  const [real, own] = answers
+  const brief = ({ status, body }: Answer) => ({ answer: `${status} ${body?.message ?? (typeof body === 'string' ? body : '')}`.trim() })
+  return real.status === own.status ? [byFaults(real), byFaults(own)] : [brief(real), brief(own)]
+}
+
+/** The faults of an invalid object by their texts, and their order apart. Its message repeats them. */
+function byFaults(answer: Answer): object {
+  const { message, details, ...body } = answer.body ?? {}
+  if (answer.status !== 422 || !(details?.causes?.length > 0)) return answer
+  const texts: string[] = details.causes.map((cause: any) => `${cause.field}: ${cause.message}`)
+  const faults = Object.fromEntries(texts.map((text, index) => [`[${text}]`, details.causes[index].reason]))
+  const head = message.slice(0, message.indexOf(' is invalid: '))
+  return { ...answer, body: { ...body, head, details: { ...details, causes: null } }, faults, order: texts.join(', ') }
+}

@@ -1,0 +1,47 @@
+// Stories of what a new server has, and says of itself. They are played first.
+
+import { kinds } from '../../../lib/kubernetes/kinds/index.js'
+import { collectionOf, type Story } from '../stage.js'
+
+const by = <T>(items: readonly T[] | undefined, nameOf: (item: T) => string, shown: (item: T) => unknown = item => item) =>
+  Object.fromEntries((items ?? []).map(item => [`[${nameOf(item)}]`, shown(item)]))
+
+const nameOf = ({ metadata: { namespace, name } }: any): string => (namespace === undefined ? name : `${namespace}/${name}`)
+const versions = [...new Set(kinds.map(kind => collectionOf(kind).replace(/\/[^/]+$/, '')))]
+
+/** Rules say the same however they are grouped. */
+function rightsOf(rules: any[] | null | undefined): Record<string, true> {
+  const rights = (rules ?? []).flatMap(({ verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }) => {
+    const targets = [...nonResourceURLs, ...apiGroups.flatMap((group: string) => resources.map((one: string) => `${group}/${one}`))]
+    return targets.flatMap(target => verbs.map((verb: string) => `[${[verb, target, ...resourceNames].join(' ')}]`))
+  })
+  return Object.fromEntries(rights.map(right => [right, true]))
+}
+
+function objectShown({ metadata: { managedFields: _, ...metadata }, ...object }: any): unknown {
+  return { metadata, ...object, ...(object.rules?.length > 0 && { rules: rightsOf(object.rules) }) }
+}
+
+export const documentStories: readonly Story[] = [
+  {
+    name: 'new-server',
+    async play(s) {
+      // Those of ComponentStatus a real server asks on fixed ports of this machine, which are not ours.
+      for (const kind of kinds.filter(({ plural }) => plural !== 'componentstatuses')) {
+        await s.view(collectionOf(kind), ({ items }) => by(items, nameOf, objectShown))
+      }
+    }
+  },
+  {
+    name: 'discovery',
+    async play(s) {
+      await s.view('/apis', ({ groups }) => by<any>(groups, ({ name }) => name))
+      for (const path of [...versions, '/apis/authentication.k8s.io/v1', '/apis/authorization.k8s.io/v1']) {
+        await s.view(path, ({ resources, ...list }) => ({ ...list, resources: by<any>(resources, ({ name }) => name) }))
+      }
+      for (const path of ['/apis/apps', '/apis/apps/v2', '/apis/none', '/api/v1/none', '/none', '/livez/ping', '/readyz/none'])
+        await s.get(path)
+      await s.get('/.well-known/openid-configuration')
+    }
+  }
+]

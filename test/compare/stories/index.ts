@@ -1,0 +1,12 @@
+// Stories: what is played on both servers. Those of requests meet an API server alone, those of controllers a whole control plane.
+
+import { batchStories } from './batch.js'
+import { customStories } from './custom.js'
+import { documentStories } from './documents.js'
+import { kindStories } from './kinds.js'
+import { namespaceStories } from './namespaces.js'
+import { verbStories } from './verbs.js'
+import { workloadStories } from './workloads.js'
+
+export const requestStories = [...documentStories, ...verbStories, ...kindStories, ...customStories]
+export const controllerStories = [...workloadStories, ...batchStories, ...namespaceStories]

@@ -1,0 +1,159 @@
+// Stories of the controllers of workloads.
+
+import type { ClusterStage } from '../cluster-stage.js'
+import type { Story } from '../stage.js'
+import { claimSpec, image, pod, template, workload } from './samples.js'
+
+const oneByOne = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } }
+const everywhere = template('v1', { nodeSelector: {} })
+
+export const workloadStories: readonly Story<ClusterStage>[] = [
+  {
+    name: 'deployment-rollout',
+    async play(s) {
+      await s.post('deployments', workload({ replicas: 2, strategy: oneByOne }))
+      await s.look('made')
+      await s.run('available')
+      await s.patch('deployments/web', image('v2'))
+      await s.look('the first new pod')
+      await s.run('rolled out')
+      await s.patch('deployments/web', image('v1'))
+      await s.run('rolled back')
+      await s.patch('deployments/web/scale', { spec: { replicas: 1 } })
+      await s.run('scaled down')
+    }
+  },
+  {
+    name: 'deployment-stuck',
+    async play(s) {
+      await s.post('deployments', workload({ replicas: 2, strategy: oneByOne }))
+      await s.run('available')
+      await s.patch('deployments/web', image('unready'))
+      await s.run('stuck')
+      await s.patch('deployments/web', { spec: { replicas: 4 } })
+      await s.run('scaled in proportion')
+      await s.patch('deployments/web', { spec: { progressDeadlineSeconds: 1 } })
+      await s.run('past its deadline')
+      await s.patch('deployments/web', { spec: { paused: true } })
+      await s.run('paused')
+    }
+  },
+  {
+    name: 'deployment-recreate',
+    async play(s) {
+      await s.post('deployments', workload({ strategy: { type: 'Recreate' }, revisionHistoryLimit: 0 }))
+      await s.run('available')
+      await s.patch('deployments/web', image('v2'))
+      await s.look('the old pod ends first')
+      await s.run('made again')
+    }
+  },
+  {
+    name: 'deployment-refused',
+    async play(s) {
+      await s.post('deployments', workload({ template: template('v1', { serviceAccountName: 'late' }) }))
+      await s.look('its pods are refused')
+      await s.post('serviceaccounts', { metadata: { name: 'late' } })
+      await s.until('deployments/web', ({ status }) => status.replicas === 1)
+      await s.run('available')
+    }
+  },
+  {
+    name: 'replicaset-adoption',
+    async play(s) {
+      await s.post('pods', pod('stray'))
+      await s.run('a pod without an owner')
+      await s.post('replicasets', workload({ replicas: 2 }))
+      await s.run('adopted')
+      await s.patch('pods/stray', { metadata: { labels: { app: 'other' } } })
+      await s.run('released')
+      await s.delete('replicasets/web', { propagationPolicy: 'Orphan' })
+      await s.run('orphaned')
+    }
+  },
+  {
+    name: 'replicationcontroller',
+    async play(s) {
+      await s.post('replicationcontrollers', workload({ replicas: 2, selector: { app: 'web' } }))
+      await s.run('available')
+      await s.delete('replicationcontrollers/web')
+      await s.run('its pods stay')
+    }
+  },
+  {
+    name: 'statefulset-rollout',
+    async play(s) {
+      await s.post('statefulsets', workload({ replicas: 2, serviceName: 'web' }))
+      await s.look('the first pod')
+      await s.run('available')
+      await s.patch('statefulsets/web', { spec: { ...image('v2').spec, updateStrategy: { rollingUpdate: { partition: 1 } } } })
+      await s.run('rolled out down to its partition')
+      await s.patch('statefulsets/web', { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } })
+      await s.run('rolled out')
+      await s.patch('statefulsets/web', image('unready'))
+      await s.run('stuck')
+    }
+  },
+  {
+    name: 'statefulset-claims',
+    async play(s) {
+      const volumeClaimTemplates = [{ metadata: { name: 'data', labels: { of: 'claim' }, annotations: { a: 'b' } }, spec: claimSpec }]
+      const persistentVolumeClaimRetentionPolicy = { whenDeleted: 'Delete', whenScaled: 'Delete' }
+      const spec = { replicas: 2, podManagementPolicy: 'Parallel', volumeClaimTemplates, persistentVolumeClaimRetentionPolicy }
+      await s.post('statefulsets', workload(spec))
+      await s.look('its claims wait for volumes')
+      await s.patch('statefulsets/web', { spec: { replicas: 1 } })
+      await s.run('scaled down')
+      await s.delete('statefulsets/web')
+      await s.run('deleted')
+    }
+  },
+  {
+    name: 'statefulset-orphaned',
+    async play(s) {
+      await s.post('statefulsets', workload({ serviceName: 'web' }))
+      await s.run('available')
+      await s.delete('statefulsets/web', { propagationPolicy: 'Orphan' })
+      await s.run('orphaned')
+      await s.post('statefulsets', workload({ serviceName: 'web' }))
+      await s.look('made again')
+    }
+  },
+  {
+    name: 'statefulset-refused',
+    async play(s) {
+      await s.post('statefulsets', workload({ template: template('v1', { serviceAccountName: 'none' }) }))
+      await s.look('its pod is refused')
+    }
+  },
+  {
+    name: 'daemonset-rollout',
+    async play(s) {
+      await s.post('daemonsets', workload({ template: everywhere }))
+      await s.look('made')
+      await s.run('available')
+      await s.patch('daemonsets/web', image('v2'))
+      await s.run('rolled out')
+      await s.patch('daemonsets/web', { spec: { template: template('v3', { nodeSelector: { disk: 'none' } }) } })
+      await s.run('on no node')
+    }
+  },
+  {
+    name: 'daemonset-stuck',
+    async play(s) {
+      await s.post('daemonsets', workload({ revisionHistoryLimit: 0, updateStrategy: oneByOne }))
+      await s.run('available')
+      await s.patch('daemonsets/web', image('v2'))
+      await s.run('rolled out')
+      await s.patch('daemonsets/web', image('unready'))
+      await s.run('stuck')
+    }
+  },
+  {
+    name: 'daemonset-refused',
+    async play(s) {
+      await s.post('daemonsets', workload({ template: template('v1', { serviceAccountName: 'none' }) }))
+      await s.look('its pod is refused')
+    }
+  }
+]
