@@ -52,13 +52,39 @@ export const known: readonly Known[] = [
     why: "JavaScript's numbers are exact up to there; a larger one is refused rather than rounded"
   },
 
+  // One transaction instead of several writes.
+  {
+    at: /^(limits|quota|services): /,
+    is: /managedFields(\[kube-apiserver Update status\]: \{.*f:used|.*f:status\.f:used\.|: \{.*ipaddress\.kubernetes\.io)/,
+    why: "a quota's usage and a Service's IPAddress are written in the object's own transaction, so no quota is ever exceeded; no manager makes them"
+  },
+
   // Upstream's accidents.
+  {
+    at: /^access: POST .*reviews$/,
+    is: /^body\.metadata\.managedFields: .* \| absent$/,
+    why: 'a review is not stored, so nobody can own its fields'
+  },
+  {
+    is: /^body\.status\.reason: "RBAC: allowed by .* \| "RBAC: allowed by /,
+    why: 'of several bindings that allow something, upstream names the first in the order of a Go map'
+  },
+  {
+    is: /fieldsV1(\..*f:(hostnameOverride|volumes|volumeMounts|perDeviceNodeSelection)|\.f:status): \{.* \| absent$/,
+    at: /^(pods: POST pods\?dryRun|drawn: (Pod|ResourceSlice|ServiceCIDR)$)/,
+    why: 'upstream records an owner for fields that it then drops: those of closed gates, and the status of a new ServiceCIDR'
+  },
+  {
+    at: /^drawn: (ServiceAccount|FlowSchema)$/,
+    is: /^body\.metadata\.managedFields: absent \| /,
+    why: 'upstream logs an error and records no owners at all if an item of a list lacks its key; kabuki records the others'
+  },
   {
     is: /^order: /,
     why: "upstream tells some faults twice, and those of labels in the order of Go's maps, which changes with each request"
   },
   {
-    is: /: null \| \[\]$|fieldsV1\.f:(endpoints|ports): (\{\} \| absent|absent \| \{\})$/,
+    is: /: null \| \[\]$|fieldsV1\.f:(endpoints|ports): absent \| \{\}$|managedFields: absent \| .*\{"f:spec":\{"f:limits":\{\}\}\}/,
     why: 'an empty list is stored as it was sent; upstream makes it null on the way through protobuf, and every client reads both alike'
   },
   {
@@ -67,9 +93,9 @@ export const known: readonly Known[] = [
     why: 'a dry run upstream shows a resource version that is no number as it was sent; here it shows none, as of any new object'
   },
   {
-    at: /^drawn: Event/,
-    is: /^faults\[metadata\.name: Required value.*: absent \| /,
-    why: 'upstream looks at the name of an Event only once all else is right; kabuki tells all faults at once'
+    at: /^drawn: (Event|Job)$/,
+    is: /^faults\[metadata\..*: absent \| /,
+    why: "upstream looks at an Event's metadata, and at the labels that a Job inherits, only once all else is right; kabuki tells all at once"
   },
   {
     is: /^answer: "400 .*deprecated\.deployment\.rollback\.to.* \| "422 /,
@@ -105,7 +131,7 @@ export const known: readonly Known[] = [
     why: "a forbidden change is shown by the fields that a user writes, not as a diff of Go's internal structs"
   },
   {
-    is: /pod has unbound immediate PersistentVolumeClaims\. (not found|no new claims)/,
-    why: 'upstream ends this message with an internal error of its preemption, "not found"; kabuki says what preemption found'
+    is: /(unbound immediate PersistentVolumeClaims|to create the persistentvolumeclaim "[\w-]+")\. (not found|no new claims)/,
+    why: 'upstream ends these messages with an internal error of its preemption, "not found"; kabuki says what preemption found'
   }
 ]

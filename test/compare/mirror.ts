@@ -23,6 +23,8 @@ export class Mirror {
   readonly server: Server
   readonly #namespaces = new Map<string, Namespace>()
 
+  #broken: string | undefined
+
   private constructor(server: Server) {
     this.server = server
   }
@@ -41,6 +43,7 @@ export class Mirror {
 
   /** By kind and name: `Pod[web-<v1>-*]`. Objects of one generated name are numbered. Of events it counts which were told, not how often. */
   view(namespace: string): Record<string, Record<string, unknown>> {
+    if (this.#broken !== undefined) throw new Error(this.#broken)
     const { objects, hashes, generated } = this.#namespace(namespace)
     let text = JSON.stringify([...objects.values()])
     for (const [name, word] of [...generated, ...hashes].sort(([a], [b]) => b.length - a.length)) text = text.replaceAll(name, word)
@@ -64,7 +67,10 @@ export class Mirror {
 
   #learn(type: string, object: any): void {
     const { metadata, kind } = object
-    if (metadata?.uid === undefined) return
+    if (metadata?.uid === undefined) {
+      this.#broken ??= `a watch ended: ${type} ${JSON.stringify(object)}`
+      return
+    }
     const { objects, hashes, generated } = this.#namespace(metadata.namespace ?? metadata.name)
     if (type === 'DELETED') objects.delete(metadata.uid)
     else objects.set(metadata.uid, object)

@@ -58,6 +58,8 @@ export interface Kind<T extends ApiObject = ApiObject> {
   validateStatusUpdate(object: T, old: T): readonly FieldError[]
   /** What an applier does not come to own, since a request of that subresource cannot write it (upstream's GetResetFields). Absent: the spec. */
   readonly statusResets?: FieldSet
+  /** The same of a request of the object itself. Absent: the status. */
+  readonly resets?: FieldSet
   /** Finalizers need no domain in their names. */
   readonly anyFinalizer?: true
   /** What whoever writes the object should know though it is accepted. `old`: undefined for a new object. */

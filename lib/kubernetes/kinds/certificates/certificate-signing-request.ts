@@ -39,6 +39,7 @@ export interface CertificateSigningRequestSpec {
 
 export const certificateSigningRequestKind: Kind<CertificateSigningRequest> = defineKind<CertificateSigningRequest>({
   ...names.certificateSigningRequests,
+  resets: { 'f:spec': {}, 'f:status': {} },
   nameFaults: () => [],
   subresources: [
     {

@@ -30,7 +30,8 @@ export function wholeOf(value: unknown, given: Schema, schemas: Schemas, depth =
     if (isAssociative(schema)) {
       for (const item of value) {
         const step = stepOf(item, schema, schemas)
-        if (step !== undefined) below[step] = wholeOf(item, schema.items ?? {}, schemas, depth + 1)
+        // Several items of one identity are one atomic thing.
+        if (step !== undefined) below[step] = step in below ? {} : wholeOf(item, schema.items ?? {}, schemas, depth + 1)
       }
     }
   } else if (isMap(value) && schema.mapType !== 'atomic') {

@@ -76,6 +76,7 @@ const spec: FieldSet = { 'f:spec': {} }
 export function resetFields({ resource: { kind }, target: { subresource } }: Call): FieldSet {
   if (subresource === 'status') return kind.statusResets ?? spec
   if (subresource === 'approval') return spec
+  if (kind.resets !== undefined) return kind.resets
   // Custom kinds may have a status that is a field as any other.
   return kind.schema === undefined || kind.subresources.some(({ name }) => name === 'status') ? status : nothing
 }

@@ -8,6 +8,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Pod, type PodDisruptionBudget, podDisruptionBudgetKind, wipeSystemFields } from '../../kinds/index.js'
 import {
   type ApiObject,
+  cloneJson,
   type DeleteOptions,
   errors,
   formatTime,
@@ -19,6 +20,7 @@ import {
 } from '../../object/index.js'
 import { validate } from '../admission/admission.js'
 import { entriesOf } from '../admission/lookup.js'
+import { attribute } from '../apply/fields.js'
 import { keyOf } from '../catalogue.js'
 import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
@@ -122,16 +124,17 @@ function* charge(serving: Serving, call: Call, pod: Pod, isDryRun: boolean): Flo
   if (!isReady && !isMissed) return false
   const resource = serving.catalogue.of(podDisruptionBudgetKind)
   const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' } // biome-ignore format: one thought
-  const at: Call = { ...call, resource, shelf: serving.cache.shelfOf(resource.stored), target }
-  yield* change(serving, at, isDryRun, ({ object }) => decideCharge(object as PodDisruptionBudget, name, serving.ctx.clusterMs))
+  const at: Call = { ...call, resource, shelf: serving.cache.shelfOf(resource.stored), target, agent: 'kube-apiserver' }
+  yield* change(serving, at, isDryRun, ({ object }) => decideCharge(serving, at, object as PodDisruptionBudget, name))
   return true
 }
 
-// biome-ignore lint/correctness/useYield: who decides a change may wait; this need not.
-function* decideCharge(budget: PodDisruptionBudget, podName: string, nowMs: number): Flow<Decision> {
+function* decideCharge(serving: Serving, call: Call, budget: PodDisruptionBudget, podName: string): Flow<Decision> {
   const fault = chargeFault(budget)
   if (fault !== undefined) throw fault
-  return { kind: 'store', object: charged(budget, podName, nowMs) }
+  const object = charged(cloneJson(budget), podName, serving.ctx.clusterMs)
+  yield* attribute(serving, call, object, budget)
+  return { kind: 'store', object }
 }
 
 /** Why the budget cannot spare a pod; undefined: it can. */
