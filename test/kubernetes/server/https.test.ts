@@ -130,7 +130,7 @@ t.test('who asks as somebody else is that one', async t => {
   const rows: readonly (readonly [headers: Record<string, string>, expected: object])[] = [
     [{ 'impersonate-user': 'joe' }, { username: 'joe', groups: ['system:authenticated'] }],
     [
-      { 'impersonate-user': 'joe', 'impersonate-group': 'a, b', 'impersonate-uid': '7', 'impersonate-extra-example.com%2fkey': 'x' },
+      { 'impersonate-user': 'joe', 'impersonate-group': ['a', 'b'], 'impersonate-uid': '7', 'impersonate-extra-example.com%2fkey': 'x' },
       { username: 'joe', uid: '7', groups: ['a', 'b', 'system:authenticated'], extra: { 'example.com/key': ['x'] } }
     ],
     [

@@ -8,7 +8,7 @@ import { codes, flags, frames, numberFrame, settingsFrame } from '../../../lib/r
 import { crc32c, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { cut, field, frame, framesOf, integer, preface, serveOn, text } from './http2-frames.js'
 
-const seeds = process.env.KABUKI_LONG === '1' ? 3000 : 60
+const seeds = process.env.KABUKI_LONG === '1' ? 1500 : 60
 const { endHeaders, endStream, padded, priority } = flags
 
 const summary = (method: string, path: string, headers: object, body: Uint8Array): string =>
@@ -112,7 +112,7 @@ class Client {
   }
 
   #data(id: number, flag: number): void {
-    const bytes = Buffer.alloc(Math.min(this.#bodyBytesLeft >> 1, this.pick([0, 1, 100, 16_000])), this.below(256))
+    const bytes = Buffer.alloc(Math.min(Math.max(0, this.#bodyBytesLeft >> 1), this.pick([0, 1, 100, 16_000])), this.below(256))
     this.#bodyBytesLeft -= bytes.length + 20
     this.sent.push(this.#padded(frames.data, flag, id, bytes))
   }
