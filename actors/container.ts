@@ -63,7 +63,6 @@ import {
   modulePort,
   type ShellFiles,
   type ShellOwner,
-  type ShellSignal,
   type SocketsHearer,
   type SocketsOwner,
   secretsPort,
@@ -220,15 +219,15 @@ export const container: Actor<Protocol, ContainerArgs, ContainerState> = {
     shellOutput(ctx, state, { id, stream, bytes }) {
       if (id === mainRun) write(ctx, state, stream, bytes)
     },
-    shellExit(ctx, state, { id, code, signal, detail, lastWords }) {
+    shellExit(ctx, state, { id, code, signal, isOutOfMemory, lastWords }) {
       state.shell.ended(id)
       if (id !== mainRun) return
-      if (detail !== undefined) write(ctx, state, 'stderr', `${detail}\n`)
       const exit = { atMs: ctx.clusterMs, exitCode: code, ...(signal === undefined ? {} : { signal: signalNumbers[signal] }) }
-      finish(ctx, state, exit, lastWords)
+      finish(ctx, state, isOutOfMemory === true ? { ...exit, reason: 'OOMKilled' } : exit, lastWords)
     },
     shellProgram: (_ctx, { programs }, call) => programs.call(call),
     shellProgramStopped: (_ctx, { programs }, call) => programs.stop(call),
+    shellProgramSignal: (ctx, state, { signal }) => stopped(ctx, state, signal),
     *shellResolve(ctx, _state, { name, type }) {
       const answer = yield* ask(proxyOf(ctx), resolveTimeoutMs, 'question', { name, type })
       return answer.ok ? answer.value : refuse(answer.error.code, answer.error.detail)
@@ -322,6 +321,7 @@ function* startShell(ctx: ContainerContext, state: ContainerState, argv: readonl
     readOnlyRoot: config.readOnlyRootFilesystem,
     readOnlyPaths: config.isPrivileged === true ? [] : ['/proc/sys'],
     lastWordsPath: config.terminationMessagePath,
+    memoryBytesMax: config.limits?.memoryBytes ?? 0,
     ...config.runAs,
     programs: state.image.commands ?? [],
     seesOthers: config.sight !== undefined,
@@ -361,8 +361,7 @@ function stopped(ctx: ContainerContext, state: ContainerState, signal: SignalNam
   const number = signalNumbers[signal]
   const killed = { atMs: ctx.clusterMs, exitCode: 128 + number, signal: number }
   if (state.shell.mainRuns) {
-    const known: ShellSignal = signal === 'SIGWINCH' ? 'SIGTERM' : signal
-    ctx.tell(ctx.port(shellPort), 'signal', { id: mainRun, signal: known })
+    ctx.tell(ctx.port(shellPort), 'signal', { id: mainRun, signal: signal === 'SIGWINCH' ? 'SIGTERM' : signal })
   } else if (state.moduleRuns) {
     ctx.tell(ctx.port(modulePort), 'signal', { name: signal })
     if (signal === 'SIGKILL') finish(ctx, state, killed)

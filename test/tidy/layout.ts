@@ -31,7 +31,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/sim': { imports: [...ports, 'lib/runtime/trace'] },
   'lib/runtime/host': {
     imports: [...ports, 'lib/runtime/trace', 'lib/runtime/cli'],
-    packages: ['comlink', 'msgpackr', 'nanoid', 'just-bash', '@noble/ciphers', '@grpc/grpc-js', 'piscina', 'ws'],
+    packages: ['comlink', 'msgpackr', 'nanoid', 'just-bash', 're2js', '@noble/ciphers', '@grpc/grpc-js', 'piscina', 'ws'],
     node: true
   },
 

@@ -5,7 +5,7 @@
 // clock; wget, nc and nslookup go out through the sockets of the cluster, from the pod's own address.
 //
 // Guarantee: `shellExit` comes exactly once for each accepted run, after all its output. Output over the rate a run
-// may write at slows the script down and is never dropped. It says nothing about CPU or memory limits of the pod.
+// may write at slows the script down and is never dropped. A script that takes too much memory is killed, and no other.
 
 import type { PortKind, Stream } from '../actor/index.js'
 import type { DnsAnswer, DnsQuestion } from './dns.js'
@@ -141,6 +141,8 @@ export interface ShellRun {
   readonly readOnlyPaths?: readonly string[] // Of its root filesystem.
   /** The path of a file of its own, empty at first. What is in it at the end is told with the exit. */
   readonly lastWordsPath?: string
+  /** The container's limit. The shell has one of its own, which holds if this is higher or absent. */
+  readonly memoryBytesMax?: number
   readonly uid?: number
   readonly gid?: number
   readonly groups?: readonly number[] // Beside its own.
@@ -198,19 +200,21 @@ export interface ShellExit {
   readonly id: number
   readonly code: number
   readonly signal?: ShellSignal
-  readonly detail?: string
+  readonly isOutOfMemory?: boolean
   readonly lastWords?: Uint8Array // The end of that file, `lastWordsBytesMax` at most.
 }
 
 /** What the owner must accept. Output and exit come as tells, `shellResolve` as an ask. */
 export interface ShellOwner {
   shellOutput(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
-  /** `signal`: it was ended by one it did not handle. `detail`: why it could not go on, when that was the shell's doing. */
+  /** `signal`: it was ended by one it did not handle. */
   shellExit(exit: ShellExit): void
   /** A command of `ShellRun.programs`, until `programEnded`. */
   shellProgram(call: ProgramCall & CalledProgram): void
   /** Whoever called it gave it up: it is to end. */
   shellProgramStopped(call: ProgramCall): void
+  /** A signal for the program that a run `standsFor`. */
+  shellProgramSignal(to: { readonly id: number; readonly signal: ShellSignal }): void
   /** A fully qualified name (no final dot), looked up by run `id`. */
   shellResolve(query: DnsQuestion & { readonly id: number }): DnsAnswer
   /** Of a run that `seesOthers`. */

@@ -37,7 +37,10 @@ t.test('volumes and exec', async t => {
   t.match(other.stdout, /^ready\n/, 'a volume is shared')
   t.notMatch(other.stdout, /\n0\n$/, 'and bounded')
   const made = { mounts: [{ path: '/data', volume: 'shared', subPath: 'a/b' }], env: { 'data-1': 'x', B: 'y' } }
-  t.equal((await shell.whole('ls -d /data; env | grep -E "^(data-1|B)="; printenv data-1', made)).stdout, '/data\nB=y\ndata-1=x\nx\n')
+  t.equal(
+    (await shell.whole('ls -d /data; env | grep -E "^(data-1|B)=" | sort; printenv data-1', made)).stdout,
+    '/data\nB=y\ndata-1=x\nx\n'
+  )
   const at = '/var/run/secrets/kubernetes.io/serviceaccount'
   const token = await shell.whole(`cat ${at}/a.txt; ls ${at} /var/run/secrets`, {
     mounts: [{ path: at, volume: 'config', readOnly: true }]

@@ -9,7 +9,7 @@ interface Seen {
   stdout: string
   stderr: string
   lines: [ms: number, text: string][]
-  exit: { code: number; signal?: string; detail?: string; lastWords?: Uint8Array } | undefined
+  exit: { code: number; signal?: string; isOutOfMemory?: boolean; lastWords?: Uint8Array } | undefined
 }
 
 export const limitMs = 60_000
@@ -39,6 +39,7 @@ export class ShellTest {
         if (argv[1] !== 'c') ctx.tell(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, 'programEnded', { id, call, code: 3 })
       },
       shellProgramStopped: () => void test.called.push('stop'),
+      shellProgramSignal: (_, __, { signal }) => void test.called.push(signal),
       shellResolve: (_, __, { name, type }) => {
         const records = (test.names[name] ?? []).map(address =>
           type === 'SRV' ? { type, name, target: name, port: 80, weight: 100 } : { type: 'A', name, address }

@@ -17,7 +17,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['echo', 'echo hello; echo world', 'hello\nworld\n'],
   ['exit code', 'echo a; exit 3; echo b', 'a\n', 3],
   ['last status', 'false', '', 1],
-  ['not found', 'nosuch; echo $?', '127\n', 0, /nosuch: command not found/],
+  ['not found', 'nosuch; echo $?', '127\n', 0, 'sh: nosuch: not found\n'],
   ['&& and ||', 'true && echo yes || echo no; false && echo yes || echo no; [ -f /none ] && echo f || echo nf', 'yes\nno\nnf\n'],
   ['variables and $( )', 'x=$(echo sub); y="<$x>"; echo $y $((2*3)) `echo bt`', '<sub> 6 bt\n'],
   [
@@ -80,9 +80,9 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['$0', 'f() { echo $0; }; f; sh -c "echo \\$0" job; sh /opt/run.sh x; echo "echo \\$0 \\$1" | sh -s y', 'sh\njob\nran x\nsh y\n'],
   ['env', 'A=1; export B=2; env', /^(?=.*^B=2$)(?=.*^HOME=\/root$)(?!.*(^A=|IFS|OPTIND|SHELLOPTS|kabuki|\?=)).*$/ms],
   ['env: HOME is the last, as runtimes add it', 'export A=1; env', /^A=1$(.|\n)*^HOME=\/root\n$/m],
-  ['env as the command', ['env', '-i', 'A=1', 'sh', '-c', 'echo $A; env | grep -v PWD'], '1\nA=1\n'],
+  ['env as the command', ['env', '-i', 'A=1', 'sh', '-c', 'echo $A; env | grep -v -e PWD -e SHLVL'], '1\nA=1\n'],
   ['printenv', 'export A=1; printenv A NONE; echo $?; env -u A printenv A; echo $?; A=3 sh -c "printenv A"', '1\n1\n1\n3\n'],
-  ['set and export -p', 'A=1; set | grep -c kabuki; set | grep ^A=; export -p | grep -c "A="', '0\nA=1\n0\n', 1],
+  ['set and export -p', 'A=1; set | grep -c kabuki; set | grep ^A=; export -p | grep -c "A="', "0\nA='1'\n0\n", 1],
   ['processes', 'echo $$ $PPID; sh -c "echo \\$\\$ \\$PPID"; sh -c "kill \\$\\$; echo no"; echo $?', '1 0\n2 1\n143\n'],
   [
     'processes by their names',
@@ -102,7 +102,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
   ['status survives the look for signals', 'trap "" TERM; false; echo $?; true; echo $?', '1\n0\n'],
   ['syntax error', 'echo (', '', 2, /syntax error/],
   ['date', 'date -u +%Y | wc -c; date +%s%3N | grep -c "^[0-9]\\{13\\}$"', '5\n1\n'],
-  ['timeout', 'timeout 0.05 sleep 10; echo $?', '124\n'],
+  ['timeout', 'timeout 0.05 sleep 10; echo $?', '143\n'],
   ['seq, awk, sed', `seq 2 | awk '{print $1*2}' | sed s/4/four/`, '2\nfour\n'],
   ['hexdump', 'printf "hi\\n" | hexdump -C', `00000000  68 69 0a${' '.repeat(42)}|hi.|\n00000003\n`],
   ['hexdump -e', `printf 'ab\\001' | hexdump -n 100 -e '100 "%_p"'; printf 'ab' | hexdump -e '1/1 "%02x "'`, 'ab.61 62 '],
@@ -130,7 +130,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
     /unknown key/
   ],
   ['sysctl -w', 'sysctl -w kernel.shm_rmid_forced=0; cat /proc/sys/kernel/shm_rmid_forced', 'kernel.shm_rmid_forced = 0\n0\n'],
-  ['ulimit', 'ulimit -n 65536 && ulimit -n; ulimit -u', '1048576\nunlimited\n'],
+  ['ulimit', 'ulimit -n 65536 && ulimit -n; ulimit -u', '65536\nunlimited\n'],
   ['free', `free -m | awk '/Mem/ {print $2}'`, '16384\n'],
   ['df and mount', 'df /etc | tail -n1; mount', /^overlay +32768 +\d+ .*\/\noverlay on \/ type overlay \(rw,relatime\)\n/],
   [
@@ -140,7 +140,7 @@ const scripts: [name: string, script: string | string[], stdout: string | RegExp
     0,
     /Unable to locate package mysql-client(.|\n)*downloads nothing/
   ],
-  ['less, top and watch in a pipe', 'seq 2 | less; top -b | grep -c top; watch -n 9 echo x & sleep 0.01; kill $!', /^1\n2\n1\n/],
+  ['less, top and watch in a pipe', 'seq 2 | less; top -b | grep -c "0:00 top -b$"; watch -n 9 echo x & sleep 0.01; kill $!', /^1\n2\n1\n/],
   [
     'sizes',
     'truncate -s 3M /tmp/a; fallocate -l 10 /tmp/b; wc -c < /tmp/a; wc -c < /tmp/b; ls -lh /tmp/a | grep -c 3.0M',
@@ -212,13 +212,13 @@ t.test('a command that is named by a variable', async t => {
       'b   c\nno\ne\n',
       0
     ],
-    ['set -u; echo "$a"', '', 1],
+    ['set -u; echo "$a"', '', 2],
     ['set -u; x=; $x echo none; $x; echo $?; "$x" || echo $?', 'none\n0\n127\n', 0],
     ['x="cd /tmp"; $x; pwd; A=1 $(echo env) | grep ^A=', '/tmp\nA=1\n', 0],
     ['set -e; x="test a = b"; if $x; then echo same; fi; $x; echo not here', '', 1],
     [
       'export A=1; timeout -s 15 -k 1 5 env | grep ^A=; timeout 5 sh -c "exit 3"; echo $?; timeout 0.05 sleep 5; echo $?',
-      'A=1\n3\n124\n',
+      'A=1\n3\n143\n',
       0
     ],
     ['set -- echo "a  b"; exec "$@"', 'a  b\n', 0],
@@ -300,6 +300,7 @@ t.test('the network', async t => {
   t.teardown(() => [server.closeAllConnections(), server.close()])
   const { port } = server.address() as net.AddressInfo
   shell.port.addresses.note('TCP', '127.0.0.1', port, port) // As a pod does that listens.
+  t.teardown(() => shell.port.addresses.note('TCP', '127.0.0.1', port, null))
   shell.names['web.default.svc.cluster.local'] = ['127.0.0.1']
   const files = {
     '/etc/resolv.conf': 'nameserver 10.96.0.10\nsearch default.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n'
@@ -319,6 +320,22 @@ t.test('the network', async t => {
     ['curl http://nowhere', '', 6, 'curl: (6) Could not resolve host: nowhere\n'],
     ['curl -sS http://web:1', '', 7, /Could not connect to server/],
     [`wget -t 1 -qO- http://web:${port}`, 'hello web GET', 0, ''],
+    [`timeout 30 bash -c '</dev/tcp/web/${port}' && echo open`, 'open\n', 0, ''],
+    ['bash -c "echo > /dev/tcp/web/1"', '', 1, /\/dev\/tcp\/web\/1: Connection refused/],
+    ['bash -c ": < /dev/tcp/nowhere/80"', '', 1, /Name or service not known/],
+    [`bash -c 'exec 3<>/dev/tcp/web/${port}; printf "GET / HTTP/1.0\\r\\nHost: h\\r\\n\\r\\n" >&3; tail -n1 <&3'`, 'hello h GET', 0, ''],
+    [`: < /dev/tcp/web/${port}`, '', 1, /can't open \/dev\/tcp/],
+    [
+      `curl -sf http://web:${port}/missing; echo $?; curl -sL -o f -w '%{http_code} ' web:${port}/redirect; cat f`,
+      '22\n200 hello web GET',
+      0,
+      ''
+    ],
+    [`curl -sI web:${port}/redirect | tr -d '\r' | grep -e ^HTTP -e ^Location`, 'HTTP/1.1 302 Found\nLocation: /\n', 0, ''],
+    [`curl -g -q -s --connect-timeout 2 -H 'Host: other' -d a=1 http://web:${port}/`, 'hello other POST', 0, ''],
+    [`wget -q --spider -T 5 web:${port} && wget -nv -O f --post-data a web:${port} && cat f`, 'hello web POST', 0, ''],
+    ['check="$(dig +notcp +noall +answer +search web A)" && test -n "$check" && echo OK', 'OK\n', 0, ''],
+    [`printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -v -t -w 30 web ${port} | grep -c hello`, '1\n', 0, /open/],
     [`nc -zv web ${port}`, '', 0, `web (127.0.0.1:${port}) open\n`],
     ['nc -z web 1', '', 1, /Connection refused/],
     ['nc -lk -p 8099 -e echo hello & until nc 127.0.0.1 8099 2>/dev/null; do sleep 0.01; done; kill $!', 'hello\n', 0, ''],

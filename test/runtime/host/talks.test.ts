@@ -143,6 +143,33 @@ t.test('over a pipe', async t => {
   t.equal(hung.end, '137', 'who hangs up ends the command')
 })
 
+t.test('an upload is written as it comes, and outlasts a client that hangs up', async t => {
+  const uploaded = async (): Promise<string> =>
+    Buffer.from((await port.must('readFile', { id: first, path: '/tmp/upload' })) ?? []).toString()
+  const client = talk(first, { argv: ['sh', '-c', 'cat - > /tmp/upload'] })
+  client.send('hello')
+  for (const untilMs = performance.now() + limitMs; (await uploaded()) !== 'hello' && performance.now() < untilMs; )
+    await new Promise(resolve => setTimeout(resolve, 2))
+  t.strictSame([await uploaded(), client.end], ['hello', undefined])
+  client.send('x'.repeat(300_000), { kind: 'gone' })
+  await client.until(() => client.end !== undefined)
+  t.strictSame([(await uploaded()).length, client.end], [300_005, '0'])
+})
+
+t.test('the shells that k9s and Lens open', async t => {
+  for (const script of ['command -v bash >/dev/null && exec bash || exec sh', 'clear; (bash || ash || sh)']) {
+    const client = talk(first, { argv: ['sh', '-c', script], tty: true })
+    await client.until(() => client.said.endsWith('root@pod-1:/# '))
+    client.send('echo $((6*7)); sleep 1000\r')
+    await client.until(() => client.said.includes('42\r\n'))
+    client.send('\x03')
+    await client.until(() => client.said.endsWith('^C\r\nroot@pod-1:/# '))
+    client.send('exit 0\r')
+    await client.until(() => client.end !== undefined)
+    t.equal(client.end, '0', script)
+  }
+})
+
 t.test('at a terminal', async t => {
   const client = talk(first, { argv: ['sh'], tty: true })
   const type = async (keys: string, until: string): Promise<void> => {
@@ -156,7 +183,7 @@ t.test('at a terminal', async t => {
   await type('x=1; cd /tmp; echo abX\x7fc\r', 'abc\r\n/tmp # ')
   await type('\x1b[A\x01\x1b[C\r', '/tmp # ') // Up, Home, Right, Enter: the same again.
   await type('export a=1; export; cd /nowhere\r', 'No such file or directory\r\n/tmp # ')
-  t.match(client.said, 'declare -x a="1"\r\n', 'what the shell itself writes is there at once, too')
+  t.match(client.said, /export a='1'\r\n/, 'what the shell itself writes is there at once, too')
   await type('sleep 1000\r', 'sleep 1000\r\n')
   await type('\x03', '^C\r\n/tmp # ')
   await type('echo $x $?\r', '1 130\r\n/tmp # ')

@@ -1,9 +1,8 @@
-// DeviceFiles: what every /dev has: the console of who opens it, and devices that never end.
+// DeviceFiles: what every /dev has: devices that never end, and names for the descriptors of whoever opens them (shell/system/open-files.ts).
 
 import { randomBytes } from 'node:crypto'
 import { type FileTree, root } from './file-tree.js'
 import { enterAt } from './mount-points.js'
-import { consolePaths } from './shell-script.js'
 
 const zerosMax = 32 << 20
 const randomBytesMax = 1 << 18
@@ -20,6 +19,7 @@ const sources: Readonly<Record<string, () => Uint8Array>> = {
 export function addDevices(tree: FileTree, dev: string): void {
   const add = (path: string, more = {}): void =>
     enterAt(tree, tree.root, path.replace(/^\/dev/, dev), Object.assign(tree.newFile(root, 0o666), more))
-  for (const path of [...Object.values(consolePaths), '/dev/stdout', '/dev/stderr']) add(path)
+  for (const path of ['/dev/stdin', '/dev/stdout', '/dev/stderr', '/dev/tty', '/dev/full'])
+    add(path, { isSink: true, special: 'character device' })
   for (const [path, source] of Object.entries(sources)) add(path, { isSink: true, special: 'character device', source })
 }

@@ -1,10 +1,10 @@
 // FileView: filesystems as one process sees them: mounted into each other, read and written with the rights of its user.
 //
-// It is what just-bash takes for its filesystem. Permissions are Linux's: root may do all but write to what is mounted read-only.
+// The programs of just-bash take it for their filesystem too. Permissions are Linux's: root may do all but write to what is mounted read-only.
 
 import { setImmediate } from 'node:timers/promises'
 import type { CpOptions, FileContent, FsStat, IFileSystem, MkdirOptions, RmOptions } from 'just-bash'
-import { FilePaths, type Place, readBit, writeBit } from './file-paths.js'
+import { FilePaths, type Place, readBit, searchBit, writeBit } from './file-paths.js'
 import {
   contentOf,
   type DirectoryNode,
@@ -86,6 +86,13 @@ export class FileView extends FilePaths implements IFileSystem {
     } catch {
       return undefined
     }
+  }
+
+  /** access(2): whether its user may read (4), write (2) or run (1) what is there. */
+  allows(path: string, bits: number): boolean {
+    const spot = this.spotOf(path)
+    if (spot === undefined || (bits & writeBit && spot.mount.isReadOnly)) return false
+    return this.may(spot.node, bits) && (!(bits & searchBit) || spot.node.kind === 'directory' || (spot.node.mode & 0o111) !== 0)
   }
 
   async exists(path: string): Promise<boolean> {
@@ -333,12 +340,21 @@ export class FileView extends FilePaths implements IFileSystem {
   }
 
   /** Files are given away by root alone; their group may be one of their owner's. */
-  async chown(path: string, { uid, gid }: Partial<Owner>): Promise<void> {
+  async chown(path: string, { uid, gid }: Partial<Owner>, follow = true): Promise<void> {
     const what = `chown '${path}'`
-    const { node, tree } = this.#owned(path, what)
+    const { node, tree } = this.#owned(path, what, follow)
     const isOwn = gid === undefined || gid === this.user.gid || this.user.groups.includes(gid)
     if (!this.isAdministrator && ((uid !== undefined && uid !== node.uid) || !isOwn)) this.fail('EPERM', what)
     this.#tried(() => tree.setAccess(node, { uid: uid ?? node.uid, gid: gid ?? node.gid }))
+  }
+
+  /** Sets a file's time to now, which whoever may write it may do. */
+  async touch(path: string): Promise<void> {
+    const what = `utime '${path}'`
+    const { node, mount } = this.existing(path, what)
+    if (mount.isReadOnly) this.fail('EROFS', what)
+    if (node.uid !== this.user.uid && !this.may(node, writeBit)) this.fail('EACCES', what)
+    this.#tried(() => mount.tree.setTime(node))
   }
 
   async utimes(path: string, _atime: Date, mtime: Date): Promise<void> {

@@ -2,29 +2,22 @@
 //
 // A filesystem is not written into the bytes of its device: it goes with the thread, as loop devices do when a machine starts anew.
 
-import type { Command, ExecResult, ResolvedCommandContext } from 'just-bash'
 import { type FileNode, FileTree, type Inode, root } from './file-tree.js'
 import type { FileView } from './file-view.js'
 import type { Filesystem } from './mounts.js'
-import { type RootProcess, sysAdmin } from './shell-roots.js'
-
-type Files = Pick<FileView, 'spotOf'>
-type LoopProcess = Pick<RootProcess, 'uid' | 'may'>
+import { mayMount } from './shell/programs/launchers.js'
+import { done, failed, pathOf, type Report, reporting } from './shell/programs/reports.js'
+import type { Options } from './shell/system/options.js'
+import type { Process, Program } from './shell/system/process.js'
 
 const loopsMax = 64
 const types = ['ext4', 'ext3', 'ext2', 'xfs', 'vfat', 'btrfs']
 
-export const loopCommands = (process: LoopProcess, files: Files): readonly Command[] => [
-  { name: 'losetup', execute: (args, ctx) => losetup(process, files, args, ctx) },
-  { name: 'mkfs', execute: async (args, ctx) => mkfs(files, args, ctx) },
-  ...types.map(type => ({
-    name: `mkfs.${type}`,
-    execute: async (args: readonly string[], ctx: ResolvedCommandContext) => mkfs(files, ['-t', type, ...args], ctx)
-  }))
-]
-
-const done = (stdout = ''): ExecResult => ({ stdout, stderr: '', exitCode: 0 })
-const failed = (stderr: string): ExecResult => ({ stdout: '', stderr: `${stderr}\n`, exitCode: 1 })
+export const loopPrograms: Readonly<Record<string, Program>> = {
+  losetup: reporting('a|all f|find show d|detach c|set-capacity', losetup),
+  mkfs: reporting('t|type= F f q', (process, options) => mkfs(process, options.value('t') ?? 'ext2', options)),
+  ...Object.fromEntries(types.map(type => [`mkfs.${type}`, reporting('F f q', (process, options) => mkfs(process, type, options))]))
+}
 
 const formats = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>()
 const keyOf = (node: Inode): Inode => (node.kind === 'file' ? (node.behind?.file ?? node) : node)
@@ -39,12 +32,10 @@ export function format(node: FileNode, type: string, nowMs: () => number): Pick<
 }
 
 /** `mkfs [-t TYPE] DEVICE` */
-function mkfs(files: Files, args: readonly string[], ctx: ResolvedCommandContext): ExecResult {
-  const at = args.indexOf('-t')
-  const type = at < 0 ? 'ext2' : (args[at + 1] ?? '')
+function mkfs(process: Process, type: string, options: Options): Report {
   if (!types.includes(type)) return failed(`mkfs: failed to execute mkfs.${type}: No such file or directory`)
-  const device = args.findLast(arg => !arg.startsWith('-')) ?? ''
-  const spot = files.spotOf(ctx.fs.resolvePath(ctx.cwd, device))
+  const device = options.expect(1, 1)[0]
+  const spot = process.fs.spotOf(pathOf(process, device))
   if (spot?.node.kind !== 'file') return failed(`mkfs.${type}: ${device}: No such file or directory`)
   format(spot.node, type, spot.mount.tree.nowMs)
   return done()
@@ -57,29 +48,28 @@ interface Loop {
 }
 
 /** `losetup [-a]`, `losetup -f [--show] [FILE]`, `losetup DEVICE FILE`, `losetup -d|-c DEVICE…` */
-async function losetup(process: LoopProcess, files: Files, args: readonly string[], ctx: ResolvedCommandContext): Promise<ExecResult> {
-  const options = new Set(args.filter(arg => arg.startsWith('-')))
-  const rest = args.filter(arg => !arg.startsWith('-'))
+async function losetup(process: Process, options: Options): Promise<Report> {
+  const [files, rest] = [process.fs, options.operands]
   const loops = loopsIn(files)
-  if (rest.length === 0 && !options.has('-f')) return done(tableOf(loops))
-  if (process.uid !== 0 || !(await process.may(sysAdmin))) return failed('losetup: cannot find an unused loop device: Permission denied')
+  if (rest.length === 0 && !options.has('f')) return done(tableOf(loops))
+  if (!(await mayMount(process))) return failed('losetup: cannot find an unused loop device: Permission denied')
   const free = Array.from({ length: loopsMax }, (_, i) => `/dev/loop${i}`).find(device => files.spotOf(device) === undefined)
-  if (options.has('-d') || options.has('-c')) {
+  if (options.has('d') || options.has('c')) {
     const missing = rest.find(device => !loops.some(loop => loop.device === device))
     if (missing !== undefined)
-      return failed(`losetup: ${missing}: ${options.has('-d') ? 'detach failed' : 'set capacity failed'}: No such device or address`)
-    if (options.has('-d')) for (const device of rest) await ctx.fs.rm(device)
+      return failed(`losetup: ${missing}: ${options.has('d') ? 'detach failed' : 'set capacity failed'}: No such device or address`)
+    if (options.has('d')) for (const device of rest) await files.rm(device)
     return done() // A device is as large as its file.
   }
-  const [device = free, file] = options.has('-f') ? [free, ...rest] : rest
+  const [device = free, file] = options.has('f') ? [free, ...rest] : rest
   if (device === undefined) return failed('losetup: cannot find an unused loop device')
-  if (file === undefined) return options.has('-f') ? done(`${device}\n`) : done(tableOf(loops.filter(loop => loop.device === device)))
-  const [found, dev] = [files.spotOf(ctx.fs.resolvePath(ctx.cwd, file)), files.spotOf('/dev')]
+  if (file === undefined) return options.has('f') ? done(`${device}\n`) : done(tableOf(loops.filter(loop => loop.device === device)))
+  const [found, dev] = [files.spotOf(pathOf(process, file)), files.spotOf('/dev')]
   if (found?.node.kind !== 'file' || dev?.node.kind !== 'directory')
     return failed(`losetup: ${file}: failed to set up loop device: No such file or directory`)
-  const node = loopOver(found.node, found.mount.tree, ctx.fs.resolvePath(ctx.cwd, file))
+  const node = loopOver(found.node, found.mount.tree, pathOf(process, file))
   dev.mount.tree.enter(dev.node, device.slice('/dev/'.length), node)
-  return done(options.has('--show') ? `${device}\n` : '')
+  return done(options.has('show') ? `${device}\n` : '')
 }
 
 function loopOver(file: FileNode, tree: FileTree, path: string): FileNode {
@@ -93,7 +83,7 @@ function loopOver(file: FileNode, tree: FileTree, path: string): FileNode {
   }
 }
 
-function loopsIn(files: Files): readonly Loop[] {
+function loopsIn(files: FileView): readonly Loop[] {
   const dev = files.spotOf('/dev')?.node
   if (dev?.kind !== 'directory') return []
   return [...dev.entries].flatMap(([name, node]) =>

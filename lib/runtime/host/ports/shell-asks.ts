@@ -1,6 +1,8 @@
 // OwnerAsks: what a run of the shell asks the owner of its port: names, and the processes of other containers.
 
 import type { ContainerNeighbour, DnsAnswer, DnsQuestion } from '../../ports/index.js'
+import { unsupported } from './shell/system/failures.js'
+import { toldSignals } from './shell/system/signals.js'
 
 type Ask = (type: string, body: object) => Promise<unknown>
 
@@ -24,6 +26,12 @@ export class OwnerAsks {
   async neighbours(): Promise<readonly ContainerNeighbour[]> {
     if (!this.#seesOthers) return []
     return (await this.#ask('shellNeighbours', {}).catch(() => [])) as readonly ContainerNeighbour[]
+  }
+
+  /** Sends a signal to the image's program. False: its owner is gone. */
+  async signalProgram(signal: string): Promise<boolean> {
+    if (!toldSignals.includes(signal)) throw unsupported(`sending SIG${signal} to the image's program`)
+    return (await this.#ask('shellProgramSignal', { signal: `SIG${signal}` }).catch(() => false)) !== false
   }
 
   /** False: there is none. */

@@ -1,33 +1,20 @@
-// Files: the filesystem of a run: a root of its own, volumes mounted into it, and two console files.
-//
-// What is written to a console file is handed on at once; the write ends when the one it was handed to has taken it,
-// so a script that writes too fast is slowed down. Each filesystem holds at most so many bytes.
+// Files: the filesystem of a run: a root of its own, and volumes mounted into it. Each filesystem holds at most so many bytes.
 
-import type { IFileSystem } from 'just-bash'
 import type { ShellRun } from '../../ports/index.js'
 import { addDevices } from './device-files.js'
 import { type DirectoryNode, FileTree, type Inode, root as rootUser } from './file-tree.js'
 import { FileView } from './file-view.js'
 import { enterAt, mountedAt, tellMounts, viewOf } from './mount-points.js'
 import { Mount } from './mounts.js'
-import { consolePaths } from './shell-script.js'
-import { isTraced, partTraces } from './shell-traces.js'
 import type { ShellVolumes } from './shell-volumes.js'
 import { mountOf } from './sub-paths.js'
 
-/** The terminal, or whatever a process has in its place. */
-export interface Console {
-  write(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void>
-  /** Its whole input, as soon as it has ended. */
-  read(): Promise<Buffer>
-}
-
-export const rootBytesMax = 32 << 20
+const rootBytesMax = 32 << 20
 const lastWordsFileBytesMax = 1 << 20
 
 export interface RunFiles {
   /** As the run sees them. */
-  readonly fs: IFileSystem & Pick<FileView, 'chown' | 'umask' | 'fault' | 'mknod' | 'rootedAt' | 'spotOf' | 'root'>
+  readonly fs: FileView
   /** The same, with root's rights: for who looks in from outside. */
   readonly asRoot: FileView
   /** What is in no volume. */
@@ -41,13 +28,7 @@ type RootParts = Pick<
   'files' | 'mounts' | 'readOnlyRoot' | 'readOnlyPaths' | 'lastWordsPath' | 'uid' | 'gid' | 'groups' | 'cwd' | 'argv' | 'env' | 'standsFor'
 >
 
-export function newRoot(
-  run: RootParts,
-  volumes: ShellVolumes,
-  commands: Iterable<string>,
-  nowMs: () => number,
-  consoles: Console
-): RunFiles {
+export function newRoot(run: RootParts, volumes: ShellVolumes, commands: Iterable<string>, nowMs: () => number): RunFiles {
   const { mounts = [], readOnlyRoot = false, readOnlyPaths = [], lastWordsPath, uid = 0, gid = 0, groups = [], cwd } = run
   const base = new FileTree(rootBytesMax, nowMs)
   fillRoot(base, { ...processFiles(run), ...run.files }, commands)
@@ -70,7 +51,7 @@ export function newRoot(
   top.isReadOnly = readOnlyRoot
   base.given()
   const fs = new FileView(top.spot, { uid, gid, groups })
-  return { fs: withConsole(fs, consoles) as RunFiles['fs'], asRoot: viewOf(top), own: base, release: () => top.forget() }
+  return { fs, asRoot: viewOf(top), own: base, release: () => top.forget() }
 }
 
 const passwd = 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/home:/bin/false\n'
@@ -110,7 +91,7 @@ function fillRoot(tree: FileTree, files: NonNullable<ShellRun['files']>, command
     enterAt(tree, tree.root, at, file)
   }
   addDevices(tree, '/dev')
-  // just-bash finds a command by its file on the PATH.
+  // An empty file stands for the program of its name.
   const bin = tree.root.entries.get('bin') as DirectoryNode
   for (const name of commands) tree.enter(bin, name, tree.newFile(rootUser, 0o755))
 }
@@ -120,46 +101,4 @@ function directoryAt(tree: FileTree, at: string): Inode {
   let node: Inode | undefined = tree.root
   for (const part of at.split('/')) if (part !== '') node = node?.kind === 'directory' ? node.entries.get(part) : undefined
   return node ?? tree.newDirectory(rootUser, 0o755)
-}
-
-/** A filesystem in which the console's files are that one. */
-export function withConsole(base: IFileSystem, console: Console): IFileSystem {
-  const write =
-    (method: 'writeFile' | 'appendFile'): IFileSystem['writeFile'] =>
-    async (at, content, options) => {
-      const stream = at === consolePaths.stdout ? 'stdout' : at === consolePaths.stderr ? 'stderr' : undefined
-      if (stream === undefined && !isTraced(content)) return base[method](at, content, options)
-      const encoding = typeof options === 'string' ? options : options?.encoding
-      const bytes = typeof content === 'string' ? Buffer.from(content, encoding === 'binary' ? 'latin1' : 'utf8') : content
-      if (stream === undefined) {
-        const { traces, rest } = partTraces('stdout', bytes)
-        await console.write('stderr', traces)
-        return base[method](at, rest)
-      }
-      if (bytes.length > 0) await console.write(stream, bytes)
-    }
-  const read =
-    (method: 'readFile' | 'readFileBytes' | 'readFileBuffer', form: (bytes: Buffer) => unknown) =>
-    async (at: string, ...rest: unknown[]): Promise<unknown> =>
-      at === consolePaths.stdin ? form(await console.read()) : (base[method] as Method).apply(base, [at, ...rest] as never[])
-  return overriding(base, {
-    writeFile: write('writeFile'),
-    appendFile: write('appendFile'),
-    readFile: read('readFile', bytes => bytes.toString()),
-    readFileBytes: read('readFileBytes', bytes => bytes.toString('latin1')),
-    readFileBuffer: read('readFileBuffer', bytes => new Uint8Array(bytes))
-  })
-}
-
-type Method = (...args: never[]) => unknown
-
-function overriding(filesystem: IFileSystem, overrides: object): IFileSystem {
-  const methods = overrides as Record<PropertyKey, unknown>
-  return new Proxy(filesystem, {
-    get(target, name) {
-      if (Object.hasOwn(methods, name)) return methods[name]
-      const value = (target as unknown as Record<PropertyKey, unknown>)[name]
-      return typeof value === 'function' ? (value as Method).bind(target) : value
-    }
-  })
 }

@@ -1,17 +1,16 @@
 // Looks: single files of a run, read and written for its owner, with the run's own rights.
 
-import type { IFileSystem } from 'just-bash'
 import { type Refusal, refuse } from '../../actor/index.js'
 import type { ShellEntry, ShellWrite } from '../../ports/index.js'
 import { FileFault, faultTexts } from './file-tree.js'
-import type { FileStat } from './file-view.js'
+import type { FileView } from './file-view.js'
 
-export const readFrom = async (fs: IFileSystem | undefined, path: string): Promise<Uint8Array | null> =>
+export const readFrom = async (fs: FileView | undefined, path: string): Promise<Uint8Array | null> =>
   fs === undefined ? null : await fs.readFileBuffer(path).catch(() => null)
 
-export async function lookAt(fs: IFileSystem, path: string): Promise<ShellEntry | Refusal> {
+export async function lookAt(fs: FileView, path: string): Promise<ShellEntry | Refusal> {
   try {
-    const { isDirectory, mode, uid, gid } = (await fs.stat(path)) as FileStat
+    const { isDirectory, mode, uid, gid } = await fs.stat(path)
     if (isDirectory) return { kind: 'directory', names: (await fs.readdir(path)).sort(), mode, uid, gid }
     return { kind: 'file', bytes: await fs.readFileBuffer(path), mode, uid, gid }
   } catch (error) {
@@ -19,7 +18,7 @@ export async function lookAt(fs: IFileSystem, path: string): Promise<ShellEntry 
   }
 }
 
-export async function writeTo(fs: IFileSystem, { path, bytes, mode }: ShellWrite): Promise<undefined | Refusal> {
+export async function writeTo(fs: FileView, { path, bytes, mode }: ShellWrite): Promise<undefined | Refusal> {
   try {
     const isNew = !(await fs.exists(path))
     await fs.writeFile(path, bytes)

@@ -1,11 +1,6 @@
 // Output: what a run writes on its way to its owner. What comes within a few milliseconds is told at once: a message for each line would cost more
 // than the line.
 
-import * as path from 'node:path/posix'
-import { type FileFault, faultTexts } from './file-tree.js'
-import { shellNames } from './shell-commands.js'
-import { unopened } from './shell-script.js'
-
 const delayMs = 5
 const chunkBytes = 64 << 10
 
@@ -66,15 +61,3 @@ export const returned = (bytes: Uint8Array): Uint8Array =>
       .replace(/(?<!\r)\n/g, '\r\n'),
     'latin1'
   )
-
-const unopenedLine = new RegExp(`bash: (.*): ${unopened}`, 'g')
-
-/** Says why a file could not be written, as the shell says it that the container runs. */
-export function explained(text: string, command = 'sh', fault: FileFault | undefined): string {
-  const why = faultTexts[fault?.code ?? ''] ?? unopened
-  const shell = shellNames.includes(path.basename(command)) ? command : 'sh'
-  const lead = path.basename(shell) === 'bash' ? `${shell}: ` : `${shell}: can't create `
-  return text.replace(unopenedLine, (_, at) => `${lead}${at}: ${why.charAt(0).toUpperCase()}${why.slice(1)}`)
-}
-
-export const bytesOf = (text: string, kind: 'text' | 'bytes' | undefined): Buffer => Buffer.from(text, kind === 'bytes' ? 'latin1' : 'utf8')

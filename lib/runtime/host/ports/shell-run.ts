@@ -1,393 +1,182 @@
-// ShellProcess: one run: a script in just-bash, what it writes, what signals do to it, and commands run beside it.
+// ShellCommand: a command that runs in a container, with all that it starts: the container's own, or that of an exec. It connects the
+// first process to whoever gives it input and takes its output.
 //
-// Guarantee: `exited` is called exactly once, after the last output; after a deadly signal the script writes no more.
+// Guarantee: `exited` is called exactly once, after the last output.
 
-import type { ExecResult, IFileSystem, ResolvedCommandContext } from 'just-bash'
-import { execOutputBytesMax, type ShellExec, type ShellResult, type ShellRun, type ShellSignal } from '../../ports/index.js'
-import { firstPid, newBash } from './shell-bash.js'
-import { runBeside } from './shell-beside.js'
-import { CommandLines, knownCommands, type Script } from './shell-command-lines.js'
-import { codeOf, type Process, signalNumbers } from './shell-commands.js'
-import { environmentOf, exporting } from './shell-facts.js'
-import { type RunFiles, rootBytesMax } from './shell-files.js'
-import type { ShellHost } from './shell-host.js'
-import { rest, type ShellInput } from './shell-input.js'
-import { type Executed, linesScript, ShellLines } from './shell-lines.js'
-import type { ShellNetwork } from './shell-network.js'
-import { bytesOf, explained, Pace, returned } from './shell-output.js'
-import { hasCapability } from './shell-roots.js'
-import { consolePaths, type InstrumentOptions, idVariables, instrument, liveVariable, type ProcessIds, unopened } from './shell-script.js'
-import { partTraces } from './shell-traces.js'
+import { execOutputBytesMax, type ShellExec, type ShellExit, type ShellResult, type ShellSignal } from '../../ports/index.js'
+import type { FileView } from './file-view.js'
+import { encoded, toBuffer } from './shell/system/bytes.js'
+import { defaultPath, ExecFailure, load } from './shell/system/executables.js'
+import { Process } from './shell/system/process.js'
+import type { ProcessTable, Session } from './shell/system/process-table.js'
+import { toldSignals } from './shell/system/signals.js'
+import { Device, nullStream, type Stream, unlessAborted } from './shell/system/streams.js'
+import { PipeInput, type ShellInput } from './shell-input.js'
+import { Pace, returned } from './shell-output.js'
+import { ShellTerminal } from './shell-terminal.js'
 
-const jobsMax = 64
-const burstMs = 5 // A script computes this long,
-const restMs = 15 // then waits this long: it has a quarter of the thread at most.
-
-interface Job {
-  readonly done: Promise<number>
-  readonly abort: AbortController
-  readonly command: string
-  isOver?: true // Kept until somebody waits for it.
+export interface Console {
+  /** Absent: it is at its end. */
+  readonly input: ShellInput | undefined
+  /** Whoever waits for it slows the script down; otherwise it is held to a rate. */
+  output(stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> | undefined
+  exited(exit: Omit<ShellExit, 'id'>): void
 }
 
-export class ShellProcess implements Process {
-  readonly hostname: string
-  readonly podIp: string | undefined
-  readonly uid: number
-  readonly gid: number
-  readonly groups: readonly number[]
-  readonly unsayable: Readonly<Record<string, string>>
-  readonly traps = new Map<string, string>()
-  readonly fs: IFileSystem
-  readonly input: ShellInput | undefined
-  readonly ending: AbortSignal // Aborted when it is over.
-  readonly #host: ShellHost
-  readonly #run: ShellRun
-  readonly #network: ShellNetwork
-  readonly #abort: AbortController
-  readonly #commandLines: CommandLines
-  readonly #guarded: boolean // Some of its files cannot be written.
-  readonly #pending: string[] = []
-  readonly #jobs = new Map<number, Job>()
-  readonly #beside = new Map<number, { readonly command: string; readonly abort: AbortController }>() // Nested shells and commands of exec.
-  #lines: ShellLines | undefined
-  #interrupt: (() => void) | undefined
-  #pidLast = firstPid
-  #over = false
-  readonly #pace = new Pace()
-  #busySinceMs = performance.now()
+const homes: Readonly<Record<number, string>> = { 0: '/root', 65534: '/home' } // As /etc/passwd has them.
+/** How long an exec waits for what the children of its command still write. */
+const drainMs = 200
+/** How long a command may go on with input that it was sent, after its client has hung up. */
+const uploadMs = 5000
 
-  constructor(host: ShellHost, run: ShellRun, fs: IFileSystem, network: ShellNetwork, abort: AbortController) {
-    this.#host = host
-    this.#run = run
-    this.#network = network
-    this.#abort = abort
-    this.fs = fs
-    this.input = host.input
-    this.ending = abort.signal
-    this.#commandLines = new CommandLines(
-      fs,
-      run.cwd,
-      name => knownCommands(host.justBash).has(name) || run.programs?.includes(name) === true
-    )
-    this.hostname = run.hostname
-    this.podIp = run.podIp
-    this.#guarded = run.readOnlyRoot === true || (run.mounts ?? []).length > 0 || (run.uid ?? 0) !== 0
-    this.uid = run.uid ?? 0
-    this.gid = run.gid ?? 0
-    this.groups = run.groups ?? []
-    this.unsayable = Object.fromEntries(Object.entries(run.env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name)))
+export class ShellCommand {
+  readonly input: ShellInput | undefined
+  readonly #console: Console
+  readonly #process: Process
+  readonly #pace = new Pace()
+  readonly #drained: Promise<unknown>
+  #isOver = false
+
+  constructor(table: ProcessTable, view: FileView, argv: readonly string[], console: Console) {
+    const { input } = console
+    const { env, cwd, hostname, uid = 0 } = table.host.run
+    this.input = input
+    this.#console = console
+    const closings: Promise<void>[] = []
+    const outputOf = (name: 'stdout' | 'stderr', more = {}): Stream => {
+      let close = (): void => undefined
+      closings.push(
+        new Promise(resolve => {
+          close = resolve
+        })
+      )
+      return new Device({ write: (bytes, signal) => this.#write(name, bytes, signal), close, ...more })
+    }
+    const terminal = input instanceof ShellTerminal ? input : undefined
+    const screen = terminal && Object.assign(outputOf('stdout', { read: (signal: AbortSignal) => typed(terminal, signal) }), { terminal })
+    const session: Session = { terminal: screen, prompts: [], isExec: table.get(table.firstPid) !== undefined }
+    // Runtimes add HOME behind what the pod asks for.
+    const all = { PATH: defaultPath, HOSTNAME: hostname, ...(terminal && { TERM: 'xterm' }), ...env, HOME: env.HOME ?? homes[uid] ?? '/' }
+    const environment = new Map(Object.entries(all).map(([name, value]) => [encoded(name), encoded(value)]))
+    this.#process = new Process({
+      table,
+      session,
+      view,
+      cwd: encoded(view.resolvePath('/', cwd)),
+      env: environment,
+      argv: argv.map(encoded)
+    })
+    this.#process.setFile(0, screen ?? (input instanceof PipeInput ? input.stream : nullStream()))
+    this.#process.setFile(1, screen ?? outputOf('stdout'))
+    this.#process.setFile(2, screen ?? outputOf('stderr'))
+    this.#drained = Promise.all(closings)
+    if (terminal !== undefined) terminal.interrupt = () => this.#interrupt()
   }
 
-  /** Whether the shell can run this; undefined: it can. Otherwise why not. */
+  /** Undefined: it runs. Otherwise why not, in runc's words. */
   async start(): Promise<string | undefined> {
-    const { argv } = this.#run
-    const script = await this.#commandLines.scriptOf(argv)
-    if (script === undefined) return `exec: ${JSON.stringify(argv[0] ?? '')}: executable file not found in $PATH`
-    void this.#main(script)
+    const process = this.#process
+    try {
+      process.start(await load(process, process.argv))
+    } catch (error) {
+      process.exit(127)
+      if (!(error instanceof ExecFailure)) throw error
+      if (error.message.endsWith(': not found')) return notFound
+      return error.message.slice(`${process.argv[0]}: `.length).replace('Permission', 'permission')
+    }
+    void this.#ended()
     return undefined
   }
 
-  /** Ctrl-C: of a shell that reads lines, the one that runs; otherwise the whole process. */
-  interrupt(): void {
-    if (this.#lines === undefined) this.signal('SIGINT')
-    else this.#lines.interrupt()
+  signal(signal: ShellSignal): void {
+    this.#process.kill(signal.slice('SIG'.length))
   }
 
-  /** All of its input. */
-  async read(): Promise<Buffer> {
-    const { input } = this
-    return input === undefined ? Buffer.alloc(0) : rest(input, rootBytesMax)
+  /** Kills it with all that it has started, if it still runs. */
+  kill(): void {
+    const { table, session, exitCode } = this.#process
+    if (exitCode === undefined) table.killSession(session)
   }
 
-  /** Who talked with it says no more. True: its input ends with that. */
+  /** Its client is gone. Some send a file and hang up at once, so what they have sent is still read. */
+  hangUp(): void {
+    if (!(this.input instanceof PipeInput && this.input.hasBeenFed)) return this.kill()
+    this.input.end()
+    const timer = setTimeout(() => this.kill(), uploadMs)
+    void this.#process.exited.then(() => clearTimeout(timer))
+  }
+
+  /** Whoever talked with it says no more. True: its input ends with that. */
   left(): boolean {
-    const isOnce = this.#run.stdinOnce === true
+    const isOnce = this.#process.host.run.stdinOnce === true
     if (isOnce) this.input?.end()
     return isOnce
   }
 
-  signal(signal: ShellSignal): void {
-    const name = signal.slice('SIG'.length)
-    const handler = name === 'KILL' ? undefined : this.traps.get(name)
-    if (handler === undefined) this.#exit(128 + (signalNumbers[name] ?? 0), signal, undefined)
-    else if (handler !== '') {
-      this.#pending.push(handler)
-      this.#interrupt?.()
-    }
+  /** Ctrl-C reaches the newest shell with a prompt, and what that has started. Jobs in the background ignore it. */
+  #interrupt(): void {
+    const { table, session } = this.#process
+    const leader = session.prompts.findLast(shell => shell.exitCode === undefined) ?? this.#process
+    for (const process of table.all().filter(one => one.isWithin(leader))) process.kill('INT')
   }
 
-  /** Ends it without a word. */
-  abandon(): void {
-    this.#over = true
-    this.#abort.abort()
+  async #write(stream: 'stdout' | 'stderr', text: string, signal: AbortSignal): Promise<void> {
+    if (this.#isOver) return
+    const bytes = toBuffer(text)
+    const taken = this.#console.output(stream, this.input?.isTerminal ? returned(bytes) : bytes)
+    const delayMs = taken === undefined ? this.#pace.delayMs(bytes.length) : 0
+    if (taken !== undefined || delayMs > 0) await unlessAborted(taken ?? new Promise(resolve => setTimeout(resolve, delayMs)), signal)
   }
 
-  async exec({ argv, stdin, timeoutMs }: ShellExec): Promise<ShellResult> {
-    const out = { stdout: [] as Buffer[], stderr: [] as Buffer[] }
-    const script = await this.#commandLines.scriptOf(argv)
-    if (script === undefined) {
-      const stderr = Buffer.from(`exec: ${JSON.stringify(argv[0] ?? '')}: executable file not found in $PATH\n`)
-      return { code: 127, stdout: new Uint8Array(), stderr, timedOut: false }
-    }
-    const abort = new AbortController()
-    const ids = this.#begin(argv, abort, 0)
-    let timedOut = false
-    const timer = setTimeout(() => {
-      timedOut = true
-      abort.abort()
-    }, timeoutMs)
-    const given = Buffer.from(stdin ?? '')
-    const text = script.isRead ? script.text + given.toString() : script.text
-    const input = { stdin: script.isRead ? '' : given.toString('latin1'), stdinKind: 'bytes' as const }
-    const stop = (): void => abort.abort()
-    this.#abort.signal.addEventListener('abort', stop, { once: true })
-    // The command may not heed the signal, but its caller is answered in time.
-    const gaveUp = new Promise<undefined>(resolve => abort.signal.addEventListener('abort', () => resolve(undefined), { once: true }))
-    const result = await Promise.race([
-      newBash(this, this.#host, this.#run, this.#network, abort, true).exec(this.#plain(text, ids), {
-        ...input,
-        env: { 0: script.name },
-        signal: abort.signal,
-        rawScript: true
-      }),
-      gaveUp
-    ])
-    this.#beside.delete(ids.pid)
+  async #ended(): Promise<void> {
+    const code = await this.#process.exited
+    const { killedBy = '', session } = this.#process
+    let timer: NodeJS.Timeout | undefined
+    await new Promise(resolve => {
+      timer = setTimeout(resolve, drainMs)
+      void this.#drained.then(resolve)
+    })
     clearTimeout(timer)
-    this.#abort.signal.removeEventListener('abort', stop)
-    if (result !== undefined) {
-      const { traces, rest } = partTraces('stdout', bytesOf(result.stdout, result.stdoutKind))
-      out.stdout.push(Buffer.from(rest))
-      out.stderr.push(Buffer.from(traces), Buffer.from(this.#worded(partTraces('stderr', bytesOf(result.stderr, 'text')).rest)))
-    }
-    const cut = (chunks: Buffer[]): Uint8Array => new Uint8Array(Buffer.concat(chunks).subarray(0, execOutputBytesMax))
-    return { code: result === undefined ? codeOf(abort) : result.exitCode, stdout: cut(out.stdout), stderr: cut(out.stderr), timedOut }
-  }
-
-  // What is written ---------------------------------------------------------------------------------
-
-  /** The console of the run: takes at most so many bytes a second. */
-  async write(stream: 'stdout' | 'stderr', written: Uint8Array): Promise<void> {
-    const { traces, rest: bytes } = partTraces(stream, written)
-    if (traces.length > 0) await this.write('stderr', traces)
-    if (this.#over || bytes.length === 0) return
-    const worded = stream === 'stderr' ? this.#worded(bytes) : bytes
-    const taken = this.#host.output(stream, this.input?.isTerminal ? returned(worded) : worded)
-    if (taken !== undefined) return taken
-    const delayMs = this.#pace.delayMs(bytes.length)
-    if (delayMs > 0) await pause(delayMs)
-  }
-
-  #worded(bytes: Uint8Array): Uint8Array {
-    if (!this.#guarded || !Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).includes(unopened)) return bytes
-    return Buffer.from(explained(Buffer.from(bytes).toString(), this.#run.argv[0], (this.fs as RunFiles['fs']).fault))
-  }
-
-  readonly log = (text: string | Uint8Array): Promise<void> => this.write('stdout', Buffer.from(text as string))
-
-  // What commands ask (Process) ---------------------------------------------------------------------
-
-  clusterMs(): number {
-    return this.#host.clusterMs()
-  }
-
-  readonly nap = async (delayMs: number, signal: AbortSignal | undefined): Promise<void> => {
-    await this.#host.nap(delayMs, signal ?? this.#abort.signal)
-    this.#busySinceMs = performance.now()
-  }
-
-  async breathe(): Promise<void> {
-    if (performance.now() - this.#busySinceMs < burstMs) return
-    await pause(restMs)
-    this.#busySinceMs = performance.now()
-  }
-
-  trapped(): string | undefined {
-    return this.#pending.shift()
-  }
-
-  startJob(source: string, ctx: ResolvedCommandContext): number {
-    const pid = ++this.#pidLast
-    if (this.#jobs.size >= jobsMax) return pid
-    const abort = new AbortController()
-    const stop = (): void => abort.abort()
-    this.#abort.signal.addEventListener('abort', stop, { once: true })
-    const env = Object.fromEntries(
-      [...ctx.env].filter(([name]) => /^[A-Za-z_]\w*$/.test(name) && name !== 'SHELLOPTS' && name !== 'BASHOPTS')
-    )
-    const text = exporting(environmentOf(ctx)) + source
-    const done = this.#execute({ name: ctx.env.get('0') ?? 'sh', text }, abort, env, ctx.cwd).then(({ code }) => {
-      this.#abort.signal.removeEventListener('abort', stop)
-      job.isOver = true
-      return abort.signal.aborted ? codeOf(abort) : code
-    })
-    const job: Job = { done, abort, command: source.trim() }
-    this.#jobs.set(pid, job)
-    return pid
-  }
-
-  async waitJobs(pids: readonly number[]): Promise<number | undefined> {
-    const awaited = pids.length > 0 ? pids : [...this.#jobs.keys()]
-    const interrupted = new Promise<undefined>(resolve => {
-      this.#interrupt = () => resolve(undefined)
-      if (this.#pending.length > 0) resolve(undefined)
-      this.#abort.signal.addEventListener('abort', () => resolve(undefined), { once: true })
-    })
-    let code: number | undefined = 0
-    for (const pid of awaited) {
-      const job = this.#jobs.get(pid)
-      if (job === undefined) continue
-      code = await Promise.race([job.done, interrupted])
-      if (code === undefined) break
-      this.#jobs.delete(pid)
-    }
-    this.#interrupt = undefined
-    return pids.length > 0 || code === undefined ? code : 0
-  }
-
-  kill(pid: number, signal: string): boolean {
-    const other = this.#jobs.get(pid) ?? this.#beside.get(pid)
-    other?.abort.abort(signal)
-    if (pid === firstPid) (this.#host.first ?? this).signal(`SIG${signal}` as ShellSignal)
-    return other !== undefined || pid === firstPid
-  }
-
-  processes(): readonly (readonly [number, string])[] {
-    const [{ first }, { argv, standsFor = argv }] = [this.#host, this.#run]
-    if (first !== undefined) return [...first.processes(), [first.#pidLast + 1, argv.join(' ')]]
-    const others = [...[...this.#jobs].filter(([, { isOver }]) => isOver !== true), ...this.#beside].sort(([one], [other]) => one - other)
-    return [[firstPid, standsFor.join(' ')], ...others.map(([pid, { command }]) => [pid, command] as const)]
-  }
-
-  async nested(shell: string, args: readonly string[], ctx: ResolvedCommandContext): Promise<ExecResult> {
-    if (ctx.exec === undefined) return { stdout: '', stderr: `${shell}: not available\n`, exitCode: 1 }
-    const { name, text, isRead = false } = await this.#commandLines.shellScript(shell, args)
-    const stdin = ctx.stdin as unknown as string
-    const abort = new AbortController()
-    const ids = this.#begin([shell, ...args], abort, Number(ctx.env.get(idVariables.$) ?? firstPid))
-    const stop = (): void => abort.abort('TERM')
-    ctx.signal?.addEventListener('abort', stop, { once: true })
-    const killed = new Promise<ExecResult>(resolve => {
-      abort.signal.addEventListener('abort', () => resolve({ stdout: '', stderr: '', exitCode: codeOf(abort) }), { once: true })
-    })
-    const environment = environmentOf(ctx)
-    const live = ctx.env.get(liveVariable)
-    const isTyped = isRead && live === consolePaths.stdin && this.input !== undefined
-    const given = isTyped ? linesScript : isRead ? text + Buffer.from(stdin, 'latin1').toString() : text
-    const script =
-      exporting(environment) + (isTyped ? given : this.#plain(given, ids, live === consolePaths.stdout || live === consolePaths.stdin))
-    const options = { cwd: ctx.cwd, env: { ...environment, 0: name }, replaceEnv: true, signal: abort.signal }
-    try {
-      return await Promise.race([ctx.exec(script, { ...options, stdin: isRead ? '' : stdin, stdinKind: 'bytes' }), killed])
-    } finally {
-      ctx.signal?.removeEventListener('abort', stop)
-      this.#beside.delete(ids.pid)
-    }
-  }
-
-  may(capability: number): Promise<boolean> {
-    return hasCapability((this.#host.first ?? this).fs, capability)
-  }
-
-  runIn(fs: IFileSystem, argv: readonly string[], env: Readonly<Record<string, string>>, ctx: ResolvedCommandContext): Promise<ExecResult> {
-    const [all, run] = [
-      { ...this.#host, first: this.#host.first ?? this },
-      { ...this.#run, argv, env, cwd: '/' }
-    ]
-    const begin = (host: Partial<ShellHost>, files: IFileSystem): ShellProcess =>
-      new ShellProcess({ ...all, ...host }, run, files, this.#network, new AbortController())
-    return runBeside(this, begin, fs, ctx)
-  }
-
-  // Inside ------------------------------------------------------------------------------------------
-
-  /** A process beside the first. */
-  #begin(argv: readonly string[], abort: AbortController, ppid: number): ProcessIds {
-    const pid = ++this.#pidLast
-    this.#beside.set(pid, { command: argv.join(' '), abort })
-    return { pid, ppid }
-  }
-
-  /** `isLive`: nobody takes its output, so it writes by itself. */
-  #plain(script: string, ids: ProcessIds, isLive = false): string {
-    try {
-      return this.#instrumented(script, { ids, isTaken: !isLive })
-    } catch {
-      return script // Its own parser says what is wrong with it.
-    }
-  }
-
-  #instrumented(text: string, options: InstrumentOptions = {}): string {
-    return instrument(this.#host.justBash, text, { guarded: this.#guarded, hasInput: this.input !== undefined, ...options })
-  }
-
-  async #main(script: Script): Promise<void> {
-    const { input } = this
-    const isTyped = script.isRead && input !== undefined
-    const { code, detail, env } = await (isTyped
-      ? this.#readLines(script, input)
-      : this.#execute(script, this.#abort, undefined, undefined))
-    const atExit = this.traps.get('EXIT')
-    if (atExit !== undefined && atExit !== '' && !this.#over) await this.#execute({ ...script, text: atExit }, this.#abort, env, undefined)
-    this.#exit(code, undefined, detail)
-  }
-
-  #readLines(script: Script, input: ShellInput): Promise<Executed> {
-    const { justBash } = this.#host
-    this.#lines = new ShellLines({
-      justBash,
-      input,
-      shell: script.name,
-      hostname: this.hostname,
-      uid: this.uid,
-      instrument: (text, functions) => this.#instrumented(text, { functions }),
-      complain: text => this.write('stderr', Buffer.from(text)),
-      execute: (text, abort, kept) => this.#execute({ name: script.name, text }, abort, kept?.env, kept?.cwd, true)
-    })
-    return this.#lines.run(script.text === '' ? '' : this.#instrumented(script.text), this.#abort.signal)
-  }
-
-  /** The next line of a shell that reads lines. */
-  async nextLine(ctx: ResolvedCommandContext): Promise<ExecResult> {
-    return this.#lines?.next(ctx) ?? { stdout: '', stderr: '', exitCode: 1 }
-  }
-
-  #exit(code: number, signal: ShellSignal | undefined, detail: string | undefined): void {
-    if (this.#over) return
-    this.#over = true
-    this.#abort.abort()
-    this.#host.exited(code, signal, detail)
-  }
-
-  async #execute(
-    script: Script,
-    abort: AbortController,
-    env: Record<string, string> | undefined,
-    cwd: string | undefined,
-    isReady = false
-  ): Promise<Executed> {
-    try {
-      const text = isReady ? script.text : this.#instrumented(script.text)
-      this.#busySinceMs = performance.now()
-      const options = {
-        signal: abort.signal,
-        rawScript: true,
-        env: { ...env, 0: script.name },
-        ...(env !== undefined && { replaceEnv: true }),
-        ...(cwd !== undefined && { cwd })
-      }
-      const result = await newBash(this, this.#host, this.#run, this.#network, abort, this.#host.first !== undefined).exec(text, options)
-      if (abort.signal.aborted) return { code: result.exitCode, detail: undefined, env: result.env }
-      await this.write('stdout', bytesOf(result.stdout, result.stdoutKind))
-      await this.write('stderr', bytesOf(result.stderr, 'text'))
-      return { code: result.exitCode, detail: undefined, env: result.env }
-    } catch (error) {
-      const detail = error instanceof Error ? error.message : String(error)
-      await this.write('stderr', Buffer.from(`sh: ${detail}\n`))
-      return { code: 2, detail, env: undefined } // As a shell ends that cannot read its script.
-    }
+    const { outOfMemory } = session
+    if (outOfMemory !== undefined) void this.#console.output('stderr', Buffer.from(`${outOfMemory}\n`))
+    this.#isOver = true
+    const signal = toldSignals.includes(killedBy) ? (`SIG${killedBy}` as ShellSignal) : undefined
+    this.#console.exited({ code, ...(signal && { signal }), ...(outOfMemory !== undefined && { isOutOfMemory: true }) })
   }
 }
 
-const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
+export const notFound = 'executable file not found in $PATH'
+
+async function typed(terminal: ShellTerminal, signal: AbortSignal): Promise<string | undefined> {
+  const line = await terminal.line(undefined, signal)
+  return line === undefined ? undefined : encoded(line)
+}
+
+/** Runs a command to its end, or for as long as it may. */
+export async function runToEnd(table: ProcessTable, view: FileView, { argv, stdin, timeoutMs }: ShellExec): Promise<ShellResult> {
+  const said = { stdout: { chunks: [] as Uint8Array[], bytes: 0 }, stderr: { chunks: [] as Uint8Array[], bytes: 0 } }
+  const output = async (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => {
+    const kept = bytes.subarray(0, execOutputBytesMax - said[stream].bytes)
+    if (kept.length > 0) said[stream].chunks.push(kept)
+    said[stream].bytes += kept.length
+  }
+  const input = new PipeInput()
+  let timer: NodeJS.Timeout | undefined
+  let timedOut = false
+  const code = await new Promise<number>((resolve, reject) => {
+    const command = new ShellCommand(table, view, argv, { input, output, exited: ({ code }) => resolve(code) })
+    void input.feed(stdin ?? new Uint8Array(0)).then(() => input.end())
+    timer = setTimeout(() => {
+      timedOut = true
+      command.kill()
+    }, timeoutMs)
+    const told = (fault: string | undefined): void => {
+      if (fault === undefined) return
+      void output('stderr', Buffer.from(`exec: ${JSON.stringify(argv[0] ?? '')}: ${fault}\n`))
+      resolve(fault === notFound ? 127 : 126)
+    }
+    command.start().then(told, reject)
+  }).finally(() => clearTimeout(timer))
+  const [stdout, stderr] = [said.stdout, said.stderr].map(({ chunks }) => new Uint8Array(Buffer.concat(chunks))) as [Uint8Array, Uint8Array]
+  return { code, stdout, stderr, timedOut }
+}

@@ -5,7 +5,7 @@
 import type { Refusal, Sink } from '../../actor/index.js'
 import { refuse } from '../../actor/index.js'
 import type { ShellTalk as Asked } from '../../ports/index.js'
-import type { ShellProcess } from './shell-run.js'
+import type { ShellCommand } from './shell-run.js'
 import { type AskClient, ShellTalk } from './shell-talk.js'
 import { ShellTerminal } from './shell-terminal.js'
 
@@ -16,9 +16,9 @@ export interface TalkEnd {
 /** What these need of the port. */
 export interface TalksHost {
   /** Undefined: there is no such run. */
-  processOf(run: number): ShellProcess | undefined
+  processOf(run: number): ShellCommand | undefined
   /** A process beside that run, which is not started yet. */
-  beside(run: number, argv: readonly string[], talk: ShellTalk, exited: (code: number) => void): Promise<ShellProcess>
+  beside(run: number, argv: readonly string[], talk: ShellTalk, exited: (code: number) => void): ShellCommand
   /** Until the run ends, `looker` is told what it writes. */
   lookOn(run: number, looker: ShellTalk, exited: (code: number) => void): () => void
   askerOf(port: string): AskClient
@@ -66,16 +66,16 @@ export class ShellTalks {
   }
 
   async #run(argv: readonly string[], talk: ShellTalk, asked: Asked, sink: OpenSink, exited: (code: number) => void): Promise<void> {
-    const process = await this.#host.beside(asked.id, argv, talk, exited)
-    const hangUp = (): void => process.signal('SIGKILL') // As containerd.
-    if (talk.input instanceof ShellTerminal) talk.input.interrupt = () => process.interrupt()
+    const process = this.#host.beside(asked.id, argv, talk, exited)
+    const hangUp = (): void => process.hangUp()
     this.#hangUps.set(sink, hangUp)
     const fault = await process.start()
-    if (fault !== undefined) throw new Error(`failed to exec in container: OCI runtime exec failed: ${fault}`)
+    if (fault !== undefined)
+      throw new Error(`failed to exec in container: OCI runtime exec failed: exec: ${JSON.stringify(argv[0] ?? '')}: ${fault}`)
     void talk.listen(talk.input, () => (asked.tty ? undefined : talk.input.end())).then(hangUp)
   }
 
-  #attach(process: ShellProcess, talk: ShellTalk, asked: Asked, sink: OpenSink, exited: (code: number) => void): void {
+  #attach(process: ShellCommand, talk: ShellTalk, asked: Asked, sink: OpenSink, exited: (code: number) => void): void {
     const { input } = process
     const leave = this.#host.lookOn(asked.id, talk, exited)
     this.#hangUps.set(sink, leave)

@@ -61,29 +61,30 @@ export class ShellTerminal implements ShellInput {
     if (prompt !== undefined) this.#show(`\r${prompt}${this.#text.join('')}\x1b[K${back(this.#text.length - this.#at)}`)
   }
 
-  line(prompt?: string): Promise<string | undefined> {
-    if (this.#ended) return Promise.resolve(undefined)
-    return new Promise(resolve => {
-      this.#reader = { prompt, resolve }
-      this.#begin()
-      this.#press()
-    })
+  /** The next line with its newline. Undefined: the end, or the signal was aborted. */
+  line(prompt: string | undefined, signal: AbortSignal): Promise<string | undefined> {
+    return this.#read({ prompt }, signal)
   }
 
-  /** The next key, as programs take it that fill the screen. Undefined: the end; '': nobody pressed one until then. */
-  key(until?: Promise<unknown>): Promise<string | undefined> {
-    if (this.#ended) return Promise.resolve(undefined)
-    return new Promise(resolve => {
-      const reader: Reader = { prompt: undefined, isRaw: true, resolve }
-      this.#reader = reader
-      void until?.then(() => (this.#reader === reader ? this.#give('') : undefined))
-      this.#press()
-    })
+  /** The next key, as programs take it that fill the screen. Undefined: the end, or the signal was aborted. */
+  key(signal: AbortSignal): Promise<string | undefined> {
+    return this.#read({ prompt: undefined, isRaw: true }, signal)
   }
 
-  async some(): Promise<Buffer | undefined> {
-    const line = await this.line()
-    return line === undefined ? undefined : Buffer.from(line)
+  #read(how: Omit<Reader, 'resolve'>, signal: AbortSignal): Promise<string | undefined> {
+    if (this.#ended || signal.aborted) return Promise.resolve(undefined)
+    this.#give(undefined) // The terminal has one reader.
+    return new Promise(resolve => {
+      const giveUp = (): void => this.#give(undefined)
+      signal.addEventListener('abort', giveUp)
+      const answer = (text: string | undefined): void => {
+        signal.removeEventListener('abort', giveUp)
+        resolve(text)
+      }
+      this.#reader = { ...how, resolve: answer }
+      if (how.isRaw !== true) this.#begin()
+      this.#press()
+    })
   }
 
   #begin(): void {

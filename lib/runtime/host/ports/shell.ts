@@ -1,10 +1,9 @@
-// shell: the real implementation, on just-bash. An actor of the host's own, one for each owner; see lib/runtime/ports/shell.ts.
+// shell: the real implementation. An actor of the host's own, one for each owner; see lib/runtime/ports/shell.ts.
 //
-// just-bash is loaded when a container first needs it (about 100 ms). Volumes belong to the thread, not to the owner:
+// Below shell/ are the processes and their streams (system), the interpreter (language) and the programs.
+// Volumes belong to the thread, not to the owner:
 // the containers of a pod may have owners of their own.
 
-import type * as justBash from 'just-bash'
-import type { ExecResult, IFileSystem } from 'just-bash'
 import {
   type AnyActor,
   ask,
@@ -19,7 +18,6 @@ import {
 } from '../../actor/index.js'
 import {
   type CalledProgram,
-  type DnsQuestion,
   type HttpStreamsProtocol,
   lastWordsBytesMax,
   type ProgramCall,
@@ -35,15 +33,15 @@ import {
   type ShellWrite
 } from '../../ports/index.js'
 import type { PortLoader, PortServices } from '../port-services.js'
+import { programs } from './shell/programs/all.js'
+import { ProcessTable, type ProgramResult } from './shell/system/process-table.js'
 import { OwnerAsks } from './shell-asks.js'
-import { commandFiles, knownCommands } from './shell-command-lines.js'
-import { newRoot, type RunFiles, withConsole } from './shell-files.js'
-import type { ShellHost } from './shell-host.js'
-import { PipeInput, type ShellInput } from './shell-input.js'
+import { newRoot, type RunFiles } from './shell-files.js'
+import { PipeInput } from './shell-input.js'
 import { lookAt, readFrom, writeTo } from './shell-looks.js'
 import { Naps } from './shell-naps.js'
 import { Output } from './shell-output.js'
-import { ShellProcess } from './shell-run.js'
+import { notFound, runToEnd, ShellCommand } from './shell-run.js'
 import type { AskClient, ShellTalk } from './shell-talk.js'
 import { ShellTalks, type TalkEnd, type TalksHost } from './shell-talks.js'
 import { ShellTerminal } from './shell-terminal.js'
@@ -117,7 +115,7 @@ function shellActor(shell: Shell, owner: string): AnyActor {
     look: (ctx, _, { id, path }) => shell.begin(ctx, shell.look(id, path)),
     write: (ctx, _, file) => shell.begin(ctx, shell.write(file)),
     programEnded: (_, __, end) => shell.programEnded(end),
-    knows: (ctx, _, { name }) => shell.begin(ctx, shell.knows(name)),
+    knows: (_, __, { name }) => programs.has(name.slice(name.lastIndexOf('/') + 1)),
     worked: (ctx, _, { id, outcome }) => shell.worked(ctx, id, outcome),
     wrote: (ctx, _, output) => ctx.tell(to, 'shellOutput', output),
     ended: (ctx, _, exit) => ctx.tell(to, 'shellExit', exit),
@@ -140,8 +138,9 @@ function shellActor(shell: Shell, owner: string): AnyActor {
 }
 
 interface Entry {
-  process: ShellProcess | undefined
+  process: ShellCommand | undefined
   files: RunFiles | undefined
+  readonly table: ProcessTable
   readonly run: ShellRun
   readonly output: Output
   readonly lookers: Map<ShellTalk, (code: number) => void>
@@ -157,7 +156,7 @@ class Shell implements TalksHost {
   readonly #works = new Map<number, Later<unknown>>()
   readonly naps: Naps
   readonly #questions = new Map<number, { resolve(answer: unknown): void; reject(error: Error): void }>()
-  readonly #calls = new Map<number, (result: ExecResult) => void>() // Programs of the owner's that a run called.
+  readonly #calls = new Map<number, (result: ProgramResult) => void>() // Programs of the owner's that a run called.
   #idLast = 0
   #closed = false
 
@@ -197,7 +196,17 @@ class Shell implements TalksHost {
     const missing = mounts.find(({ volume }) => this.volumes.get(volume) === undefined)
     if (missing !== undefined) return refuse('not found', `no volume ${missing.volume}`)
     const output = new Output((stream, bytes) => this.#post('wrote', { id, stream, bytes }))
-    this.#runs.set(id, { process: undefined, files: undefined, run, output, lookers: new Map() })
+    const table = new ProcessTable({
+      run,
+      programs,
+      owner: new OwnerAsks((type, body) => this.#asks(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers),
+      network: this.#network,
+      machine: machineOf(this.#owner),
+      clusterMs: () => this.#services.clock.nowMs(),
+      nap: (delayMs, signal) => this.naps.nap(delayMs, signal),
+      call: (program, signal) => this.#call(id, program, signal)
+    })
+    this.#runs.set(id, { process: undefined, files: undefined, table, run, output, lookers: new Map() })
     return undefined
   }
 
@@ -205,59 +214,23 @@ class Shell implements TalksHost {
     const { id } = run
     const entry = this.#runs.get(id)
     if (entry === undefined) return refuse('not found', `run ${id}`)
-    const module = await load()
-    const commands = [...commandFiles(module), ...(run.programs ?? [])]
-    entry.files = newRoot(run, this.volumes, commands, () => this.#services.clock.nowMs(), {
-      write: (stream, bytes) => process.write(stream, bytes),
-      read: () => process.read()
-    })
-    const { fs, asRoot } = entry.files
-    const process: ShellProcess = this.#process(module, entry, run, fs, {
-      input: run.tty ? new ShellTerminal(text => void process.write('stdout', Buffer.from(text))) : run.stdin ? new PipeInput() : undefined,
-      output: (stream, bytes) => {
-        entry.output.write(stream, bytes)
-        for (const looker of entry.lookers.keys()) {
-          if (looker.waitingBytes > lookerBytesMax) entry.lookers.delete(looker)
-          else void looker.write(stream, bytes)
-        }
-        return undefined
-      },
-      exited: (code, signal, detail) =>
-        void this.#exited({ id, code, ...(signal !== undefined && { signal }), ...(detail !== undefined && { detail }) }, run, asRoot)
-    })
-    if (process.input instanceof ShellTerminal) process.input.interrupt = () => process.interrupt()
-    if (this.#closed || this.#runs.get(id) !== entry) return refuse('down', 'the port closed')
-    const error = await process.start()
-    if (error === undefined) entry.process = process
-    else this.#runs.delete(id)
-    return error === undefined ? undefined : refuse('not found', error)
-  }
-
-  #process(
-    module: typeof justBash,
-    { run: { id } }: Entry,
-    run: ShellRun,
-    fs: IFileSystem,
-    own: Pick<ShellHost, 'output' | 'exited' | 'first'> & { readonly input: ShellInput | undefined }
-  ): ShellProcess {
-    const abort = new AbortController()
-    const owner = new OwnerAsks((type, body) => this.#asks(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers)
-    const network = {
-      network: this.#network,
-      machine: machineOf(this.#owner),
-      podIp: run.podIp,
-      signal: abort.signal,
-      lookup: (question: DnsQuestion) => owner.lookup(question)
+    const commands = [...programs.keys(), ...(run.programs ?? [])]
+    const files = newRoot(run, this.volumes, commands, () => this.#services.clock.nowMs())
+    const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): undefined => {
+      entry.output.write(stream, bytes)
+      for (const looker of entry.lookers.keys()) {
+        if (looker.waitingBytes > lookerBytesMax) entry.lookers.delete(looker)
+        else void looker.write(stream, bytes)
+      }
     }
-    const host: ShellHost = {
-      justBash: module,
-      owner,
-      clusterMs: () => this.#services.clock.nowMs(),
-      call: (program, signal) => this.#call(id, program, signal),
-      nap: (delayMs, signal) => this.naps.nap(delayMs, signal),
-      ...own
-    }
-    return new ShellProcess(host, run, fs, network, abort)
+    const input = run.tty ? new ShellTerminal(text => output('stdout', Buffer.from(text))) : run.stdin ? new PipeInput() : undefined
+    const exited = (exit: Omit<ShellExit, 'id'>): void => void this.#exited({ id, ...exit }, run, files.asRoot)
+    entry.files = files
+    entry.process = new ShellCommand(entry.table, files.fs, run.argv, { input, output, exited })
+    const fault = await entry.process.start()
+    if (fault === undefined) return undefined
+    this.#runs.delete(id)
+    return fault === notFound ? refuse('not found', `exec: ${JSON.stringify(run.argv[0])}: ${fault}`) : refuse('invalid', fault)
   }
 
   has(id: number): boolean {
@@ -265,33 +238,21 @@ class Shell implements TalksHost {
   }
 
   async exec(command: ShellExec): Promise<ShellResult | Refusal> {
-    return this.#runs.get(command.id)?.process?.exec(command) ?? refuse('not found', `no run ${command.id}`)
+    const entry = this.#runs.get(command.id)
+    return entry?.files === undefined ? refuse('not found', `no run ${command.id}`) : runToEnd(entry.table, entry.files.fs, command)
   }
 
   // Talks -------------------------------------------------------------------------------------------
 
-  processOf(run: number): ShellProcess | undefined {
+  processOf(run: number): ShellCommand | undefined {
     return this.#runs.get(run)?.process
   }
 
-  async beside(id: number, argv: readonly string[], talk: ShellTalk, exited: (code: number) => void): Promise<ShellProcess> {
-    const entry = this.#runs.get(id)
-    const first = entry?.process
-    if (entry === undefined || first === undefined) throw new Error('the container ended')
-    const { lastWordsPath: _, ...run } = entry.run
-    const fs = withConsole(first.fs, { write: (stream, bytes) => process.write(stream, bytes), read: () => process.read() })
-    const env = talk.input.isTerminal ? { TERM: 'xterm', ...run.env } : run.env
-    const process: ShellProcess = this.#process(await load(), entry, { ...run, argv, env }, fs, {
-      first,
-      input: talk.input,
-      output: (stream, bytes) => talk.write(stream, bytes),
-      exited: code => {
-        entry.lookers.delete(talk)
-        exited(code)
-      }
-    })
-    first.ending.addEventListener('abort', () => process.signal('SIGKILL'), { once: true })
-    return process
+  beside(id: number, argv: readonly string[], talk: ShellTalk, exited: (code: number) => void): ShellCommand {
+    const { table, files } = this.#runs.get(id) ?? {}
+    if (table?.get(table.firstPid) === undefined || files === undefined) throw new Error('the container ended')
+    const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => talk.write(stream, bytes)
+    return new ShellCommand(table, files.fs, argv, { input: talk.input, output, exited: ({ code }) => exited(code) })
   }
 
   lookOn(id: number, looker: ShellTalk, exited: (code: number) => void): () => void {
@@ -319,28 +280,24 @@ class Shell implements TalksHost {
   }
 
   async look(id: number, path: string): Promise<ShellEntry | Refusal> {
-    const fs = this.#runs.get(id)?.process?.fs
+    const fs = this.#runs.get(id)?.files?.fs
     return fs === undefined ? refuse('not found', `no run ${id}`) : lookAt(fs, path)
   }
 
   async write(write: ShellWrite): Promise<undefined | Refusal> {
-    const fs = this.#runs.get(write.id)?.process?.fs
+    const fs = this.#runs.get(write.id)?.files?.fs
     return fs === undefined ? refuse('not found', `no run ${write.id}`) : writeTo(fs, write)
-  }
-
-  async knows(name: string): Promise<boolean> {
-    return knownCommands(await load()).has(name.slice(name.lastIndexOf('/') + 1))
   }
 
   close(): void {
     this.#closed = true
-    for (const { process } of this.#runs.values()) process?.abandon()
+    for (const { process } of this.#runs.values()) process?.kill()
     this.naps.end()
   }
 
   // What runs ask -----------------------------------------------------------------------------------
 
-  async #exited(exit: ShellExit, { id, lastWordsPath }: ShellRun, fs: IFileSystem): Promise<void> {
+  async #exited(exit: ShellExit, { id, lastWordsPath }: ShellRun, fs: RunFiles['asRoot']): Promise<void> {
     if (this.#closed) return
     const entry = this.#runs.get(id)
     entry?.output.flush()
@@ -351,21 +308,21 @@ class Shell implements TalksHost {
     if (!this.#closed) this.#post('ended', { ...exit, ...(lastWords !== undefined && { lastWords }) })
   }
 
-  #call(id: number, program: CalledProgram, signal: AbortSignal | undefined): Promise<ExecResult> {
+  #call(id: number, program: CalledProgram, signal: AbortSignal): Promise<ProgramResult> {
     return new Promise(resolve => {
       const call = ++this.#idLast
       const giveUp = (): void => {
-        this.#post('gaveUp', { id, call })
+        if (!this.#closed) this.#post('gaveUp', { id, call })
         this.programEnded({ id, call, code: 143 })
       }
       this.#calls.set(call, result => {
-        signal?.removeEventListener('abort', giveUp)
+        signal.removeEventListener('abort', giveUp)
         resolve(result)
       })
-      signal?.addEventListener('abort', giveUp, { once: true })
+      signal.addEventListener('abort', giveUp, { once: true })
       this.#runs.get(id)?.output.flush() // The program writes by itself: what was written before comes before.
       this.#post('called', { id, call, ...program })
-      if (signal?.aborted === true) giveUp() // Before anybody listened.
+      if (signal.aborted) giveUp() // Before anybody listened.
     })
   }
 
@@ -389,10 +346,4 @@ class Shell implements TalksHost {
     if (outcome.ok) question?.resolve(outcome.value)
     else question?.reject(new Error(outcome.error.detail))
   }
-}
-
-let module: Promise<typeof justBash> | undefined
-const load = (): Promise<typeof justBash> => {
-  module ??= import('just-bash')
-  return module
 }

@@ -1,0 +1,51 @@
+// Conditions: what stands in `[[ ]]`: the questions of test(1), and patterns and regular expressions.
+
+import { askBinary, askUnary } from '../programs/test.js'
+import { Regex } from '../system/regex.js'
+import { placeOf } from './arithmetic.js'
+import { expandText, expandToPattern } from './expansion.js'
+import type { Interpreter } from './interpreter.js'
+import type { Condition } from './syntax.js'
+
+export async function evaluateCondition(shell: Interpreter, condition: Condition): Promise<boolean> {
+  switch (condition.kind) {
+    case '&&':
+      return (await evaluateCondition(shell, condition.left)) && evaluateCondition(shell, condition.right)
+    case '||':
+      return (await evaluateCondition(shell, condition.left)) || evaluateCondition(shell, condition.right)
+    case '!':
+      return !(await evaluateCondition(shell, condition.inner))
+    case 'unary':
+      return askShell(shell, condition.operator, await expandText(shell, condition.word))
+    case 'binary':
+      return compare(shell, condition)
+  }
+}
+
+/** The questions of one operand, with those that only a shell can answer. */
+export async function askShell(shell: Interpreter, operator: string, operand: string): Promise<boolean> {
+  if (operator === '-o' && shell.dialect === 'bash') return shell.options.has(operand)
+  if (operator !== '-v' || shell.dialect !== 'bash') return askUnary(shell.process, operator, operand)
+  const { name = operand, index } = placeOf(operand) ?? {}
+  if (index === '@' || index === '*') return shell.variables.entries(name).length > 0
+  return (index === undefined ? shell.parameter(name) : shell.variables.get(name, shell.keyOf(name, index))) !== undefined
+}
+
+async function compare(shell: Interpreter, { operator, left, right }: Extract<Condition, { kind: 'binary' }>): Promise<boolean> {
+  const ignoresCase = shell.options.has('nocasematch')
+  const text = await expandText(shell, left)
+  if (/^[=!]?=$/.test(operator)) return (await expandToPattern(shell, right, ignoresCase)).matches(text) === (operator !== '!=')
+  if (operator === '=~') {
+    // BusyBox's `[[` is an ordinary command, which sees no quotes.
+    const source = await expandText(shell, right, quoted =>
+      shell.dialect === 'ash' ? quoted : quoted.replace(/[\\.*+?^$|(){}[\]]/g, '\\$&')
+    )
+    const match = new Regex(source, 'extended', ignoresCase).find(text)
+    if (shell.dialect === 'bash') shell.variables.setArray('BASH_REMATCH', match?.groups ?? [])
+    return match !== undefined
+  }
+  const other = await expandText(shell, right)
+  const isCalculated = shell.dialect === 'bash' && /^-(eq|ne|[lg][te])$/.test(operator)
+  const [one = '', two = ''] = [text, other].map(side => (isCalculated ? String(shell.calculate(side)) : side))
+  return askBinary(shell.process, one, operator, two)
+}

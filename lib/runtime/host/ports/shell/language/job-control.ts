@@ -1,0 +1,77 @@
+// JobControl: trap, wait, jobs and disown. There is no `fg` or `bg`: a process cannot be stopped.
+
+import { asLines, quoted } from '../system/bytes.js'
+import { Failure, unsupported } from '../system/failures.js'
+import { parseOptions } from '../system/options.js'
+import { signalName, signalNumber } from '../system/signals.js'
+import type { Interpreter } from './interpreter.js'
+import type { Job } from './jobs.js'
+
+export async function trap(shell: Interpreter, args: readonly string[]): Promise<void> {
+  const options = parseOptions(args, '+ p')
+  const { operands } = options
+  if (operands.length === 0 || options.has('p')) {
+    const wanted = operands.map(conditionOf)
+    const shown = (name: string): string => (shell.dialect === 'bash' && signalNumber(name) > 0 ? `SIG${name}` : name)
+    const traps = [...shell.traps].filter(([name]) => wanted.length === 0 || wanted.includes(name))
+    traps.sort(([one], [other]) => (signalNumber(one) >>> 0) - (signalNumber(other) >>> 0))
+    return shell.process.print(asLines(traps.map(([name, code]) => `trap -- ${quoted(code)} ${shown(name)}`)))
+  }
+  const isReset = operands.length === 1 || /^\d+$/.test(operands[0] as string)
+  const code = isReset || operands[0] === '-' ? undefined : operands[0]
+  for (const name of operands.slice(isReset ? 0 : 1)) shell.setTrap(conditionOf(name), code)
+}
+
+function conditionOf(text: string): string {
+  const name = text.toUpperCase() === 'ERR' ? 'ERR' : signalName(text)
+  if (/^(DEBUG|RETURN)$/i.test(text) || name === 'CHLD') throw unsupported(`a trap of ${text}`)
+  if (name === undefined) throw new Failure(`${text}: invalid signal specification`)
+  return name
+}
+
+/** A signal that has a trap ends the wait, with 128 and its number. */
+export async function wait(shell: Interpreter, args: readonly string[]): Promise<number> {
+  const options = parseOptions(args, '+ n')
+  const { jobs, process } = shell
+  const isOwn = (job: Job | undefined): job is Job => job?.owner === process
+  const hasEnded = (job: Job): boolean => job.process.exitCode !== undefined
+  const named = options.operands.map(name => jobs.find(name))
+  const awaited = (named.length > 0 ? named : jobs.listed()).filter(isOwn)
+  if (named.length > awaited.length && shell.dialect === 'bash') await shell.complain('wait: no such child of this shell')
+  if (awaited.length === 0) return named.length > 0 || options.has('n') ? 127 : 0
+  while (!(options.has('n') ? awaited.some(hasEnded) : awaited.every(hasEnded))) {
+    const [signal] = shell.isInTrap ? [] : shell.pending
+    if (signal !== undefined) return 128 + signalNumber(signal)
+    await jobs.changed.wait(process.signal)
+    process.check()
+  }
+  const ended = options.has('n') ? [awaited.find(hasEnded) as Job] : awaited
+  for (const job of ended) job.isReported = true
+  if (options.has('n')) return ended[0]?.process.exitCode ?? 0
+  const last = named.at(-1)
+  return named.length === 0 ? 0 : isOwn(last) ? (last.process.exitCode ?? 0) : 127
+}
+
+export async function jobs(shell: Interpreter, args: readonly string[]): Promise<void> {
+  const options = parseOptions(args, 'p r l')
+  options.expect(0, 0)
+  const all = shell.jobs.listed()
+  for (const job of all) {
+    const { pid, exitCode } = job.process
+    if (exitCode !== undefined && options.has('r', 'p')) continue
+    const mark = job === all.at(-1) ? '+' : job === all.at(-2) ? '-' : ' '
+    const state = exitCode === undefined ? 'Running' : exitCode === 0 ? 'Done' : `Exit ${exitCode}`
+    const line = `[${job.number}]${mark} ${options.has('l') ? pid : ''} ${state.padEnd(24)}${job.source}${exitCode === undefined ? ' &' : ''}`
+    await shell.process.print(`${options.has('p') ? pid : line}\n`)
+    if (exitCode !== undefined) job.isReported = true
+  }
+}
+
+export async function disown({ jobs }: Interpreter, args: readonly string[]): Promise<void> {
+  const options = parseOptions(args, 'a h')
+  const names = options.operands.length > 0 ? options.operands : ['%%']
+  for (const job of options.has('a') ? jobs.listed() : names.map(name => jobs.find(name))) {
+    if (job === undefined) throw new Failure('no such job')
+    if (!options.has('h')) job.isReported = true
+  }
+}

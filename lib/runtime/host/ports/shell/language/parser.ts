@@ -1,0 +1,353 @@
+// Parser: reads the commands of a script (POSIX, Shell Command Language, 2.9 and 2.10, and what bash adds).
+//
+// It reads one line of commands at a time, as a shell does: what stands before a syntax error has run by then.
+
+import {
+  type Assignment,
+  assignmentOf,
+  type CaseItem,
+  type Command,
+  type Compound,
+  type Condition,
+  isName,
+  type List,
+  literalOf,
+  type Pipeline,
+  type Redirection,
+  type SimpleCommand,
+  type Statement,
+  type Word
+} from './syntax.js'
+import { WordParser } from './word-parser.js'
+
+const reservedWord = /(?:[a-z]+|[{}!]|\[\[|\]\])(?=[\s;&|<>()]|$)/y
+const closers = new Set(['then', 'else', 'elif', 'fi', 'do', 'done', 'esac', '}'])
+const redirectionForms = {
+  bash: /(\d+|\{[A-Za-z_]\w*\})?(<<<|<<-|<<|<>|<&|>&|>>|>\||[<>](?!\())|()(&>>|&>)/y,
+  ash: /(\d+)?(<<-|<<|<>|<&|>&|>>|>\||[<>](?!\())|()(&>)/y
+}
+export const unaryOperator = /^-[abcdefghkLnNOGprsStuvwxzo]$/
+
+interface PendingDocument {
+  readonly redirection: Redirection
+  readonly delimiter: string
+  readonly isQuoted: boolean
+}
+
+export class Parser extends WordParser {
+  /** A here-document went on to the end of the text. */
+  hasOpenDocument = false
+  #documents: PendingDocument[] = []
+
+  /** The commands up to the next end of a line; undefined: the text is over. */
+  next(): List | undefined {
+    this.#skipLines()
+    if (this.at >= this.text.length) return undefined
+    const statements: Statement[] = []
+    do statements.push(this.#statement())
+    while (!this.#newline() && this.at < this.text.length)
+    this.#readDocuments()
+    return statements
+  }
+
+  get isOver(): boolean {
+    this.#skipLines()
+    return this.at >= this.text.length
+  }
+
+  all(): List {
+    const statements: Statement[] = []
+    for (let list = this.next(); list !== undefined; list = this.next()) statements.push(...list)
+    return statements
+  }
+
+  protected override substitution(): List {
+    const outer = this.#documents
+    this.#documents = []
+    const body = this.#list(true)
+    this.#expect(')')
+    this.#documents = [...outer, ...this.#documents]
+    return body
+  }
+
+  protected override script(text: string, depth: number): List {
+    return new Parser(text, this.dialect, this.line, depth).all()
+  }
+
+  // Tokens ---------------------------------------------------------------------------------------------
+
+  #skip(): void {
+    this.take(/(?:[ \t]|\\\n)*(?:#[^\n]*)?/y)
+  }
+
+  #newline(): boolean {
+    this.#skip()
+    if (!this.take('\n')) return false
+    this.#readDocuments()
+    return true
+  }
+
+  #skipLines(): void {
+    while (this.#newline());
+  }
+
+  #token(form: RegExp | string): string | undefined {
+    this.#skip()
+    return this.take(form)
+  }
+
+  #keyword(name: string): boolean {
+    this.#skip()
+    return this.peek(reservedWord) === name && this.take(name) !== undefined
+  }
+
+  #expect(name: string): void {
+    if (!(name === ')' ? this.#token(name) : this.#keyword(name))) this.#unexpected(` (expecting "${name}")`)
+  }
+
+  #unexpected(more = ''): never {
+    const found = this.peek(/;;|&&|\|\||[;&|<>()\n]|[^\s;&|<>()]+/y)
+    return this.fail(`unexpected ${found === undefined ? 'end of file' : found === '\n' ? 'newline' : `"${found}"`}${more}`)
+  }
+
+  #neededWord(): Word {
+    this.#skip()
+    const word = this.word()
+    return word.length > 0 ? word : this.#unexpected()
+  }
+
+  // Lists ----------------------------------------------------------------------------------------------
+
+  #list(mayBeEmpty = false): List {
+    const statements: Statement[] = []
+    for (this.#skipLines(); !this.#isAtCloser(); this.#skipLines()) statements.push(this.#statement())
+    return statements.length > 0 || mayBeEmpty ? statements : this.#unexpected()
+  }
+
+  #isAtCloser(): boolean {
+    return this.at >= this.text.length || this.peek(/\)|;[;&]/y) !== undefined || closers.has(this.peek(reservedWord) ?? '')
+  }
+
+  #listUntil(closer: string): List {
+    const list = this.#list()
+    this.#expect(closer)
+    return list
+  }
+
+  #statement(): Statement {
+    this.#skip()
+    const start = this.at
+    const pipelines = [this.#pipeline(undefined)]
+    for (let after = this.#token(/&&|\|\|/y); after !== undefined; after = this.#token(/&&|\|\|/y)) {
+      this.#skipLines()
+      pipelines.push(this.#pipeline(after as '&&' | '||'))
+    }
+    const source = this.text.slice(start, this.at).trim()
+    const end = this.take(/;(?![;&])|&/y)
+    if (end === undefined && this.text[this.at] !== '\n' && !this.#isAtCloser()) this.#unexpected()
+    return { pipelines, isBackground: end === '&', source }
+  }
+
+  #pipeline(after: Pipeline['after']): Pipeline {
+    const isTimed = this.#keyword('time')
+    let isNegated = false
+    while (this.#keyword('!')) isNegated = !isNegated
+    const commands = [this.#command()]
+    for (let pipe = this.#token(/\|&|\|(?!\|)/y); pipe !== undefined; pipe = this.#token(/\|&|\|(?!\|)/y)) {
+      if (pipe === '|&') {
+        if (this.dialect === 'ash') this.fail('unexpected "&"', false)
+        const last = commands.pop() as Command
+        const errors = { fd: 2, variable: undefined, operator: '>&', target: [{ kind: 'text', text: '1', isQuoted: false }] } as const
+        commands.push({ ...last, redirections: [...last.redirections, errors] })
+      }
+      this.#skipLines()
+      commands.push(this.#command())
+    }
+    return { after, commands, isNegated, isTimed }
+  }
+
+  // Commands -------------------------------------------------------------------------------------------
+
+  #command(): Command {
+    this.#skip()
+    const { line } = this
+    const redirections: Redirection[] = []
+    const compound = this.nested(() => this.#compound())
+    if (compound === undefined) return { ...this.#simple(redirections), redirections, line }
+    while (this.#redirection(redirections));
+    return { ...compound, redirections, line }
+  }
+
+  #compound(): Compound | undefined {
+    const start = this.at
+    if (this.dialect === 'bash' && this.take('((')) {
+      const expression = this.arithmetic('))')
+      if (expression !== undefined) return { kind: 'arithmetic', expression }
+      this.at = start
+    }
+    if (this.take('(')) return { kind: 'subshell', body: this.#listUntil(')') }
+    if (this.#keyword('{')) return { kind: 'group', body: this.#listUntil('}') }
+    if (this.#keyword('if')) return this.#if()
+    for (const kind of ['while', 'until'] as const)
+      if (this.#keyword(kind)) return { kind, condition: this.#listUntil('do'), body: this.#listUntil('done') }
+    if (this.#keyword('for')) return this.#for()
+    if (this.#keyword('case')) return this.#case()
+    if (this.#keyword('[[')) {
+      const condition = this.#either()
+      this.#expect(']]')
+      return { kind: 'test', condition }
+    }
+    for (const name of ['select', 'coproc']) if (this.dialect === 'bash' && this.#keyword(name)) this.refuse(`"${name}"`)
+    if (this.#isAtCloser()) this.#unexpected()
+    const head = this.#keyword('function') ? this.#token(/[\w.:@+/-]+(?:[ \t]*\([ \t]*\))?/y) : this.take(/[\w.:@+/-]+[ \t]*\([ \t]*\)/y)
+    if (head === undefined) return undefined
+    const name = head.replace(/[ \t(].*/, '')
+    if (this.dialect === 'ash' && !isName(name)) this.fail('bad function name', false)
+    this.#skipLines()
+    const from = this.at
+    return { kind: 'function', name, body: this.#command(), source: this.text.slice(from, this.at) }
+  }
+
+  #if(): Compound {
+    const branches = []
+    do branches.push({ condition: this.#listUntil('then'), body: this.#list() })
+    while (this.#keyword('elif'))
+    const otherwise = this.#keyword('else') ? this.#list() : []
+    this.#expect('fi')
+    return { kind: 'if', branches, otherwise }
+  }
+
+  #for(): Compound {
+    if (this.dialect === 'bash' && this.#token('((')) {
+      const [first, condition, step] = [this.arithmetic(';'), this.arithmetic(';'), this.arithmetic('))')]
+      if (first === undefined || condition === undefined || step === undefined) this.#unexpected()
+      return { kind: 'count', first, condition, step, body: this.#loopBody() }
+    }
+    const name = this.#token(/\w+/y) ?? ''
+    if (!isName(name)) this.fail('bad for loop variable')
+    this.#skipLines()
+    const words = this.#keyword('in') ? this.#words(() => this.#skip()) : undefined
+    return { kind: 'for', name, words, body: this.#loopBody() }
+  }
+
+  #words(skip: () => void): Word[] {
+    const words: Word[] = []
+    for (;;) {
+      skip()
+      const word = this.word()
+      if (word.length === 0) return words
+      words.push(word)
+    }
+  }
+
+  #loopBody(): List {
+    this.#token(';')
+    this.#skipLines()
+    if (this.dialect === 'bash' && this.#keyword('{')) return this.#listUntil('}')
+    this.#expect('do')
+    return this.#listUntil('done')
+  }
+
+  #case(): Compound {
+    const word = this.#neededWord()
+    this.#skipLines()
+    this.#expect('in')
+    const items: CaseItem[] = []
+    for (this.#skipLines(); !this.#keyword('esac'); this.#skipLines()) {
+      this.take('(')
+      const patterns = [this.#neededWord()]
+      while (this.#token('|')) patterns.push(this.#neededWord())
+      this.#expect(')')
+      const body = this.#list(true)
+      const end = this.take(this.dialect === 'bash' ? /;;&|;;|;&/y : /;;/y)
+      if (end === undefined && this.peek(reservedWord) !== 'esac') this.#unexpected(' (expecting ";;")')
+      items.push({ patterns, body, end: end ?? ';;' })
+    }
+    return { kind: 'case', word, items }
+  }
+
+  #simple(redirections: Redirection[]): SimpleCommand {
+    const start = this.at
+    const [assignments, words] = [[] as Assignment[], [] as Word[]]
+    for (;;) {
+      if (this.#redirection(redirections)) continue
+      const word = this.word()
+      if (word.length === 0) break
+      if (this.dialect === 'bash' && assignmentOf(word)?.value.length === 0 && this.take('(')) {
+        word.push({ kind: 'array', words: this.#words(() => this.#skipLines()) })
+        this.#expect(')')
+      }
+      const assignment = words.length === 0 ? assignmentOf(word) : undefined
+      if (assignment === undefined || (this.dialect === 'ash' && (assignment.index !== undefined || assignment.appends))) words.push(word)
+      else assignments.push(assignment)
+    }
+    if (assignments.length + words.length + redirections.length === 0) this.#unexpected()
+    return { kind: 'simple', assignments, words, source: this.text.slice(start, this.at).trim() }
+  }
+
+  // Redirections ---------------------------------------------------------------------------------------
+
+  #redirection(redirections: Redirection[]): boolean {
+    const found = this.#token(redirectionForms[this.dialect])
+    if (found === undefined) return false
+    const [, before = '', operator = ''] = /^([^<>&]*)(.*)$/.exec(found) ?? []
+    if (this.peek(/[<>](?!\()/y)) this.fail('unexpected redirection', false)
+    this.#skip()
+    const start = this.at
+    const fd = /^\d/.test(before) ? Number(before) : undefined
+    const redirection = { fd, variable: before.startsWith('{') ? before.slice(1, -1) : undefined, operator, target: this.#neededWord() }
+    redirections.push(redirection)
+    if (operator === '<<' || operator === '<<-') {
+      const written = this.text.slice(start, this.at)
+      this.#documents.push({ redirection, delimiter: written.replace(/['"\\]/g, ''), isQuoted: /['"\\]/.test(written) })
+    }
+    return true
+  }
+
+  #readDocuments(): void {
+    for (const { redirection, delimiter, isQuoted } of this.#documents.splice(0)) {
+      const { line: first } = this
+      let text = ''
+      for (;;) {
+        const line = (this.take(/[^\n]*\n?/y) as string).replace(redirection.operator === '<<-' ? /^\t+/ : /^/, '')
+        this.hasOpenDocument ||= line === ''
+        if (line === '' || line.replace(/\n$/, '') === delimiter) break
+        text += line
+      }
+      redirection.target = isQuoted ? [{ kind: 'text', text, isQuoted }] : new Parser(text, this.dialect, first).document()
+    }
+  }
+
+  // [[ ]] ----------------------------------------------------------------------------------------------
+
+  #either(): Condition {
+    let left = this.#both()
+    while (this.#token('||') || (this.dialect === 'ash' && this.#token('-o '))) left = { kind: '||', left, right: this.#both() }
+    return left
+  }
+
+  #both(): Condition {
+    let left = this.#condition()
+    for (this.#skipLines(); this.#token('&&') || (this.dialect === 'ash' && this.#token('-a ')); this.#skipLines())
+      left = { kind: '&&', left, right: this.#condition() }
+    return left
+  }
+
+  #condition(): Condition {
+    this.#skipLines()
+    if (this.#keyword('!')) return { kind: '!', inner: this.nested(() => this.#condition()) }
+    if (this.take('(')) {
+      const inner = this.nested(() => this.#either())
+      this.#expect(')')
+      return inner
+    }
+    const left = this.#neededWord()
+    const operator = this.#token(/(?:=~|[=!]?=|-(?:eq|ne|lt|le|gt|ge|nt|ot|ef))(?=\s)|[<>]/y)
+    this.#skip()
+    if (operator !== undefined)
+      return { kind: 'binary', operator, left, right: operator === '=~' ? this.word(' \t\n)', '()') : this.#neededWord() }
+    const unary = literalOf(left) ?? ''
+    if (unaryOperator.test(unary) && this.peek(reservedWord) !== ']]') return { kind: 'unary', operator: unary, word: this.#neededWord() }
+    return { kind: 'unary', operator: '-n', word: left }
+  }
+}

@@ -1,0 +1,175 @@
+// SimpleCommands: assignments, and a name with its arguments: a function, a builtin or a program (POSIX, Shell Command Language, 2.9.1).
+
+import { quoted, quotedIfNeeded } from '../system/bytes.js'
+import { ExecFailure, exec } from '../system/executables.js'
+import { codeOf, Failure, reasonOf } from '../system/failures.js'
+import type { Process } from '../system/process.js'
+import { assign, type Declared, declarationsOf, expandAssignment } from './assignments.js'
+import { builtinOf, specialBuiltins } from './builtins.js'
+import { bytesOf } from './compound-commands.js'
+import { declare, declarers } from './declarations.js'
+import { expandText, expandWords } from './expansion.js'
+import type { Interpreter } from './interpreter.js'
+import { Exit, Return } from './jumps.js'
+import { Parser } from './parser.js'
+import { redirected } from './redirections.js'
+import { type Command, type FunctionDefinition, literalOf, type SimpleCommand } from './syntax.js'
+
+/** `isLast`: the process has nothing to do afterwards. */
+export async function runSimple(shell: Interpreter, command: SimpleCommand & Command, isLast: boolean): Promise<number> {
+  const { assignments, words, redirections } = command
+  if (!shell.isInTrap) shell.command = command.source
+  shell.substitutionStatus = 0
+  const first = literalOf(words[0]) ?? ''
+  const isDeclaration = declarers.has(first) && builtinOf(shell, first) !== undefined && !shell.functions.has(first)
+  const declared = isDeclaration ? await declarationsOf(shell, words.slice(1)) : undefined
+  const argv = declared === undefined ? await expandWords(shell, words) : [first, ...declared.map(one => shown(one))]
+  const [name] = argv
+  const assignAll = async (isTemporary: boolean): Promise<void> => {
+    for (const assignment of assignments) {
+      const expanded = await expandAssignment(shell, assignment)
+      await trace(shell, () => shown(expanded, quotedIfNeeded))
+      if (isTemporary) {
+        const before = shell.variables.get(expanded.name)
+        const variable = shell.variables.declare(expanded.name, 'newest')
+        variable.flags = 'x'
+        shell.variables.put(variable, '0', before)
+      }
+      assign(shell, expanded)
+    }
+  }
+  if (name === undefined) {
+    await assignAll(false)
+    return redirected(shell, redirections, async () => shell.substitutionStatus)
+  }
+  // POSIX has a shell end when a special builtin cannot be redirected, and keep the assignments before one. bash does neither.
+  const isSpecial = shell.dialect === 'ash' && specialBuiltins.has(name)
+  const failed = async (): Promise<number> => (isSpecial && !shell.isInteractive ? Promise.reject(new Exit(1)) : 1)
+  const run = async (): Promise<number> => {
+    await assignAll(!isSpecial || name === 'exec')
+    await trace(shell, () => argv.map(quotedIfNeeded).join(' '))
+    const work = (): Promise<number> =>
+      declared === undefined ? invoke(shell, argv, first, isLast) : runBuiltin(shell, name, () => declare(shell, name, declared))
+    return redirected(shell, redirections, work, { lasts: isLast || (name === 'exec' && argv.length === 1), failed })
+  }
+  const code = await (assignments.length === 0 ? run() : shell.variables.scoped(false, run))
+  if (shell.dialect === 'bash') shell.variables.set('_', argv.at(-1) ?? '')
+  return code
+}
+
+function shown(declared: Declared, quote = (text: string): string => text): string {
+  if (typeof declared === 'string') return declared
+  const { name, value } = declared
+  return `${name}=${typeof value === 'string' ? value && quote(value) : `(${value.map(element => quote(element.value)).join(' ')})`}`
+}
+
+async function trace(shell: Interpreter, line: () => string): Promise<void> {
+  if (!shell.options.has('xtrace')) return
+  const { status, substitutionStatus } = shell
+  shell.options.delete('xtrace')
+  const lead = await expandText(shell, new Parser(shell.variables.get('PS4') ?? '', shell.dialect).document())
+  shell.options.add('xtrace')
+  Object.assign(shell, { status, substitutionStatus })
+  await shell.process.warn(`${lead.charAt(0).repeat(shell.dialect === 'bash' ? shell.traceDepth - 1 : 0)}${lead}${line()}\n`)
+}
+
+/** `written`: the name as the script has it, if that is a plain word. */
+async function invoke(shell: Interpreter, argv: readonly string[], written: string, isLast: boolean): Promise<number> {
+  const [name = '', ...args] = argv
+  const alias =
+    shell.dialect === 'ash' || shell.isInteractive || shell.options.has('expand_aliases') ? shell.aliases.get(written) : undefined
+  if (alias !== undefined) {
+    shell.aliases.delete(written) // It may name the command that it stands for.
+    return shell.runText([alias, ...args.map(quoted)].join(' '), shell.line).finally(() => shell.aliases.set(written, alias))
+  }
+  const definition = shell.functions.get(name)
+  return definition === undefined ? runUnaliased(shell, argv, isLast) : callFunction(shell, definition, args)
+}
+
+/** Runs a builtin or a program. */
+export async function runUnaliased(shell: Interpreter, argv: readonly string[], isLast = false): Promise<number> {
+  const [name = '', ...args] = argv
+  const builtin = builtinOf(shell, name)
+  if (builtin !== undefined) return runBuiltin(shell, name, () => builtin(shell, args))
+  if (isLast && shell.traps.size === 0) return execProgram(shell, shell.process, argv)
+  const child = shell.process.fork()
+  return shell.process.wait(child.start(() => execProgram(shell, child, argv)).exited)
+}
+
+async function runBuiltin(shell: Interpreter, name: string, run: () => Promise<number | void>): Promise<number> {
+  try {
+    return (await run()) ?? 0
+  } catch (error) {
+    if (!(error instanceof Failure) && codeOf(error) === undefined) throw error
+    await shell.complain(`${name}: ${error instanceof Failure ? error.message : reasonOf(error)}`)
+    const code = error instanceof Failure ? error.exitCode : 1
+    if (shell.dialect === 'ash' && specialBuiltins.has(name) && !shell.isInteractive && name !== 'trap') throw new Exit(2)
+    return code
+  }
+}
+
+/** Runs a program in that process, with what the shell exports. */
+export async function execProgram(
+  shell: Interpreter,
+  process: Process,
+  argv: readonly string[],
+  env = environmentOf(shell)
+): Promise<number> {
+  process.env = env
+  process.charge(bytesOf(argv))
+  try {
+    return await exec(process, argv)
+  } catch (error) {
+    if (!(error instanceof ExecFailure)) throw error
+    const inBash = argv[0]?.includes('/') ? 'No such file or directory' : 'command not found'
+    await shell.complain(shell.dialect === 'bash' ? error.message.replace(/not found$/, inBash) : error.message)
+    return error.exitCode
+  }
+}
+
+export function environmentOf({ variables, functions }: Interpreter): Map<string, string> {
+  const env = variables.exported()
+  // Runtimes add HOME last, and upstream's tests count on no variable of the pod being the last line of `env`.
+  const home = env.get('HOME')
+  if (env.delete('HOME')) env.set('HOME', home ?? '')
+  for (const { name, source, isExported } of functions.values()) if (isExported) env.set(`BASH_FUNC_${name}%%`, `() ${source}`)
+  return env
+}
+
+function callFunction(shell: Interpreter, { name, body }: FunctionDefinition, args: readonly string[]): Promise<number> {
+  const { variables, traps } = shell
+  const onError = shell.options.has('errtrace') ? undefined : traps.get('ERR')
+  const call = async (): Promise<number> => {
+    if (shell.dialect === 'bash') pushFrame(shell, 'FUNCNAME', name)
+    if (onError !== undefined) traps.delete('ERR')
+    try {
+      return await returning(shell, args, () => shell.runCommand(body))
+    } finally {
+      if (onError !== undefined && !traps.has('ERR')) traps.set('ERR', onError)
+    }
+  }
+  return shell.deeper(bytesOf(args), () => variables.scoped(true, call))
+}
+
+const framesMax = 32
+
+/** Puts a name in front of one of bash's stacks, until the newest scope ends. */
+export function pushFrame({ variables }: Interpreter, stack: 'FUNCNAME' | 'BASH_SOURCE', name: string): void {
+  const outer = variables.entries(stack).map(([, value]) => value)
+  variables.declare(stack, 'newest')
+  variables.setArray(stack, [name, ...outer.slice(0, framesMax)])
+}
+
+/** Runs what `return` can leave, with arguments of its own if there are any. */
+export async function returning(shell: Interpreter, args: readonly string[] | undefined, work: () => Promise<number>): Promise<number> {
+  const before = { args: shell.args, loops: shell.loops }
+  Object.assign(shell, { args: args ?? shell.args, loops: 0, calls: shell.calls + 1 })
+  try {
+    return await work()
+  } catch (jump) {
+    if (jump instanceof Return) return jump.code
+    throw jump
+  } finally {
+    Object.assign(shell, { args: args === undefined ? shell.args : before.args, loops: before.loops, calls: shell.calls - 1 })
+  }
+}

@@ -1,0 +1,141 @@
+// Syntax: the tree that a script is read into. The interpreter runs this tree; nothing writes it back as text.
+
+/** `ash` is BusyBox's shell, which has no arrays, no lists in braces and no `<<<`. */
+export type Dialect = 'bash' | 'ash'
+
+export type Word = readonly Part[]
+
+export type Part =
+  | { readonly kind: 'text'; readonly text: string; readonly isQuoted: boolean }
+  | { readonly kind: 'command'; readonly body: List; readonly isQuoted: boolean }
+  | { readonly kind: 'arithmetic'; readonly expression: Word; readonly isQuoted: boolean }
+  | { readonly kind: 'process'; readonly body: List; readonly isInput: boolean }
+  /** A `${...}` that the shell does not know. It is an error only when it is expanded. */
+  | { readonly kind: 'bad'; readonly source: string }
+  /** The `(a b)` of `name=(a b)`. */
+  | { readonly kind: 'array'; readonly words: readonly Word[] }
+  | Parameter
+
+export interface Parameter {
+  readonly kind: 'parameter'
+  readonly name: string
+  readonly isQuoted: boolean
+  readonly prefix?: '#' | '!'
+  readonly index?: Word
+  readonly operator?: string
+  readonly operand?: Word
+  /** The replacement after `/`, or the length after `:`. */
+  readonly second?: Word
+}
+
+export interface Assignment {
+  readonly name: string
+  readonly index: Word | undefined
+  readonly appends: boolean
+  readonly value: Word
+}
+
+export interface Redirection {
+  readonly fd: number | undefined
+  /** The name of `{name}>file`, which gets a free descriptor. */
+  readonly variable: string | undefined
+  readonly operator: string
+  /** Of a here-document this is its text, which is read after the line has ended. */
+  target: Word
+}
+
+export interface SimpleCommand {
+  readonly kind: 'simple'
+  readonly assignments: readonly Assignment[]
+  readonly words: readonly Word[]
+  readonly source: string
+}
+
+export interface CaseItem {
+  readonly patterns: readonly Word[]
+  readonly body: List
+  readonly end: string
+}
+
+export type Compound =
+  | { readonly kind: 'group' | 'subshell'; readonly body: List }
+  | { readonly kind: 'if'; readonly branches: readonly { readonly condition: List; readonly body: List }[]; readonly otherwise: List }
+  | { readonly kind: 'while' | 'until'; readonly condition: List; readonly body: List }
+  | { readonly kind: 'for'; readonly name: string; readonly words: readonly Word[] | undefined; readonly body: List }
+  | { readonly kind: 'count'; readonly first: Word; readonly condition: Word; readonly step: Word; readonly body: List }
+  | { readonly kind: 'case'; readonly word: Word; readonly items: readonly CaseItem[] }
+  | { readonly kind: 'arithmetic'; readonly expression: Word }
+  | { readonly kind: 'test'; readonly condition: Condition }
+  | FunctionDefinition
+
+export interface FunctionDefinition {
+  readonly kind: 'function'
+  readonly name: string
+  readonly body: Command
+  /** The body as it was written, for `export -f` and `declare -f`. */
+  readonly source: string
+}
+
+export type Command = (SimpleCommand | Compound) & { readonly redirections: readonly Redirection[]; readonly line: number }
+
+/** What stands in `[[ ]]`. */
+export type Condition =
+  | { readonly kind: '&&' | '||'; readonly left: Condition; readonly right: Condition }
+  | { readonly kind: '!'; readonly inner: Condition }
+  | { readonly kind: 'unary'; readonly operator: string; readonly word: Word }
+  | { readonly kind: 'binary'; readonly operator: string; readonly left: Word; readonly right: Word }
+
+export interface Pipeline {
+  /** How it is joined to the one before. */
+  readonly after: '&&' | '||' | undefined
+  readonly commands: readonly Command[]
+  readonly isNegated: boolean
+  readonly isTimed: boolean
+}
+
+export interface Statement {
+  readonly pipelines: readonly Pipeline[]
+  readonly isBackground: boolean
+  readonly source: string
+}
+
+export type List = readonly Statement[]
+
+export class ScriptSyntaxError extends Error {
+  readonly line: number
+  /** More lines could mend it. */
+  readonly isUnfinished: boolean
+
+  constructor(message: string, line: number, isUnfinished: boolean) {
+    super(message)
+    this.line = line
+    this.isUnfinished = isUnfinished
+  }
+}
+
+export const isName = (text: string): boolean => /^[A-Za-z_]\w*$/.test(text)
+
+/** The text of a word that has neither quotes nor expansions. */
+export function literalOf(word: Word | undefined): string | undefined {
+  const [only] = word ?? []
+  return word?.length === 1 && only?.kind === 'text' && !only.isQuoted ? only.text : undefined
+}
+
+/** Reads a word as `name=value`, `name+=value` or `name[index]=value`; in an array's list, as `[index]=value`. */
+export function assignmentOf(word: Word, form = /^([A-Za-z_]\w*)(\[|\+?=)/): Assignment | undefined {
+  const [first, ...others] = word
+  const [head, name = '', mark] = (first?.kind === 'text' && !first.isQuoted && form.exec(first.text)) || []
+  if (head === undefined || first?.kind !== 'text') return undefined
+  const rest: Word = [{ ...first, text: first.text.slice(head.length) }, ...others]
+  if (mark !== '[') return { name, index: undefined, appends: mark === '+=', value: withoutEmpty(rest) }
+  for (const [at, part] of rest.entries()) {
+    const end = part.kind === 'text' && !part.isQuoted ? /\]\+?=/.exec(part.text) : null
+    if (end === null || part.kind !== 'text') continue
+    const index = withoutEmpty([...rest.slice(0, at), { ...part, text: part.text.slice(0, end.index) }])
+    const value = withoutEmpty([{ ...part, text: part.text.slice(end.index + end[0].length) }, ...rest.slice(at + 1)])
+    return { name, index, appends: end[0].includes('+'), value }
+  }
+  return undefined
+}
+
+const withoutEmpty = (word: Word): Word => word.filter(part => part.kind !== 'text' || part.isQuoted || part.text !== '')

@@ -1,0 +1,47 @@
+// Bytes: inside the shell every string holds bytes, one in each character, as in the C locale. So binary data passes pipes and variables
+// unchanged. These functions convert at the border.
+
+const isAscii = (text: string): boolean => !/[\u0080-\uffff]/.test(text)
+
+export const encoded = (text: string): string => (isAscii(text) ? text : Buffer.from(text).toString('latin1'))
+export const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from(bytes, 'latin1').toString())
+
+export const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1')
+export const fromBuffer = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1')
+
+/** A copy that shares nothing. V8 keeps a whole string alive for any slice of it, which no account of memory would see. */
+export const detached = (bytes: string): string => (bytes.length < 13 ? bytes : toBuffer(bytes).toString('latin1'))
+
+export const upperCase = (bytes: string): string => bytes.replace(/[a-z]+/g, letters => letters.toUpperCase())
+export const lowerCase = (bytes: string): string => bytes.replace(/[A-Z]+/g, letters => letters.toLowerCase())
+
+export const compareBytes = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0)
+
+export const asLines = (texts: readonly (string | number)[]): string => texts.map(text => `${text}\n`).join('')
+
+const escapes: Readonly<Record<string, string>> = { a: '\x07', b: '\b', e: '\x1b', E: '\x1b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
+const escapeForms = {
+  echo: /\\(0[0-7]{0,3}|x[\da-fA-F]{1,2}|u[\da-fA-F]{1,4}|U[\da-fA-F]{1,8}|[abeEfnrtv\\])/g,
+  argument: /\\(0[0-7]{0,3}|[0-7]{1,3}|x[\da-fA-F]{1,2}|u[\da-fA-F]{1,4}|U[\da-fA-F]{1,8}|[abeEfnrtv\\])/g,
+  format: /\\([0-7]{1,3}|x[\da-fA-F]{1,2}|u[\da-fA-F]{1,4}|U[\da-fA-F]{1,8}|[abeEfnrtv\\'"?])/g
+}
+
+/** Replaces backslash escapes: those of `echo -e`, of an argument of `%b`, or of printf's format and `$'...'`. */
+export function unescaped(text: string, form: keyof typeof escapeForms): string {
+  return text.replace(escapeForms[form], (_, name: string) => {
+    if (/^[0-7]/.test(name)) return String.fromCharCode(Number.parseInt(name, 8) & 255)
+    if (name.length === 1) return escapes[name] ?? name
+    const number = Number.parseInt(name.slice(1), 16)
+    return name.startsWith('x') ? String.fromCharCode(number) : encoded(String.fromCodePoint(Math.min(number, 0x10ffff)))
+  })
+}
+
+/** One word of a command line. */
+export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
+export const quotedIfNeeded = (text: string): string => (/^[\w@%+=:,./[\]-]+$/.test(text) ? text : quoted(text))
+
+export function baseName(path: string): string {
+  let end = path.length
+  while (path[end - 1] === '/') end--
+  return end === 0 ? path.slice(0, 1) : path.slice(path.lastIndexOf('/', end - 1) + 1, end)
+}

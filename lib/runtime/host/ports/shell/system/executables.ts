@@ -1,0 +1,92 @@
+// Executables: execvp(3): which program a command's name leads to: one of the shell's, one of the image's, or a script.
+//
+// An empty file with the name of a known program stands for that program, wherever it is linked or copied to.
+
+import { baseName, decoded, encoded } from './bytes.js'
+import { Failure, reasonOf, unsupported } from './failures.js'
+import type { Process, Program } from './process.js'
+
+export const defaultPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
+const systemFolder = /^\/(usr\/(local\/)?)?s?bin\/[^/]+$/
+const interpretersMax = 4 // As Linux allows scripts as interpreters of scripts.
+
+/** The command cannot be started: 127 if it is not there, else 126. */
+export class ExecFailure extends Failure {}
+
+const isKnown = ({ host }: Process, name: string): boolean => host.programs.has(name) || host.run.programs?.includes(name) === true
+
+/** The file that a command's name leads to; undefined: none. */
+export async function findExecutable(
+  process: Process,
+  name: string,
+  path = process.env.get('PATH') ?? defaultPath
+): Promise<string | undefined> {
+  if (name.includes('/')) return (await process.stat(name)) !== undefined || isBuiltIn(process, name) ? name : undefined
+  const candidates = name === '' ? [] : path.split(':').map(folder => `${folder.replace(/(.)\/$/, '$1') || '.'}/${name}`)
+  for (const candidate of candidates) {
+    const found = await process.stat(candidate)
+    if (found?.isFile === true && (found.mode & 0o111) !== 0) return candidate
+  }
+  return candidates.find(candidate => isBuiltIn(process, candidate))
+}
+
+/** Images keep their programs in different folders, so ours are in each of the usual ones. */
+const isBuiltIn = (process: Process, path: string): boolean => systemFolder.test(path) && isKnown(process, baseName(path))
+
+/** What runs the command in that process. Throws an ExecFailure if nothing can. */
+export async function load(process: Process, argv: readonly string[], depth = 0): Promise<() => Promise<number>> {
+  const [name = '', ...args] = argv
+  const file = await findExecutable(process, name)
+  if (file === undefined) throw new ExecFailure(`${name}: not found`, 127)
+  const found = await process.stat(file)
+  if (found !== undefined && (!found.isFile || !process.fs.allows(process.path(file), 1)))
+    throw new ExecFailure(`${name}: Permission denied`, 126)
+  if (found === undefined || found.size === 0) {
+    const names = [baseName(file), baseName(await process.fs.realpath(process.path(file)).catch(() => file))]
+    const known = names.find(one => isKnown(process, one))
+    return () => run(process, argv, known === undefined ? async () => 0 : programOf(process, known), args)
+  }
+  const head = await process
+    .using(file, 'read', stream => process.read(stream))
+    .catch(error => Promise.reject(new ExecFailure(`${name}: ${reasonOf(error)}`, 126)))
+  if (head?.startsWith('\x7fELF')) throw new ExecFailure(unsupported(`${name}: running a binary`).message, 126)
+  const [, interpreter = '/bin/sh', argument] = /^#![ \t]*([^ \t\n]+)[ \t]*([^\n]*[^\n \t])?/.exec(head ?? '') ?? []
+  if (depth >= interpretersMax || (await findExecutable(process, interpreter)) === undefined)
+    throw new ExecFailure(`${name}: ${interpreter}: bad interpreter: No such file or directory`, 127)
+  return load(process, [interpreter, ...(argument === undefined ? [] : [argument]), file, ...args], depth + 1)
+}
+
+/** Runs the command in place of what the process ran, and answers its exit code. */
+export const exec = async (process: Process, argv: readonly string[]): Promise<number> => (await load(process, argv))()
+
+/** Starts the command as a child. `prepare` may change what the child has inherited. */
+export function spawn(process: Process, argv: readonly string[], prepare?: (child: Process) => void): Process {
+  const child = process.fork()
+  prepare?.(child)
+  return child.start(() => exec(child, argv))
+}
+
+async function run(process: Process, argv: readonly string[], program: Program, args: readonly string[]): Promise<number> {
+  process.argv = argv
+  for (const [signal, handler] of process.handlers) if (handler !== 'ignore') process.handlers.delete(signal)
+  try {
+    return (await program(process, args)) ?? 0
+  } catch (error) {
+    return process.report(error)
+  }
+}
+
+function programOf({ host }: Process, name: string): Program {
+  return (host.run.programs?.includes(name) === true ? undefined : host.programs.get(name)) ?? imageProgram(name)
+}
+
+const imageProgram =
+  (name: string): Program =>
+  async (process, args) => {
+    const env = Object.fromEntries([...process.env].map(([key, value]) => [decoded(key), decoded(value)]))
+    const call = { argv: [name, ...args.map(decoded)], cwd: decoded(process.cwd), env, isExec: process.session.isExec }
+    const { stdout, stderr, exitCode } = await process.host.call(call, process.signal)
+    await process.print(encoded(stdout))
+    await process.warn(encoded(stderr))
+    return exitCode
+  }

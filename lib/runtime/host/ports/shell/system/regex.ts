@@ -1,0 +1,129 @@
+// Regex: POSIX's regular expressions, basic and extended, with GNU's usual additions.
+//
+// They run on re2js, which finds the longest match as POSIX demands, and takes linear time: no expression can hold up the thread. For the same
+// reason there are no back-references within an expression.
+
+import { RE2JS } from 're2js'
+import { Failure, unsupported } from './failures.js'
+
+export interface Match {
+  readonly start: number
+  readonly end: number
+  /** The whole match, and then each group. */
+  readonly groups: readonly string[]
+}
+
+export type RegexSyntax = 'basic' | 'extended' | 'fixed' | 'perl'
+
+const sourceBytesMax = 16_384
+
+export class Regex {
+  readonly #compiled: RE2JS
+
+  /** `wrap` may put something around the expression, in RE2's syntax. */
+  constructor(source: string, syntax: RegexSyntax, ignoresCase = false, wrap = (inner: string): string => inner) {
+    if (source.length > sourceBytesMax) throw unsupported(`an expression of more than ${sourceBytesMax} bytes`)
+    const inner =
+      syntax === 'perl' ? source : syntax === 'fixed' ? [...source].map(literal).join('') : translated(source, syntax === 'extended')
+    const flags = RE2JS.DOTALL | (syntax === 'perl' ? 0 : RE2JS.LONGEST_MATCH) | (ignoresCase ? RE2JS.CASE_INSENSITIVE : 0)
+    try {
+      this.#compiled = RE2JS.compile(wrap(inner), flags)
+    } catch (error) {
+      throw syntax === 'perl'
+        ? unsupported(`the expression '${source}'`)
+        : new Failure(`bad regex '${source}': ${(error as Error).message}`, 2)
+    }
+  }
+
+  get groupCount(): number {
+    return this.#compiled.groupCount()
+  }
+
+  test(text: string): boolean {
+    return this.#compiled.test(searchable(text))
+  }
+
+  find(text: string, from = 0): Match | undefined {
+    const matcher = this.#compiled.matcher(searchable(text))
+    if (from > text.length || !matcher.find(from)) return undefined
+    const groups = Array.from({ length: this.groupCount + 1 }, (_, index) => matcher.group(index) ?? '')
+    return { start: matcher.start(), end: matcher.end(), groups }
+  }
+
+  /** Matches that do not overlap. An empty one right behind another does not count. */
+  *all(text: string): Generator<Match> {
+    let endLast = -1
+    for (let match = this.find(text); match !== undefined; match = this.find(text, match.end + (match.end === match.start ? 1 : 0))) {
+      if (match.end > match.start || match.start !== endLast) yield match
+      endLast = match.end
+    }
+  }
+}
+
+const searchedBytesMax = 4 << 20
+
+/** A search has no pause in which others could run, so its text is bounded. */
+export function searchable(text: string): string {
+  if (text.length > searchedBytesMax) throw unsupported(`matching a text of more than ${searchedBytesMax >> 20} MiB`)
+  return text
+}
+
+const literal = (char: string): string => (/\w/.test(char) ? char : `\\x{${char.charCodeAt(0).toString(16)}}`)
+const escapes: Readonly<Record<string, string>> = { '<': '\\b', '>': '\\b', '`': '\\A', "'": '\\z' }
+
+function translated(source: string, isExtended: boolean): string {
+  let result = ''
+  let isAtStart = true // Nothing stands before that could be repeated.
+  for (let at = 0; at < source.length; at++) {
+    const isEscaped = source[at] === '\\'
+    const char = source[isEscaped ? ++at : at]
+    if (char === undefined) throw new Failure(`bad regex '${source}': trailing backslash`, 2)
+    const wasAtStart: boolean = isAtStart
+    isAtStart = false
+    if ('(){|+?'.includes(char) && isEscaped !== isExtended) {
+      const bound = char === '{' ? (isExtended ? /^(\d*)(,?\d*)\}/ : /^(\d*)(,?\d*)\\\}/).exec(source.slice(at + 1)) : null
+      if (bound !== null && bound[0].length > 1) {
+        result += `{${bound[1] || 0}${bound[2]}}`
+        at += bound[0].length
+      } else result += char === '{' || (wasAtStart && '+?'.includes(char)) ? literal(char) : char
+      isAtStart = char === '(' || char === '|'
+    } else if (isEscaped) {
+      if (/[1-9]/.test(char)) throw unsupported(`the back-reference \\${char} within an expression`)
+      const hex = char === 'x' ? /^[\da-fA-F]{2}/.exec(source.slice(at + 1))?.[0] : undefined
+      at += hex?.length ?? 0
+      result += hex !== undefined ? `\\x${hex}` : (escapes[char] ?? (/[wWsSbBntrfv]/.test(char) ? `\\${char}` : literal(char)))
+    } else if (char === '[') {
+      const end = bracketEnd(source, at)
+      if (end < 0) throw new Failure(`bad regex '${source}': unmatched [`, 2)
+      result += bracket(source.slice(at + 1, end))
+      at = end
+    } else {
+      const isAnchor: boolean =
+        char === '^' ? isExtended || wasAtStart : char === '$' && (isExtended || /^($|\\[)|])/.test(source.slice(at + 1)))
+      result += isAnchor || char === '.' || (char === '*' && !wasAtStart) ? char : literal(char)
+      isAtStart = isAnchor && char === '^'
+    }
+  }
+  return result
+}
+
+/** Where the `]` is that closes the bracket expression at that place; -1: nowhere. */
+export function bracketEnd(source: string, start: number): number {
+  const found = /^\[\^?\]?(?:\[:\w+:\]|[^\]])*\]/.exec(source.slice(start))
+  return found === null || /^\[\^?\]$/.test(found[0]) ? -1 : start + found[0].length - 1
+}
+
+function bracket(inside: string): string {
+  if (/^:\w+:$/.test(inside)) throw new Failure(`character class syntax is [[${inside}]], not [${inside}]`, 2)
+  const isNegated = inside.startsWith('^')
+  const members = inside
+    .slice(isNegated ? 1 : 0)
+    .replace(/\[:\w+:\]|(.)-(.)|./gs, (all, from?: string, to?: string) =>
+      from !== undefined && to !== undefined ? `${literal(from)}-${literal(to)}` : all.length > 1 ? all : literal(all)
+    )
+  return `[${isNegated ? '^' : ''}${members}]`
+}
+
+/** sed and awk read `\n` and `\t` within brackets too, where POSIX takes a backslash for itself. */
+export const withControlEscapes = (source: string): string =>
+  source.replace(/\\(.)/gs, (all, char: string) => ({ n: '\n', t: '\t', r: '\r' })[char] ?? all)
