@@ -194,7 +194,7 @@ export class PodVolumes {
     this.#releases.clear()
     this.#renewing?.cancel()
     this.#growing?.cancel()
-    for (const { of, name } of this.#files ?? []) this.#tendRemains(of, name) // Its claim can go now.
+    for (const { name } of this.#files ?? []) this.#host.remains.look(this.#host, name) // Its claim can go now.
   }
 
   /** Filesystems of the node that the pod has claimed, and that somebody may make larger. */

@@ -8,6 +8,8 @@ import { isNotFound, resources } from '../client/index.js'
 import type { PersistentVolume } from '../kinds/index.js'
 import type { PodHost } from './pod-host.js'
 
+type Host = Pick<PodHost, 'ctx' | 'client' | 'runtime'>
+
 interface Watched {
   volume: PersistentVolume // As it was last seen.
   run?: Running
@@ -18,16 +20,22 @@ const lookMs = { least: 1_000, most: 60_000 }
 export class VolumeRemains {
   readonly #watched = new Map<string, Watched>()
 
-  /** Looks now, and then less and less often. `name`: of the volume on the node. */
-  watch(host: Pick<PodHost, 'ctx' | 'client' | 'runtime'>, name: string, volume: PersistentVolume): void {
-    const known = this.#watched.get(name)
-    known?.run?.cancel()
-    const watched = known !== undefined && known.volume.metadata.uid === volume.metadata.uid ? known : { volume }
-    this.#watched.set(name, watched)
+  /** `name`: of the volume on the node. */
+  watch(host: Host, name: string, volume: PersistentVolume): void {
+    this.#watched.get(name)?.run?.cancel()
+    this.#watched.set(name, { volume })
+    this.look(host, name)
+  }
+
+  /** Looks now at one that is watched, and then less and less often. */
+  look(host: Host, name: string): void {
+    const watched = this.#watched.get(name)
+    if (watched === undefined) return
+    watched.run?.cancel()
     watched.run = host.ctx.run(this.#wait(host, name, watched))
   }
 
-  *#wait({ client, runtime }: Pick<PodHost, 'client' | 'runtime'>, name: string, watched: Watched): Flow<void> {
+  *#wait({ client, runtime }: Host, name: string, watched: Watched): Flow<void> {
     for (let delayMs = lookMs.least; ; delayMs = Math.min(delayMs * 2, lookMs.most)) {
       const found = yield* client.get(resources.persistentVolumes, { name: watched.volume.metadata.name ?? '' })
       if (isNotFound(found)) break
