@@ -144,7 +144,7 @@ t.test('a death behind a cut is told when the cut heals, or after its detection'
     world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'monitor', actor: 'm2/b' }])
     world.run(world.nowMs + 100)
     inflict(world, { fault: 'cut', from: 'm2', to: 'm1' })
-    inflict(world, { fault: 'crashMachine', machine: 'm2', power: true })
+    inflict(world, { fault: 'crashMachine', machine: 'm2', power: false })
     const diedUs = world.timeline.nowUs
     world.run(world.nowMs + 5000)
     t.same(down, [], 'nobody can know')

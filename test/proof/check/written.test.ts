@@ -1,0 +1,22 @@
+// What `kabuki sim --out` writes of each workload, `kabuki check` reads, to the same verdict. `chaos run` has the same users and writes the same.
+
+import t from 'tap'
+import { runSeed as runCluster } from '../../../bin/cluster-seed.js'
+import { historyFiles } from '../../../bin/search/history-files.js'
+import { runSeed as runStore } from '../../../bin/store-seed.js'
+import { workloads } from '../../../lib/proof/chaos/index.js'
+import { checkHistory, decodeHistory } from '../../../lib/proof/check/index.js'
+
+const isLong = process.env.KABUKI_LONG !== undefined
+const seeds = isLong ? [1, 2, 3, 4] : [1]
+
+for (const [workload, { cast }] of Object.entries(workloads))
+  t.test(workload, { skip: !isLong && cast === 'store' && 'set KABUKI_LONG, as npm run test:long does' }, async t => {
+    for (const seed of seeds) {
+      const answer = (cast === 'store' ? runStore : runCluster)(seed, { workload, options: { forMs: 4_000 }, history: true })
+      t.strictSame(answer.violations, [])
+      const [[, text]] = historyFiles({ title: workload, ...answer })
+      const decoded = decodeHistory(text.split('\n'))
+      t.equal(typeof decoded === 'string' ? decoded : checkHistory(decoded).verdict, 'passed', `seed ${seed}`)
+    }
+  })
