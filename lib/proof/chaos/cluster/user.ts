@@ -18,7 +18,8 @@ export function* clusterUser(
 ): Flow<void> {
   while (!running.stopping) {
     yield* sleep('real', -Math.log(1 - random()) * thinkMs)
-    if (--running.operationsLeft < 0) return
+    // A thought may outlast the run, and a write in its last moment would reach no watcher.
+    if (running.stopping || --running.operationsLeft < 0) return
     const call = script.next()
     const { method, path, body, contentType } = call
     const result = yield* client.call(method, path, body, { timeoutMs, ...(contentType === undefined ? {} : { contentType }) })
