@@ -77,7 +77,7 @@ t.test('an event is followed through every watch that got it', async t => {
 
 t.test('a heartbeat leads to its answer and nothing else', async t => {
   const beat = chronicle.messages.findLast(
-    ({ text, from, atUs }) => /^heartbeat term 1/.test(text) && from === leader && atUs < 3.9 * second
+    ({ text, from, atUs }) => /^heartbeat term 1/.test(text) && from === leader && atUs < 2.9 * second
   )
   const { messages } = chainOf(chronicle, beat.id)
   t.ok(messages.length <= 4, messages.map(message => `${message.from} ${saying(message)}`).join('\n'))
