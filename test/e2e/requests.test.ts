@@ -1,7 +1,7 @@
 // What bad input gets: requests kubectl would never send and some it would, to one cluster, over TLS. Nothing of it changes anything.
 // Then the cluster is stopped, the log of one member is damaged, and it is started again.
 
-import { readdirSync, readFileSync, readlinkSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { readCredentials } from '../../bin/chaos/credentials.js'
@@ -229,7 +229,9 @@ function flipMiddle(file: string): void {
   writeFileSync(file, bytes)
 }
 
-/** The last save never came to its end. */
+/** One more save was begun, and never came to its end. A log that is cut before its mark would be damaged instead. */
 function tear(file: string): void {
-  truncateSync(file, writtenBytes(readFileSync(file)) - 5)
+  const bytes = readFileSync(file)
+  const end = writtenBytes(bytes)
+  writeFileSync(file, Buffer.concat([bytes.subarray(0, end), Buffer.from('begun'), bytes.subarray(end)]))
 }
