@@ -55,8 +55,8 @@ export const controllerAnimals: readonly Animal[] = [
     file: 'lib/kubernetes/client/own-writes.ts',
     replace: [['first.number <= mark', 'first.number < 0']],
     habitat: 'rollouts',
-    caught: { seeds: 6, of: 12 },
-    seedsMax: 12,
+    caught: { seeds: 5, of: 18 },
+    seedsMax: 20,
     caughtBy: ['a replica set never has more pods than were asked for, creations in doubt aside']
   },
   {

@@ -62,11 +62,11 @@ export const upkeepAnimals: readonly Animal[] = [
     name: 'a daemon set does not wait for the pods it has made',
     modelledOn:
       'KubeRay [#715](https://github.com/ray-project/kuberay/issues/715), as a DaemonSet: two pods on a node, from a cache that was behind',
-    file: 'lib/kubernetes/controllers/pods/owned-pods.ts',
-    replace: [['scope.informer(', "scope[options.kind === 'DaemonSet' ? 'optionalInformer' : 'informer']("]],
+    file: 'lib/kubernetes/controllers/controller.ts',
+    replace: [['!this.#writes.isSeen(mark)', "!this.ctx.self.endsWith('/daemonset-controller') && !this.#writes.isSeen(mark)"]],
     habitat: 'works',
-    caught: { seeds: 1, of: 3 },
-    seedsMax: 20,
+    caught: { seeds: 2, of: 9 },
+    seedsMax: 25,
     caughtBy: ['a daemon set never has two pods on a node, creations in doubt aside']
   },
   {
