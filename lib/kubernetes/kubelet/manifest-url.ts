@@ -28,6 +28,7 @@ export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, heade
     const { host, port, path, scheme } = url
     const answer = yield* ask(sockets, timeoutMs + answerGraceMs, 'fetch', {
       address: host,
+      allowsHost: true, // The administrator named it.
       port,
       scheme,
       method: 'GET',
