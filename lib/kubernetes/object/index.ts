@@ -94,7 +94,7 @@ export {
 } from './patch/index.js'
 export * from './quantity.js'
 export type { Schema, Schemas } from './schema.js'
-export { collectionsMax, nestingMax, sizeFault } from './size.js'
+export { nestingMax, sizeFault, valuesMax } from './size.js'
 export type { DeniedRequest, GroupKind, GroupResource, Status, StatusCause, StatusDetails, StatusReason } from './status.js'
 export * as errors from './status.js'
 export { StatusError } from './status.js'

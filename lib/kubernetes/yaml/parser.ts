@@ -3,7 +3,7 @@
 // Guarantee: time and memory grow with the length of the text, and a tree has the limits of any object. The package `yaml`, which writes YAML
 // for us, promises neither: 3 MB take it 12 s and a gigabyte, and it refuses files that go-yaml takes.
 
-import { collectionsMax, nestingMax } from '../object/index.js'
+import { nestingMax, valuesMax } from '../object/index.js'
 import { yamlError } from './cursor.js'
 import { Scanner, type Token } from './scanner.js'
 
@@ -64,7 +64,7 @@ class Parser {
   readonly #anchors = new Map<string, ScalarNode | CollectionNode>()
   readonly #handles = new Map<string, string>()
   #depth = 0
-  #collections = 0
+  #values = 0
 
   constructor(scanner: Scanner) {
     this.#scanner = scanner
@@ -118,7 +118,6 @@ class Parser {
   /** `opening`: the token that it begins with; `?` for a single pair in a list in brackets. */
   #collection(opening: Token['type'], line: number, anchor: string | undefined): CollectionNode {
     if (++this.#depth > nestingMax) throw yamlError(line, `exceeded max depth of ${nestingMax}`)
-    if (++this.#collections > collectionsMax) throw yamlError(line, `exceeded max number of ${collectionsMax} maps and lists`)
     const items: YamlNode[] = []
     const node: CollectionNode = { type: opening === 'map' || opening === '{' || opening === '?' ? 'map' : 'list', line, items }
     if (anchor !== undefined) this.#anchors.set(anchor, node)
@@ -129,7 +128,7 @@ class Parser {
       while (this.#taken('?')) this.#pair(items, 'value', pairEnds)
       this.#expect('outdent', 'key')
     } else {
-      while (this.#taken('-')) items.push(this.#optional('block', opening === '-' ? flushItemEnds : itemEnds))
+      while (this.#taken('-')) this.#add(items, this.#optional('block', opening === '-' ? flushItemEnds : itemEnds))
       if (opening === 'list') this.#expect('outdent', "'-' indicator")
     }
     this.#depth--
@@ -139,16 +138,25 @@ class Parser {
   #flow(items: YamlNode[], closing: ']' | '}'): void {
     while (!this.#taken(closing)) {
       const { type, line } = this.#scanner.peek()
-      if (closing === ']') items.push(type === '?' ? this.#collection('?', line, undefined) : this.#node('flow'))
+      if (closing === ']') this.#add(items, type === '?' ? this.#collection('?', line, undefined) : this.#node('flow'))
       else if (this.#taken('?')) this.#pair(items, 'flow', flowEnds)
-      else items.push(this.#node('flow'), empty(line))
+      else {
+        items.push(this.#node('flow'))
+        this.#add(items, empty(line))
+      }
       if (this.#scanner.peek().type !== closing) this.#expect(',', `',' or '${closing}'`)
     }
   }
 
   #pair(items: YamlNode[], place: Place, ends: Types): void {
     const key = this.#optional(place, ends)
-    items.push(key, this.#taken(':') ? this.#optional(place, ends, key.line) : empty(key.line))
+    items.push(key)
+    this.#add(items, this.#taken(':') ? this.#optional(place, ends, key.line) : empty(key.line))
+  }
+
+  #add(items: YamlNode[], value: YamlNode): void {
+    if (++this.#values > valuesMax) throw yamlError(value.line, `exceeded max number of ${valuesMax} values`)
+    items.push(value)
   }
 
   /** A node, which is empty if one of `ends` comes first. */

@@ -41,6 +41,7 @@ export function scalarOf(text: string, plain: boolean, tag: string | undefined):
 const resolvable = new Set(['bool', 'int', 'float', 'null', 'timestamp'].map(name => prefix + name))
 
 const integer = /^([-+]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/
+const smallInteger = /^[1-9]\d{0,14}$/ // Nearly all of them.
 const float = /^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$/
 const integerCharactersMax = 256 // No number of 64 bits needs more, and reading a million digits takes seconds.
 const unsignedMax = 2n ** 64n
@@ -52,6 +53,7 @@ function resolved(text: string): ScalarValue {
   const first = text.charCodeAt(0)
   const isDot = first === 0x2e
   if (!isDot && first !== 0x2b && first !== 0x2d && !(first >= 0x30 && first <= 0x39)) return textual(text)
+  if (smallInteger.test(text)) return { kind: 'int', value: Number(text), asKey: text }
   const digits = isDot ? text : text.replaceAll('_', '')
   const whole = isDot || digits.length > integerCharactersMax ? null : integer.exec(digits)
   if (whole !== null) {

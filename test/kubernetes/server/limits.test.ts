@@ -43,8 +43,8 @@ const hostile: readonly [name: string, ask: () => Promise<Answer>, status: numbe
   ['deep JSON', () => review('json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
   ['deep JSON as YAML', () => patch('apply-patch+yaml', `{"a":${nested(50_000)}}`, '&fieldManager=m'), 400, /max depth of 1000/],
   ['a deep patch', () => patch('merge-patch+json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
-  ['empty maps in YAML', () => review('yaml', `a: [${'{},'.repeat(1e6)}]`), 400, /max number of 250000 maps and lists/],
-  ['empty containers', () => post(pods, 'json', `{"spec":{"containers":[${'{},'.repeat(3e5)}{}]}}`), 400, /max number of 250000/],
+  ['empty maps in YAML', () => review('yaml', `a: [${'{},'.repeat(1e6)}]`), 400, /max number of 400000 values/],
+  ['empty containers', () => post(pods, 'json', `{"spec":{"containers":[${'{},'.repeat(5e5)}{}]}}`), 400, /max number of 400000 values/],
   ['many faults', () => cluster.post(pods, { spec: { containers: many(5000, () => ({})) } }), 422, /further faults are not listed/],
   ['faults that quote it all', () => withMetadata({ ownerReferences: many(10_000, owner) }), 422, /further faults are not listed/],
   [

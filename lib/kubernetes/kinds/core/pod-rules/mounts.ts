@@ -12,10 +12,11 @@ export function checkMounts(faults: Faults, container: Container, volumes: Known
   if (mounts !== undefined && mounts.length > 0) {
     faults.enter('volumeMounts')
     const paths = mounts.length > 1 ? new Set<string>() : undefined
+    const devices = container.volumeDevices && usedBy(container.volumeDevices, device => device.devicePath)
     for (let index = 0; index < mounts.length; index++) {
       const mount = mounts[index] as VolumeMount
       faults.enter(index)
-      checkMount(faults, mount, container, volumes)
+      checkMount(faults, mount, devices, volumes)
       if (paths?.has(mount.mountPath)) faults.invalid('mountPath', mount.mountPath, 'must be unique')
       paths?.add(mount.mountPath)
       faults.leave()
@@ -26,17 +27,23 @@ export function checkMounts(faults: Faults, container: Container, volumes: Known
   checkDevices(faults, container, volumes)
 }
 
-function checkMount(faults: Faults, mount: VolumeMount, container: Container, volumes: KnownVolumes): void {
+interface Used {
+  readonly names: ReadonlySet<string | undefined>
+  readonly paths: ReadonlySet<string | undefined>
+}
+
+const usedBy = <T extends { readonly name?: string }>(items: readonly T[], pathOf: (item: T) => string | undefined): Used => ({
+  names: new Set(items.map(({ name }) => name)),
+  paths: new Set(items.map(pathOf))
+})
+
+function checkMount(faults: Faults, mount: VolumeMount, devices: Used | undefined, volumes: KnownVolumes): void {
   faults.needs('name', mount.name)
   const volume = volumes.get(mount.name)
   if (volume === undefined) faults.notFound('name', mount.name ?? '')
   faults.needs('mountPath', mount.mountPath)
-  for (const device of container.volumeDevices ?? []) {
-    if (device.name === mount.name) faults.invalid('name', mount.name, 'must not already exist in volumeDevices')
-    if (device.devicePath === mount.mountPath) {
-      faults.invalid('mountPath', mount.mountPath, 'must not already exist as a path in volumeDevices')
-    }
-  }
+  if (devices?.names.has(mount.name)) faults.invalid('name', mount.name, 'must not already exist in volumeDevices')
+  if (devices?.paths.has(mount.mountPath)) faults.invalid('mountPath', mount.mountPath, 'must not already exist as a path in volumeDevices')
   if (mount.subPathExpr && mount.subPath) {
     faults.invalid('subPathExpr', mount.subPathExpr, 'subPathExpr and subPath are mutually exclusive')
   }
@@ -64,6 +71,7 @@ function checkOptions(faults: Faults, mount: VolumeMount, container: Container):
 
 function checkDevices(faults: Faults, container: Container, volumes: KnownVolumes): void {
   if (container.volumeDevices === undefined) return
+  const mounts = usedBy(container.volumeMounts ?? [], mount => mount.mountPath)
   const names = new Set<string>()
   const paths = new Set<string>()
   faults.each('volumeDevices', container.volumeDevices, (_faults, { name = '', devicePath = '' }) => {
@@ -82,10 +90,8 @@ function checkDevices(faults: Faults, container: Container, volumes: KnownVolume
       faults.errors.length = before
       faults.invalid('devicePath', devicePath, "can not contain backsteps ('..')")
     }
-    for (const mount of container.volumeMounts ?? []) {
-      if (mount.name === name) faults.invalid('name', name, 'must not already exist in volumeMounts')
-      if (mount.mountPath === devicePath) faults.invalid('devicePath', devicePath, 'must not already exist as a path in volumeMounts')
-    }
+    if (mounts.names.has(name)) faults.invalid('name', name, 'must not already exist in volumeMounts')
+    if (mounts.paths.has(devicePath)) faults.invalid('devicePath', devicePath, 'must not already exist as a path in volumeMounts')
     if (name !== '') names.add(name)
     paths.add(devicePath)
   })
