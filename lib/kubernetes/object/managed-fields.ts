@@ -63,9 +63,19 @@ type Fields = Record<string, unknown>
 
 /** Of two states in one version. `reset`: fields that do not count. */
 export function changesOf(before: Fields, after: Fields, { schemas, schemaName }: TypedBy, reset: FieldSet = {}): Changes {
-  const { added, modified, removed } = compare(before, after, schemas.get(schemaName) ?? {}, schemas)
+  const { added, modified, removed } = compare(writable(before, reset), writable(after, reset), schemas.get(schemaName) ?? {}, schemas)
   const changed = without(union(added, modified), reset)
   return { changed, gone: union(changed, without(removed, reset)) }
+}
+
+/** A whole spec or status that does not count is not even compared. */
+function writable(object: Fields, reset: FieldSet): Fields {
+  let rest = object
+  for (const name of ['spec', 'status']) {
+    const below = reset[`f:${name}`]
+    if (below !== undefined && isEmptySet(below) && object[name] !== undefined) rest = { ...rest, [name]: undefined }
+  }
+  return rest
 }
 
 /** Most writes of a new object: all that it has is its creator's. */

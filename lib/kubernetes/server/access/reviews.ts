@@ -125,17 +125,18 @@ function selectorFaults(name: string, selector: Selector | undefined): FieldErro
   if (raw === '' && requirements.length === 0)
     faults.push(field.required(`${path}.requirements`, `when ${path} is specified, requirements or rawSelector is required`))
   for (const [index, { key = '', operator = '', values = [] }] of requirements.entries()) {
+    if (field.isOverfull(faults)) break
     const place = `${path}.requirements[${index}]`
     if (name === 'labelSelector') {
-      for (const fault of qualifiedNameFaults(key)) faults.push(field.invalid(`${place}.key`, key, fault))
+      for (const fault of qualifiedNameFaults(key)) field.addFault(faults, () => field.invalid(`${place}.key`, key, fault))
       for (const [at, value] of values.entries())
-        for (const fault of labelValueFaults(value)) faults.push(field.invalid(`${place}.values[${at}]`, value, fault))
-    } else if (key === '') faults.push(field.required(`${place}.key`, 'must be specified'))
+        for (const fault of labelValueFaults(value)) field.addFault(faults, () => field.invalid(`${place}.values[${at}]`, value, fault))
+    } else if (key === '') field.addFault(faults, () => field.required(`${place}.key`, 'must be specified'))
     const needsValues = operator === 'In' || operator === 'NotIn'
     if (needsValues && values.length === 0)
-      faults.push(field.required(`${place}.values`, "must be specified when `operator` is 'In' or 'NotIn'"))
+      field.addFault(faults, () => field.required(`${place}.values`, "must be specified when `operator` is 'In' or 'NotIn'"))
     if ((operator === 'Exists' || operator === 'DoesNotExist') && values.length > 0)
-      faults.push(field.forbidden(`${place}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
+      field.addFault(faults, () => field.forbidden(`${place}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'"))
   }
   return faults
 }
