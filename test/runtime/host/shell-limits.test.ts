@@ -1,6 +1,7 @@
 // What the simulated shell cannot do it names, and what one script does ends no other.
 
 import t from 'tap'
+import { FileTree, root } from '../../../lib/runtime/host/ports/file-tree.js'
 import { programs } from '../../../lib/runtime/host/ports/shell/programs/all.js'
 import { limitMs, ShellTest } from './shell-harness.js'
 
@@ -104,6 +105,15 @@ t.test('a script that recurses, forks or loops ends with a message, or can be en
   }
   const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
   t.equal((await shell.whole(hard)).stdout, 'over\n', 'no pattern takes exponential time')
+})
+
+t.test('a filesystem in memory has a bounded number of files', async t => {
+  const tree = new FileTree(1, () => 0)
+  const add = (name: string): unknown => tree.enter(tree.root, name, tree.newFile(root, 0o644))
+  for (let at = 0; at < 65_536; at++) add(String(at))
+  t.throws(() => add('more'), { code: 'ENOSPC' })
+  tree.remove(tree.root, '0')
+  t.doesNotThrow(() => add('more'))
 })
 
 t.test('what the snippets cannot compare', async t => {

@@ -82,6 +82,8 @@ export type Inode = FileNode | DirectoryNode | LinkNode
 /** What is copied at once, so that memory does not grow with a file. */
 export const pieceBytes = 1 << 20
 export const root: Owner = { uid: 0, gid: 0 }
+/** Empty files hold no bytes and take memory all the same. */
+const namesMax = 65_536
 const nothing = new Uint8Array(0)
 let idLast = 0
 
@@ -93,6 +95,7 @@ export class FileTree {
   only: string | undefined
   #bytes = 0
   #givenBytes = 0
+  #names = 0
 
   constructor(bytesMax: number, nowMs: () => number, mode = 0o755) {
     this.bytesMax = bytesMax
@@ -131,6 +134,8 @@ export class FileTree {
   enter<N extends Inode>(directory: DirectoryNode, name: string, node: N): N {
     const old = directory.entries.get(name)
     if (old === node) return node
+    if (old === undefined && this.#names >= namesMax) throw new FileFault('ENOSPC', `open '${name}'`)
+    this.#names++
     node.links++
     directory.entries.set(name, node)
     if (old !== undefined) this.#unlinked(old)
@@ -224,6 +229,7 @@ export class FileTree {
   }
 
   #unlinked(node: Inode): void {
+    this.#names--
     if (--node.links > 0) return
     if (node.kind === 'file') this.#bytes -= node.size
     else if (node.kind === 'directory') for (const child of node.entries.values()) this.#unlinked(child)
