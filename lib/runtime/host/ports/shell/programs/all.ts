@@ -8,6 +8,7 @@ import { awk } from './awk.js'
 import { copyingPrograms } from './copying.js'
 import { curl } from './curl.js'
 import { date } from './date.js'
+import { diff } from './diff.js'
 import { digestPrograms } from './digests.js'
 import { dumpPrograms } from './dumps.js'
 import { filePrograms } from './files.js'
@@ -51,7 +52,7 @@ export const programs: ReadonlyMap<string, Program> = new Map(
     ...{ ...shells, ...launcherPrograms, ...processPrograms, ...identityPrograms, ...packagePrograms, ...screenPrograms, date },
     ...{ ...filePrograms, ...copyingPrograms, ...listingPrograms, ...modePrograms, ...mountPrograms, ...loopPrograms, find },
     ...{ ...printingPrograms, ...streamingPrograms, ...filterPrograms, ...grepPrograms, ...testPrograms, sort, sed, awk },
-    ...{ ...digestPrograms, ...dumpPrograms, ...libraryPrograms },
+    ...{ ...digestPrograms, ...dumpPrograms, ...libraryPrograms, diff },
     ...{ ...lookupPrograms, ...interfacePrograms, ...socketListPrograms, curl, wget, nc },
     ...Object.fromEntries(Object.entries(instead).map(([name, why]) => [name, () => Promise.reject(new Failure(why, 127))]))
   })

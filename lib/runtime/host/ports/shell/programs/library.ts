@@ -1,4 +1,4 @@
-// Library: the programs that just-bash provides: tar, gzip, jq, diff and some rarer ones. It is loaded when the first of them runs.
+// Library: the programs that just-bash provides: tar, gzip, jq and some rarer ones. It is loaded when the first of them runs.
 //
 // They read their input whole and print when they end. Only the options that are declared here reach them, since they ignore some others.
 
@@ -132,7 +132,6 @@ const declarations: Readonly<Record<string, readonly [declared: string, leading?
   gzip: [gzipOptions, 0],
   gunzip: ['c|stdout f|force k|keep q|quiet t|test', 0],
   zcat: ['f|force', 0],
-  diff: ['u|unified q|brief s|report-identical-files i|ignore-case'],
   yq: ['r|raw-output e|exit-status i|inplace s|slurp null-input|n o|output-format= p|input-format= I|indent=', 1],
   comm: ['1 2 3'],
   join: ['1= 2= t= a= v= e= o= i|ignore-case'],
