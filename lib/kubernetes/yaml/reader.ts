@@ -46,11 +46,13 @@ export function formatYaml(value: unknown): string {
     Scalar(_key, node) {
       if (typeof node.value !== 'string') return
       const isText = scalarOf(node.value, true, undefined).kind === 'string' && node.value !== '<<'
-      if (!isText || node.value.search(escaped) >= 0) node.type = 'QUOTE_DOUBLE'
+      // A block takes its indentation from its first line, so that may not begin with a blank or a tab.
+      const isBadBlock = /^\s/.test(node.value) && node.value.includes('\n')
+      if (!isText || isBadBlock || node.value.search(escaped) >= 0) node.type = 'QUOTE_DOUBLE'
     }
   })
   return document
-    .toString({ lineWidth: 0, indentSeq: false })
+    .toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false })
     .replace(escaped, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 

@@ -1,7 +1,7 @@
 // YAML's syntax as go-yaml takes it. Every value and refusal here is what sigs.k8s.io/yaml 1.6 makes of the same text.
 
 import t from 'tap'
-import { readDocuments, readYaml } from '../../../lib/kubernetes/yaml/index.js'
+import { formatYaml, readDocuments, readYaml } from '../../../lib/kubernetes/yaml/index.js'
 
 const values: readonly [text: string, value: unknown][] = [
   ["a:\n  b: \"one\n  two\"\n  c: 'it''s\n\nso'", { a: { b: 'one two', c: "it's\nso" } }],
@@ -41,4 +41,9 @@ t.test('what is taken', async t => {
 t.test('what is refused', async t => {
   for (const [text, why] of refusals) t.throws(() => readYaml(text), new Error(`yaml: ${why}`), JSON.stringify(text))
   t.throws(() => readDocuments('  a: "1"\nb: 2'), /line 2: did not find expected <document start>/, 'nothing of a file is left out')
+})
+
+t.test('what is written comes back, however its lines begin', async t => {
+  const texts = ['\ta\nb\n', ' \n', '\n\ta\n', ' a\n b']
+  t.strictSame(readYaml(formatYaml({ texts })).value, { texts })
 })
