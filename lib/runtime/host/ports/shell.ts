@@ -33,7 +33,6 @@ import {
   type ShellWrite
 } from '../../ports/index.js'
 import type { PortLoader, PortServices } from '../port-services.js'
-import { programs } from './shell/programs/all.js'
 import { ProcessTable, type ProgramResult } from './shell/system/process-table.js'
 import { OwnerAsks } from './shell-asks.js'
 import { newRoot, type RunFiles } from './shell-files.js'
@@ -55,6 +54,9 @@ const resolveTimeoutMs = 5000
 const talkMsMax = 2 ** 31 - 1 // Somebody may sit before a terminal for days.
 const lookerBytesMax = 4 << 20 // Who is further behind is left behind.
 const mailboxMax = 1 << 18 // Bounded by runs and what each has under way; none may be lost.
+
+/** The interpreter and its programs are loaded when a container first runs something. */
+const loadPrograms = async () => (await import('./shell/programs/all.js')).programs
 
 export const loadShell: PortLoader = async () => services => {
   let machine = ''
@@ -115,7 +117,11 @@ function shellActor(shell: Shell, owner: string): AnyActor {
     look: (ctx, _, { id, path }) => shell.begin(ctx, shell.look(id, path)),
     write: (ctx, _, file) => shell.begin(ctx, shell.write(file)),
     programEnded: (_, __, end) => shell.programEnded(end),
-    knows: (_, __, { name }) => programs.has(name.slice(name.lastIndexOf('/') + 1)),
+    knows: (ctx, _, { name }) =>
+      shell.begin(
+        ctx,
+        loadPrograms().then(programs => programs.has(name.slice(name.lastIndexOf('/') + 1)))
+      ),
     worked: (ctx, _, { id, outcome }) => shell.worked(ctx, id, outcome),
     wrote: (ctx, _, output) => ctx.tell(to, 'shellOutput', output),
     ended: (ctx, _, exit) => ctx.tell(to, 'shellExit', exit),
@@ -140,7 +146,7 @@ function shellActor(shell: Shell, owner: string): AnyActor {
 interface Entry {
   process: ShellCommand | undefined
   files: RunFiles | undefined
-  readonly table: ProcessTable
+  table: ProcessTable | undefined
   readonly run: ShellRun
   readonly output: Output
   readonly lookers: Map<ShellTalk, (code: number) => void>
@@ -196,7 +202,17 @@ class Shell implements TalksHost {
     const missing = mounts.find(({ volume }) => this.volumes.get(volume) === undefined)
     if (missing !== undefined) return refuse('not found', `no volume ${missing.volume}`)
     const output = new Output((stream, bytes) => this.#post('wrote', { id, stream, bytes }))
-    const table = new ProcessTable({
+    this.#runs.set(id, { process: undefined, files: undefined, table: undefined, run, output, lookers: new Map() })
+    return undefined
+  }
+
+  async run(run: ShellRun): Promise<undefined | Refusal> {
+    const { id } = run
+    const entry = this.#runs.get(id)
+    if (entry === undefined) return refuse('not found', `run ${id}`)
+    const programs = await loadPrograms()
+    if (this.#closed) return refuse('down', 'the port closed')
+    entry.table = new ProcessTable({
       run,
       programs,
       owner: new OwnerAsks((type, body) => this.#asks(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers),
@@ -206,14 +222,6 @@ class Shell implements TalksHost {
       nap: (delayMs, signal) => this.naps.nap(delayMs, signal),
       call: (program, signal) => this.#call(id, program, signal)
     })
-    this.#runs.set(id, { process: undefined, files: undefined, table, run, output, lookers: new Map() })
-    return undefined
-  }
-
-  async run(run: ShellRun): Promise<undefined | Refusal> {
-    const { id } = run
-    const entry = this.#runs.get(id)
-    if (entry === undefined) return refuse('not found', `run ${id}`)
     const commands = [...programs.keys(), ...(run.programs ?? [])]
     const files = newRoot(run, this.volumes, commands, () => this.#services.clock.nowMs())
     const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): undefined => {
@@ -239,7 +247,8 @@ class Shell implements TalksHost {
 
   async exec(command: ShellExec): Promise<ShellResult | Refusal> {
     const entry = this.#runs.get(command.id)
-    return entry?.files === undefined ? refuse('not found', `no run ${command.id}`) : runToEnd(entry.table, entry.files.fs, command)
+    const { table, files } = entry ?? {}
+    return table && files ? runToEnd(table, files.fs, command) : refuse('not found', `no run ${command.id}`)
   }
 
   // Talks -------------------------------------------------------------------------------------------
