@@ -1,6 +1,7 @@
 // Greetings: images of tutorials that say one thing to whoever asks: where to look is in the table.
 
 import type { HttpRequest } from '../../runtime/ports/index.js'
+import { utf8Text } from '../../runtime/std/index.js'
 import type { Image, Process } from './program.js'
 import { answering, text } from './web/answering.js'
 import { titleCase } from './whoami.js'
@@ -66,7 +67,7 @@ const greetings: readonly Greeting[] = [
   }
 ]
 
-const decoded = ({ body }: HttpRequest): string => new TextDecoder().decode(body)
+const decoded = ({ body }: HttpRequest): string => utf8Text(body)
 
 export const greetingImages: readonly Image[] = greetings.map(({ repositories, port, requestCpuMs, say }) => ({
   repositories,

@@ -1,7 +1,7 @@
 // guestbook: the page of the guestbook tutorial. It keeps nothing itself: messages are in a Redis, written to its leader and read from a follower.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import { joinHostPort } from '../../runtime/std/index.js'
+import { joinHostPort, utf8Text } from '../../runtime/std/index.js'
 import type { Answer, Image, Process, Running } from './program.js'
 import { encodeCommand, showReply } from './redis/protocol.js'
 import { answering, json, parametersOf, text } from './web/answering.js'
@@ -49,7 +49,7 @@ function* ask(process: Process, { cmd = '', key = 'messages', value = '' }: Read
   )
   const said = answer && showReply(Array.from(answer, byte => String.fromCharCode(byte)).join(''), false)
   if (said === undefined) return text(500, `no answer from ${joinHostPort(host, redisPort)}\n`)
-  return json(isSet ? { message: 'Updated' } : { data: new TextDecoder().decode(Uint8Array.from(said, char => char.charCodeAt(0))) })
+  return json(isSet ? { message: 'Updated' } : { data: utf8Text(Uint8Array.from(said, char => char.charCodeAt(0))) })
 }
 
 /** A character for each byte. */

@@ -2,6 +2,7 @@
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import type { HttpRequest } from '../../runtime/ports/index.js'
+import { utf8Text } from '../../runtime/std/index.js'
 import type { Answer, Image, Process, Running } from './program.js'
 import { answering, json, parametersOf, redirect, text } from './web/answering.js'
 import { titleCase } from './whoami.js'
@@ -66,7 +67,7 @@ function seenOf({ headers, path, body, remoteAddress }: HttpRequest) {
   const named = Object.fromEntries(Object.entries(headers).map(([header, value]) => [titleCase(header), value]))
   return {
     args: parametersOf(path),
-    data: new TextDecoder().decode(body),
+    data: utf8Text(body),
     headers: named,
     origin: remoteAddress,
     url: `http://${headers.host}${path}`

@@ -3,6 +3,7 @@
 
 import { type Flow, sleep } from '../../runtime/actor/index.js'
 import { fieldValues } from '../../runtime/ports/index.js'
+import { utf8Text } from '../../runtime/std/index.js'
 import { Arguments } from './arguments.js'
 import type { Answer, Image, Process, Running } from './program.js'
 import { answering, json, text } from './web/answering.js'
@@ -49,7 +50,7 @@ function begin(process: Process): Running {
         return json(Object.fromEntries(Object.keys(headers).map(header => [header, fieldValues(request, header)])))
       case 'echo':
       case 'api':
-        return text(202, new TextDecoder().decode(body))
+        return text(202, utf8Text(body))
       case 'healthz':
         return json({ status: 'OK' })
       case 'readyz':

@@ -5,6 +5,7 @@
 
 import { ask, type Flow } from '../../runtime/actor/index.js'
 import type { FetchResponse } from '../../runtime/ports/index.js'
+import { utf8Text } from '../../runtime/std/index.js'
 import type { Handler } from '../kinds/index.js'
 import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
 import type { PodHost } from './pod-host.js'
@@ -20,7 +21,6 @@ const bodyBytesMax = 10 << 10 // As upstream's maxRespBodyLength.
 export const redirectsMax = 10
 export const redirects = new Set([301, 302, 303, 307, 308])
 const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
-const decoder = new TextDecoder()
 const encoder = new TextEncoder()
 
 export function* probeHttp(
@@ -71,7 +71,7 @@ export function* probeHttp(
 function judged({ status, body }: FetchResponse): HandlerOutcome {
   if (status < 200 || status >= 400) return { result: 'failure', output: `HTTP probe failed with statuscode: ${status}` }
   if (status < 300) return { result: 'success', output: '' }
-  return { result: 'warning', output: `Probe terminated redirects, Response body: ${decoder.decode(body)}` }
+  return { result: 'warning', output: `Probe terminated redirects, Response body: ${utf8Text(body)}` }
 }
 
 export function probeHeaders(

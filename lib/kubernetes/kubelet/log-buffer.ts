@@ -3,6 +3,8 @@
 // Guarantee: lines keep their order; beyond `logBytesMax` the oldest go first. A line without its newline is held back, and cut
 // at `lineBytesMax`, as CRI runtimes do; `finish` closes it.
 
+import { utf8Text } from '../../runtime/std/index.js'
+
 export interface LogLine {
   readonly atMs: number // The cluster's clock.
   readonly stream: 'stdout' | 'stderr'
@@ -18,7 +20,6 @@ export interface LogQuery {
 export const logBytesMax = 1 << 20
 export const lineBytesMax = 16 << 10
 
-const decoder = new TextDecoder()
 const overheadBytes = 48 // Of keeping a line.
 /** What upstream's kubelet leaves of a log on its node's disk: 5 files of 10 MiB. */
 export const logFilesBytesMax = 50 << 20
@@ -43,7 +44,7 @@ export class LogBuffer {
   }
 
   append(stream: 'stdout' | 'stderr', text: string | Uint8Array, atMs: number): void {
-    const added = typeof text === 'string' ? text : decoder.decode(text)
+    const added = typeof text === 'string' ? text : utf8Text(text)
     const parts = (this.#partial[stream] + added).split('\n')
     let rest = parts.pop() as string
     for (const part of parts) this.#pushCut(stream, part, atMs, true)

@@ -1,6 +1,7 @@
 // Prober: performs one probe or one lifecycle hook. Flows: it goes through the sockets of the node, or into the container.
 
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
+import { utf8Text } from '../../runtime/std/index.js'
 import type { Container, Handler, Pod, Probe } from '../kinds/index.js'
 import type { IntOrString } from '../object/index.js'
 import { goDuration } from './crash-back-off.js'
@@ -21,7 +22,6 @@ export interface HandlerTarget {
 
 const outputCharsMax = 10 << 10
 const notFoundCode = 127
-const decoder = new TextDecoder()
 const fine: HandlerOutcome = { result: 'success', output: '' }
 
 export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
@@ -64,7 +64,7 @@ function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], ti
   const outcome: Outcome<ExecResult> = yield* host.runtime.exec(id, { argv, timeoutMs })
   if (!outcome.ok) return { result: 'error', output: outcome.error.detail }
   const { code, stdout, stderr, timedOut } = outcome.value
-  const output = (decoder.decode(stdout) + decoder.decode(stderr)).slice(0, outputCharsMax)
+  const output = (utf8Text(stdout) + utf8Text(stderr)).slice(0, outputCharsMax)
   if (timedOut) {
     const text = `command timed out: ${JSON.stringify(argv.join(' '))} timed out after ${goDuration(timeoutMs)}`
     return { result: 'failure', output: text }

@@ -1,6 +1,7 @@
 // TerminationMessage: what a container leaves as the reason of its end: the file at its terminationMessagePath or, if it is empty and
 // the policy says so, the end of a failed container's log. Pure. As upstream's getTerminationMessage and normalizeStatus.
 
+import { utf8Text } from '../../runtime/std/index.js'
 import type { LogBuffer } from './log-buffer.js'
 import type { ContainerConfig, ContainerExit } from './runtime.js'
 
@@ -9,7 +10,6 @@ const logBytesMax = 2048
 const podBytesMax = 12 << 10 // Of all messages of a pod, in equal shares.
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder()
 
 export function withMessage(
   exit: ContainerExit,
@@ -17,7 +17,7 @@ export function withMessage(
   file: Uint8Array | undefined,
   log: LogBuffer
 ): ContainerExit {
-  const written = file === undefined ? '' : decoder.decode(file)
+  const written = file === undefined ? '' : utf8Text(file)
   const fromLog = written === '' && exit.exitCode !== 0 && terminationMessagePolicy === 'FallbackToLogsOnError'
   const last = fromLog ? endOfLog(log) : written
   if (last === '') return exit
@@ -30,7 +30,7 @@ function endOfLog(log: LogBuffer): string {
   // A character that is cut at the front is left out whole.
   let from = Math.max(0, bytes.length - logBytesMax)
   while (from > 0 && ((bytes[from] ?? 0) & 0xc0) === 0x80) from++
-  return decoder.decode(bytes.subarray(from))
+  return utf8Text(bytes.subarray(from))
 }
 
 /** The beginning of a message, as much of it as the status of a pod of so many containers has room for. */
@@ -41,5 +41,5 @@ export function cutMessage(message: string, containers: number): string {
   if (bytes.length <= bytesMax) return message
   let end = bytesMax
   while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
-  return decoder.decode(bytes.subarray(0, end))
+  return utf8Text(bytes.subarray(0, end))
 }

@@ -1,5 +1,6 @@
 // YAML scalars: what go-yaml v2 takes a scalar for (its resolve.go), and how it reads as a key.
 
+import { utf8Text } from '../../runtime/std/index.js'
 import { wholeNumber } from '../object/index.js'
 
 export interface ScalarValue {
@@ -104,5 +105,5 @@ function decodedBase64(text: string): string {
   } catch {
     throw new Error('!!binary value contains invalid base64 data')
   }
-  return new TextDecoder().decode(Uint8Array.from(binary, character => character.charCodeAt(0)))
+  return utf8Text(Uint8Array.from(binary, character => character.charCodeAt(0)))
 }

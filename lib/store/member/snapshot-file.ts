@@ -13,7 +13,7 @@
 //           as a database of etcd, whose client wants to tell a file from the SHA-256 that follows it.
 // Integers in frames are little-endian; numbers and texts in bodies are those of lib/store/mvcc.
 
-import { assert, crc32c } from '../../runtime/std/index.js'
+import { assert, crc32c, utf8Text } from '../../runtime/std/index.js'
 import { ByteReader, ByteWriter, type Mvcc, Restoration, snapshot } from '../mvcc/index.js'
 import type { Membership } from '../raft/index.js'
 
@@ -47,7 +47,6 @@ const chunkBytesMax = 256 << 20
 const kind = { header: 200, end: 201 } as const
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** In pieces of about a MiB, of the state as it is at the call. Taking them may be spread over many turns. */
 export function snapshotFile(header: SnapshotHeader, mvcc: Mvcc): Generator<Uint8Array, void, undefined> {
@@ -220,8 +219,8 @@ export const newerReason = (what: string, version: number, known: number): strin
 function readHeader(reader: ByteReader, version: number): SnapshotHeader {
   const index = reader.number()
   const term = reader.number()
-  const clusterId = decoder.decode(reader.value())
-  const members = (): string[] => Array.from({ length: reader.number() }, () => decoder.decode(reader.value()))
+  const clusterId = utf8Text(reader.value())
+  const members = (): string[] => Array.from({ length: reader.number() }, () => utf8Text(reader.value()))
   const [voters, learners, removed, returning] = [members(), members(), members(), members()]
   const [outgoing, learnersNext] = version < jointVersion ? [[], []] : [members(), members()]
   const membership = {

@@ -4,8 +4,9 @@
 //
 // A range is `[key, end)` as in etcd: no `end` means the one key, `end` of one NUL means all keys from `key` on.
 
+import { utf8Text } from '../../runtime/std/index.js'
+
 const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const charactersPerCall = 4096
 
 /** As the `end` of a range: no upper end. */
@@ -22,7 +23,7 @@ export function keyOfText(text: string): string {
 }
 
 export function textOfKey(key: string): string {
-  for (let at = 0; at < key.length; at++) if (key.charCodeAt(at) > 127) return decoder.decode(bytesOfKey(key))
+  for (let at = 0; at < key.length; at++) if (key.charCodeAt(at) > 127) return utf8Text(bytesOfKey(key))
   return key
 }
 

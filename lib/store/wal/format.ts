@@ -16,7 +16,7 @@
 // is none. The end mark is never zero, so a batch cut short at any byte shows it. The chain means that a batch that was
 // swapped for another, or a segment that lost its last one, does not fit its successor.
 
-import { crc32c } from '../../runtime/std/index.js'
+import { crc32c, utf8Text } from '../../runtime/std/index.js'
 
 /** 2: commands may have packed values (lib/runtime/std/packed.ts), which a program that does not know them would give out as they are. */
 export const formatVersion = 2
@@ -155,7 +155,6 @@ export function readBatchHeader(view: DataView, bytes: Uint8Array, at: number, s
 }
 
 const encoder = new TextEncoder()
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 function writeId(bytes: Uint8Array, at: number, id: string): void {
   const encoded = encoder.encode(id)
@@ -165,5 +164,5 @@ function writeId(bytes: Uint8Array, at: number, id: string): void {
 }
 
 function readId(bytes: Uint8Array, at: number): string {
-  return decoder.decode(bytes.subarray(at + 1, at + 1 + (bytes[at] as number)))
+  return utf8Text(bytes.subarray(at + 1, at + 1 + (bytes[at] as number)))
 }

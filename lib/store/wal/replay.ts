@@ -1,8 +1,7 @@
 // Replay: what the records of a log, in their order, amount to.
 
+import { utf8Text } from '../../runtime/std/index.js'
 import { getU64, recordHeaderBytes, recordType, viewOf, type WalEntry, type WalHardState, type WalSnapshot } from './format.js'
-
-const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 export class Replay {
   hardState: WalHardState | undefined
@@ -51,10 +50,10 @@ export class Replay {
         })
       case recordType.hardState:
         if (rest >= end) return 'a hard state is incomplete'
-        this.hardState = { term: first, vote: bytes[rest] === 1 ? decoder.decode(bytes.subarray(rest + 1, end)) : null, commit: second }
+        this.hardState = { term: first, vote: bytes[rest] === 1 ? utf8Text(bytes.subarray(rest + 1, end)) : null, commit: second }
         return undefined
       case recordType.snapshot:
-        this.#marker({ index: first, term: second, fileName: decoder.decode(bytes.subarray(rest, end)) })
+        this.#marker({ index: first, term: second, fileName: utf8Text(bytes.subarray(rest, end)) })
         return undefined
       default:
         return `unknown record type ${type}`

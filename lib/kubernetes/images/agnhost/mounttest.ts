@@ -3,13 +3,13 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ShellEntry } from '../../../runtime/ports/index.js'
+import { utf8Text } from '../../../runtime/std/index.js'
 import { Arguments } from '../arguments.js'
 import type { Process, Running } from '../program.js'
 
 const fileFlags = 'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
 const initialContent = 'mount-tester new file\n'
 const loopMs = 2_000
-const decoder = new TextDecoder()
 const ext4 = 61267 // How it prints a type that it has no name for.
 
 export function* mounttest(process: Process, args: readonly string[]): Flow<Running> {
@@ -59,7 +59,7 @@ function* follow(process: Process, path: string, flags: Arguments, ok: boolean):
 function* read(process: Process, path: string): Flow<{ readonly text: string } | { readonly fault: string }> {
   const entry = yield* process.open(path)
   if (typeof entry === 'string') return { fault: entry }
-  return entry.kind === 'file' ? { text: decoder.decode(entry.bytes) } : { fault: `read ${path}: is a directory` }
+  return entry.kind === 'file' ? { text: utf8Text(entry.bytes) } : { fault: `read ${path}: is a directory` }
 }
 
 function* tellContent(process: Process, path: string): Flow<boolean> {

@@ -2,7 +2,7 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { fieldValues, type HttpRequest, type SocketAddress } from '../../../runtime/ports/index.js'
-import { joinHostPort } from '../../../runtime/std/index.js'
+import { joinHostPort, utf8Text } from '../../../runtime/std/index.js'
 import { Arguments, durationMs } from '../arguments.js'
 import type { Answer, Heard, Process, Running } from '../program.js'
 import { json, parametersOf, redirect, text } from '../web/answering.js'
@@ -12,7 +12,6 @@ import { certificateIn } from './certificate.js'
 const dialTimeoutMs = 5_000
 const commandTimeoutMs = 60_000
 const triesMax = 1_000
-const decoder = new TextDecoder()
 
 export function* netexec(process: Process, args: readonly string[]): Flow<Running> {
   const flags = new Arguments(
@@ -42,7 +41,7 @@ export function* netexec(process: Process, args: readonly string[]): Flow<Runnin
       process.out(`GET ${asked.path}`)
       return handle(server, asked)
     },
-    heard: ({ bytes, client, listener }) => answerTo(process, decoder.decode(bytes).trim().toLowerCase(), client, listener.port),
+    heard: ({ bytes, client, listener }) => answerTo(process, utf8Text(bytes).trim().toLowerCase(), client, listener.port),
     signal(signal) {
       server.ends = true
       if (signal === 'SIGTERM' || signal === 'SIGINT') exit(process, 0, delayMs)
@@ -139,12 +138,12 @@ function* dial(
 
 function* get(process: Process, host: string, port: number, path: string): Flow<string | undefined> {
   const answer = yield* process.fetch({ host, port, method: 'GET', path, headers: {}, timeoutMs: dialTimeoutMs })
-  return answer === undefined ? undefined : decoder.decode(answer.body)
+  return answer === undefined ? undefined : utf8Text(answer.body)
 }
 
 function* sendDatagram(process: Process, host: string, port: string, request: string): Flow<string | undefined> {
   const answer = yield* process.exchange({ transport: 'UDP', host, port: Number(port) }, new TextEncoder().encode(request))
-  return answer && decoder.decode(answer)
+  return answer && utf8Text(answer)
 }
 
 /** As Go writes their names, each with a list. */
@@ -171,6 +170,6 @@ function* shell(process: Process, command: string): Flow<Answer> {
   const result = yield* process.exec(['/bin/sh', '-c', command], commandTimeoutMs)
   if (!result.ok) return json({ error: result.error.detail })
   const { code, stdout, stderr } = result.value
-  const output = decoder.decode(stdout) + decoder.decode(stderr)
+  const output = utf8Text(stdout) + utf8Text(stderr)
   return text(200, JSON.stringify({ ...(output !== '' && { output }), ...(code !== 0 && { error: `exit status ${code}` }) }))
 }

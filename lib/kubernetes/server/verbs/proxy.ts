@@ -5,7 +5,7 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { endToEnd, type FetchResponse, prefixOf, socketsPort } from '../../../runtime/ports/index.js'
-import { joinHostPort, parseIp } from '../../../runtime/std/index.js'
+import { joinHostPort, parseIp, utf8Text } from '../../../runtime/std/index.js'
 import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import { entriesOf } from '../admission/lookup.js'
@@ -126,7 +126,7 @@ function replyOf(response: FetchResponse, prefix: string): Reply {
   const { 'content-type': contentType = '', location } = headers
   const rest = endToEnd(response, name => name === 'content-length' || name === 'content-type')
   const isPage = contentType.startsWith('text/html') && headers['content-encoding'] === undefined
-  const text = isPage ? new TextDecoder().decode(body).replace(links, `$1${prefix.replaceAll('$', '$$$$')}$2`) : undefined
+  const text = isPage ? utf8Text(body).replace(links, `$1${prefix.replaceAll('$', '$$$$')}$2`) : undefined
   return {
     status,
     contentType,
