@@ -1,0 +1,118 @@
+// Files of users: static pods of a folder and of a URL, a scheduler's configuration, and keys and bytes that codecs like to change.
+
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import * as path from 'node:path'
+import t from 'tap'
+import { TestCluster, until } from './cluster.js'
+
+t.setTimeout(0)
+
+const pod = (name: string): string => `apiVersion: v1
+kind: Pod
+metadata: {name: ${name}}
+spec: {containers: [{name: a, image: pause}], terminationGracePeriodSeconds: 010}
+`
+const listOf = (...names: string[]): string =>
+  JSON.stringify({
+    kind: 'PodList',
+    items: names.map(name => ({ metadata: { name }, spec: { containers: [{ name: 'a', image: 'pause' }] } }))
+  })
+
+const folder = t.testdir({
+  'scheduler.yaml':
+    '\ufeffapiVersion: kubescheduler.config.k8s.io/v1\r\nkind: KubeSchedulerConfiguration\r\nleaderElection: {resourceName: mine}\r\n---\r\n',
+  pods: {
+    'closed.yaml': `${pod('closed')}---\n`,
+    'wide.yaml': Buffer.from(`\ufeff${pod('wide').replaceAll('\n', '\r\n')}`, 'utf16le'),
+    'broken.yaml': 'kind: ['
+  }
+})
+
+let answer = { status: 200, body: listOf('one', 'two') }
+const server = createServer(({ url, headers }, response) => {
+  if (headers['x-key'] !== 'open') response.writeHead(403).end()
+  else if (url === '/old') response.writeHead(302, { location: '/pods' }).end()
+  else response.writeHead(answer.status).end(answer.body)
+}).listen(0, '127.0.0.1')
+await once(server, 'listening')
+const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/old`
+
+const cluster = await TestCluster.up({
+  args: [
+    ...['--nodes=1', '--stores=1', `--scheduler-config=${folder}/scheduler.yaml`, `--pod-manifest-path=${folder}/pods`],
+    ...[`--manifest-url=${url}`, '--manifest-url-header=X-Key:open']
+  ]
+})
+t.teardown(async () => {
+  await cluster.end()
+  cluster.remove()
+  server.close().closeAllConnections()
+})
+
+const running = (names: string): Promise<Map<string, any>> =>
+  until(`pods ${names} run`, async () => {
+    const { items } = await cluster.get('pods')
+    const pods = new Map<string, any>(items.map((one: any) => [one.metadata.name.replace('-worker-1', ''), one]))
+    return [...pods.keys()].join(' ') === names && items.every(({ status }: any) => status.phase === 'Running') && pods
+  })
+const told = (words: string): Promise<boolean> =>
+  until(words, async () => (await cluster.kubectlOk('get', 'events', '--field-selector=reason=FailedStaticPod')).includes(words))
+
+t.test('a scheduler leads by the Lease that its configuration names', async t => {
+  t.equal((await cluster.get('-n', 'kube-system', 'lease', 'mine')).spec.holderIdentity, 'control-0/scheduler')
+  t.equal((await cluster.get('componentstatus', 'scheduler')).conditions[0].status, 'True')
+})
+
+t.test('static pods follow their files and their URL', { timeout: 600_000 }, async t => {
+  const first = await running('closed one two wide')
+  t.equal(first.get('wide').spec.terminationGracePeriodSeconds, 8, 'a number with a zero before it is octal')
+  await told('broken.yaml: yaml: line')
+
+  answer = { status: 500, body: '' }
+  await cluster.kabukiOk('clock', 'advance', '20s')
+  await told('it answers with the status 500')
+  answer = { status: 200, body: listOf('one', 'three') }
+  await cluster.kabukiOk('clock', 'advance', '20s')
+  const second = await running('closed one three wide')
+  t.equal(second.get('one').metadata.uid, first.get('one').metadata.uid, 'a pod outlasts a failure, and a change of its neighbours')
+})
+
+t.test('keys and bytes come back as they were, through the API, a volume and the environment', { timeout: 600_000 }, async t => {
+  const marked = `\ufeff${'long '.repeat(20)}`
+  const keys = ['__proto__', 'constructor', 'toJSON']
+  const data = Object.fromEntries([...keys.map(key => [key, `of ${key}`]), ['marked', marked], ['short', '\ufeffa']])
+  const script = [
+    ...Object.keys(data).flatMap(key => [`cat /map/${key} /secret/${key}`, `printenv ${key}`, `printenv S${key}`]),
+    'cat /map/marked > /dev/termination-log'
+  ].join('\n')
+  const container = {
+    name: 'a',
+    image: 'busybox',
+    command: ['sh', '-ec', script],
+    envFrom: [{ configMapRef: { name: 'odd' } }, { prefix: 'S', secretRef: { name: 'odd' } }],
+    volumeMounts: ['map', 'secret'].map(name => ({ name, mountPath: `/${name}` }))
+  }
+  const volumes = [
+    { name: 'map', configMap: { name: 'odd' } },
+    { name: 'secret', secret: { secretName: 'odd' } }
+  ]
+  const items = [
+    { kind: 'ConfigMap', data },
+    { kind: 'Secret', stringData: data },
+    { kind: 'Pod', spec: { restartPolicy: 'Never', containers: [container], volumes } }
+  ].map(one => ({ apiVersion: 'v1', metadata: { name: 'odd' }, ...one }))
+  const file = path.join(folder, 'odd.json')
+  writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+  await cluster.kubectlOk('create', '-f', file)
+  t.equal(JSON.stringify((await cluster.get('configmap', 'odd')).data, Object.keys(data)), JSON.stringify(data))
+  const { terminated } = await until('it has ended', async () => {
+    const state = (await cluster.get('pod', 'odd')).status.containerStatuses?.[0].state
+    return state?.terminated !== undefined && state
+  })
+  t.equal(terminated.message, marked)
+  const expected = Object.values<string>(data).map(value => `${value}${value}${value}\n${value}\n`)
+  t.equal(await cluster.kubectlOk('logs', 'odd'), expected.join(''))
+})
