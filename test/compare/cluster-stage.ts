@@ -26,17 +26,22 @@ export class ClusterStage extends Stage {
 
   /** Compares everything in the namespace once the controllers have come to rest. The kubelets do nothing meanwhile. */
   look(step: string): Promise<void> {
-    return this.agree(step, () => onBoth(this.#mirrors, async mirror => mirror.view(this.namespace)))
+    return this.#settle(step, false)
   }
 
   /** The same, while the kubelets start the pods that come and end those that are deleted. */
   run(step: string): Promise<void> {
-    return this.agree(step, () =>
-      onBoth(this.#mirrors, async mirror => {
-        for (const pod of mirror.objects(this.namespace, 'Pod')) await tend(mirror.server, pod)
-        return mirror.view(this.namespace)
-      })
-    )
+    return this.#settle(step, true)
+  }
+
+  #settle(step: string, isTended: boolean): Promise<void> {
+    const { namespace } = this
+    const look = async (mirror: Mirror): Promise<unknown> => {
+      for (const pod of isTended ? mirror.objects(namespace, 'Pod') : []) await tend(mirror.server, pod)
+      return mirror.view(namespace)
+    }
+    const isBehind = (): boolean => this.#mirrors.some(mirror => mirror.isBehind(namespace))
+    return this.agree(step, () => onBoth(this.#mirrors, look), isBehind)
   }
 
   /** Controllers write while an answer is made: what became of a request is compared at the next look. */

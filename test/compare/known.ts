@@ -59,6 +59,18 @@ export const known: readonly Known[] = [
     why: "a quota's usage and a Service's IPAddress are written in the object's own transaction, so no quota is ever exceeded; no manager makes them"
   },
 
+  // Races, which either side may win.
+  {
+    at: /^deployment-rollout: the first new pod$/,
+    is: /conditions\[Progressing\]\.(reason: "(NewReplicaSetCreated|ReplicaSetUpdated)"|message: "(Created new replica set|.* is progressing))/,
+    why: 'which of these two a Deployment says last depends on whether its controller sees its own status before that of the new ReplicaSet'
+  },
+  {
+    at: /^service-endpoints: (?!without pods)/,
+    is: /^Endpoint(s|Slice)\[.*endpoints\.kubernetes\.io\/last-change-trigger-time/,
+    why: 'only the first write after a change of readiness has this annotation, and how many writes follow depends on batching'
+  },
+
   // Upstream's accidents.
   {
     at: /^access: POST .*reviews$/,

@@ -9,6 +9,8 @@ const mirrored = [
   ...['resourcequotas', 'secrets', 'serviceaccounts', 'services', 'statefulsets']
 ]
 
+const observing = ['DaemonSet', 'Deployment', 'PodDisruptionBudget', 'ReplicaSet', 'ReplicationController', 'StatefulSet']
+
 /** Lists that controllers fill in the order of a map, or of a hash. */
 const unordered = new Set(['endpoints', 'addresses', 'notReadyAddresses', 'subsets'])
 
@@ -39,6 +41,15 @@ export class Mirror {
 
   objects(namespace: string, kind: string): any[] {
     return [...this.#namespace(namespace).objects.values()].filter(object => object.kind === kind)
+  }
+
+  /** Whether a controller or the scheduler has not answered to an object yet. */
+  isBehind(namespace: string): boolean {
+    return [...this.#namespace(namespace).objects.values()].some(({ kind, metadata, status }) => {
+      if (kind === 'Pod') return status.conditions === undefined
+      if (kind === 'Job' || kind === 'ResourceQuota') return Object.keys(status).length === 0
+      return observing.includes(kind) && status.observedGeneration !== metadata.generation
+    })
   }
 
   /** By kind and name: `Pod[web-<v1>-*]`. Objects of one generated name are numbered. Of events it counts which were told, not how often. */

@@ -130,7 +130,7 @@ export class Planes {
 
 const credentials = ['--tls-cert-file=server.crt', '--tls-private-key-file=server.key', '--token-auth-file=tokens.csv']
 
-/** The system gives no port below 32768 away by itself. Each run begins elsewhere, so that two may run at once. */
+/** The system gives no port below 32768 away by itself. Runs begin at several places, since a port is free until its program has started. */
 let lastPort = 21_400 + (process.pid % 5) * 20
 
 async function port(): Promise<number> {

@@ -22,8 +22,8 @@ type Headers = NonNullable<Request['headers']>
 const pollMs = 250
 /** What is the same on both, and has not changed for so long, is taken as final. */
 const quietMs = 1500
-/** What differs is taken as final after so long: upstream's controllers batch, and back off for up to ten seconds. */
-const patienceMs = 15_000
+/** What differs is taken as final after so long: upstream's controllers batch, and back off for ten seconds, and the machine may be busy. */
+const patienceMs = 30_000
 const waitMsMax = 120_000
 
 export class Stage {
@@ -91,8 +91,8 @@ export class Stage {
     })
   }
 
-  /** Compares what comes about by itself, once it has come to rest. */
-  protected async agree(step: string, look: () => Promise<Pair<unknown>>): Promise<void> {
+  /** Compares what comes about by itself, once it has come to rest. `isBehind`: it is quiet only because somebody has not begun yet. */
+  protected async agree(step: string, look: () => Promise<Pair<unknown>>, isBehind = () => false): Promise<void> {
     const place = `${this.namespace}: ${step}`
     const deadline = Date.now() + waitMsMax
     let [before, changedMs] = ['', 0]
@@ -101,7 +101,7 @@ export class Stage {
       const text = JSON.stringify(views)
       if (text !== before) [before, changedMs] = [text, Date.now()]
       const restMs = Date.now() - changedMs
-      const isFinal = restMs > patienceMs || (restMs > quietMs && this.report.unknown(place, views).length === 0)
+      const isFinal = restMs > patienceMs || (restMs > quietMs && !isBehind() && this.report.unknown(place, views).length === 0)
       if (isFinal || Date.now() > deadline) return this.report.compare(place, views)
     }
   }
