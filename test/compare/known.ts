@@ -70,6 +70,10 @@ export const known: readonly Known[] = [
     is: /^Endpoint(s|Slice)\[.*endpoints\.kubernetes\.io\/last-change-trigger-time/,
     why: 'only the first write after a change of readiness has this annotation, and how many writes follow depends on batching'
   },
+  {
+    is: /^Event\[.*FailedScheduling: skip schedule deleting pod: .*: true \| absent$/,
+    why: "upstream's scheduler tells this if it takes a pod from its queue between the two writes of its deletion"
+  },
 
   // Upstream's accidents.
   {
