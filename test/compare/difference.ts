@@ -18,7 +18,7 @@ const drawnFields = new Set(['resourceVersion', 'nodePort', 'healthCheckNodePort
 const drawnTexts: readonly (readonly [RegExp, string])[] = [
   [/[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g, 'UID'],
   [/\b20[2-9]\d-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, 'TIME'],
-  [/\b10\.(?:96|244)\.\d+\.\d+\b/g, 'ADDRESS'],
+  [/\b(?:10|127)\.\d+\.\d+\.\d+\b/g, 'ADDRESS'],
   [/\b(kube-api-access|generated)-[a-z0-9]{5}\b/g, '$1-*'],
   [/(ResourceVersion in (?:record|object meta):? \(?|current: )\d+/g, '$1VERSION']
 ]

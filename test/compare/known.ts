@@ -13,7 +13,7 @@ export interface Known {
 export const known: readonly Known[] = [
   // Each server's own.
   {
-    is: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/127/,
+    is: /^\[default\/kubernetes\](\.spec\.ports\.0\.targetPort|: absent)|^body\.jwks_uri: "https:\/\/ADDRESS:/,
     why: 'each server names its own port; the real one runs without Endpoints here, which it refuses to make for a loopback address'
   },
   {
