@@ -1,6 +1,6 @@
 // views: what the page says of a chronicle: pure, so that a table can test it. How it is drawn stands in `web`.
 
-export { type Health, healthOf, type Item, type Level, quorum, troubleOf } from '../../kubernetes/health/index.js'
+export type { Health, Item, Level } from '../../kubernetes/health/index.js'
 export type { Problem } from '../../runtime/cli/index.js'
 export { type Acquaintance, acquaint, fieldsInWords } from './acquaintance.js'
 export { type Chain, chainOf } from './chain.js'
@@ -35,7 +35,7 @@ export { actorIn, brief, byNumber, counted, duration, isOutside, listed, machine
 export { countsOf, type Grouping, type Row, rowsOf } from './object-rows.js'
 export { Objects } from './objects.js'
 export { agoUs, type Change, conditionsOf, historyOf, isWhole, statedOf, traitsOf } from './portrait.js'
-export { problemsAt } from './problems.js'
+export { healthOf, problemsAt, quorum, troubleOf } from './problems.js'
 export { makerOf } from './revisions.js'
 export { type Account, accountOf, type Candidate, type Cell, lastScheduled, type PluginRow, type Scheduled } from './scheduling.js'
 export type { Sentence } from './sentences.js'
