@@ -35,7 +35,9 @@ export function plain(value: unknown, field = ''): Json {
   if (typeof value !== 'object' || value === null) return (value ?? null) as Json
   if (!Array.isArray(value)) return Object.fromEntries(Object.entries(value).map(([name, part]) => [plain(name), plain(part, name)]))
   const items = value.map(item => plain(item))
-  const names = Object.hasOwn(identities, field) ? value.map(item => identities[field]?.(item)) : []
+  const given = Object.hasOwn(identities, field) ? value.map(item => identities[field]?.(item)) : []
+  // One manager has an entry for each version that it writes in.
+  const names = new Set(given).size === given.length ? given : given.map((name, index) => `${name} ${value[index]?.apiVersion}`)
   const isKeyed = names.length > 0 && new Set(names).size === names.length
   return isKeyed ? Object.fromEntries(names.map((name, index) => [`[${name}]`, items[index] as Json])) : items
 }

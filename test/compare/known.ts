@@ -74,6 +74,11 @@ export const known: readonly Known[] = [
     is: /^Event\[.*FailedScheduling: skip schedule deleting pod: .*: true \| absent$/,
     why: "upstream's scheduler tells this if it takes a pod from its queue between the two writes of its deletion"
   },
+  {
+    at: /^(scheduling|statefulset-claims): /,
+    is: /^Event\[.*FailedScheduling: .*(could not find v1\.PersistentVolumeClaim|persistentvolumeclaim "[\w-]+" not found)/,
+    why: 'a scheduler tells this if it sees a pod before it sees the claim that was made for it'
+  },
 
   // Upstream's accidents.
   {
