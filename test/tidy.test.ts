@@ -8,6 +8,7 @@ import { join, resolve as resolvePath } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { banned, functionLinesMax } from './tidy/layout.js'
+import { strictMatchers } from './tidy/matchers.js'
 import {
   actorsShareTypesOnly,
   compilerIsObeyed,
@@ -53,6 +54,15 @@ interface Rule {
 const long = (lines: number, first: string): string => `${first}\n${'  work()\n'.repeat(lines)}}\n`
 
 const rules: readonly Rule[] = [
+  {
+    name: 'assertions can fail',
+    check: strictMatchers,
+    bad: ['same(a, b)', 'has(a, b)', 'match(a, [])', 'match(a, {}, "why")', 'hasStrict(a, { b: [1, []] })'].map(call => [
+      'test/a.test.ts',
+      `t.${call}`
+    ]),
+    good: ['test/a.test.ts', 't.strictSame(a, []); t.match(f([], {}), { a: {}, b: g([]), c: d ?? [] })']
+  },
   {
     name: 'imports go down',
     check: sources => importsGoDown(sources),
@@ -171,7 +181,7 @@ const rules: readonly Rule[] = [
 ]
 
 t.test('the layout table has no cycle', async t => {
-  t.same(tableIsOrdered(), [])
+  t.strictSame(tableIsOrdered(), [])
   t.equal(tableIsOrdered({ a: { imports: ['b'] }, b: { imports: [] } }).length, 1)
 })
 
@@ -184,7 +194,7 @@ function report(t: Test, complaints: readonly string[]): void {
 for (const { name, check, bad, good } of rules) {
   t.test(name, async t => {
     for (const [path, text] of bad) t.equal(check([sourceOf(path, text)]).length, 1, `complains about ${path}: ${text.slice(0, 60)}`)
-    if (bad.length > 0) t.same(check([sourceOf(...good)]), [], 'does not mind what is right')
+    if (bad.length > 0) t.strictSame(check([sourceOf(...good)]), [], 'does not mind what is right')
     report(t, check(sources))
   })
 }
@@ -199,7 +209,7 @@ t.test('links of the documentation lead somewhere', async t => {
     linksLeadSomewhere(texts, path => existsSync(join(root, path)))
   )
   const page = { path: 'docs/adr/a.md', text: '[a](../b.md#c) [d](./e.md) [f](https://g.h) [i](../../j)' }
-  t.same(
+  t.strictSame(
     linksLeadSomewhere([page], path => ['docs/b.md', 'docs/adr/e.md', 'j'].includes(path)),
     []
   )
@@ -208,13 +218,13 @@ t.test('links of the documentation lead somewhere', async t => {
 
 t.test('the ratchet only turns one way', async t => {
   const list = [{ name: 'a', lines: 500, reason: 'old' }]
-  t.same(ratchet('file', 400, new Map([['a', 450]]), list), [])
+  t.strictSame(ratchet('file', 400, new Map([['a', 450]]), list), [])
   for (const now of [{ a: 501 }, { a: 400 }, {}, { a: 500, b: 401 }]) {
     t.equal(ratchet('file', 400, new Map(Object.entries(now)), list).length, 1, JSON.stringify(now))
   }
   t.equal(shortFiles([sourceOf('lib/runtime/std/a.ts', 'x\n'.repeat(401))], 400, []).length, 1)
   t.equal(shortFunctions([sourceOf('lib/runtime/std/a.ts', long(59, 'function f() {'))], functionLinesMax, []).length, 1)
-  t.same(shortFunctions([sourceOf('lib/runtime/std/a.ts', long(58, 'function f() {'))], functionLinesMax, []), [])
+  t.strictSame(shortFunctions([sourceOf('lib/runtime/std/a.ts', long(58, 'function f() {'))], functionLinesMax, []), [])
 })
 
 t.test('exceptions are needed', async t => {

@@ -28,7 +28,7 @@ t.test('the index names a document for each group version, by the hash of its co
       .filter(({ plural }) => plural !== '')
       .map(({ group, version }) => (group === '' ? `api/${version}` : `apis/${group}/${version}`))
   )
-  t.same(new Set(Object.keys(index.paths)), expected)
+  t.strictSame(new Set(Object.keys(index.paths)), expected)
   for (const [name, { serverRelativeURL }] of Object.entries(index.paths)) {
     t.match(serverRelativeURL, new RegExp(`^/openapi/v3/${name}\\?hash=[0-9A-F]{128}$`))
     t.equal(read(`openapi/v3/${name}.json`).openapi, '3.0.0', name)
@@ -41,7 +41,7 @@ t.test('every reference of every document leads somewhere', async t => {
     const known = new Set(Object.keys(document.definitions ?? document.components.schemas))
     const references = [...JSON.stringify(document).matchAll(/"\$ref":"#\/(?:definitions|components\/schemas)\/([^"]+)"/g)]
     t.ok(references.length > 10, name)
-    t.same(
+    t.strictSame(
       references.filter(([, target]) => !known.has(target as string)),
       [],
       name
@@ -127,7 +127,7 @@ t.test('documents in protobuf are what upstream makes of them', async t => {
   }
   const limited = (maximum: number | bigint): object => ({ swagger: '2.0', definitions: { A: { type: 'integer', maximum } } })
   const encoded = (maximum: number | bigint): Uint8Array => new OpenApiEncoder(2).encode(limited(maximum))
-  t.same(encoded(9223372036854775807n), encoded(2 ** 63), 'limits are a float64: Traefik has the largest int64')
+  t.strictSame(encoded(9223372036854775807n), encoded(2 ** 63), 'limits are a float64: Traefik has the largest int64')
   t.throws(() => new OpenApiEncoder(2).encode({ swagger: '2.0', tags: [] }), /Document has no field for tags/)
 })
 
@@ -137,23 +137,23 @@ t.test('operations are named as upstream names them, and no two alike', async t 
   t.equal(nameOf('/api/v1/namespaces/{namespace}/pods', 'get'), 'listCoreV1NamespacedPod')
   t.equal(nameOf('/apis/apps/v1/namespaces/{namespace}/deployments', 'delete'), 'deleteAppsV1CollectionNamespacedDeployment')
   t.equal(nameOf('/apis/rbac.authorization.k8s.io/v1/clusterroles', 'post'), 'createRbacAuthorizationV1ClusterRole')
-  t.same(paths['/apis/rbac.authorization.k8s.io/v1/clusterroles'].post.tags, ['rbacAuthorization_v1'])
+  t.strictSame(paths['/apis/rbac.authorization.k8s.io/v1/clusterroles'].post.tags, ['rbacAuthorization_v1'])
   const names = Object.values<Document>(paths).flatMap(({ parameters: _, ...methods }) =>
     Object.values<Document>(methods).map(({ operationId }) => operationId)
   )
   t.equal(new Set(names).size, names.length)
   t.equal(nameOf('/apis/authorization.k8s.io/v1/subjectaccessreviews', 'post'), 'createAuthorizationV1SubjectAccessReview')
-  t.same(definitions['io.k8s.api.core.v1.Container'].properties.imagePullPolicy.enum, ['Always', 'IfNotPresent', 'Never'])
-  t.same(definitions['io.k8s.api.core.v1.PersistentVolumeSpec'].properties.accessModes.items.enum.length, 4)
+  t.strictSame(definitions['io.k8s.api.core.v1.Container'].properties.imagePullPolicy.enum, ['Always', 'IfNotPresent', 'Never'])
+  t.strictSame(definitions['io.k8s.api.core.v1.PersistentVolumeSpec'].properties.accessModes.items.enum.length, 4)
   const { devices } = definitions['io.k8s.api.resource.v1.ResourceClaimStatus'].properties
-  t.same(devices['x-kubernetes-list-map-keys'], ['driver', 'device', 'pool', 'shareID'])
+  t.strictSame(devices['x-kubernetes-list-map-keys'], ['driver', 'device', 'pool', 'shareID'])
 })
 
 t.test('what kubectl looks for', async t => {
   const core = read('openapi/v3/api/v1.json')
   const pod = core.paths['/api/v1/namespaces/{namespace}/pods/{name}']
   const gvk = { group: '', version: 'v1', kind: 'Pod' }
-  t.match(pod.patch, { 'x-kubernetes-action': 'patch', 'x-kubernetes-group-version-kind': gvk })
+  t.hasStrict(pod.patch, { 'x-kubernetes-action': 'patch', 'x-kubernetes-group-version-kind': gvk })
   t.ok(pod.patch.requestBody.content['application/strategic-merge-patch+json'])
   for (const [path, method] of [
     ['/api/v1/namespaces/{namespace}/pods', 'post'],
@@ -163,38 +163,41 @@ t.test('what kubectl looks for', async t => {
     const names = core.paths[path][method].parameters.map((parameter: Document) => parameter.name)
     t.ok(names.includes('fieldValidation') && names.includes('fieldManager') && names.includes('dryRun'), `${method} ${path}`)
   }
-  t.match(core.paths['/api/v1/namespaces/{namespace}/pods'].get, { 'x-kubernetes-action': 'list', 'x-kubernetes-group-version-kind': gvk })
-  t.match(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/eviction'].post['x-kubernetes-group-version-kind'], {
+  t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods'].get, {
+    'x-kubernetes-action': 'list',
+    'x-kubernetes-group-version-kind': gvk
+  })
+  t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/eviction'].post['x-kubernetes-group-version-kind'], {
     group: 'policy',
     version: 'v1',
     kind: 'Eviction'
   })
-  t.match(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/exec'].get, {
+  t.hasStrict(core.paths['/api/v1/namespaces/{namespace}/pods/{name}/exec'].get, {
     'x-kubernetes-action': 'connect',
     'x-kubernetes-group-version-kind': { kind: 'PodExecOptions' }
   })
   const { schemas } = core.components
-  t.same(schemas['io.k8s.api.core.v1.Pod']['x-kubernetes-group-version-kind'], [gvk])
+  t.strictSame(schemas['io.k8s.api.core.v1.Pod']['x-kubernetes-group-version-kind'], [gvk])
   const { volumes, nodeSelector } = schemas['io.k8s.api.core.v1.PodSpec'].properties
-  t.match(volumes, {
+  t.hasStrict(volumes, {
     'x-kubernetes-patch-strategy': 'merge,retainKeys',
     'x-kubernetes-patch-merge-key': 'name',
     'x-kubernetes-list-type': 'map',
     'x-kubernetes-list-map-keys': ['name']
   })
-  t.match(nodeSelector, { 'x-kubernetes-map-type': 'atomic' })
+  t.hasStrict(nodeSelector, { 'x-kubernetes-map-type': 'atomic' })
   t.match(schemas['io.k8s.api.core.v1.ContainerPort'].properties.protocol, { default: 'TCP', description: /\S/ })
-  t.match(schemas['io.k8s.api.core.v1.Pod'].properties.spec, {
+  t.hasStrict(schemas['io.k8s.api.core.v1.Pod'].properties.spec, {
     allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.PodSpec' }],
     default: {}
   })
-  t.match(schemas['io.k8s.apimachinery.pkg.util.intstr.IntOrString'], {
+  t.hasStrict(schemas['io.k8s.apimachinery.pkg.util.intstr.IntOrString'], {
     format: 'int-or-string',
     oneOf: [{ type: 'integer' }, { type: 'string' }]
   })
   for (const [name, model] of Object.entries<Document>(schemas))
     for (const field of model.required ?? []) t.ok(model.properties[field], `${name}.${field}`)
-  t.same(Object.keys(core.paths['/api/v1/componentstatuses']), ['get'], 'nothing that is not served')
+  t.strictSame(Object.keys(core.paths['/api/v1/componentstatuses']), ['get'], 'nothing that is not served')
 })
 
 t.test(
@@ -219,7 +222,7 @@ t.test(
     t.match(await kubectl('explain', 'pod.spec'), /affinity\t<Affinity>\n\s+Affinity is/)
 
     t.match(await kubectlApply(home, url, JSON.stringify(wanted)), /deployment.apps\/web configured/)
-    t.same(JSON.parse(patches[0] ?? '').spec, {
+    t.strictSame(JSON.parse(patches[0] ?? '').spec, {
       template: { spec: { '$setElementOrder/containers': [{ name: 'web' }], containers: [{ name: 'web', image: 'nginx:2' }] } }
     })
     t.ok(requests.some(request => request.startsWith('GET /openapi/v3/apis/apps/v1?hash=')))

@@ -30,7 +30,7 @@ t.test('a rule that finds nothing wrong may look away', t => {
   const page = readPage(
     "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms."
   )
-  t.same(unfounded(page), ['control-2', '7 ms'])
+  t.strictSame(unfounded(page), ['control-2', '7 ms'])
   t.end()
 })
 
@@ -45,7 +45,7 @@ t.test('a run shows what a page says, at other times and by other names', t => {
     '2.013 s  worker-1 leads, term 2, 1.2 ms later, status 200',
     '2.014 s  worker-2 leads, term 2, 1.2 ms later, status 409'
   ]
-  t.same(
+  t.strictSame(
     sight(page, run).found.map(({ text }) => text),
     [run[1], run[3]]
   )
@@ -55,9 +55,9 @@ t.test('a run shows what a page says, at other times and by other names', t => {
     other,
     'a machine of the link is itself, if it can be'
   )
-  t.match(sight(page, run.slice(0, 3)), { missing: page[1] }, 'a status, and a small number, say what happened')
-  t.match(sight(page, run.toReversed()), { missing: page[1] }, 'in another order')
-  t.match(sight(page, run, { free: hashToken }), { missing: page[0] }, 'a command says what it says')
+  t.hasStrict(sight(page, run.slice(0, 3)), { missing: page[1] }, 'a status, and a small number, say what happened')
+  t.hasStrict(sight(page, run.toReversed()), { missing: page[1] }, 'in another order')
+  t.hasStrict(sight(page, run, { free: hashToken }), { missing: page[0] }, 'a command says what it says')
   t.equal(sight(['2.001 s  … → control-0  revision 41…'], run).found[0].text, '2.000 s  … → control-0  revision 40…')
   t.end()
 })
@@ -127,7 +127,7 @@ t.test('links play, and show what the pages say', t => {
     }
     const now = recorded(text, renewals)
     if (records) writeFileSync(join(folder, name), now)
-    t.same(unfounded(readPage(now)), [], `${name}: times and machines of the prose stand in what one sees`)
+    t.strictSame(unfounded(readPage(now)), [], `${name}: times and machines of the prose stand in what one sees`)
   }
   t.end()
 })
@@ -149,7 +149,7 @@ t.test('commands run in their order, on one cluster, and say what the pages say'
     const wanted = shown.flatMap(text => text.lines)
     const mayFail = wanted.some(text => /^(Error|error|Unable)/.test(text))
     if (!mayFail)
-      t.same(
+      t.strictSame(
         lines.filter(text => text.startsWith(flaw)),
         [],
         `${name}:${line}: no command fails`

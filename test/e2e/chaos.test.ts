@@ -45,9 +45,9 @@ t.test(`${seconds} s of chaos break no promise`, { timeout: timeoutMs + 120_000,
   t.ok(Object.values(said.faults).reduce((sum, count) => sum + count, 0) >= 3, JSON.stringify(said.faults))
   t.comment(JSON.stringify({ ...said, violations: undefined }))
   const { cuts, actors, timeScale } = await cluster.status()
-  t.same(cuts, [], 'all is healed')
+  t.strictSame(cuts, [], 'all is healed')
   t.equal(timeScale, 1)
-  t.same(
+  t.strictSame(
     actors.filter(({ state }) => state === 'paused' || state === 'held'),
     []
   )
@@ -87,7 +87,7 @@ t.test('interrupted, it heals before it leaves, and leaves no namespace', { time
   child.kill('SIGINT')
   t.equal(await exited, 130)
   t.match(said, /all is healed/)
-  t.same((await cluster.status()).cuts, [])
+  t.strictSame((await cluster.status()).cuts, [])
   await until('its namespace is gone', async () => !(await cluster.kubectlOk('get', 'namespaces')).includes('chaos'))
   t.match((await runNode([command, 'check', join(history, 'seed-3.jsonl')])).stdout, /^passed/)
   const zone = async () =>

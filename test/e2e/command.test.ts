@@ -116,7 +116,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     for (const { address, thread, state } of status.actors)
       t.ok(address.includes('/') && thread.includes('/') && typeof state === 'string', address)
     const stores = status.actors.filter(({ actor }) => actor === 'store')
-    t.same(stores.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
+    t.strictSame(stores.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
     t.ok(stores.every(({ term }) => term === stores[0]?.term && Number(term) >= 1))
     t.match(status.leaders, { store: /control-\d\/store/, scheduler: 'control-0/scheduler' })
     t.match(said, /^leaders .*store control-\d[\s\S]*^wrong +nothing\n\n[\s\S]*^control-1 +up +store$/m)
@@ -164,7 +164,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     const log = await cluster.kubectlOk('logs', 'caller')
     t.equal(log.match(/^hi hello there \/x$/gm)?.length, urls.length, log)
     const found = [...log.matchAll(/^Name:\t(\S+)\nAddress: (\S+)$/gm)].map(([, name, address]) => `${name} ${address}`)
-    t.same(found, [
+    t.strictSame(found, [
       ...names.flatMap(() => [four, six].map(address => `hello.default.svc.cluster.local ${address}`)),
       `peers.default.svc.cluster.local ${pod.status.podIP}`
     ])
@@ -204,19 +204,19 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
       return members.map(({ address, isLearner }) => (isLearner ? `${address} (learner)` : address)).sort()
     }
     const three = ['control-0/store', 'control-1/store', 'control-2/store']
-    t.same(await members('members'), three)
-    t.same(await members('add', '--learner'), [...three, 'control-3/store (learner)'])
+    t.strictSame(await members('members'), three)
+    t.strictSame(await members('add', '--learner'), [...three, 'control-3/store (learner)'])
     await until('the learner has caught up', async () => (await cluster.kabuki('store', 'promote', 'control-3/store')).code === 0)
-    t.same(await members('members'), [...three, 'control-3/store'])
+    t.strictSame(await members('members'), [...three, 'control-3/store'])
     t.ok((await cluster.status()).machines.some(({ name, state }) => name === 'control-3' && state === 'up'))
     await members('move-leader', 'control-3/store')
     t.equal((await actorOf(cluster, 'control-3/store'))?.role, 'leader')
-    t.same(await members('remove', 'control-3/store'), three)
+    t.strictSame(await members('remove', 'control-3/store'), three)
     await until('its store has stopped', async () => (await actorOf(cluster, 'control-3/store')) === undefined)
     const { code, stderr } = await cluster.kabuki('store', 'add', 'control-3/store')
     t.match([code, stderr], [1, /an address that was removed is never used again/])
-    t.same(await members('add', '--learner'), [...three, 'control-4/store (learner)'], 'whoever comes next has an address of its own')
-    t.same(await members('remove', 'control-4'), three, 'named by its machine')
+    t.strictSame(await members('add', '--learner'), [...three, 'control-4/store (learner)'], 'whoever comes next has an address of its own')
+    t.strictSame(await members('remove', 'control-4'), three, 'named by its machine')
     t.match(await cluster.kabuki('store', 'remove', 'control-9'), {
       code: 1,
       stderr: /member not found: .*`kabuki store members --data-dir [^ ]+` lists them/
@@ -269,7 +269,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.ok((await cluster.status()).cuts.includes('worker-2>control-0'))
     await cluster.kabukiOk('chaos', 'heal')
     await until('Ready', () => ready(cluster, 'worker-2'))
-    t.same((await cluster.status()).cuts, [])
+    t.strictSame((await cluster.status()).cuts, [])
   })
 
   await t.test('a node without memory says so; one that is shut down ends its pods first, and comes back', async t => {
@@ -302,7 +302,7 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     t.equal((await two.kubectl('get', 'pod', 'calm')).code, 0)
     for (const node of ['worker-1', 'worker-2', 'worker-3']) t.ok(await ready(two, node), node)
     const { items } = await two.get('events', '--field-selector=reason=NodeNotReady')
-    t.same(
+    t.strictSame(
       items.map(({ message }: any) => message),
       [],
       'no node was silent'
@@ -358,12 +358,12 @@ t.test('the demo and --ephemeral leave nothing', { timeout: 600_000 }, async t =
   t.teardown(() => cluster.end('SIGKILL'))
   t.ok(readdirSync(temporary).length > 0)
   t.equal(await cluster.end('SIGINT'), 0)
-  t.same(readdirSync(temporary), [])
+  t.strictSame(readdirSync(temporary), [])
   cluster.remove()
   const { code, stdout, stderr } = await demo
   t.equal(code, 0, stderr)
   t.match(stdout, /rolled out[\s\S]*is Ready again[\s\S]*its data are gone/)
-  t.same(readdirSync(path.join(directory, 'demo')), [])
+  t.strictSame(readdirSync(path.join(directory, 'demo')), [])
 })
 
 const skip = unprivilegedSkip()

@@ -214,7 +214,7 @@ t.test('--plain: nothing is collected, no namespace goes, and nobody leads', asy
 })
 
 t.test('the folder is made once, and wrong flags are named', async t => {
-  t.same(readdirSync(assets).sort(), ['etcd', 'kube-apiserver', 'kubectl'])
+  t.strictSame(readdirSync(assets).sort(), ['etcd', 'kube-apiserver', 'kubectl'])
   const run = (...flags: string[]): Promise<string> =>
     new Promise(resolve => execFile(path.join(assets, 'kube-apiserver'), flags, { env }, (_error, out, errors) => resolve(out + errors)))
   // Also if the folder is on PATH.

@@ -120,7 +120,7 @@ export async function usersAndRoles(t: Test, etcd: Etcdctl): Promise<void> {
 export async function certificatesAndTokens(t: Test, cluster: TestCluster, etcd: Etcdctl): Promise<void> {
   const root = ['--user', 'root:rootpw']
   await etcd.ok('user', 'add', 'root:rootpw')
-  t.match(await etcd.ok('auth', 'enable'), 'Authentication Enabled')
+  t.equal(await etcd.ok('auth', 'enable'), 'Authentication Enabled')
   t.match(await etcd.error('get', 'flag'), denied, 'kubernetes-admin is no user')
   for (const endpoint of etcd.endpoints) t.match(await etcd.okAt([endpoint], ...root, 'get', 'flag', '--print-value-only'), /^\d$/)
   t.equal((await cluster.kubectl('create', 'namespace', 'beside-auth')).code, 0, 'the apiserver is asked for nothing')
@@ -153,7 +153,7 @@ export async function certificatesAndTokens(t: Test, cluster: TestCluster, etcd:
       .catch(() => null)
     return value === 'one'
   })
-  t.match(await etcd.ok('user', 'list'), 'kubernetes-admin\nroot\nu', 'users outlive the members')
+  t.equal(await etcd.ok('user', 'list'), 'kubernetes-admin\nroot\nu', 'users outlive the members')
   client.close()
-  t.match(await etcd.ok(...root, 'auth', 'disable'), 'Authentication Disabled')
+  t.equal(await etcd.ok(...root, 'auth', 'disable'), 'Authentication Disabled')
 }

@@ -57,7 +57,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
   t.test('up and status say where it is', async t => {
     t.match(cluster.output, `etcdctl --endpoints ${endpoints.join(',')} --cacert ${path.join(cluster.dataDir, 'pki', 'ca.crt')}`)
     const status = await cluster.status()
-    t.same(status.etcd, endpoints)
+    t.strictSame(status.etcd, endpoints)
     t.match(await cluster.kabukiOk('status'), `etcd         ${endpoints.join(',')}`)
     const taken = await runNode([command, 'up', '--ephemeral', '--port', String(portStart + 5), '--etcd-port', String(first - 1)])
     t.match(taken, {
@@ -68,25 +68,25 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
 
   t.test('keys: put, get, ranges, order, revisions, delete', async t => {
     for (const [key, value] of ['a1', 'a2', 'a3', 'b1'].map((key, at) => [key, `v${9 - at}`] as const)) await etcd.ok('put', key, value)
-    t.same(lines(await etcd.ok('get', 'a', '--prefix')), ['a1', 'v9', 'a2', 'v8', 'a3', 'v7'])
-    t.same(lines(await etcd.ok('get', 'a2', 'b9', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
-    t.same(lines(await etcd.ok('get', 'a', '--prefix', '--limit', '2', '--print-value-only')), ['v9', 'v8'])
-    t.same(lines(await etcd.ok('get', 'a2', '--from-key', '--limit', '3', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
+    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix')), ['a1', 'v9', 'a2', 'v8', 'a3', 'v7'])
+    t.strictSame(lines(await etcd.ok('get', 'a2', 'b9', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
+    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--limit', '2', '--print-value-only')), ['v9', 'v8'])
+    t.strictSame(lines(await etcd.ok('get', 'a2', '--from-key', '--limit', '3', '--keys-only')), ['a2', '', 'a3', '', 'b1'])
     const { header, kvs, count } = await etcd.json('get', 'a1')
-    t.match(kvs, [{ key: Buffer.from('a1').toString('base64'), version: 1 }])
+    t.hasStrict(kvs, [{ key: Buffer.from('a1').toString('base64'), version: 1 }])
     t.equal(count, 1)
     t.ok(header.cluster_id > 0 && header.member_id > 0 && header.raft_term > 0 && header.revision >= kvs[0].mod_revision, 'a whole header')
-    t.same(lines(await etcd.ok('put', 'a1', 'new', '--prev-kv')), ['OK', 'a1', 'v9'])
-    t.same(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'MODIFY', '--order', 'DESCEND', '--limit', '2', '--keys-only')), [
+    t.strictSame(lines(await etcd.ok('put', 'a1', 'new', '--prev-kv')), ['OK', 'a1', 'v9'])
+    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'MODIFY', '--order', 'DESCEND', '--limit', '2', '--keys-only')), [
       'a1',
       '',
       'a3'
     ])
-    t.same(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'VALUE', '--print-value-only')), ['new', 'v7', 'v8'])
+    t.strictSame(lines(await etcd.ok('get', 'a', '--prefix', '--sort-by', 'VALUE', '--print-value-only')), ['new', 'v7', 'v8'])
     t.equal(await etcd.ok('get', 'a1', '--rev', String(kvs[0].mod_revision), '--print-value-only'), 'v9')
     t.match(await etcd.error('get', 'a1', '--rev', '1000000'), 'etcdserver: mvcc: required revision is a future revision')
     t.match(await etcd.error('put', '', 'x'), 'etcdserver: key is not provided')
-    t.same(lines(await etcd.ok('del', 'a', '--prefix', '--prev-kv')).length, 7)
+    t.strictSame(lines(await etcd.ok('del', 'a', '--prefix', '--prev-kv')).length, 7)
     t.equal(await etcd.ok('del', 'nothing'), '0')
     t.equal((await etcd.json('get', 'b', '--prefix', '--consistency', 's')).count, 1)
     const bytes = await etcd.json('put', 'bytes', 'ü€\u{1f600}')
@@ -108,7 +108,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const first = ['PUT', 'w/0', 'zero', 'PUT', 'w/1', 'one']
     const second = ['PUT', 'w/1', 'one', 'w/1', 'two', 'DELETE', 'w/1', 'two', 'w/1', '']
     await until('all events', async () => watch.lines().length >= first.length + second.length)
-    t.same(watch.lines(), [...first, ...second], 'a previous value only where there was one')
+    t.strictSame(watch.lines(), [...first, ...second], 'a previous value only where there was one')
     watch.process.kill()
     await until('one stream, two watches', async () => {
       await etcd.ok('put', 'w/1', 'again')
@@ -132,8 +132,8 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
   t.test('transactions, and leases', async t => {
     const txn = (text: string) => etcd.input(text, 'txn')
     await etcd.ok('put', 'flag', '1')
-    t.same(lines(await txn('value("flag") = "1"\n\nput flag 2\nget flag\n\nget flag\n\n')), ['SUCCESS', '', 'OK', '', 'flag', '2'])
-    t.same(lines(await txn('mod("flag") = "1"\n\nput flag 3\n\nget flag\n\n')), ['FAILURE', '', 'flag', '2'])
+    t.strictSame(lines(await txn('value("flag") = "1"\n\nput flag 2\nget flag\n\nget flag\n\n')), ['SUCCESS', '', 'OK', '', 'flag', '2'])
+    t.strictSame(lines(await txn('mod("flag") = "1"\n\nput flag 3\n\nget flag\n\n')), ['FAILURE', '', 'flag', '2'])
     await t.rejects(txn('\nput twice 1\nput twice 2\n\n\n'), /etcdserver: duplicate key given in txn request/)
     const id = /lease (\w+) granted/.exec(await etcd.ok('lease', 'grant', '100'))?.[1] as string
     await etcd.ok('put', 'leased', 'x', '--lease', id)
@@ -164,7 +164,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
       return statuses.find(({ Status }) => Status.leader === Status.header.member_id)
     }
     const { members }: { members: { name: string; ID: number }[] } = await etcd.json('member', 'list')
-    t.same(members.map(({ name }) => name).sort(), ['control-0', 'control-1', 'control-2'])
+    t.strictSame(members.map(({ name }) => name).sort(), ['control-0', 'control-1', 'control-2'])
     const list = lines(await etcd.ok('member', 'list'))
     const before = await leads()
     const next = list.find(line => !line.includes(before.Endpoint)) as string
@@ -195,7 +195,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     const copy = new Etcdctl(undefined, [printed])
     t.match(await copy.ok('endpoint', 'status'), '3.5.0+kabuki')
     const found = await copy.json('get', 'flag')
-    t.same(found.kvs, saved.kvs, 'its revisions, too')
+    t.strictSame(found.kvs, saved.kvs, 'its revisions, too')
     t.not(found.header.cluster_id, saved.header.cluster_id, 'it is another cluster')
     const skip = process.env.KABUKI_LONG === undefined && 'a quarter of a minute: npm run test:long'
     await t.test('which has users and roles', { skip }, t => usersAndRoles(t, copy))
@@ -235,7 +235,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
   t.test('the npm client etcd3', async t => {
     const client = npmClient(endpoints)
     await client.put('n/1').value('one')
-    t.same(await client.getAll().prefix('n/').strings(), { 'n/1': 'one' })
+    t.strictSame(await client.getAll().prefix('n/').strings(), { 'n/1': 'one' })
     const watcher = await client.watch().prefix('n/').create()
     const seen: string[] = []
     watcher.on('put', ({ key, value }) => seen.push(`${key}=${value}`))
@@ -288,7 +288,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
     socket.on('error', () => undefined)
     socket.write('GET / HTTP/1.1\r\n\r\n')
     await new Promise(resolve => socket.on('close', resolve))
-    t.match(await etcd.okAt([endpoint], 'get', 'w/0', '--print-value-only'), 'last')
+    t.equal(await etcd.okAt([endpoint], 'get', 'w/0', '--print-value-only'), 'last')
   })
 
   t.test('the leader dies, clients go on', async t => {
@@ -351,7 +351,7 @@ t.test('etcd’s API', { skip: missing ?? false, timeout: 600_000 }, async t => 
         .exec()
         .then(({ kvs }) => kvs.length)
     const counts = await Promise.all(Array.from({ length: 24 }, read)) // 960 MiB.
-    t.same(new Set(counts), new Set([40]))
+    t.strictSame(new Set(counts), new Set([40]))
     t.equal((await etcd.json('endpoint', 'status'))[0].Status.raftTerm, term, 'nobody died of it')
     client.close()
   })

@@ -84,7 +84,7 @@ else {
     t.match(cluster.output, `kept in     ${etcd.urls.join(',')} under /registry`)
     t.match(await cluster.kabukiOk('status'), `kept in      ${etcd.urls.join(',')} under /registry`)
     const { actors } = await cluster.status()
-    t.same(
+    t.strictSame(
       actors.filter(({ actor }) => actor === 'store'),
       []
     )
@@ -116,7 +116,7 @@ else {
     t.equal(wanted.length, writes)
     const told = () => watched.changes.filter(({ object }) => object.metadata.name.startsWith('c-'))
     await until('all watched', async () => told().length >= writes)
-    t.same(
+    t.strictSame(
       told().map(({ type, object }) => `${object.metadata.resourceVersion} ${type} ${object.metadata.name}`),
       wanted
     )

@@ -11,14 +11,14 @@ t.test('a cluster of IPv6 alone', { timeout: 600_000 }, async t => {
   await cluster.kubectlOk('expose', 'pod', 'web', '--type=NodePort')
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/web')
   const [node, pod, service] = [await cluster.get('node', 'worker-1'), await cluster.get('pod', 'web'), await cluster.get('service', 'web')]
-  t.match(node.status.addresses, [{ type: 'InternalIP', address: 'fd00:10:244:1::1' }, { type: 'Hostname' }])
+  t.hasStrict(node.status.addresses, [{ type: 'InternalIP', address: 'fd00:10:244:1::1' }, { type: 'Hostname' }])
   t.match(pod.status, { hostIP: 'fd00:10:244:1::1', podIP: /^fd00:10:244:1::\w+$/, podIPs: [{ ip: pod.status.podIP }] })
   t.match(service.spec, { clusterIP: /^fd00:10:96::\w+$/, ipFamilies: ['IPv6'], ipFamilyPolicy: 'SingleStack' })
   const slices = await until('each Service has its endpoints', async () => {
     const { items } = await cluster.get('endpointslices', '-A')
     return items.length === 3 && items.every(({ endpoints }: { endpoints?: unknown }) => endpoints) && items
   })
-  t.same([...new Set(slices.map(({ addressType }: { addressType: string }) => addressType))], ['IPv6'])
+  t.strictSame([...new Set(slices.map(({ addressType }: { addressType: string }) => addressType))], ['IPv6'])
 
   const { podIP } = pod.status
   const [{ nodePort }] = service.spec.ports

@@ -85,11 +85,11 @@ t.test('the journey of a user, with the real kubectl', { timeout: 600_000 }, asy
       (await cluster.get('pods', '-l', `app=${deployment}`)).items
         .filter((pod: any) => pod.metadata.deletionTimestamp === undefined)
         .map((pod: any) => pod.spec.containers[0].image)
-    t.same(await images(), ['nginx:1.27', 'nginx:1.27', 'nginx:1.27'])
+    t.strictSame(await images(), ['nginx:1.27', 'nginx:1.27', 'nginx:1.27'])
     t.match(await cluster.kubectlOk('rollout', 'history', `deployment/${deployment}`), /1[\s\S]*2/)
     await cluster.kubectlOk('rollout', 'undo', `deployment/${deployment}`)
     await rolledOut()
-    t.same(await images(), ['nginx', 'nginx', 'nginx'])
+    t.strictSame(await images(), ['nginx', 'nginx', 'nginx'])
     await cluster.kubectlOk('scale', 'deployment', deployment, '--replicas=5')
     await rolledOut()
     t.equal((await images()).length, 5)

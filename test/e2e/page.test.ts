@@ -55,13 +55,13 @@ class Looking {
 
 t.test('nobody sees it but who has its address, on this machine, under its own name', async t => {
   t.match(page, /^http:\/\/127\.0\.0\.1:\d+\/[\w-]{32}\/$/)
-  t.same(JSON.parse(await cluster.kabukiOk('dashboard', '-o', 'json')), { page })
+  t.strictSame(JSON.parse(await cluster.kabukiOk('dashboard', '-o', 'json')), { page })
   t.match(await ask(''), { status: 200, text: /data-source="live"/ })
   for (const file of ['page.js', 'page.css']) t.equal((await ask(file)).status, 200, file)
-  for (const path of ['/', '/stream', '/deed', `/${'x'.repeat(32)}/`]) t.same(await ask(path), { status: 401, text: '' }, path)
+  for (const path of ['/', '/stream', '/deed', `/${'x'.repeat(32)}/`]) t.strictSame(await ask(path), { status: 401, text: '' }, path)
   const { host } = new URL(page)
-  t.match(await ask('', { host: 'rebound.example' }), { status: 403 })
-  t.match(await ask('deed', { host, origin: 'http://other.example' }, 'POST'), { status: 403 })
+  t.hasStrict(await ask('', { host: 'rebound.example' }), { status: 403 })
+  t.hasStrict(await ask('deed', { host, origin: 'http://other.example' }, 'POST'), { status: 403 })
 })
 
 t.test('who looks sees what happens, and can break it', async t => {
@@ -79,7 +79,7 @@ t.test('who looks sees what happens, and can break it', async t => {
     'a new leader',
     ({ what, address, facts }) => what === 'actor' && address !== leader && facts.role === 'leader' && facts.term > 1
   )
-  t.match(await perform({ deed: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
+  t.hasStrict(await perform({ deed: 'remove', key: 'configmaps/default/made-here' }), { status: 200 })
   await sees('that it is gone', ({ key, object }) => key === 'configmaps/default/made-here' && object === null)
 })
 
@@ -147,7 +147,7 @@ t.test('in a browser the leader is killed by its button, and another is seen to 
     .getByText(`${after.split('/')[0]}'s store leads`)
     .first()
     .waitFor()
-  t.same(faults, [])
+  t.strictSame(faults, [])
 })
 
 t.test('a browser that does not read holds nobody up', async t => {
@@ -169,7 +169,7 @@ t.test('what it remembers is a trace', async t => {
   ]) {
     const reader = new TraceReader()
     const records = [...reader.take(text), ...reader.end()]
-    t.match(reader.head, { source: 'cluster', title: 'kabuki up: 1 node, 3 stores' })
+    t.hasStrict(reader.head, { source: 'cluster', title: 'kabuki up: 1 node, 3 stores' })
     t.ok(records.some((record: any) => record.key === 'configmaps/default/seen'))
     t.ok(records.some(({ what }) => what === 'message'))
   }

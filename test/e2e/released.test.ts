@@ -96,7 +96,7 @@ t.test('fcfb5f8: a data directory', { timeout: 300_000 }, async t => {
   const { kvs } = await client.get('greeting').exec()
   t.equal(kvs[0]?.version, '2')
   t.not((await client.get('leased').exec()).kvs[0]?.lease, '0')
-  t.match(await client.user('ann').roles(), [{ name: 'reader' }])
+  t.hasStrict(await client.user('ann').roles(), [{ name: 'reader' }])
 })
 
 t.test('fcfb5f8: a saved state', rarely, async t => holds(t, await restored(t, 'fcfb5f8')))

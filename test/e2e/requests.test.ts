@@ -39,10 +39,10 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
         }
         t.equal(answer.status, status, `${name}, ${protocol}: ${answer.text.slice(0, 300)}`)
         t.match(answer.json?.message ?? answer.text, says, name)
-        if (reason !== undefined) t.match(answer.json, { kind: 'Status', status: 'Failure', reason, code: status }, name)
+        if (reason !== undefined) t.hasStrict(answer.json, { kind: 'Status', status: 'Failure', reason, code: status }, name)
       }
     }
-    t.same(await everything(), before, 'nothing was written')
+    t.strictSame(await everything(), before, 'nothing was written')
   })
 
   await t.test('unknown fields: a warning, or nothing', async t => {
@@ -60,7 +60,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
       t.equal(/unknown field \\?"dta\\?"/.test(String(answer.headers.warning)), warned, `${validation}: ${answer.headers.warning}`)
       t.notOk(answer.text.includes('dta'), 'it is not kept')
     }
-    t.same(await everything(), before)
+    t.strictSame(await everything(), before)
   })
 
   await t.test('kubectl says it in its words', async t => {
@@ -83,7 +83,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     t.match((await cluster.kubectl('get', 'nonesuches')).stderr, /the server doesn't have a resource type "nonesuches"/)
     t.match((await cluster.kubectl('get', 'pods', '-l', 'a in (')).stderr, /unable to parse requirement/)
     t.match((await cluster.kubectl('logs', 'nobody')).stderr, /pods "nobody" not found/)
-    t.same(await everything(), before)
+    t.strictSame(await everything(), before)
   })
 
   await t.test('who has no certificate is anonymous and sees health; who has one of another authority is nobody', async t => {
@@ -98,21 +98,21 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
       for (const path of [configMaps, '/apis', '/openapi/v2', '/metrics', '/api/v1/secrets?watch=1']) {
         const first = await overHttp1(stranger, { path })
         t.equal(first.status, status, path)
-        t.match(first.json, { kind: 'Status', reason }, path)
+        t.hasStrict(first.json, { kind: 'Status', reason }, path)
         t.equal((await overHttp2(guest, { path })).status, status, path)
       }
       t.equal((await overHttp2(guest, { method: 'POST', path: configMaps, headers: json, body: map('x') })).status, status)
       for (const path of ['/healthz', '/livez', '/readyz', '/version']) t.equal((await overHttp1(stranger, { path })).status, health, path)
       guest.close()
     }
-    t.same(await everything(), before)
+    t.strictSame(await everything(), before)
   })
 
   await t.test('nothing listens beyond loopback; keys and the control socket are the owner’s', async t => {
     t.ok(listenersOf(cluster.process.pid as number).length > 0)
     for (const address of listenersOf(cluster.process.pid as number)) t.match(address, /^127\./)
     const open = filesOf(dataDir).filter(file => (statSync(file).mode & 0o077) !== 0)
-    t.same(
+    t.strictSame(
       open.filter(file => /key|kubeconfig|sock|segment|disks|snapshot|logs/.test(file)),
       []
     )
@@ -138,7 +138,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
           )
         )
       )
-      t.same(
+      t.strictSame(
         answers.filter(({ status }) => status !== 200 && status !== 201).map(({ text }) => text),
         []
       )
@@ -151,7 +151,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
 
   await t.test('no crash', async t => {
     const { actors } = await cluster.status()
-    t.same(
+    t.strictSame(
       actors.filter(({ restarts }) => restarts > 0).map(({ address }) => address),
       []
     )
@@ -167,7 +167,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     running = await TestCluster.up({ dataDir })
     const again = readCredentials(running.kubeconfig)
     const { json: found } = await overHttp1(again, { path: `${configMaps}/kept` })
-    t.same(found, last)
+    t.strictSame(found, last)
     const log = (member: string): string => readFileSync(path.join(dataDir, 'logs', member, 'store.log'), 'utf8')
     t.match(log('control-1'), /log damaged/)
     t.match(log('control-2'), /torn tail cut/)

@@ -42,7 +42,7 @@ t.test('six at once want the same port: each gets one, and its own kubeconfig le
   const dataDirOf = (at: number): string => path.join(directory, String(at))
   const all = Array.from({ length: 6 }, (_, at) => up(['--data-dir', dataDirOf(at), '--port', String(portStart), ...small]))
   await until('all are up', async () => all.every(isDecided), 500_000)
-  t.same(
+  t.strictSame(
     all.filter(one => !isUp(one)).map(({ said }) => said()),
     []
   )
@@ -55,7 +55,7 @@ t.test('six at once want the same port: each gets one, and its own kubeconfig le
     t.notMatch(listed.stdout, new RegExp(`of-${5 - at}`))
   }
   for (const one of all) one.process.kill()
-  t.same(
+  t.strictSame(
     (await Promise.all(all.map(({ ended }) => ended))).map(({ code }) => code),
     all.map(() => 0)
   )
@@ -70,7 +70,7 @@ t.test('three at once on one directory: one runs, the others say so', { timeout:
   t.equal(running.length, 1)
   for (const one of all.filter(one => !isUp(one)))
     t.match(await one.ended, { code: 1, stderr: `a cluster already runs on ${dataDir} (pid ${running[0]?.process.pid})` })
-  t.match(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
+  t.hasStrict(await kubectl(dataDir, 'get', 'namespaces'), { code: 0 })
   running[0]?.process.kill()
   await running[0]?.ended
 })
@@ -99,7 +99,7 @@ t.test('interrupted while it starts, it ends and leaves nothing', { timeout: 300
     const { stderr, ...ended } = await one.ended
     t.equal(ended.code, code, `${how}: ${stderr}`)
     t.notMatch(stderr, /\n\s+at /, 'no stack')
-    t.same(directories(), [], how)
+    t.strictSame(directories(), [], how)
   }
 })
 
@@ -122,7 +122,7 @@ t.test('nobody reads on: the cluster runs, commands end well; what is printed ca
   await until('it is ready', async () => (await sh('kabuki status --data-dir "$dataDir"')).stdout.includes('store control-0'))
   t.equal((await sh('kabuki status --all --data-dir "$dataDir" | true')).code, 0)
   t.equal((await sh('kabuki --help | true')).code, 0)
-  t.same(
+  t.strictSame(
     (await sh('kabuki up --help')).stdout.split('\n').filter(line => line.length > 80),
     [],
     'help fits 80 columns'

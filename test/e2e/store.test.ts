@@ -38,7 +38,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   const source = await up(t, path.join(directory, 'one'))
   t.equal((await create(source, 'before', 'x'.repeat(200_000))).code, 0)
   const saved = JSON.parse(await source.kabukiOk('store', 'save', file, '-o', 'json'))
-  t.match(saved, { file, bytes: statSync(file).size })
+  t.hasStrict(saved, { file, bytes: statSync(file).size })
   t.equal((await create(source, 'after')).code, 0)
   t.equal((await source.kubectl('delete', 'configmap', 'before')).code, 0)
   const last = Number((await source.get('configmap', 'after')).metadata.resourceVersion)
@@ -58,7 +58,7 @@ t.test('the state of a cluster is saved, running or stopped, and restored as ano
   t.notOk(existsSync(dataDir), 'nothing is begun with a damaged file')
 
   const restored = await runNode([command, 'store', 'restore', file, '--data-dir', dataDir, '--stores', '1', '-o', 'json'])
-  t.match(JSON.parse(restored.stdout), { stores: 1, revision: saved.revision, from: saved.clusterId })
+  t.hasStrict(JSON.parse(restored.stdout), { stores: 1, revision: saved.revision, from: saved.clusterId })
   t.not(JSON.parse(restored.stdout).clusterId, saved.clusterId)
   const copy = await up(t, dataDir, '--stores', '1')
   const found = await names(copy)
@@ -100,8 +100,8 @@ t.test('the store moves to other machines while it serves, and is there when the
     t.equal(code, 0, `a write meanwhile: ${stderr}`)
     made.push(`during-${i}`)
   }
-  t.same(members(await moving), voters(3, 4, 5))
-  t.same(
+  t.strictSame(members(await moving), voters(3, 4, 5))
+  t.strictSame(
     members(await cluster.kabukiOk('store', 'replace', '--remove', 'control-0,control-1,control-2', '-o', 'json')),
     voters(3, 4, 5),
     'once'
@@ -124,13 +124,17 @@ t.test('the store moves to other machines while it serves, and is there when the
   const again = await up(t, dataDir, '--etcd-port', String(port))
   const urls = [3, 4, 5].map(index => `https://127.0.0.1:${port + index}`)
   t.match(again.output, `etcdctl --endpoints ${urls.join(',')} `, 'gateways are beside those that there are')
-  t.same((await again.status()).etcd, urls)
+  t.strictSame((await again.status()).etcd, urls)
   const found = await names(again)
   t.ok(
     made.every(name => found.includes(name)),
     `all that was written: ${found}`
   )
-  t.same(members(await again.kabukiOk('store', 'replace', '--add', '2', '-o', 'json')), voters(3, 4, 5, 6, 7), 'it grows by two at once')
+  t.strictSame(
+    members(await again.kabukiOk('store', 'replace', '--add', '2', '-o', 'json')),
+    voters(3, 4, 5, 6, 7),
+    'it grows by two at once'
+  )
   t.equal((await create(again, 'after')).code, 0)
   await again.end()
 })
@@ -182,6 +186,6 @@ t.test('over a full disk a cluster is read-only, nothing dies, and with space it
   const after = await cluster.status()
   const lives = ({ actors }: typeof after): unknown =>
     actors.filter(({ actor }) => actor === 'store').map(({ address, restarts }: any) => [address, restarts])
-  t.same(lives(after), lives(before), 'no member of the store died of it')
+  t.strictSame(lives(after), lives(before), 'no member of the store died of it')
   await cluster.end()
 })

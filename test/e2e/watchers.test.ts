@@ -233,7 +233,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   t.equal(ended.status, 201)
   const last = Number(ended.json.metadata.resourceVersion)
   await until('every watcher has seen the last write', async () => watchers.every(({ revision }) => revision >= last))
-  t.same(
+  t.strictSame(
     watchers.flatMap(({ faults }) => faults),
     [],
     'in order, nothing twice'
@@ -241,7 +241,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   const progress = await untilInside('those inside have, too', cluster, ({ revision }) => revision >= last)
   const seen = await cluster.runtime.call(inside, askTimeoutMs, 'seen')
   if (!seen.ok) throw new Error(`the watchers inside do not say what they saw: ${seen.error.code}`)
-  t.same(seen.value.faults, [])
+  t.strictSame(seen.value.faults, [])
   const reference = (watchers[0] as Watcher).seen
   const told = reference.map(({ revision, type, name }) => `${revision} ${type} ${name}`)
   const all = [...seen.value.events, ...watchers.map(({ seen }) => seen.map(({ revision, type, name }) => `${revision} ${type} ${name}`))]
@@ -251,7 +251,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
     'all saw the same'
   )
   const revisions = new Set(reference.map(({ revision }) => revision))
-  t.same(
+  t.strictSame(
     writer.acknowledged.filter(({ revision }) => !revisions.has(revision)),
     [],
     'all that was acknowledged'
@@ -267,7 +267,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
     items.map(({ metadata, data }) => `${metadata.name} ${metadata.resourceVersion} ${JSON.stringify(data)}`).sort()
   const expected = facts(list.json.items)
   await until('the informer knows what a list says', async () => JSON.stringify(facts(informer.list())) === JSON.stringify(expected))
-  t.same(facts(informer.list()), expected)
+  t.strictSame(facts(informer.list()), expected)
   t.ok(informer.state.restarts >= 1, 'the informer was interrupted too')
 })
 

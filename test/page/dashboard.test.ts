@@ -145,8 +145,8 @@ t.test('a ticket leads to the page once', async t => {
     count: 0,
     stamp: 0
   })
-  t.match(await answer('/once/', { headers: { host: 'evil.example' } }), { status: 403 })
-  t.match(await answer('/once/'), { status: 303, headers: { location: `/${token}/` } })
+  t.hasStrict(await answer('/once/', { headers: { host: 'evil.example' } }), { status: 403 })
+  t.hasStrict(await answer('/once/'), { status: 303, headers: { location: `/${token}/` } })
   t.match(await answer('/once/'), { status: 401, text: /^$/ })
 })
 
@@ -168,7 +168,7 @@ t.test('a stream tells what was and what comes, and goes on where it was interru
   host.kill('control-0/store')
   put('configmaps/default/new', configMap('new'))
   await sees('what came when a member was dead', ({ key }) => key === 'configmaps/default/new')
-  t.match(
+  t.hasStrict(
     records().find(({ key }) => key === 'secrets/default/s'),
     { object: { data: { password: '(not shown)' } } }
   )
@@ -197,12 +197,12 @@ t.test('however much happens, each object is told once and in order', async t =>
       .flatMap(whole => whole.records as any[])
       .filter(({ key = '' }) => key.startsWith('configmaps/default/many-'))
   await until('all of them', async () => found().length >= names.length, 10_000)
-  t.same(
+  t.strictSame(
     found().map(({ object }) => object.metadata.name),
     names
   )
   const times = found().map(({ atUs }) => atUs)
-  t.same(
+  t.strictSame(
     times,
     [...times].sort((a, b) => a - b)
   )
@@ -226,10 +226,10 @@ t.test('who does not read is sent one piece, and the others all', async t => {
 
 t.test('what somebody does goes the way of kabuki chaos, and all who look are told', async t => {
   const post = (deed: object) => answer(`/${token}/deed`, { method: 'POST', body: Buffer.from(JSON.stringify(deed)) })
-  t.match(await post({ deed: 'kill', target: 'control-0/store', power: true }), { status: 200, text: 'killed it\n' })
-  t.match(deeds.at(-1), { socket: '/nowhere', method: 'chaos', params: { action: 'kill', targets: ['control-0/store'], power: true } })
-  t.match(await post({ deed: 'slow', target: 'a', other: 'b', delayMs: 50 }), { status: 200 })
-  t.match(deeds.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
-  t.match(await post({ deed: 'pause', target: 'nobody' }), { status: 409, text: 'there is no nobody\n' })
+  t.hasStrict(await post({ deed: 'kill', target: 'control-0/store', power: true }), { status: 200, text: 'killed it\n' })
+  t.hasStrict(deeds.at(-1), { socket: '/nowhere', method: 'chaos', params: { action: 'kill', targets: ['control-0/store'], power: true } })
+  t.hasStrict(await post({ deed: 'slow', target: 'a', other: 'b', delayMs: 50 }), { status: 200 })
+  t.hasStrict(deeds.at(-1).params, { action: 'slow', targets: ['a', 'b'], delayMs: 50 })
+  t.hasStrict(await post({ deed: 'pause', target: 'nobody' }), { status: 409, text: 'there is no nobody\n' })
   t.match(await post({ deed: 'remove', key: 'pods/default/none' }), { status: 422, text: /there is no pods/ })
 })

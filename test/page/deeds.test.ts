@@ -8,8 +8,8 @@ const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: 
 const titles = (subject, how = manner) => choicesFor(subject, how).map(({ title }) => title)
 
 t.test('what is offered is what makes sense now', async t => {
-  t.same(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Cut off', 'Slow down'])
-  t.same(titles({ ...machine, state: 'paused', isHindered: true }), [
+  t.strictSame(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Cut off', 'Slow down'])
+  t.strictSame(titles({ ...machine, state: 'paused', isHindered: true }), [
     'Cut the power',
     'Kill',
     'Let it go on',
@@ -17,9 +17,9 @@ t.test('what is offered is what makes sense now', async t => {
     'Slow down',
     'Heal links'
   ])
-  t.same(titles({ ...machine, state: 'down' }), ['Start again', 'Cut off', 'Slow down'])
-  t.same(titles({ ...machine, target: 'control-0/store', isMachine: false }), ['Kill', 'Pause'])
-  t.same(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Start again'])
+  t.strictSame(titles({ ...machine, state: 'down' }), ['Start again', 'Cut off', 'Slow down'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false }), ['Kill', 'Pause'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Start again'])
 })
 
 t.test('each is a deed, in the manner that was chosen', async t => {
@@ -27,9 +27,9 @@ t.test('each is a deed, in the manner that was chosen', async t => {
     choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
   )
   for (const { deed, hint } of choices) {
-    t.match(readDeed(deed), deed)
+    t.hasStrict(readDeed(deed), deed)
     t.ok(hint.endsWith('.'), hint)
   }
   t.match(choices.find(({ deed }) => deed.deed === 'kill').hint, /stays down until you start it/)
-  t.match(choices.find(({ deed }) => deed.deed === 'slow').deed, { other: 'worker-2', delayMs: 20 })
+  t.hasStrict(choices.find(({ deed }) => deed.deed === 'slow').deed, { other: 'worker-2', delayMs: 20 })
 })

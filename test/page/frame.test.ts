@@ -79,6 +79,6 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await page.getByRole('navigation', { name: 'Stage' }).waitFor()
     await page.keyboard.press('2') // Whatever asks for a view: a phone shows it in place of the stage.
     await page.getByRole('tabpanel', { name: 'Raft' }).waitFor()
-    t.same(faults, [])
+    t.strictSame(faults, [])
   })
 })

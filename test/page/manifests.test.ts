@@ -29,11 +29,11 @@ const apply = (text: string) => performed(client => applyText(client, text))
 t.test('what is written is applied, one after the other', async t => {
   const two =
     'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata: {at: 9:30}\n---\n---\nkind: Namespace\r\napiVersion: v1\r\nmetadata: {name: shop}\n'
-  t.same(await apply(two), { ok: true, text: 'ConfigMap a, Namespace shop are applied.' })
-  t.match(await cluster.get('/api/v1/namespaces/default/configmaps/a'), { body: { data: { at: '9:30' } } })
+  t.strictSame(await apply(two), { ok: true, text: 'ConfigMap a, Namespace shop are applied.' })
+  t.hasStrict(await cluster.get('/api/v1/namespaces/default/configmaps/a'), { body: { data: { at: '9:30' } } })
   const items = ['b', 'c'].map(name => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'shop' } }))
-  t.match(await apply(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), { ok: true })
-  t.match(await performed(client => removeObject(client, items[0])), { ok: true })
+  t.hasStrict(await apply(JSON.stringify({ apiVersion: 'v1', kind: 'List', items })), { ok: true })
+  t.hasStrict(await performed(client => removeObject(client, items[0])), { ok: true })
   t.match(await performed(client => removeObject(client, items[0])), { ok: false, text: /is gone already/ })
 })
 

@@ -84,5 +84,5 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     t.equal(await page.getByRole('row', { name: /leader 1/ }).count(), 1)
     await page.getByRole('heading', { name: /is elected in term 1/ }).waitFor()
   })
-  t.same(faults, [])
+  t.strictSame(faults, [])
 })

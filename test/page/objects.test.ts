@@ -82,6 +82,6 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
         t.ok(wider <= 0, `${name} at ${width} pixels`)
       }
     }
-    t.same(faults, [])
+    t.strictSame(faults, [])
   })
 })

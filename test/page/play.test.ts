@@ -44,13 +44,13 @@ t.test('a file stands at its end; at a pace it plays from its beginning to its e
   const { play, listener } = open({})
   listener.ended('')
   pass()
-  t.same([play.momentUs.value, play.speed.value], [2 * second, 0])
+  t.strictSame([play.momentUs.value, play.speed.value], [2 * second, 0])
   play.setSpeed(10)
   t.equal(play.momentUs.value, 0)
   pass()
   t.equal(play.momentUs.value, second)
   pass()
-  t.same([play.momentUs.value, play.heldUs.value, play.speed.value], [2 * second, undefined, 0])
+  t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [2 * second, undefined, 0])
 })
 
 t.test('a cluster that runs goes on while one looks back, or more slowly', async t => {
@@ -64,22 +64,22 @@ t.test('a cluster that runs goes on while one looks back, or more slowly', async
   pass(2)
   t.equal(play.momentUs.value, 2 * second + 50_000)
   play.step(-1)
-  t.same([play.momentUs.value, play.speed.value], [2 * second, 0])
+  t.strictSame([play.momentUs.value, play.speed.value], [2 * second, 0])
   play.follow()
-  t.same([play.momentUs.value, play.speed.value], [9 * second, 1])
+  t.strictSame([play.momentUs.value, play.speed.value], [9 * second, 1])
 })
 
 t.test('a cluster whose time is ours waits while one looks back; what one does then happens there', async t => {
   const { play, listener, done } = open({ kind: 'playground' })
   play.setSpeed(0.05)
   play.lookAt(second)
-  t.same(done.splice(0), [0.05, 0])
+  t.strictSame(done.splice(0), [0.05, 0])
   await play.perform({ deed: 'kill', target: 'a' })
-  t.same(done.splice(0), [0.05, `from ${second}`, 'a'])
+  t.strictSame(done.splice(0), [0.05, `from ${second}`, 'a'])
   listener.rewound(second)
   pass()
-  t.same([play.momentUs.value, play.heldUs.value, play.speed.value], [second, undefined, 0.05])
-  t.same(
+  t.strictSame([play.momentUs.value, play.heldUs.value, play.speed.value], [second, undefined, 0.05])
+  t.strictSame(
     play.story.sentences().map(({ text }) => text),
     [`Deed at ${second}`]
   )

@@ -35,17 +35,17 @@ t.test('of too many messages those are kept that say the most', async t => {
   const vote = [message(2_001, { type: 'vote' }), message(2_002, { cause: 2_001, kind: 'answer', type: '' })]
   const kept = fairShare([...beats, ...vote], 100)
   t.equal(kept.length, 100)
-  t.same(kept.slice(-2), vote, 'what is rare, with its answer')
+  t.strictSame(kept.slice(-2), vote, 'what is rare, with its answer')
   t.ok(kept[0].id < 100 && kept[97].id > 900, 'of what is common, some from all over the time')
   const chain = Array.from({ length: 500 }, (_, at) => message(at + 1, { cause: at }))
-  t.match(fairShare([...chain, ...vote], 100).slice(-2), vote, 'what goes on for ever hides nothing')
+  t.hasStrict(fairShare([...chain, ...vote], 100).slice(-2), vote, 'what goes on for ever hides nothing')
 })
 
 t.test('a history forgets what happened, and no state', async t => {
   const history = new History({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('a', 1), object('b', 1), message(1), message(2)])
   history.add(10, [object('b', 2, null), message(3)])
-  t.match(readBack(history.read(1, 1e6, false).text), [
+  t.hasStrict(readBack(history.read(1, 1e6, false).text), [
     { key: 'a' },
     { key: 'b' },
     { id: 1 },
@@ -53,7 +53,7 @@ t.test('a history forgets what happened, and no state', async t => {
     { key: 'b', object: null },
     { id: 3 }
   ])
-  t.match(
+  t.hasStrict(
     readBack(history.read(1, 1e6, true).text),
     [{ key: 'a' }, { key: 'b' }, { key: 'b', object: null }, { what: 'gap', sinceUs: 10, atUs: 30, messages: 3 }],
     'whoever has fallen behind is told how many messages there were'
@@ -61,7 +61,7 @@ t.test('a history forgets what happened, and no state', async t => {
   t.equal(history.read(1, 1, false).next, 2, 'in pieces')
   history.add(1_005, [object('a', 3, { now: 'new' })])
   t.equal(history.first, 2, 'too old')
-  t.same(
+  t.strictSame(
     readBack(history.base().join('')).map(({ what, key }) => [what, key]),
     [
       ['gap', undefined],
@@ -72,11 +72,11 @@ t.test('a history forgets what happened, and no state', async t => {
   history.add(1_020, [object('c', 4, { much: 'x'.repeat(6_000) })])
   t.equal(history.first, history.next, 'too long')
   const base = readBack(history.base().join(''))
-  t.match(base, [{ what: 'gap', messages: 3 }, { key: 'a', object: { data: { now: 'new' } } }, { key: 'c' }], 'what is gone is gone')
+  t.hasStrict(base, [{ what: 'gap', messages: 3 }, { key: 'a', object: { data: { now: 'new' } } }, { key: 'c' }], 'what is gone is gone')
   const many = Array.from({ length: 50 }, (_, at) => message(at + 1))
   history.add(1_030, many)
   const { text } = history.read(history.first, 1e6, false)
-  t.match(readBack(text)[0], { what: 'gap', sinceUs: 10, atUs: 500, messages: 35 })
+  t.hasStrict(readBack(text)[0], { what: 'gap', sinceUs: 10, atUs: 500, messages: 35 })
   t.equal(readBack(text).length, 16)
 })
 
@@ -84,7 +84,7 @@ t.test('of what was before, events come last', async t => {
   const history = new History({ lengthMax: 5_000, ageMsMax: 1_000, messagesPerSecondMax: 100 })
   history.add(0, [object('events/default/a', 1), object('pods/default/a', 2), object('events/default/b', 3), object('pods/default/b', 4)])
   history.add(2_000, [])
-  t.same(
+  t.strictSame(
     readBack(history.base().join('')).map(({ key }) => key),
     ['pods/default/a', 'pods/default/b', 'events/default/a', 'events/default/b']
   )

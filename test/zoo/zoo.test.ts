@@ -104,12 +104,12 @@ t.test('no bug that was planted gets past the checkers', { timeout: 900_000 }, a
 type Test = Pick<typeof t, 'ok' | 'same' | 'comment'>
 
 function passes(t: Test, habitat: string, { seen, runs, crashes }: Hunt): void {
-  t.same(crashes, [], `${habitat}: no run of the code as it is throws`)
-  t.same(seen, [], `${habitat}: ${runs} runs of the code as it is break no promise`)
+  t.strictSame(crashes, [], `${habitat}: no run of the code as it is throws`)
+  t.strictSame(seen, [], `${habitat}: ${runs} runs of the code as it is break no promise`)
 }
 
 function isCaught(t: Test, { name, seedsMax, caughtBy }: Animal, { seen, runs, crashes }: Hunt): void {
-  t.same(crashes, [], `${name}: no run throws`)
+  t.strictSame(crashes, [], `${name}: no run throws`)
   const [caught] = seen
   t.ok(caught !== undefined, `${name}: caught within ${seedsMax} seeds, after ${runs}`)
   if (caught === undefined || caught.guarantees.some(guarantee => caughtBy.includes(guarantee))) return

@@ -99,7 +99,11 @@ async function play(t: Test, { cluster, kubectl, apply, namespace }: Place): Pro
   t.match(metrics, `kubelet_volume_stats_used_bytes{namespace="${namespace}",persistentvolumeclaim="driven"} 30`)
   await kubectl('delete', 'pod', 'user')
   const given = driver.calls.slice(3).map(call => call.name)
-  t.same(given.sort(), ['NodeUnpublishVolume', 'NodeUnpublishVolume', 'NodeUnstageVolume'], 'a pod goes when its volumes are given back')
+  t.strictSame(
+    given.sort(),
+    ['NodeUnpublishVolume', 'NodeUnpublishVolume', 'NodeUnstageVolume'],
+    'a pod goes when its volumes are given back'
+  )
   await until('it is detached', async () => (await kubectl(...attachment)) === '')
   t.equal(readFileSync(page, 'utf8'), 'from the pod\n')
   await kubectl('delete', 'pvc', 'driven')

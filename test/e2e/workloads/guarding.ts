@@ -51,7 +51,7 @@ export const guarding: Topic = {
       const lines = readFileSync(logOf(cluster.dataDir), 'utf8').trim().split('\n')
       return lines.map(line => JSON.parse(line)).find(({ verb, objectRef }) => verb === 'create' && objectRef?.name === 'quiet')
     })
-    t.match(event, { user: { groups: ['system:masters'] }, objectRef: { resource: 'secrets' }, responseStatus: { code: 201 } })
+    t.hasStrict(event, { user: { groups: ['system:masters'] }, objectRef: { resource: 'secrets' }, responseStatus: { code: 201 } })
     t.notOk(JSON.stringify(event).includes(btoa(word)))
   }
 }

@@ -62,6 +62,6 @@ export const clusterNames: Topic = {
     resolver.setServers([`${server}:${isRoot ? 53 : 50_053}`])
     const { clusterIP } = (await cluster.get('service', 'web', '-n', namespace)).spec
     const found = await until('the host asks the cluster', () => resolver.resolve4(`web.${namespace}.svc.cluster.local`))
-    t.same(found, [clusterIP])
+    t.strictSame(found, [clusterIP])
   }
 }

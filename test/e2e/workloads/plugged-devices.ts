@@ -101,7 +101,7 @@ async function play(t: Test, { cluster, kubectl, apply }: Place): Promise<void> 
   const given = podResources.flatMap(({ name, containers }) =>
     containers.flatMap(one => one.devices.map(({ deviceIds }) => [name, ...deviceIds]))
   )
-  t.same(
+  t.strictSame(
     given.sort(),
     [
       ['first', 'a'],

@@ -89,7 +89,7 @@ export const scraping: Topic = {
       if (down !== undefined) throw new Error(`${down.scrapePool}: ${down.lastError}`)
       return activeTargets.length > 1 && activeTargets
     })
-    t.same([...new Set(up.map(({ scrapePool }) => scrapePool))].sort(), [
+    t.strictSame([...new Set(up.map(({ scrapePool }) => scrapePool))].sort(), [
       '/metrics',
       '/metrics/cadvisor',
       '/metrics/probes',

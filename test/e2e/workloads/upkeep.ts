@@ -105,7 +105,7 @@ export const upkeep: Topic = {
     await kubectl('set', 'env', 'sts/store', 'ROUND=2')
     await kubectl('rollout', 'status', 'sts/store')
     const names = async () => (await kubectl('exec', 'store-0', '--', 'cat', '/data/names')).trim().split('\n')
-    t.same(await until('it wrote again', async () => ((await names()).length > 1 ? names() : undefined)), ['store-0', 'store-0'])
+    t.strictSame(await until('it wrote again', async () => ((await names()).length > 1 ? names() : undefined)), ['store-0', 'store-0'])
     t.equal(
       await kubectl('get', 'controllerrevisions', '-l', 'app=store', '--sort-by=.revision', '-o', 'jsonpath={.items[*].revision}'),
       '1 2'

@@ -38,7 +38,7 @@ async function run(place: Place, args: readonly string[], input: string, websock
 
 async function goIn(t: Test, place: Place, websockets: boolean): Promise<void> {
   const by = websockets ? 'WebSocket' : 'SPDY'
-  t.same(
+  t.strictSame(
     await run(place, ['exec', '-i', 'box', '--', 'sh'], 'x=5\necho x is $x\nexit 3\n', websockets),
     [3, 'x is 5\ncommand terminated with exit code 3\n'],
     by
@@ -83,7 +83,7 @@ export const wayIn: Topic = {
     const logs = await kubectl('get', '--raw', `/api/v1/nodes/${node}/proxy/logs/containers/`)
     t.match(logs, `>web_${place.namespace}_web-`, 'its node serves its log')
     const [said, status] = await runAsProgram(place, ['sh', '-c', 'echo hello; exit 2'])
-    t.match([said, status.reason], ['hello\n', 'NonZeroExitCode'], 'client-node')
+    t.hasStrict([said, status.reason], ['hello\n', 'NonZeroExitCode'], 'client-node')
     const once = ['run', 'once', '-i', '--rm', '--quiet', '--image=busybox', '--restart=Never', '--', 'sh', '-c', 'read x; echo "<$x>"']
     t.match(await run(place, once, 'given\n'), [0, /<given>/], 'run -i --rm')
     const debugging = ['--image=busybox', '--profile=sysadmin', '--']

@@ -55,7 +55,7 @@ t.test('a definition is refused with the place of its rule', async t => {
     ],
     [nested('self.all(x, true)', { maxItems: 100 })]
   ]
-  for (const [given, ...faults] of table) t.same(definitionFaults(given, 's').map(field.fieldErrorText), faults)
+  for (const [given, ...faults] of table) t.strictSame(definitionFaults(given, 's').map(field.fieldErrorText), faults)
 })
 
 t.test('what is said of a value that breaks a rule', async t => {
@@ -111,8 +111,8 @@ t.test('rules about a change', async t => {
   ]
   for (const [old, now, faults, warnings = []] of table) {
     const answer = rules?.evaluate({ object: now, old, budget })
-    t.same(answer?.faults.map(field.fieldErrorText), faults)
-    t.same(answer?.warnings.map(field.fieldErrorText), warnings)
+    t.strictSame(answer?.faults.map(field.fieldErrorText), faults)
+    t.strictSame(answer?.warnings.map(field.fieldErrorText), warnings)
   }
   t.equal(rulesOf(object({ a: whole })), undefined)
 })

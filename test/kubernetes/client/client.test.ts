@@ -50,16 +50,16 @@ t.test('verbs', async t => {
   })
   t.ok(world.runUntil(() => pending.done, 5000))
   const result = pending.value
-  t.match(result?.created, { ok: true, value: { metadata: { name: 'a' }, data: { value: '1' } } })
-  t.match(result?.again, { ok: false, error: { reason: 'AlreadyExists', code: 409, retryable: false, definite: true } })
-  t.match(result?.updated, { ok: true })
-  t.match(result?.stale, { ok: false, error: { reason: 'Conflict' } })
-  t.match(result?.patched, { ok: true, value: { data: { value: '2', other: 'x' } } })
-  t.match(result?.got, { ok: true, value: { data: { value: '2', other: 'x' } } })
-  t.match(result?.missing, { ok: false, error: { reason: 'NotFound' } })
-  t.match(result?.listed, { ok: true, value: { items: [{ metadata: { name: 'a' } }] } })
-  t.match(result?.deleted, { ok: false, error: { reason: 'Conflict' } })
-  t.same(result?.gone, { ok: true, value: undefined })
+  t.hasStrict(result?.created, { ok: true, value: { metadata: { name: 'a' }, data: { value: '1' } } })
+  t.hasStrict(result?.again, { ok: false, error: { reason: 'AlreadyExists', code: 409, retryable: false, definite: true } })
+  t.hasStrict(result?.updated, { ok: true })
+  t.hasStrict(result?.stale, { ok: false, error: { reason: 'Conflict' } })
+  t.hasStrict(result?.patched, { ok: true, value: { data: { value: '2', other: 'x' } } })
+  t.hasStrict(result?.got, { ok: true, value: { data: { value: '2', other: 'x' } } })
+  t.hasStrict(result?.missing, { ok: false, error: { reason: 'NotFound' } })
+  t.hasStrict(result?.listed, { ok: true, value: { items: [{ metadata: { name: 'a' } }] } })
+  t.hasStrict(result?.deleted, { ok: false, error: { reason: 'Conflict' } })
+  t.strictSame(result?.gone, { ok: true, value: undefined })
   t.ok(history.requests.includes('POST /api/v1/namespaces/default/configmaps?fieldManager=test'))
 })
 
@@ -94,7 +94,7 @@ t.test('a write that may have happened is not sent again, a read is', async t =>
     return yield* client.create(resources.configMaps, configMap('a'))
   })
   t.ok(world.runUntil(() => pending.done, 60_000))
-  t.match(pending.value, { ok: false, error: { definite: false, retryable: true } })
+  t.hasStrict(pending.value, { ok: false, error: { definite: false, retryable: true } })
   t.equal(history.requests.filter(line => line.startsWith('POST')).length, 1)
   world.restart(() => true)
   world.run(world.nowMs + 100)
@@ -104,7 +104,7 @@ t.test('a write that may have happened is not sent again, a read is', async t =>
     return yield* client.list(resources.configMaps, {})
   })
   t.ok(world.runUntil(() => read.done, 60_000))
-  t.match(read.value, { ok: true })
+  t.hasStrict(read.value, { ok: true })
 })
 
 t.test('Retry-After is obeyed, ten times at most, and the deadline is kept', async t => {
@@ -120,17 +120,17 @@ t.test('Retry-After is obeyed, ten times at most, and the deadline is kept', asy
   const startMs = world.nowMs
   const patient = call()
   t.ok(world.runUntil(() => patient.done, startMs + 60_000))
-  t.match(patient.value, { ok: true })
+  t.hasStrict(patient.value, { ok: true })
   t.ok(world.nowMs - startMs >= 3000 && world.nowMs - startMs < 3200)
   refusals = Number.POSITIVE_INFINITY
   const hasty = call(2500)
   t.ok(world.runUntil(() => hasty.done, world.nowMs + 60_000))
-  t.match(hasty.value, { ok: false, error: { code: 429, retryable: true } })
+  t.hasStrict(hasty.value, { ok: false, error: { code: 429, retryable: true } })
   world.killThread('control-0/apiserver')
   const fromMs = world.nowMs
   const dead = call(2000)
   t.ok(world.runUntil(() => dead.done, fromMs + 60_000))
-  t.match(dead.value, { ok: false, error: { code: 0, reason: 'unreachable', definite: true } })
+  t.hasStrict(dead.value, { ok: false, error: { code: 0, reason: 'unreachable', definite: true } })
   t.ok(world.nowMs - fromMs <= 2100, 'no longer than it was told')
 })
 
@@ -202,12 +202,12 @@ t.test('an informer sees every event once and in order while apiservers die and 
     const first = seen.findIndex(({ type }) => type !== 'add' || history.events.length === 0)
     const from = seen[Math.max(0, first)]?.revision ?? 0
     const expected = history.events.filter(({ revision }) => revision >= from).map(asSeen)
-    t.same(
+    t.strictSame(
       seen.filter(({ revision }) => revision >= from),
       expected,
       `seed ${seed}: exactly the history`
     )
-    t.same(
+    t.strictSame(
       [...(informer?.store.values() ?? [])].map(({ metadata }) => metadata.resourceVersion).sort(),
       history
         .all(resources.configMaps)
@@ -250,7 +250,7 @@ t.test('after 410 Expired it lists again: no state twice, none older, the last o
       last.set(event.name, event)
     }
     const alive = [...last.values()].filter(({ type }) => type !== 'delete').map(({ revision }) => String(revision))
-    t.same(
+    t.strictSame(
       alive.sort(),
       history
         .all(resources.configMaps)
@@ -280,7 +280,7 @@ t.test('lists in pages; keeps frozen metadata only; a paused apiserver is left',
   t.equal(informer?.store.size, 1203)
   t.equal(history.requests.filter(line => line.startsWith('GET')).length, 3)
   const object = informer?.store.get('default/c7')
-  t.same(Object.keys(object ?? {}), ['apiVersion', 'kind', 'metadata'])
+  t.strictSame(Object.keys(object ?? {}), ['apiVersion', 'kind', 'metadata'])
   t.ok(Object.isFrozen(object?.metadata))
   t.equal(informer?.store.byIndex('last', '7').length, 120)
 
@@ -316,7 +316,7 @@ t.test('a recorder counts what repeats, combines what is alike, and is bounded',
   })
   world.run(world.nowMs + 2000)
   const events = history.all<Event>(resources.events)
-  t.match(
+  t.hasStrict(
     events.find(({ reason }) => reason === 'Pulled'),
     { count: 3, type: 'Normal', source: { component: 'tester' }, involvedObject: about }
   )
@@ -326,7 +326,7 @@ t.test('a recorder counts what repeats, combines what is alike, and is bounded',
   t.equal(events.find(({ reason }) => reason === 'Tick')?.count, 25, 'a burst, and no more')
   t.equal(recorder?.dropped, 5)
   const late = events.filter(({ involvedObject }) => involvedObject.name === 'late').sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
-  t.same(
+  t.strictSame(
     late.map(({ reason }) => reason),
     ['Scheduled', 'Started'],
     'names are in the order in which things began'
@@ -357,7 +357,7 @@ t.test('a burst of events about many objects is told whole, and of each object i
 t.test('the resources named here are those of the kinds', async t => {
   for (const { kind, ...resource } of Object.values(resources)) {
     if (kind === 'Binding') continue
-    t.match(kindOfResource(resource.group, resource.version, resource.plural), { kind, namespaced: resource.namespaced }, kind)
+    t.hasStrict(kindOfResource(resource.group, resource.version, resource.plural), { kind, namespaced: resource.namespaced }, kind)
   }
 })
 
@@ -369,7 +369,7 @@ t.test('a piece of a watch is read once, line by line, and nobody can change wha
   const text = new TextEncoder()
   const piece = text.encode(lines.map(line => `${JSON.stringify(line)}\n`).join(''))
   const events = watchEvents(piece)
-  t.same(events, lines)
+  t.strictSame(events, lines)
   t.equal(watchEvents(piece), events)
   t.ok(Object.isFrozen(events[0]?.object.metadata.labels))
   t.not(watchEvents(piece.slice()), events, 'equal bytes elsewhere are other bytes')

@@ -61,9 +61,9 @@ t.test('one leads, renews, and says so in the Lease', async t => {
   )
   const [leader] = leaders()
   world.run(60_000)
-  t.same(leaders(), [leader])
+  t.strictSame(leaders(), [leader])
   const lease = history.all<Lease>(resources.leases)[0]
-  t.match(lease?.spec, { leaseDurationSeconds: 15, leaseTransitions: 0 })
+  t.hasStrict(lease?.spec, { leaseDurationSeconds: 15, leaseTransitions: 0 })
   t.ok(lease?.spec?.holderIdentity?.startsWith(leader as string))
   const renewals = history.events.length
   t.ok(renewals >= 28 && renewals <= 32, `every retry period: ${renewals} in a minute`)

@@ -7,7 +7,7 @@ const clocksAt = (nowMs = 0, clusterMs = 1_000_000) => ({ nowMs, clusterMs })
 t.test('fair and stingy', async t => {
   const queue = new WorkQueue(clocksAt())
   for (const key of ['a', 'b', 'a', 'c', 'b']) queue.add(key)
-  t.same([queue.take(), queue.take(), queue.take(), queue.take()], ['a', 'b', 'c', undefined], 'each once, in the order they came')
+  t.strictSame([queue.take(), queue.take(), queue.take(), queue.take()], ['a', 'b', 'c', undefined], 'each once, in the order they came')
   queue.add('b')
   queue.add('b')
   t.equal(queue.take(), undefined, 'not while it is being worked on')
@@ -52,7 +52,7 @@ t.test('back-off doubles to its limit, and forget resets it', async t => {
     t.equal(queue.take(), 'k')
     queue.done('k')
   }
-  t.same(seen.slice(0, 6), [5, 10, 20, 40, 80, 160], 'as client-go')
+  t.strictSame(seen.slice(0, 6), [5, 10, 20, 40, 80, 160], 'as client-go')
   t.equal(seen.at(-1), 1_000_000)
   t.equal(queue.requeues('k'), 20)
   queue.forget('k')

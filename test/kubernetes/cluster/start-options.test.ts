@@ -113,7 +113,7 @@ t.test('definitions to begin with are found where operators keep them, and told 
   const at = (path: string): string => `${folder}/config/${path}`
   for (const [paths, names] of definitions) {
     const objects = crdFilesIn([paths].flat().map(at)).flatMap(file => file.objects)
-    t.same(
+    t.strictSame(
       objects.map(({ metadata }) => metadata.name),
       names,
       String(paths)
@@ -124,6 +124,6 @@ t.test('definitions to begin with are found where operators keep them, and told 
 
 t.test('manifests mean what they mean to kubectl', async t => {
   const [object] = objectsOf('kind: ConfigMap\ndata: {at: 9:30, day: 2026-01-02, here: ., long: 9007199254740993}\n---\n# nothing')
-  t.same(object?.data, { at: '9:30', day: '2026-01-02', here: '.', long: 9007199254740993n })
+  t.strictSame(object?.data, { at: '9:30', day: '2026-01-02', here: '.', long: 9007199254740993n })
   t.equal(objectsOf('kind: List\nitems: [{kind: Pod}, {kind: Node}]').length, 2)
 })

@@ -56,7 +56,7 @@ t.test('a silent node: Unknown, tainted, its pods unready, then evicted; all of 
   t.equal(told(), before + 1, 'a kubelet that says otherwise is not contradicted again and again')
   const evictedMs = cluster.until('evicted', () => on('n1').every(({ metadata }) => metadata.deletionTimestamp !== undefined), 60_000)
   t.ok(evictedMs >= 18_000 && evictedMs <= 21_000, `after tolerationSeconds of the cluster's clock: ${evictedMs} ms`)
-  t.match(
+  t.hasStrict(
     on('n1')[0]?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget'),
     { status: 'True', reason: 'DeletionByTaintManager' }
   )
@@ -122,7 +122,7 @@ t.test('a cloud says where a node is, that it is off, and that it is gone', asyn
   const metadata = { name: 'far', annotations: { [providedAddress]: '10.0.0.1' } }
   cluster.call(client => client.create(resources.nodes, { metadata, spec: { taints: [own, uninitializedTaint] } }))
   cluster.until('its zone is known', () => node()?.metadata.labels?.['topology.kubernetes.io/zone'] === 'a')
-  t.match(node()?.spec, { providerID: 'kabuki://a/far' })
+  t.hasStrict(node()?.spec, { providerID: 'kabuki://a/far' })
   t.notOk(taints().includes('uninitialized'))
   says('False')
   cluster.until('it is looked up', () => taints().includes('not-ready'))
@@ -200,7 +200,7 @@ t.test('a manager notices what changed while none ran, also where nothing is lef
   const told = fences.length
   world.restart(() => true)
   cluster.until('nobody keeps the rights, and no fence stands', () => gathered() === 0 && fences.length > told)
-  t.same(fences.at(-1), fencesOf({ policies: [], pods: [], namespaces: [], services: [], slices: [] }))
+  t.strictSame(fences.at(-1), fencesOf({ policies: [], pods: [], namespaces: [], services: [], slices: [] }))
 })
 
 t.test('load balancers that are asked for at once: each has its own address, of each of its families', async t => {
@@ -217,7 +217,7 @@ t.test('load balancers that are asked for at once: each has its own address, of 
   const addresses = (): string[] =>
     cluster.all<Service>(resources.services).flatMap(({ status }) => (status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip ?? ''))
   cluster.until('all have theirs', () => addresses().length === 5)
-  t.same(addresses().sort(), ['127.9.255.2', '127.9.255.3', '127.9.255.4', 'fd00::2', 'fd00::3'])
+  t.strictSame(addresses().sort(), ['127.9.255.2', '127.9.255.3', '127.9.255.4', 'fd00::2', 'fd00::3'])
 })
 
 t.test('two managers: one leads; when it dies the other takes over and finishes the work', async t => {

@@ -21,7 +21,7 @@ t.test('services: slices and endpoints follow pods', async t => {
       .filter(({ conditions }) => conditions?.ready === true).length
   cluster.until('three ready', () => ready() === 3 && endpoints()?.subsets?.[0]?.addresses?.length === 3)
   t.equal(slices().length, 1)
-  t.match(slices()[0]?.metadata, {
+  t.hasStrict(slices()[0]?.metadata, {
     labels: { 'kubernetes.io/service-name': 'web', 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' },
     ownerReferences: [{ kind: 'Service', name: 'web' }]
   })

@@ -91,7 +91,7 @@ t.test('an owner that is not known yet is looked for before its dependent is del
     cluster.all(resources.secrets).every(({ metadata }) => metadata.ownerReferences?.length === 1)
   )
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.same(left(), ['child', 'shared'])
+  t.strictSame(left(), ['child', 'shared'])
   cluster.history.lag = undefined
   cluster.call(client => client.delete(resources.configMaps, { namespace: 'default', name: 'owner' }))
   cluster.until('its dependents go with it', () => left().length === 0, 3000)
@@ -131,11 +131,11 @@ t.test('nothing is deleted whose owner lives, whatever others say of that owner'
   make('late', [right])
   cluster.call(client => client.create(resources.namespaces, { metadata: { name: 'team', ownerReferences: [right] } } as never))
   cluster.world.run(cluster.world.nowMs + 10_000)
-  t.same(left().sort(), ['foreign', 'late', 'owner', ...table.flatMap(([name, , fate]) => (fate === 'kept' ? [name] : []))].sort())
+  t.strictSame(left().sort(), ['foreign', 'late', 'owner', ...table.flatMap(([name, , fate]) => (fate === 'kept' ? [name] : []))].sort())
   const owners = cluster.all(resources.configMaps).find(({ metadata }) => metadata.name === 'one-lives')?.metadata.ownerReferences
-  t.same(owners, [right], 'and loses the references to nobody')
+  t.strictSame(owners, [right], 'and loses the references to nobody')
   const told = cluster.all<Event>(resources.events).filter(({ reason }) => reason === 'OwnerRefInvalidNamespace')
-  t.match(
+  t.hasStrict(
     told.find(({ involvedObject }) => involvedObject.name === 'wrong-namespace'),
     {
       type: 'Warning',
@@ -178,7 +178,7 @@ t.test('owners that are tied to nothing are asked for once, and their end is not
   for (let n = 0; n < 5; n++) make(resources.secrets, `child-${n}`, ownedBy('owner', uid))
   cluster.world.run(cluster.world.nowMs + 1000)
   const reads = cluster.history.requests.filter(request => request.startsWith('GET /api/v1/namespaces/default/'))
-  t.same(reads, [`GET ${path}`], 'one question for all of them')
+  t.strictSame(reads, [`GET ${path}`], 'one question for all of them')
   const finalizers = ['example.com/held']
   for (const metadata of [{ finalizers }, { finalizers: null }, { labels: { a: 'b' } }]) {
     cluster.call(client => client.patch(resources.configMaps, at('owner'), { metadata }))
@@ -268,5 +268,5 @@ t.test('a namespace goes with all that is in it, pods first', async t => {
   t.equal(namespace()?.status?.phase, 'Terminating')
   cluster.call(client => client.patch(resources.configMaps, { namespace: 'default', name: 'c' }, { metadata: { finalizers: null } }))
   cluster.until('gone', () => namespace() === undefined)
-  t.same(inside(), [])
+  t.strictSame(inside(), [])
 })

@@ -61,7 +61,7 @@ t.test('a CronJob makes one Job for each time, and none beside another, whatever
       if (collection !== 'batch/jobs') continue
       const { name = '' } = object.metadata
       if (type === 'ADDED') {
-        t.same([...open], [], `seed ${seed}: ${name} is alone`)
+        t.strictSame([...open], [], `seed ${seed}: ${name} is alone`)
         t.notOk(made.includes(name), `seed ${seed}: ${name} is made once`)
         made.push(name)
         open.add(name)

@@ -16,8 +16,11 @@ t.test('a deployment is rolled out cold in well under a second, by two controlle
   t.ok(world.lives('control-0/replicaset-controller'))
   t.notOk(world.lives('control-0/endpointslice-controller'), 'nobody asked for it')
   const [replicaSet] = cluster.all<ReplicaSet>(resources.replicaSets)
-  t.match(replicaSet?.metadata.annotations, { 'deployment.kubernetes.io/revision': '1', 'deployment.kubernetes.io/desired-replicas': '3' })
-  t.match(replicaSet?.status, { replicas: 3, readyReplicas: 3, availableReplicas: 3 })
+  t.hasStrict(replicaSet?.metadata.annotations, {
+    'deployment.kubernetes.io/revision': '1',
+    'deployment.kubernetes.io/desired-replicas': '3'
+  })
+  t.hasStrict(replicaSet?.status, { replicas: 3, readyReplicas: 3, availableReplicas: 3 })
   t.equal(cluster.all(resources.deployments)[0]?.metadata.annotations?.['deployment.kubernetes.io/revision'], '1')
   world.run(world.nowMs + 1000)
   const messages = cluster.all<Event>(resources.events).map(({ reason, message }) => `${reason}: ${message}`)
@@ -70,7 +73,7 @@ t.test('rolling update, undo, history, pause, scale', async t => {
       watchPods()
       return cluster.complete('web') && cluster.images().length === 4
     })
-    t.same(cluster.images(), [image, image, image, image])
+    t.strictSame(cluster.images(), [image, image, image, image])
   }
   t.equal(mostPods, 5, 'desired + maxSurge')
   t.equal(fewestReady, 3, 'desired - maxUnavailable')
@@ -80,18 +83,18 @@ t.test('rolling update, undo, history, pause, scale', async t => {
       .all<ReplicaSet>(resources.replicaSets)
       .map(({ metadata }) => metadata.annotations?.['deployment.kubernetes.io/revision'] ?? '')
       .sort()
-  t.same(revisions(), ['3', '4', '5'], 'two old ones are kept')
+  t.strictSame(revisions(), ['3', '4', '5'], 'two old ones are kept')
 
   cluster.patch('web', setImage('web', 'v4')) // What kubectl rollout undo does.
   cluster.until('undo', () => cluster.complete('web') && cluster.images().every(image => image === 'v4'))
-  t.same(revisions(), ['3', '5', '6'], 'the old replica set is the newest again')
+  t.strictSame(revisions(), ['3', '5', '6'], 'the old replica set is the newest again')
 
   cluster.patch('web', { paused: true })
   cluster.until('paused', () => cluster.reason('web') === 'DeploymentPaused')
   cluster.patch('web', { replicas: 6, ...setImage('web', 'v7') })
   cluster.until('scaled while paused', () => cluster.images().length === 6)
   cluster.world.run(cluster.world.nowMs + 2000)
-  t.same(new Set(cluster.images()), new Set(['v4']), 'a paused one scales and does not roll')
+  t.strictSame(new Set(cluster.images()), new Set(['v4']), 'a paused one scales and does not roll')
   cluster.patch('web', { paused: false })
   cluster.until('resumed', () => cluster.complete('web') && cluster.images().every(image => image === 'v7'))
 })
@@ -116,7 +119,7 @@ t.test('a rollout that cannot succeed keeps what works, and says so in time', as
   cluster.patch('web', setImage('web', 'bad'))
   const tookMs = cluster.until('deadline', () => cluster.reason('web') === 'ProgressDeadlineExceeded', 200_000)
   t.ok(tookMs >= 59_000 && tookMs < 64_000, `after ${tookMs} ms`)
-  t.same(cluster.images().sort(), ['bad', 'good', 'good', 'good'])
+  t.strictSame(cluster.images().sort(), ['bad', 'good', 'good', 'good'])
   cluster.patch('web', setImage('web', 'good'))
   cluster.until('undone', () => cluster.complete('web') && cluster.images().length === 3)
 })

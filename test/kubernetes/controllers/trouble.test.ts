@@ -142,7 +142,7 @@ t.test('whatever is seen late, nothing is made twice, and it goes quiet', async 
     const delay = ({ history }: Cluster): void => {
       history.lag = { collection, ms: 300 }
     }
-    t.same(outcome(delay), usual, collection)
+    t.strictSame(outcome(delay), usual, collection)
   }
 })
 
@@ -157,6 +157,6 @@ t.test('whatever is refused is tried again, and comes out the same', async t => 
       const body = encode({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Failure', code, reason, message })
       history.intercept = ({ method }) => (method !== 'GET' && world.random() < 0.3 ? { status: code, body } : undefined)
     }
-    t.same(outcome(refuse), usual, reason)
+    t.strictSame(outcome(refuse), usual, reason)
   }
 })

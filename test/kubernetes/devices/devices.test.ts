@@ -152,14 +152,14 @@ t.test('what an allocation says besides its devices', async t => {
   const asked = claim({ requests: ['r', 's'].map(name => ({ name, exactly: gpus() })), config: [{ opaque }, { requests: ['s'], opaque }] })
   const given = allocate({ claims: [asked], classes, taken: new Set(), pools: pools.within({ name: 'n', isSelected: () => true }) })
   const [allocation] = 'fault' in given ? [] : (given.allocations ?? [])
-  t.same(allocation?.nodeSelector, { nodeSelectorTerms: [term] })
-  t.same(allocation?.devices?.config, [
+  t.strictSame(allocation?.nodeSelector, { nodeSelectorTerms: [term] })
+  t.strictSame(allocation?.devices?.config, [
     { source: 'FromClass', requests: ['r', 's'], opaque: { driver, parameters: { of: 'class' } } },
     { source: 'FromClaim', opaque },
     { source: 'FromClaim', requests: ['s'], opaque }
   ])
   const own = { ...asked, status: { allocation: allocation as NonNullable<typeof allocation> } }
-  t.same([variablesOf(own, undefined), variablesOf(own, 's')], [{ A0_DEVICE: 'a0', A1_DEVICE: 'a1' }, { A1_DEVICE: 'a1' }])
+  t.strictSame([variablesOf(own, undefined), variablesOf(own, 's')], [{ A0_DEVICE: 'a0', A1_DEVICE: 'a1' }, { A1_DEVICE: 'a1' }])
 })
 
 // The controller's plans --------------------------------------------------------------------------------------
@@ -215,7 +215,7 @@ t.test('claims of pods, from their beginning to their end', async t => {
     ]
   ]
   for (const [what, one, its, want] of rows)
-    t.same(
+    t.strictSame(
       planForClaim(one, () => its),
       want,
       what

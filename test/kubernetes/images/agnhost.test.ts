@@ -5,7 +5,7 @@ import { agnhost, play } from './play.js'
 
 t.test('agnhost serves', async t => {
   const { seen, get } = play(agnhost, undefined, ['netexec', '--http-port=8083', '--udp-port', '8084'])
-  t.same([seen.ports, seen.said], [[8083], ['UDP 8084']])
+  t.strictSame([seen.ports, seen.said], [[8083], ['UDP 8084']])
   const answers: Record<string, string> = {
     '/hostname': '200 web-1',
     '/clientip': '200 127.9.2.1:0',
@@ -24,26 +24,26 @@ t.test('agnhost serves', async t => {
   }
   for (const [path, expected] of Object.entries(answers)) t.equal(get(path), expected, path)
   get('/exit?code=4')
-  t.same(seen.exits, [4])
+  t.strictSame(seen.exits, [4])
 
   const alive = play(agnhost, undefined, ['liveness'])
-  t.same([alive.seen.ports, alive.get('/healthz')], [[8080], '200 ok'])
+  t.strictSame([alive.seen.ports, alive.get('/healthz')], [[8080], '200 ok'])
   alive.seen.passedMs = 10_001
   t.match(alive.get('/healthz'), /^500 error: 10/)
 
   const health = play(agnhost, undefined, ['grpc-health-checking', '--service', 'a'])
-  t.same([health.seen.ports, health.running.health?.('a'), health.running.health?.('')], [[8080, 5000], true, undefined])
+  t.strictSame([health.seen.ports, health.running.health?.('a'), health.running.health?.('')], [[8080, 5000], true, undefined])
   health.get('/make-not-serving')
   t.equal(health.running.health?.('a'), false)
 
   const book = play(agnhost, undefined, ['guestbook', '--http-port', '6379'])
-  t.same([book.get('/set?key=a&value=b%20c'), book.get('/get?key=a')], ['200 {"message":"Updated"}', '200 {"data":"b c"}'])
+  t.strictSame([book.get('/set?key=a&value=b%20c'), book.get('/get?key=a')], ['200 {"message":"Updated"}', '200 {"data":"b c"}'])
   t.match(play(agnhost, undefined, ['guestbook']).get('/guestbook?cmd=get&key=a'), /^417 /)
 
   const files = play('registry.k8s.io/test-webserver', undefined, undefined, { '/test-pd/a.txt': 'a' })
-  t.same([files.get('/test-pd/a.txt'), files.get('/test-pd').slice(0, 3), files.get('/none').slice(0, 3)], ['200 a', '301', '404'])
-  t.same(play(agnhost, undefined, ['serve-hostname']).seen.ports, [9376])
-  t.same(play('docker.io/library/busybox:1', undefined, ['sleep', '5']).seen.shell, ['sleep', '5'])
+  t.strictSame([files.get('/test-pd/a.txt'), files.get('/test-pd').slice(0, 3), files.get('/none').slice(0, 3)], ['200 a', '301', '404'])
+  t.strictSame(play(agnhost, undefined, ['serve-hostname']).seen.ports, [9376])
+  t.strictSame(play('docker.io/library/busybox:1', undefined, ['sleep', '5']).seen.shell, ['sleep', '5'])
 })
 
 t.test('agnhost says and ends', async t => {
@@ -66,10 +66,10 @@ t.test('agnhost says and ends', async t => {
     const { seen } = play(agnhost, undefined, args.split(' '), conf)
     if (typeof out === 'string') t.equal(seen.out.at(-1), out, args)
     else t.match(seen.out.at(-1), out, args)
-    t.same(seen.exits, [code], args)
+    t.strictSame(seen.exits, [code], args)
   }
-  t.same(play(agnhost, undefined, ['connect', 'hello:80']).seen.exits, [0])
-  t.same(play(agnhost, undefined, ['connect', 'hello:80', '--protocol=udp']).seen.exits, [0])
+  t.strictSame(play(agnhost, undefined, ['connect', 'hello:80']).seen.exits, [0])
+  t.strictSame(play(agnhost, undefined, ['connect', 'hello:80', '--protocol=udp']).seen.exits, [0])
   t.match(play(agnhost, undefined, ['logs-generator', '-t', '2', '-d', '1s']).seen.out, [
     /^I0115 08:00:00.000000 .* 0 GET \/api\/v1\/namespaces\//
   ])
@@ -89,7 +89,7 @@ t.test('agnhost says and ends', async t => {
     ],
     mounts
   )
-  t.same(
+  t.strictSame(
     [mounted.seen.out, mounted.seen.exits],
     [
       [
@@ -105,5 +105,8 @@ t.test('agnhost says and ends', async t => {
     ]
   )
   const missing = play(agnhost, undefined, ['mounttest', '--file_content=/v/c'], mounts)
-  t.same([missing.seen.out, missing.seen.exits], [['error reading file content for "/v/c": open /v/c: no such file or directory'], [1]])
+  t.strictSame(
+    [missing.seen.out, missing.seen.exits],
+    [['error reading file content for "/v/c": open /v/c: no such file or directory'], [1]]
+  )
 })

@@ -39,14 +39,14 @@ t.test('a certificate is ordered as its spec says', async t => {
     untilMs: nowMs + 24 * hourMs
   })
   t.equal(order({ duration: undefined }).untilMs, nowMs + 90 * 24 * hourMs)
-  t.same(order({ privateKey: { algorithm: 'ECDSA' } }).key, { algorithm: 'ECDSA', sizeBits: 256, encoding: 'PKCS1' })
+  t.strictSame(order({ privateKey: { algorithm: 'ECDSA' } }).key, { algorithm: 'ECDSA', sizeBits: 256, encoding: 'PKCS1' })
   t.equal(order({ privateKey: { rotationPolicy: 'Never' } }).key.keyPem, 'OLD')
-  t.match(order({ commonName: 'x', subject: { organizations: ['o'], serialNumber: '7' } }).subject, {
+  t.hasStrict(order({ commonName: 'x', subject: { organizations: ['o'], serialNumber: '7' } }).subject, {
     commonName: ['x'],
     organizations: ['o'],
     serialNumber: ['7']
   })
-  t.match(order({ ipAddresses: ['10.0.0.1'], uris: ['u:1'], emailAddresses: ['e'], dnsNames: [] }).names, [
+  t.hasStrict(order({ ipAddresses: ['10.0.0.1'], uris: ['u:1'], emailAddresses: ['e'], dnsNames: [] }).names, [
     { kind: 'email' },
     { kind: 'ip' },
     { kind: 'uri' }
@@ -86,7 +86,7 @@ t.test('when it is issued', async t => {
   ]
   for (const [what, of, kept, atMs, reason] of rows) t.equal(reasonToIssue(of, kept, atMs)?.reason, reason, what)
   const renewed = (spec: object): number => (facts.untilMs - renewalMs({ ...certificate.spec, ...spec }, facts)) / hourMs
-  t.same(
+  t.strictSame(
     [renewed({}), renewed({ renewBefore: '1h' }), renewed({ renewBefore: '25h' }), renewed({ renewBeforePercentage: 25 })],
     [8, 1, 8, 6]
   )
@@ -118,17 +118,20 @@ t.test('the Secret and the status', async t => {
     subject: { organizations: ['a, b', 'c'] }
   }
   const whole = secretOf({ ...certificate, spec: { ...certificate.spec, ...more } }, issued, 'Opaque')
-  t.match(whole, { type: 'Opaque', metadata: { labels: { a: 'b' }, annotations: { 'cert-manager.io/subject-organizations': '"a, b",c' } } })
-  t.same([atob(whole.data['tls-combined.pem'] ?? ''), whole.data['key.der']], [`${issued.keyPem}\nC`, 'Sw=='])
-  t.same([has(secret, secretOf(certificate, issued)), has(secret, whole)], [true, false])
+  t.hasStrict(whole, {
+    type: 'Opaque',
+    metadata: { labels: { a: 'b' }, annotations: { 'cert-manager.io/subject-organizations': '"a, b",c' } }
+  })
+  t.strictSame([atob(whole.data['tls-combined.pem'] ?? ''), whole.data['key.der']], [`${issued.keyPem}\nC`, 'Sw=='])
+  t.strictSame([has(secret, secretOf(certificate, issued)), has(secret, whole)], [true, false])
 
-  t.match(ready.status, {
+  t.hasStrict(ready.status, {
     revision: 1,
     renewalTime: '2026-01-01T16:00:00Z',
     conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
   })
   const waits = statusOf(ready, undefined, { reason: 'DoesNotExist', message: 'why' }, false, nowMs + hourMs)
-  t.match(waits, {
+  t.hasStrict(waits, {
     revision: 1,
     conditions: [
       { type: 'Ready', status: 'False', message: 'why' },
@@ -145,7 +148,7 @@ t.test('an Ingress asks for certificates', async t => {
   const asked = (annotations: object) =>
     certificatesFor({ metadata: { name: 'web', namespace: 'shop', uid: 'u', annotations: { ...annotations } }, spec: { tls } })
   const by = 'cert-manager.io'
-  t.match(asked({ [`${by}/cluster-issuer`]: 'own', [`${by}/duration`]: '24h', [`${by}/private-key-size`]: '4096' }), [
+  t.hasStrict(asked({ [`${by}/cluster-issuer`]: 'own', [`${by}/duration`]: '24h', [`${by}/private-key-size`]: '4096' }), [
     {
       metadata: { name: 'a-tls', ownerReferences: [{ uid: 'u', controller: true }] },
       spec: {
@@ -157,7 +160,7 @@ t.test('an Ingress asks for certificates', async t => {
       }
     }
   ])
-  t.match(asked({ [`${by}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
+  t.hasStrict(asked({ [`${by}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
   t.equal(asked({}), undefined)
   t.equal(asked({ [`${by}/issuer`]: 'a', [`${by}/cluster-issuer`]: 'b' }), undefined, 'of whom is not clear')
 })
@@ -188,15 +191,15 @@ t.test('whom to trust is told where somebody is asked over TLS', async t => {
     { name: 'two', clientConfig: {} }
   ]
   const both = ['one', 'two'].map(name => ({ name, clientConfig: { caBundle: 'CA' } }))
-  t.same(
+  t.strictSame(
     injected(of('ValidatingWebhookConfiguration', { webhooks }), 'CA'),
     told({ kind: 'ValidatingWebhookConfiguration', webhooks: both })
   )
   t.equal(injected(of('ValidatingWebhookConfiguration', { webhooks: both }), 'CA'), undefined, 'it knows')
-  t.same(injected(of('APIService', { spec: {} }), 'CA'), told({ kind: 'APIService', spec: { caBundle: 'CA' } }))
+  t.strictSame(injected(of('APIService', { spec: {} }), 'CA'), told({ kind: 'APIService', spec: { caBundle: 'CA' } }))
   t.equal(injected(of('APIService', { spec: { caBundle: 'CA' } }), 'CA'), undefined)
   const converts = (strategy: string) =>
     of('CustomResourceDefinition', { spec: { conversion: { strategy, webhook: { clientConfig: {} } } } })
-  t.match(injected(converts('Webhook'), 'CA'), { spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } } })
+  t.hasStrict(injected(converts('Webhook'), 'CA'), { spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } } })
   t.equal(injected(converts('None'), 'CA'), undefined)
 })

@@ -44,7 +44,7 @@ t.test('resolving: stand-ins, modules, the rest', async t => {
     ['example.com/own:3', 'simulate', { ok: true, simulated: true }],
     ['nginx:-', 'simulate', { ok: false, reason: 'InvalidImageName' }]
   ]
-  for (const [text, unknown, expected] of cases) t.match(resolveImage(text, modules, unknown), expected, `${text} ${unknown}`)
+  for (const [text, unknown, expected] of cases) t.hasStrict(resolveImage(text, modules, unknown), expected, `${text} ${unknown}`)
 })
 
 t.test('an image has one program, whatever mirror it is named by', async t => {
@@ -61,27 +61,27 @@ t.test('an image has one program, whatever mirror it is named by', async t => {
   for (const [name, texts] of Object.entries(cases)) {
     const expected = imageOf(name === 'pause' || name === 'agnhost' ? `registry.k8s.io/${name}:1` : name, [])
     for (const text of texts.split(' ')) {
-      t.match(resolveImage(text, [], 'refuse'), { ok: true, simulated: false }, text)
+      t.hasStrict(resolveImage(text, [], 'refuse'), { ok: true, simulated: false }, text)
       t.equal(imageOf(text, []), expected, `${text} is ${name}`)
     }
   }
   for (const text of ['example.com/busybox', 'localhost:5000/nginx', 'someone/busybox'])
-    t.match(resolveImage(text, [], 'refuse'), { ok: false }, text)
+    t.hasStrict(resolveImage(text, [], 'refuse'), { ok: false }, text)
 })
 
 t.test('commands as Kubernetes overrides them', async t => {
   const image = { entrypoint: ['/entry'], cmd: ['default'] }
-  t.same(argvOf(image, undefined, undefined), ['/entry', 'default'])
-  t.same(argvOf(image, undefined, ['arg']), ['/entry', 'arg'])
-  t.same(argvOf(image, ['own'], undefined), ['own'])
-  t.same(argvOf(image, ['own'], ['arg']), ['own', 'arg'])
-  t.same(runningOf(['/docker-entrypoint.sh', 'nginx', '-g', 'x']), ['nginx', '-g', 'x'], 'a script that hands over')
-  t.same(runningOf(['/entry', 'x']), ['/entry', 'x'])
+  t.strictSame(argvOf(image, undefined, undefined), ['/entry', 'default'])
+  t.strictSame(argvOf(image, undefined, ['arg']), ['/entry', 'arg'])
+  t.strictSame(argvOf(image, ['own'], undefined), ['own'])
+  t.strictSame(argvOf(image, ['own'], ['arg']), ['own', 'arg'])
+  t.strictSame(runningOf(['/docker-entrypoint.sh', 'nginx', '-g', 'x']), ['nginx', '-g', 'x'], 'a script that hands over')
+  t.strictSame(runningOf(['/entry', 'x']), ['/entry', 'x'])
 })
 
 t.test('an unknown image that is simulated stands where it is expected', async t => {
   const { running, seen } = play('docker.io/library/mysql:8')
-  t.same(seen.said, ['TCP 8080', 'TCP 3306'])
+  t.strictSame(seen.said, ['TCP 8080', 'TCP 3306'])
   const say = (text: string, isOver = false) => {
     const at = { address: '127.9.2.1', port: 8080 }
     const answer = running.heard?.({
@@ -101,7 +101,7 @@ t.test('an unknown image that is simulated stands where it is expected', async t
 
   const flags = ['--web.cert-file=/tls/cert', '--web.key-file=/tls/key']
   const webhook = play('example.com/operator:1', undefined, flags, { '/tls/cert': 'c', '/tls/key': 'k' })
-  t.same([webhook.seen.ports, webhook.seen.said], [[8080], []], 'it has a certificate')
+  t.strictSame([webhook.seen.ports, webhook.seen.said], [[8080], []], 'it has a certificate')
   const mounts = {
     '/tmp/metrics-certs/tls.crt': 'm',
     '/tmp/metrics-certs/tls.key': 'm',
@@ -109,18 +109,18 @@ t.test('an unknown image that is simulated stands where it is expected', async t
     '/tmp/serving/tls.key': 'k'
   }
   const mounting = play('example.com/operator:1', undefined, [], mounts)
-  t.same(mounting.seen.ports, [8080], 'it has a Secret with one')
+  t.strictSame(mounting.seen.ports, [8080], 'it has a Secret with one')
   outcome(mounting.running.refreshed?.() ?? {})
-  t.same(mounting.seen.said, [], 'which is the same')
+  t.strictSame(mounting.seen.said, [], 'which is the same')
   mounts['/tmp/serving/tls.crt'] = 'newer'
   outcome(mounting.running.refreshed?.() ?? {})
-  t.same(mounting.seen.said, ['8080 shows newer'], 'until it is renewed')
+  t.strictSame(mounting.seen.said, ['8080 shows newer'], 'until it is renewed')
   const asked = (kind: string, request: object): unknown => {
     const body = new TextEncoder().encode(JSON.stringify({ kind, request: { uid: 'u1', ...request } }))
     return JSON.parse(String(webhook.answerTo('/review', { method: 'POST', body }).body))
   }
-  t.match(asked('AdmissionReview', {}), { kind: 'AdmissionReview', response: { uid: 'u1', allowed: true } })
-  t.match(asked('ConversionReview', { desiredAPIVersion: 'a/v2', objects: [{ apiVersion: 'a/v1', spec: 1 }] }), {
+  t.hasStrict(asked('AdmissionReview', {}), { kind: 'AdmissionReview', response: { uid: 'u1', allowed: true } })
+  t.hasStrict(asked('ConversionReview', { desiredAPIVersion: 'a/v2', objects: [{ apiVersion: 'a/v1', spec: 1 }] }), {
     response: { uid: 'u1', result: { status: 'Success' }, convertedObjects: [{ apiVersion: 'a/v2', spec: 1 }] }
   })
   t.match(webhook.get('/apis/external.metrics.k8s.io/v1beta1'), /^200 .*"resources":\[\]/, 'it serves a group of the API')
@@ -156,17 +156,17 @@ t.test('stress takes what it is told to', async t => {
     ['vish/stress', undefined, ['-cpus', '2', '-mem-total', '1Gi'], `uses 2000 ${2 ** 30}`]
   ]
   for (const [image, command, args, said] of rows) t.equal(play(`docker.io/${image}:1`, command, args).seen.out.at(-1), said, said)
-  t.same(play('docker.io/polinux/stress:1', undefined, ['--wrong']).seen.exits, [1])
-  t.same(allowed({ milliCpu: 2000, memoryBytes: 5 }, { milliCpu: 500, memoryBytes: 5 }), { milliCpu: 500, memoryBytes: 5 })
+  t.strictSame(play('docker.io/polinux/stress:1', undefined, ['--wrong']).seen.exits, [1])
+  t.strictSame(allowed({ milliCpu: 2000, memoryBytes: 5 }, { milliCpu: 500, memoryBytes: 5 }), { milliCpu: 500, memoryBytes: 5 })
   t.equal(allowed({ milliCpu: 0, memoryBytes: 6 }, { memoryBytes: 5 }), undefined, 'it is killed')
 })
 
 t.test('webhooks are told whom to trust', async t => {
   const webhooks = [{ name: 'a', clientConfig: { service: { name: 's' }, caBundle: 'old' }, failurePolicy: 'Ignore' }]
-  t.same(trusting({ webhooks }, 'new', '').webhooks, [{ ...webhooks[0], clientConfig: { service: { name: 's' }, caBundle: 'new' } }])
+  t.strictSame(trusting({ webhooks }, 'new', '').webhooks, [{ ...webhooks[0], clientConfig: { service: { name: 's' }, caBundle: 'new' } }])
   t.equal(trusting({ webhooks }, 'new', 'Fail').webhooks?.[0]?.failurePolicy, 'Fail')
   const alone = play('registry.k8s.io/ingress-nginx/kube-webhook-certgen:v1', undefined, ['create', '--secret-name=s', '--namespace=n'])
-  t.same([alone.seen.exits, alone.seen.out], [[1], ['{"level":"fatal","msg":"error getting secret: the API does not answer"}']])
+  t.strictSame([alone.seen.exits, alone.seen.out], [[1], ['{"level":"fatal","msg":"error getting secret: the API does not answer"}']])
 })
 
 t.test('what is said below HTTP', async t => {
@@ -192,14 +192,14 @@ t.test('what is said below HTTP', async t => {
     isOver: true
   }
   outcome(tester.running.heard?.(over) ?? { bytes: new Uint8Array() })
-  t.same(tester.seen.out, ['Accepted client connection', 'Expected to read 3 bytes from client, but got 0 instead. err=EOF'])
+  t.strictSame(tester.seen.out, ['Accepted client connection', 'Expected to read 3 bytes from client, but got 0 instead. err=EOF'])
   const patient = play(agnhost, undefined, ['port-forward-tester'], {}, { ...expecting, CHUNKS: '2', CHUNK_INTERVAL: '7' })
   const next = (text: string) => patient.running.heard?.({ ...over, isOver: false, bytes: new TextEncoder().encode(text) })
-  t.match([next('abc'), next('')], [{ goesOnAfterMs: 7 }, { hangsUp: true }], 'it says one chunk after the other')
+  t.hasStrict([next('abc'), next('')], [{ goesOnAfterMs: 7 }, { hangsUp: true }], 'it says one chunk after the other')
 
   const config = { '/etc/redis.conf': '# mine\nmaxmemory 2mb\nrequirepass "secret"\n' }
   const redis = play('docker.io/library/redis:7', undefined, ['redis-server', '/etc/redis.conf', '--port', '7000'], config)
-  t.same(redis.seen.said, ['TCP 7000'])
+  t.strictSame(redis.seen.said, ['TCP 7000'])
   const rows: [string, string][] = [
     ['get a\r\n', '-NOAUTH Authentication required.\r\n'],
     ['auth secret\nset a 1\nincr a\n', '+OK\r\n+OK\r\n:2\r\n'],
@@ -216,7 +216,7 @@ t.test('what is said below HTTP', async t => {
   ]
   for (const [said, answer] of rows) t.equal(heard(redis.running, 7000, said), answer, said)
   const cached = play('memcached')
-  t.same(cached.seen.said, ['TCP 11211'])
+  t.strictSame(cached.seen.said, ['TCP 11211'])
   const cache: [string, string][] = [
     ['set a 5 0 3\r\nab', ''],
     ['c\r\nget a b\r\n', 'STORED\r\nVALUE a 5 3\r\nabc\r\nEND\r\n'],
@@ -244,7 +244,7 @@ t.test('what is said below HTTP', async t => {
   const watching = play('redis', undefined, ['redis-sentinel', '/s.conf'], {
     '/s.conf': 'port 26379\nsentinel monitor main 10.0.0.1 6379 2\n'
   })
-  t.same(watching.seen.said, ['TCP 26379'])
+  t.strictSame(watching.seen.said, ['TCP 26379'])
   t.equal(heard(watching.running, 26_379, 'SENTINEL get-master-addr-by-name main\n'), '*2\r\n$8\r\n10.0.0.1\r\n$4\r\n6379\r\n')
   t.equal(heard(watching.running, 26_379, 'sentinel get-master-addr-by-name other\n'), '$-1\r\n')
   t.match(heard(watching.running, 26_379, 'sentinel failover main\n'), /^-NOGOODSLAVE/)
@@ -296,20 +296,20 @@ t.test('images of tutorials', async t => {
   ]
   for (const [image, args, port, path, expected] of cases) {
     const { seen, get } = play(image, undefined, args, { '/www/notes.txt': 'x' })
-    t.same(seen.ports, [port], image)
+    t.strictSame(seen.ports, [port], image)
     if (typeof expected === 'string') t.equal(get(path), expected, image)
     else t.match(get(path), expected, image)
   }
-  t.same(play('hashicorp/http-echo').seen.exits, [127])
+  t.strictSame(play('hashicorp/http-echo').seen.exits, [127])
   t.match(play('hello-world').seen, { out: [/^Hello/], exits: [0] })
   t.match(play('python:3.12', undefined, ['python', 'app.py']).seen, { out: [/--image python:3.12=/], exits: [1] })
-  t.same(play('python:3.12', undefined, ['python', '--version']).seen.out, ['Python 3.12'])
+  t.strictSame(play('python:3.12', undefined, ['python', '--version']).seen.out, ['Python 3.12'])
   const releases = ['ubuntu:22.04', 'ubuntu', 'debian:bookworm-slim', 'alpine:3.19'].map(name => {
     const file = imageOf(name, []).files?.({ image: name, pod: { namespace: '', name: '', uid: '', node: '', ip: '', hostname: '' } })
     return /VERSION_ID="(.*)"/.exec(String(file?.['/etc/os-release']))?.[1]
   })
-  t.same(releases, ['22.04', '24.04', '12', '3.19'])
+  t.strictSame(releases, ['22.04', '24.04', '12', '3.19'])
   const job = play('perl:5.34.0', ['perl', '-Mbignum=bpi', '-wle', 'print bpi(60)'])
-  t.same([job.seen.out, job.seen.exits], [['3.14159265358979323846264338327950288419716939937510582097494'], [0]])
-  t.same(play('perl', ['perl', '-e', 'print 1']).seen.exits, [2])
+  t.strictSame([job.seen.out, job.seen.exits], [['3.14159265358979323846264338327950288419716939937510582097494'], [0]])
+  t.strictSame(play('perl', ['perl', '-e', 'print 1']).seen.exits, [2])
 })

@@ -10,14 +10,14 @@ t.test('web servers', async t => {
     ['docker.io/library/httpd:2', 'httpd']
   ] as const) {
     const { seen, running, get } = play(image)
-    t.same(seen.ports, [80])
+    t.strictSame(seen.ports, [80])
     t.match(get('/'), new RegExp(`^200 [^]*Welcome to ${name}![^]*${image}[^]*ns/web-1[^]*worker-1[^]*127.9.2.2`))
     t.match(get('/x?y'), /^404 /)
     t.equal(seen.out.at(-1)?.startsWith('127.9.2.1 - - [15/Jan/2027:08:00:00 +0000] "GET /x?y HTTP/1.1" 404 '), true)
     running.signal?.('SIGTERM')
-    t.same(seen.exits, [0])
+    t.strictSame(seen.exits, [0])
   }
-  t.same(play('docker.io/library/nginx:1', ['sh', '-c', 'true']).seen.shell, ['sh', '-c', 'true'])
+  t.strictSame(play('docker.io/library/nginx:1', ['sh', '-c', 'true']).seen.shell, ['sh', '-c', 'true'])
 })
 
 const site = (text: string, more: ShellFiles = {}): ShellFiles => ({
@@ -110,9 +110,9 @@ t.test('nginx as it is configured', async t => {
     'server { server_tokens off; root /srv; expires 1h; add_header X-One 1; location /a { add_header X-Two $host always; } charset utf-8; }'
   const { answerTo, seen } = play('docker.io/library/nginx:1.27', undefined, undefined, site(headers))
   const kept = { expires: 'Fri, 15 Jan 2027 09:00:00 GMT', 'cache-control': 'max-age=3600' }
-  t.match(answerTo('/'), { contentType: 'text/html; charset=utf-8', headers: { 'x-one': '1', server: 'nginx', ...kept } })
-  t.match(answerTo('/a/none'), { status: 404, headers: { 'x-two': 'web', 'x-one': undefined } })
-  t.match(answerTo('/a'), { status: 301, headers: { location: 'http://web/a/' } })
+  t.hasStrict(answerTo('/'), { contentType: 'text/html; charset=utf-8', headers: { 'x-one': '1', server: 'nginx', ...kept } })
+  t.hasStrict(answerTo('/a/none'), { status: 404, headers: { 'x-two': 'web', 'x-one': undefined } })
+  t.hasStrict(answerTo('/a'), { status: 301, headers: { location: 'http://web/a/' } })
   t.match(seen.out.at(-1), '"GET /a HTTP/1.1" 301 ')
 })
 
@@ -135,7 +135,7 @@ t.test('nginx refuses at its start what it cannot do', async t => {
   for (const [conf, expected] of Object.entries(cases)) {
     const { seen } = play('docker.io/library/nginx:1.27', undefined, undefined, site(conf))
     t.ok(seen.out.at(-1)?.startsWith(`nginx: [emerg] ${expected}`), `${expected}, not ${seen.out.at(-1)}`)
-    t.same([seen.exits, seen.ports], [[1], []])
+    t.strictSame([seen.exits, seen.ports], [[1], []])
   }
   const whole = play('docker.io/library/nginx:1', undefined, undefined, {
     '/etc/nginx/nginx.conf': 'events {} http { server { return 200 own; } }'
@@ -154,8 +154,8 @@ t.test('nginx over TLS', async t => {
     undefined,
     site(conf, { '/tls/tls.crt': 'c', '/tls/tls.key': 'k' })
   )
-  t.same(seen.ports, [80, 443])
-  t.match(answerTo('/x?y'), { status: 301, headers: { location: 'https://web/x?y' } })
+  t.strictSame(seen.ports, [80, 443])
+  t.hasStrict(answerTo('/x?y'), { status: 301, headers: { location: 'https://web/x?y' } })
   t.equal(get('/', { localPort: 443 }), '200 https')
 })
 
@@ -163,8 +163,8 @@ t.test('httpd serves its document root', async t => {
   const root = '/usr/local/apache2/htdocs'
   const mounted = { [`${root}/index.html`]: 'mine', [`${root}/a/b.txt`]: 'b' }
   const { get } = play('docker.io/library/httpd:2', undefined, undefined, mounted)
-  t.same([get('/'), get('/a/b.txt'), get('/a').slice(0, 3), get('/none').slice(0, 3)], ['200 mine', '200 b', '301', '404'])
+  t.strictSame([get('/'), get('/a/b.txt'), get('/a').slice(0, 3), get('/none').slice(0, 3)], ['200 mine', '200 b', '301', '404'])
   t.match(get('/a/'), /^200 (.|\n)*Index of \/a(.|\n)*b.txt/)
   const refused = play('docker.io/library/httpd:2', undefined, undefined, { '/usr/local/apache2/conf/httpd.conf': 'Listen 81' })
-  t.same(refused.seen.exits, [1])
+  t.strictSame(refused.seen.exits, [1])
 })

@@ -96,7 +96,7 @@ function run(seed: number, seen: Map<string, number>): void {
 }
 
 t.test('whatever is sent is answered', async t => {
-  t.same(new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))), new Set(kinds), 'every kind takes part')
+  t.strictSame(new Set(bases.map(({ apiVersion, kind }) => kindOf(apiVersion, kind))), new Set(kinds), 'every kind takes part')
   const seen = new Map<string, number>()
   for (let trial = 0; trial < trials; trial++) run(firstSeed + trial, seen)
   t.comment(Object.fromEntries([...seen].sort()))

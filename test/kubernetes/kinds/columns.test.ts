@@ -170,13 +170,13 @@ t.test('pods: READY, STATUS, RESTARTS', async t => {
       '0'
     ]
   ]
-  for (const [name, body, ready, text, restarts] of table) t.same(cells(podKind, body).slice(1, 4), [ready, text, restarts], name)
+  for (const [name, body, ready, text, restarts] of table) t.strictSame(cells(podKind, body).slice(1, 4), [ready, text, restarts], name)
   const wide = cells(podKind, {
     spec: { ...spec, nodeName: 'n1', readinessGates: [{ conditionType: 'g' }, { conditionType: 'h' }] },
     status: { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'g', status: 'True' }] }
   })
-  t.same(wide, ['x', '0/2', 'Running', '0', '5m', '10.0.0.1', 'n1', '<none>', '1/2'])
-  t.same(
+  t.strictSame(wide, ['x', '0/2', 'Running', '0', '5m', '10.0.0.1', 'n1', '<none>', '1/2'])
+  t.strictSame(
     podKind.columns.map(column => [column.name, column.priority]),
     [
       ['Name', 0],
@@ -203,7 +203,7 @@ t.test('services', async t => {
     [{ type: 'ExternalName', externalName: 'a.b' }, ['ExternalName', '<none>', 'a.b', '<none>', '5m', '<none>']],
     [{ clusterIP: 'None', externalIPs: ['1.1.1.1'], ports: [{ port: 80 }] }, ['ClusterIP', 'None', '1.1.1.1', '80/TCP', '5m', '<none>']]
   ]
-  for (const [body, expected] of table) t.same(cells(serviceKind, { spec: body }).slice(1), expected)
+  for (const [body, expected] of table) t.strictSame(cells(serviceKind, { spec: body }).slice(1), expected)
   const balanced = cells(serviceKind, {
     spec: { type: 'LoadBalancer' },
     status: { loadBalancer: { ingress: [{ ip: '2.2.2.2' }, { hostname: 'h' }] } }
@@ -218,7 +218,7 @@ t.test('nodes', async t => {
     spec: { unschedulable: true },
     status: { nodeInfo, conditions: [{ type: 'Ready', status: 'True' }], addresses: [{ type: 'InternalIP', address: '10.0.0.5' }] }
   })
-  t.same(row, [
+  t.strictSame(row, [
     'x',
     'Ready,SchedulingDisabled',
     'control-plane,worker',
@@ -230,7 +230,7 @@ t.test('nodes', async t => {
     '6.1',
     'kabuki://1'
   ])
-  t.same(cells(nodeKind, { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }).slice(1, 3), ['NotReady', '<none>'])
+  t.strictSame(cells(nodeKind, { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } }).slice(1, 3), ['NotReady', '<none>'])
   t.equal(cells(nodeKind, {})[1], 'Unknown')
 })
 
@@ -250,8 +250,8 @@ t.test('workloads', async t => {
     },
     status: { replicas: 3, readyReplicas: 2, updatedReplicas: 1, availableReplicas: 2 }
   }
-  t.same(cells(deploymentKind, body), ['x', '2/3', 1, 2, '5m', 'a,b', 'i,j', 'app=x'])
-  t.same(cells(replicaSetKind, body), ['x', 3, 3, 2, '5m', 'a,b', 'i,j', 'app=x'])
+  t.strictSame(cells(deploymentKind, body), ['x', '2/3', 1, 2, '5m', 'a,b', 'i,j', 'app=x'])
+  t.strictSame(cells(replicaSetKind, body), ['x', 3, 3, 2, '5m', 'a,b', 'i,j', 'app=x'])
 })
 
 t.test('endpoints and namespaces', async t => {
@@ -259,8 +259,8 @@ t.test('endpoints and namespaces', async t => {
   t.equal(cells(endpointsKind, { subsets })[1], '10.0.0.1:80,10.0.0.2:80,10.0.0.1:81 + 1 more...')
   t.equal(cells(endpointsKind, {})[1], '<none>')
   const slice = { addressType: 'IPv4', ports: [{ port: 80 }], endpoints: ['1', '2', '3', '4'].map(n => ({ addresses: [`10.0.0.${n}`] })) }
-  t.same(cells(endpointSliceKind, slice), ['x', 'IPv4', '80', '10.0.0.1,10.0.0.2,10.0.0.3 + 1 more...', '5m'])
-  t.same(cells(namespaceKind, {}), ['x', 'Active', '5m'])
+  t.strictSame(cells(endpointSliceKind, slice), ['x', 'IPv4', '80', '10.0.0.1,10.0.0.2,10.0.0.3 + 1 more...', '5m'])
+  t.strictSame(cells(namespaceKind, {}), ['x', 'Active', '5m'])
 })
 
 t.test('events: LAST SEEN TYPE REASON OBJECT MESSAGE, and wide', async t => {
@@ -275,18 +275,18 @@ t.test('events: LAST SEEN TYPE REASON OBJECT MESSAGE, and wide', async t => {
     source: { component: 'kubelet', host: 'n1' }
   }
   const row = ['30s', 'Normal', 'Pulled', 'pod/p', 'spec.containers{a}', 'kubelet, n1', 'pulled', '50m', 4, 'x']
-  t.same(cells(eventKind, event), row)
+  t.strictSame(cells(eventKind, event), row)
   const {
     apiVersion: _version,
     kind: _kind,
     metadata: _meta,
     ...newer
   } = toEventsEvent({ apiVersion: 'v1', kind: 'Event', metadata, ...event })
-  t.same(cells(eventsEventKind, newer), row, 'both views print alike')
+  t.strictSame(cells(eventsEventKind, newer), row, 'both views print alike')
   const series = cells(eventKind, {
     involvedObject: { kind: 'Node', name: 'n' },
     eventTime: '1970-01-01T00:50:00.000000Z',
     series: { count: 9, lastObservedTime: '1970-01-01T00:58:00.000000Z' }
   })
-  t.same([series[0], series[7], series[8]], ['2m', '10m', 9])
+  t.strictSame([series[0], series[7], series[8]], ['2m', '10m', 9])
 })

@@ -49,7 +49,7 @@ const texts = (errors: readonly { field: string; message: string }[]): string[] 
 
 function created<T extends ApiObject>(kind: Kind<T>, body: object, meta?: object): T {
   const object = defaulted(kind, body, meta)
-  t.same(texts(beforeCreate(kind, object, creation)), [])
+  t.strictSame(texts(beforeCreate(kind, object, creation)), [])
   object.metadata.resourceVersion = '1'
   return object
 }
@@ -158,12 +158,15 @@ t.test('quality of service', async t => {
 
 t.test('tolerations every pod gets', async t => {
   t.equal(defaultTolerations(undefined).length, 2)
-  t.same(defaultTolerations([{ key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }])[1], {
-    key: 'node.kubernetes.io/unreachable',
-    operator: 'Exists',
-    effect: 'NoExecute',
-    tolerationSeconds: 300
-  })
+  t.strictSame(
+    defaultTolerations([{ key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 5 }])[1],
+    {
+      key: 'node.kubernetes.io/unreachable',
+      operator: 'Exists',
+      effect: 'NoExecute',
+      tolerationSeconds: 300
+    }
+  )
   const all = [{ operator: 'Exists' }]
   t.equal(defaultTolerations(all), all)
 })
@@ -183,7 +186,7 @@ t.test('workloads and services', async t => {
   })
   t.equal(full.spec.restartPolicy, 'Always')
   t.equal(full.spec.enableServiceLinks, undefined, 'pods alone have it')
-  t.same(defaulted(deploymentKind, { spec: { selector, template, strategy: { type: 'Recreate' }, replicas: 0 } }).spec.strategy, {
+  t.strictSame(defaulted(deploymentKind, { spec: { selector, template, strategy: { type: 'Recreate' }, replicas: 0 } }).spec.strategy, {
     type: 'Recreate'
   })
   t.equal(defaulted(replicaSetKind, { spec: { selector, template } }).spec.replicas, 1)
@@ -195,7 +198,7 @@ t.test('workloads and services', async t => {
     type: 'ClusterIP',
     internalTrafficPolicy: 'Cluster'
   })
-  t.match(service({ type: 'LoadBalancer', sessionAffinity: 'ClientIP' }), {
+  t.hasStrict(service({ type: 'LoadBalancer', sessionAffinity: 'ClientIP' }), {
     sessionAffinityConfig: { clientIP: { timeoutSeconds: 10800 } },
     externalTrafficPolicy: 'Cluster',
     allocateLoadBalancerNodePorts: true
@@ -205,7 +208,7 @@ t.test('workloads and services', async t => {
     externalName: 'a.b',
     sessionAffinity: 'None'
   })
-  t.same(defaulted(endpointSliceKind, { addressType: 'IPv4', ports: [{ port: 1 }] }).ports, [{ port: 1, name: '', protocol: 'TCP' }])
+  t.strictSame(defaulted(endpointSliceKind, { addressType: 'IPv4', ports: [{ port: 1 }] }).ports, [{ port: 1, name: '', protocol: 'TCP' }])
 })
 
 t.test('secrets fold stringData in', async t => {
@@ -222,10 +225,10 @@ t.test('creation', async t => {
     { name: undefined, generateName: 'web-', uid: 'mine', generation: 7, resourceVersion: '9' }
   )
   t.match(pod.metadata.name, /^web-.{5}$/)
-  t.same([pod.metadata.uid, pod.metadata.generation, pod.metadata.creationTimestamp], ['uid-1', 1, '2025-01-01T00:00:00Z'])
-  t.same(pod.status, { phase: 'Pending', qosClass: 'BestEffort' })
+  t.strictSame([pod.metadata.uid, pod.metadata.generation, pod.metadata.creationTimestamp], ['uid-1', 1, '2025-01-01T00:00:00Z'])
+  t.strictSame(pod.status, { phase: 'Pending', qosClass: 'BestEffort' })
   const gated = created(podKind, { spec: { schedulingGates: [{ name: 'a' }], containers: [{ name: 'c', image: 'i' }] } })
-  t.match(gated.status?.conditions, [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }])
+  t.hasStrict(gated.status?.conditions, [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }])
   const namespace = created(namespaceKind, {}, { labels: { a: 'b' } })
   t.strictSame(
     [namespace.spec?.finalizers, namespace.status, namespace.metadata.labels, namespace.metadata.generation],
@@ -240,20 +243,23 @@ t.test('updates', async t => {
   const change = (edit: (deployment: Deployment) => void, through = beforeUpdate): Deployment => {
     const next = cloneJson(old)
     edit(next)
-    t.same(texts(through(deploymentKind as Kind, next, old)), [])
+    t.strictSame(texts(through(deploymentKind as Kind, next, old)), [])
     return next
   }
   t.equal(change(() => {}).metadata.generation, 1)
   t.equal(change(next => (next.spec.replicas = 5)).metadata.generation, 2)
   t.equal(change(next => (next.metadata.labels = { a: 'b' })).metadata.generation, 1)
   t.equal(change(next => (next.metadata.annotations = { a: 'b' })).metadata.generation, 2, 'as upstream counts')
-  t.same(change(next => (next.status = { replicas: 9 })).status, { replicas: 3 }, 'status is not the main resource’s')
+  t.strictSame(change(next => (next.status = { replicas: 9 })).status, { replicas: 3 }, 'status is not the main resource’s')
   const status = change(next => {
     next.status = { replicas: 9 }
     next.spec.replicas = 77
     next.metadata.labels = { x: 'y' }
   }, beforeStatusUpdate)
-  t.same([status.status, status.spec.replicas, status.metadata.labels, status.metadata.generation], [{ replicas: 9 }, 1, undefined, 1])
+  t.strictSame(
+    [status.status, status.spec.replicas, status.metadata.labels, status.metadata.generation],
+    [{ replicas: 9 }, 1, undefined, 1]
+  )
 })
 
 t.test('services keep what was allocated', async t => {
@@ -265,16 +271,16 @@ t.test('services keep what was allocated', async t => {
     const errors = texts(beforeUpdate(serviceKind, next, old))
     return errors.length > 0 ? errors : next.spec
   }
-  t.match(put({ type: 'NodePort', ports: [{ port: 80 }] }), {
+  t.hasStrict(put({ type: 'NodePort', ports: [{ port: 80 }] }), {
     clusterIP: '10.0.0.1',
     clusterIPs: ['10.0.0.1'],
     ipFamilies: ['IPv4'],
     ports: [{ nodePort: 30000 }]
   })
-  t.same((put({ ...old.spec, type: 'ClusterIP', externalTrafficPolicy: undefined }) as { ports: unknown }).ports, [
+  t.strictSame((put({ ...old.spec, type: 'ClusterIP', externalTrafficPolicy: undefined }) as { ports: unknown }).ports, [
     { port: 80, protocol: 'TCP', targetPort: 80 }
   ])
-  t.same(put({ type: 'NodePort', clusterIP: '10.0.0.2', ports: [{ port: 80 }] }), [
+  t.strictSame(put({ type: 'NodePort', clusterIP: '10.0.0.2', ports: [{ port: 80 }] }), [
     'spec.clusterIPs[0]: Invalid value: ["10.0.0.2"]: may not change once set'
   ])
   const external = put({ type: 'ExternalName', externalName: 'a.b' }) as { clusterIP?: string }
@@ -311,7 +317,7 @@ t.test('binding and finalizing', async t => {
     return result.ok ? result.pod : `${result.error.code} ${result.error.message}`
   }
   const bound = outcome(pod, 'n1') as Pod
-  t.same([bound.spec.nodeName, bound.metadata.annotations, pod.spec.nodeName], ['n1', { a: 'b' }, undefined])
+  t.strictSame([bound.spec.nodeName, bound.metadata.annotations, pod.spec.nodeName], ['n1', { a: 'b' }, undefined])
   t.strictSame(bound.status?.conditions, [{ type: 'PodScheduled', status: 'True', lastTransitionTime: '1970-01-01T00:00:00Z' }])
   t.equal(outcome(bound, 'n2'), '409 Operation cannot be fulfilled on pods/binding "x": pod x is already assigned to node "n1"')
   t.equal(
@@ -334,12 +340,12 @@ t.test('binding and finalizing', async t => {
 
 t.test('scale, fields, the registry and the two events', async t => {
   const deployment = created(deploymentKind, { spec: { selector, template, replicas: 3 } })
-  t.match(toScale(deploymentKind, deployment), { kind: 'Scale', spec: { replicas: 3 }, status: { replicas: 0, selector: 'app=x' } })
+  t.hasStrict(toScale(deploymentKind, deployment), { kind: 'Scale', spec: { replicas: 3 }, status: { replicas: 0, selector: 'app=x' } })
   deploymentKind.scale?.setReplicas(deployment, 7)
   t.equal(deployment.spec.replicas, 7)
   t.equal(toScale(podKind as Kind, deployment), undefined)
   const pod = defaulted(podKind, { spec: { nodeName: 'n', containers: [] }, status: { phase: 'Running' } })
-  t.match(selectableFields(podKind, pod), {
+  t.hasStrict(selectableFields(podKind, pod), {
     'metadata.name': 'x',
     'metadata.namespace': 'ns',
     'spec.nodeName': 'n',

@@ -42,8 +42,8 @@ t.test('what becomes of a choice', async t => {
   for (const [features, versions, opened, closed, said] of table) {
     const { open, refused, idle } = decideGates({ featureGates: switchesOf(features), runtimeConfig: switchesOf(versions, 'true') })
     const expected = [...byDefault, ...opened].filter(name => !closed.includes(name)).sort()
-    t.same([[...open].sort(), [...refused, ...idle].join()], [expected, said], `${features} ${versions}`)
-    t.same(decideGates(choiceOf(open)), { open, refused: [], idle: [] }, 'it can be passed on')
+    t.strictSame([[...open].sort(), [...refused, ...idle].join()], [expected, said], `${features} ${versions}`)
+    t.strictSame(decideGates(choiceOf(open)), { open, refused: [], idle: [] }, 'it can be passed on')
   }
   t.throws(() => switchesOf('ImageVolume'), { message: 'missing bool value for ImageVolume' })
   const invalid = 'invalid value of ImageVolume=maybe, err: strconv.ParseBool: parsing "maybe": invalid syntax'
@@ -60,8 +60,8 @@ t.test('closed fields are left out, and no others', async t => {
   const read = (open: readonly GateName[]) =>
     createValidators({ get: name => models[name] }, closedFields(new Set(open))).get('io.k8s.api.apps.v1.Deployment')?.(deployment)
   t.match(read(['HostnameOverride']), { object: deployment, unknown: { length: 0 } })
-  t.same((read([]) as { object: typeof deployment }).object.spec.template.spec, { containers: [], hostname: 'a' })
-  t.same(read([])?.unknown, [], 'nobody is warned')
+  t.strictSame((read([]) as { object: typeof deployment }).object.spec.template.spec, { containers: [], hostname: 'a' })
+  t.strictSame(read([])?.unknown, [], 'nobody is warned')
 })
 
 t.test('a volume that is an image goes with its mounts, and restart policies that only rules give', async t => {
@@ -87,8 +87,8 @@ t.test('a volume that is an image goes with its mounts, and restart policies tha
     const policies = [...spec.containers, ...spec.initContainers].map(({ restartPolicy }) => restartPolicy ?? 'none').join()
     return [names(spec.volumes), names(spec.containers[0]?.volumeMounts ?? []), policies]
   }
-  t.same(defaulted([]), ['e', 'e', 'none,none,Always'])
-  t.same(defaulted(['ImageVolume', 'ContainerRestartRules']), ['v,e', 'v,e', 'Never,Never,Always'])
+  t.strictSame(defaulted([]), ['e', 'e', 'none,none,Always'])
+  t.strictSame(defaulted(['ImageVolume', 'ContainerRestartRules']), ['v,e', 'v,e', 'Never,Never,Always'])
 })
 
 t.test('kinds behind a gate', async t => {

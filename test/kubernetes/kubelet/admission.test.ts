@@ -99,9 +99,9 @@ t.test('a pod that does not fit fails at once, and is deleted at once', async t 
   cluster.until('rejected', () => cluster.pod('huge')?.status?.phase === 'Failed')
   const message = "Node didn't have enough resource: cpu, requested: 5000000, used: 0, capacity: 8000"
   const { status } = cluster.pod('huge') ?? {}
-  t.match(status, { reason: 'OutOfcpu', message: `Pod was rejected: ${message}` })
+  t.hasStrict(status, { reason: 'OutOfcpu', message: `Pod was rejected: ${message}` })
   t.equal(status?.containerStatuses, undefined)
-  t.same(cluster.events('huge'), [`OutOfcpu: ${message}`])
+  t.strictSame(cluster.events('huge'), [`OutOfcpu: ${message}`])
   cluster.call('DELETE', '/api/v1/namespaces/default/pods/huge', {})
   cluster.until('gone', () => cluster.pod('huge') === undefined, 2_000)
 })
@@ -131,9 +131,9 @@ t.test('a critical pod takes the place of another', async t => {
   cluster.until('ready', () => cluster.ready('meek'))
   cluster.create('critical', asking({ cpu: '6' }, { priority: 2_000_001_000 }))
   cluster.until('preempted', () => cluster.pod('meek')?.status?.phase === 'Failed')
-  t.match(cluster.pod('meek')?.status, { reason: 'Preempting', message: 'Preempted in order to admit critical pod' })
+  t.hasStrict(cluster.pod('meek')?.status, { reason: 'Preempting', message: 'Preempted in order to admit critical pod' })
   const disrupted = cluster.pod('meek')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')
-  t.match(disrupted, { status: 'True', reason: 'TerminationByKubelet' })
+  t.hasStrict(disrupted, { status: 'True', reason: 'TerminationByKubelet' })
   cluster.until('ready', () => cluster.ready('critical'))
   cluster.create('greedy', asking({ cpu: '60' }, { priority: 2_000_001_000 }))
   cluster.until('rejected', () => cluster.pod('greedy')?.status?.reason === 'UnexpectedAdmissionError')

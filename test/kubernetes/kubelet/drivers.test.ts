@@ -84,7 +84,7 @@ t.test('a pod starts when its driver has prepared its devices, and goes when it 
   own.error = 'no power'
   own.sockets = [socket]
   cluster.until('it fails', told('prepare dynamic resources: NodePrepareResources failed for ResourceClaim card: no power'))
-  t.same(own.calls.slice(0, 3), ['GetInfo', 'NotifyRegistrationStatus', 'NodePrepareResources card'])
+  t.strictSame(own.calls.slice(0, 3), ['GetInfo', 'NotifyRegistrationStatus', 'NodePrepareResources card'])
   own.error = ''
   cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
   own.calls.length = 0
@@ -130,7 +130,7 @@ t.test('who drives no devices is told so, once', async t => {
   const cluster = clusterWith(own)
   cluster.pass(5_000)
   const why = `RegisterPlugin error -- no handler registered for plugin type: OtherPlugin at socket ${socket}`
-  t.same(own.calls, ['GetInfo', `NotifyRegistrationStatus ${why}`])
+  t.strictSame(own.calls, ['GetInfo', `NotifyRegistrationStatus ${why}`])
 })
 
 t.test('a driver that restarts between two looks is registered again, and one that does not answer holds nobody up', async t => {
@@ -164,7 +164,7 @@ t.test('variables of devices', async t => {
     [['a.com/x=two'], 'unresolvable CDI devices a.com/x=two'],
     [['a.com/z=one'], 'unresolvable CDI devices a.com/z=one']
   ]
-  for (const [ids, expected] of cases) t.same(cdiEnvironment(ids, files), expected, ids.join())
+  for (const [ids, expected] of cases) t.strictSame(cdiEnvironment(ids, files), expected, ids.join())
 })
 
 /** A driver of volumes, its files, and the directory that it shares with the kubelet. */
@@ -240,7 +240,7 @@ t.test('volumes of a driver: staged once for a node, given back by the next life
   driver.calls.length = 0
   driver.use(cluster, 'second')
   cluster.until('another pod has it, too', () => cluster.pod('second')?.status?.phase === 'Running')
-  t.same(driver.calls, ['NodePublishVolume'])
+  t.strictSame(driver.calls, ['NodePublishVolume'])
   const ofClaim = '/api/v1/namespaces/default/persistentvolumeclaims/data'
   cluster.call('PATCH', `${ofClaim}/status`, { status: { capacity: { storage: '1Gi' } } })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { capacity: { storage: '2Gi' } } })
@@ -264,7 +264,7 @@ t.test('volumes of a driver: staged once for a node, given back by the next life
   )
   const target = '/root/plugins/kubernetes.io/csi/volumeDevices/publish/pv/uid-drill'
   cluster.until('a device is published as one', () => (driver.published as { targetPath?: string }).targetPath === target)
-  t.match(driver.published, { volumeCapability: { block: {} } })
+  t.hasStrict(driver.published, { volumeCapability: { block: {} } })
   for (const name of ['raw', 'own', 'drill']) cluster.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, { gracePeriodSeconds: 0 })
   cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Filesystem' } })
   cluster.world.killThread(kubeletAddress)
@@ -317,10 +317,14 @@ t.test('which devices of a plugin a container gets', async t => {
     [3, [], `${few}3, Available: 2`],
     [1, ['b'], { free: ['c', 'd'], first: [] }] // It fell ill.
   ]
-  for (const [count, reusable, expected] of rows) t.same(pool.choice(resource, count, reusable), expected, `${count} ${reusable}`)
-  t.same([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])
+  for (const [count, reusable, expected] of rows) t.strictSame(pool.choice(resource, count, reusable), expected, `${count} ${reusable}`)
+  t.strictSame([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])
   const asking = (limits: Record<string, string>) => pool.wanted({ name: 'app', resources: { limits } })
-  t.same([asking({ [resource]: '2', cpu: '1' }), asking({ 'example.com/other': '1' })], [[[resource, 2]], []])
+  t.strictSame([asking({ [resource]: '2', cpu: '1' }), asking({ 'example.com/other': '1' })], [[[resource, 2]], []])
   t.ok(pool.release('other'))
-  t.same(new DevicePool(pool.state).counts.get(resource), { capacity: 0, allocatable: 0 }, 'a resource is known until its plugin is back')
+  t.strictSame(
+    new DevicePool(pool.state).counts.get(resource),
+    { capacity: 0, allocatable: 0 },
+    'a resource is known until its plugin is back'
+  )
 })

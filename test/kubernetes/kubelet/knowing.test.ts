@@ -60,15 +60,15 @@ t.test('the logs of a node, as files', async t => {
   const view = (name: string) =>
     name === 'app' ? ({ run: { id: 'kabuki://b2', attempt: 1 }, last: { id: 'kabuki://a1', attempt: 0 } } as never) : undefined
   const files = logFiles([{ pod: podWith({}), view }])
-  t.same(Object.fromEntries(files), {
+  t.strictSame(Object.fromEntries(files), {
     'pods/default_web_u1/app/0.log': 'kabuki://a1',
     'containers/web_default_app-a1.log': 'kabuki://a1',
     'pods/default_web_u1/app/1.log': 'kabuki://b2',
     'containers/web_default_app-b2.log': 'kabuki://b2'
   })
-  t.same(namesIn(files, ''), ['containers/', 'pods/'])
-  t.same(namesIn(files, 'pods/'), ['default_web_u1/'])
-  t.same(namesIn(files, 'pods/default_web_u1/app/'), ['0.log', '1.log'])
-  t.same(namesIn(new Map(), 'pods/'), [], 'nothing runs')
+  t.strictSame(namesIn(files, ''), ['containers/', 'pods/'])
+  t.strictSame(namesIn(files, 'pods/'), ['default_web_u1/'])
+  t.strictSame(namesIn(files, 'pods/default_web_u1/app/'), ['0.log', '1.log'])
+  t.strictSame(namesIn(new Map(), 'pods/'), [], 'nothing runs')
   t.equal(namesIn(files, 'journal/'), undefined)
 })

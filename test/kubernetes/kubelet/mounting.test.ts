@@ -55,7 +55,7 @@ t.test('volumes', async t => {
   ]
   for (const [volume, expected] of cases) {
     const result = podVolumes(podOf({ volumes: [volume] }, { labels: { app: 'web' } }), sources, facts)
-    t.same(result.ok ? result.volumes[0]?.files : result.message, expected, JSON.stringify(volume))
+    t.strictSame(result.ok ? result.volumes[0]?.files : result.message, expected, JSON.stringify(volume))
   }
   const modes = (volume: NonNullable<PodSpec['volumes']>[number], fsGroup?: number): unknown => {
     const security = fsGroup === undefined ? {} : { securityContext: { fsGroup } }
@@ -66,9 +66,9 @@ t.test('volumes', async t => {
     { key: 'a', path: 'a' },
     { key: 'b', path: 'b', mode: 0o600 }
   ]
-  t.same(modes({ name: 'v', configMap: { name: 'c', items } }), ['a 644', 'b 600'])
-  t.same(modes({ name: 'v', configMap: { name: 'c', items, defaultMode: 0o400 } }), ['a 400', 'b 600'])
-  t.same(
+  t.strictSame(modes({ name: 'v', configMap: { name: 'c', items } }), ['a 644', 'b 600'])
+  t.strictSame(modes({ name: 'v', configMap: { name: 'c', items, defaultMode: 0o400 } }), ['a 400', 'b 600'])
+  t.strictSame(
     modes({ name: 'v', configMap: { name: 'c', items, defaultMode: 0o400 } }, 7),
     ['a 400', 'b 600'],
     'its group is given more where it is mounted'
@@ -269,8 +269,8 @@ t.test('a pod starts as soon as the Secret is there that it waits for, however l
   const event = 'FailedMount: MountVolume.SetUp failed for volume "key" : secret "key" not found'
   cluster.until('it is told', () => cluster.events('web').includes(event))
   cluster.pass(100_000)
-  t.match(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
-  t.match(cluster.pod('web')?.status?.conditions?.[0], { type: 'PodReadyToStartContainers', status: 'False' })
+  t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
+  t.hasStrict(cluster.pod('web')?.status?.conditions?.[0], { type: 'PodReadyToStartContainers', status: 'False' })
   t.equal(cluster.pod('web')?.status?.podIP, undefined)
   cluster.call('POST', `${api}/secrets`, { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'key', namespace: 'default' }, data: {} })
   cluster.until('ready', () => cluster.ready('web'), 1_000)
@@ -287,7 +287,7 @@ t.test('a termination message, by file and by log', async t => {
   cluster.create('web', { containers, restartPolicy: 'Never' })
   cluster.until('failed', () => cluster.pod('web')?.status?.phase === 'Failed')
   const messages = cluster.pod('web')?.status?.containerStatuses?.map(({ state }) => state?.terminated?.message)
-  t.same(messages, ['out of paper', 'jammed\n', undefined])
+  t.strictSame(messages, ['out of paper', 'jammed\n', undefined])
 })
 
 t.test('a container that must not be root', async t => {
@@ -326,5 +326,5 @@ t.test('a runtime that the node does not have', async t => {
   cluster.until('the node has it, and the pod runs', () => cluster.ready('gvisor'))
   const handlers = (): unknown => cluster.get<Node>('/api/v1/nodes/worker-1')?.status?.runtimeHandlers?.map(({ name }) => name)
   cluster.until('the node says so', () => JSON.stringify(handlers()) === JSON.stringify(['', 'runc', 'test-handler', 'kata', 'runsc']))
-  t.same(cluster.status('gvisor')?.user, { linux: { uid: 65535, gid: 65535, supplementalGroups: [65535] } })
+  t.strictSame(cluster.status('gvisor')?.user, { linux: { uid: 65535, gid: 65535, supplementalGroups: [65535] } })
 })

@@ -146,7 +146,7 @@ t.test('plans', async t => {
   ]
   for (const [name, spec, states, more, expected] of cases) {
     const plan = planPod(podOf(spec), viewOf(states, more), nowMs)
-    t.same(
+    t.strictSame(
       {
         start: plan.start.map(one => one.name).join(' '),
         stop: plan.stop.map(({ container, why }) => `${container.name} ${why}`).join(' '),
@@ -203,7 +203,7 @@ t.test('phases and conditions', async t => {
   }
   const gated = podOf({ readinessGates: [{ conditionType: 'example.com/gate' }] })
   const status = podStatus(gated, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, over: false })
-  t.match(status.conditions?.[2], {
+  t.hasStrict(status.conditions?.[2], {
     status: 'False',
     reason: 'ReadinessGatesNotReady',
     message: 'corresponding condition of pod readiness gate "example.com/gate" does not exist.'
@@ -220,18 +220,18 @@ t.test('status patches name what changed, and only that', async t => {
     { $patch: 'delete', type: 'PodResizePending' },
     { $patch: 'delete', type: 'PodResizeInProgress' }
   ]
-  t.same(statusPatch({ conditions }, { conditions: [] }), { conditions: gone }, 'a resize that is over leaves no condition')
+  t.strictSame(statusPatch({ conditions }, { conditions: [] }), { conditions: gone }, 'a resize that is over leaves no condition')
   const after = podStatus({ ...podOf({}), status: before }, viewOf({ app: 'running' }, { podIp: '127.9.2.3' }), {
     hostIp: 'h',
     nowMs: nowMs + 1000,
     over: false
   })
   const patch = statusPatch(before, after)
-  t.same(Object.keys(patch ?? {}).sort(), ['conditions', 'containerStatuses', 'phase', 'podIP', 'podIPs'])
-  t.same(patch?.podIPs, [{ $patch: 'replace' }, { ip: '127.9.2.3' }])
+  t.strictSame(Object.keys(patch ?? {}).sort(), ['conditions', 'containerStatuses', 'phase', 'podIP', 'podIPs'])
+  t.strictSame(patch?.podIPs, [{ $patch: 'replace' }, { ip: '127.9.2.3' }])
   const changed = patch?.conditions as { type: string }[] | undefined
   const ready = changed?.find(({ type }) => type === 'Ready')
-  t.match(ready, { status: 'True', reason: null, message: null })
+  t.hasStrict(ready, { status: 'True', reason: null, message: null })
 })
 
 t.test('crash back-off', async t => {
@@ -250,7 +250,7 @@ t.test('crash back-off', async t => {
     }
     t.equal(retryAtMs(entry, atMs + 700_000, pace), atMs + 700_000, 'forgotten after a long good run')
   }
-  t.same([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(goDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
+  t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(goDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
 })
 
 t.test('probes: thresholds, delays, the startup probe first', async t => {
@@ -262,11 +262,11 @@ t.test('probes: thresholds, delays, the startup probe first', async t => {
     livenessProbe: { ...probe, successThreshold: 1 }
   }
   let probes = newProbes(container, nowMs)
-  t.same(dueProbes(probes, nowMs).due, ['startup'])
-  t.match(healthOf(probes), { started: false, ready: false, unhealthy: undefined })
+  t.strictSame(dueProbes(probes, nowMs).due, ['startup'])
+  t.hasStrict(healthOf(probes), { started: false, ready: false, unhealthy: undefined })
   probes = probed(probing(probes, 'startup', {}, nowMs), 'startup', {}, true)
-  t.same(dueProbes(probes, nowMs), { due: [], wakeAtMs: nowMs + 3000 })
-  t.same(dueProbes(probes, nowMs + 3000).due, ['readiness', 'liveness'])
+  t.strictSame(dueProbes(probes, nowMs), { due: [], wakeAtMs: nowMs + 3000 })
+  t.strictSame(dueProbes(probes, nowMs + 3000).due, ['readiness', 'liveness'])
   const results: [('readiness' | 'liveness')[], boolean, boolean, string | undefined][] = [
     [['readiness'], true, false, undefined],
     [['readiness'], true, true, undefined],
@@ -279,9 +279,9 @@ t.test('probes: thresholds, delays, the startup probe first', async t => {
   ]
   for (const [kinds, success, ready, unhealthy] of results) {
     for (const kind of kinds) probes = probed(probes, kind, kind === 'readiness' ? probe : { ...probe, successThreshold: 1 }, success)
-    t.match(healthOf(probes), { started: true, ready, unhealthy }, `${kinds} ${success}`)
+    t.hasStrict(healthOf(probes), { started: true, ready, unhealthy }, `${kinds} ${success}`)
   }
-  t.same(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'what has given up holds still')
+  t.strictSame(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'what has given up holds still')
 })
 
 t.test('environment, fields and services', async t => {
@@ -303,17 +303,17 @@ t.test('environment, fields and services', async t => {
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { k: btoa('value') } }
   const sources = { configMap: () => undefined, secret: (name: string) => (name === 's' ? secret : undefined) }
   const pod = podOf({}, { labels: { app: 'web' } })
-  t.same(environment(pod, container, {}, sources, facts), { ok: true, env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' } })
+  t.strictSame(environment(pod, container, {}, sources, facts), { ok: true, env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' } })
   const missing: [Container, string][] = [
     [{ name: 'app', envFrom: [{ configMapRef: { name: 'c' } }] }, 'configmap "c" not found'],
     [{ name: 'app', env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 's', key: 'z' } } }] }, "couldn't find key z in Secret default/s"]
   ]
-  for (const [one, message] of missing) t.same(environment(pod, one, {}, sources, facts), { ok: false, message })
+  for (const [one, message] of missing) t.strictSame(environment(pod, one, {}, sources, facts), { ok: false, message })
   t.equal(resourceValue(container, 'limits.memory', '1Mi', facts.allocatable), '1024')
   const limited = podOf({ resources: { limits: { memory: '64Mi' } } })
   const asked = ['cpu', 'memory'].map(name => ({ name, valueFrom: { resourceFieldRef: { resource: `limits.${name}` } } }))
   const known = environment(limited, { name: 'app', env: asked }, {}, sources, facts)
-  t.same(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, 'a limit of the whole pod comes before the node')
+  t.strictSame(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, 'a limit of the whole pod comes before the node')
   const service = (name: string, namespace: string) => ({
     apiVersion: 'v1',
     kind: 'Service',
@@ -321,7 +321,7 @@ t.test('environment, fields and services', async t => {
     spec: { clusterIP: '127.10.0.1', ports: [{ name: 'https', port: 443, protocol: 'TCP' }] }
   })
   const all = [service('kubernetes', 'default'), service('my-db', 'apps')]
-  t.same(Object.keys(serviceVariables(all, false, 'apps')), [
+  t.strictSame(Object.keys(serviceVariables(all, false, 'apps')), [
     'KUBERNETES_SERVICE_HOST',
     'KUBERNETES_SERVICE_PORT',
     'KUBERNETES_SERVICE_PORT_HTTPS',
@@ -356,7 +356,7 @@ t.test('logs are lines, bounded', async t => {
   log.append('stdout', 'o\nrest', 3)
   log.finish(4)
   const all = log.read(0, 10).lines
-  t.same(
+  t.strictSame(
     all.map(({ text, whole }) => [text, whole]),
     [
       ['one', true],
@@ -365,11 +365,11 @@ t.test('logs are lines, bounded', async t => {
       ['rest', false]
     ]
   )
-  t.same(
+  t.strictSame(
     log.read(log.start({ tailLines: 2 }), 10).lines.map(({ text }) => text),
     ['two', 'rest']
   )
-  t.same(
+  t.strictSame(
     log.read(log.start({ sinceMs: 3 }), 10).lines.map(({ text }) => text),
     ['two', 'rest']
   )
@@ -391,8 +391,8 @@ t.test('recovery: what the status says of containers that are not there', async 
   })
   const of = (policy: string) =>
     recovered({ ...podOf({ restartPolicy: policy }), status: { containerStatuses: [running(2)] } }, [], nowMs).get('app')
-  t.match(of('Always'), { run: undefined, restartCount: 3, last: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
-  t.match(of('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
+  t.hasStrict(of('Always'), { run: undefined, restartCount: 3, last: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
+  t.hasStrict(of('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
 })
 
 t.test('resolv.conf, by dnsPolicy', t => {
@@ -471,7 +471,7 @@ t.test('what a container reads of its limits', async t => {
     const [cpuMax, weight, memoryMax, pod] = expected
     const files = cgroupFiles(podOf({ containers: [], ...(pod !== undefined && { resources: pod }) }), { ...(resources && { resources }) })
     const lines = { 'cpu.max': `${cpuMax}\n`, 'cpu.weight': `${weight}\n`, 'memory.max': `${memoryMax}\n` }
-    t.match(files, lines, JSON.stringify(resources))
+    t.hasStrict(files, lines, JSON.stringify(resources))
   }
 })
 
@@ -500,9 +500,9 @@ t.test('whose users those of a pod are', async t => {
     const config = { pod: { uid }, hasOwnUsers, runAs: {}, sysctls: [], mounts: [], volumes: [] } as unknown as ContainerConfig
     return (ownFiles(config)['/proc/self/uid_map'] ?? '').trim().split(/ +/)
   }
-  t.same(mapOf('a', false), ['0', '0', '4294967295'], "the node's")
+  t.strictSame(mapOf('a', false), ['0', '0', '4294967295'], "the node's")
   const [a, b] = [mapOf('a', true), mapOf('b', true)]
-  for (const [first, node, count] of [a, b]) t.same([first, Number(node) % 65_536, Number(node) > 0, count], ['0', 0, true, '65536'])
+  for (const [first, node, count] of [a, b]) t.strictSame([first, Number(node) % 65_536, Number(node) > 0, count], ['0', 0, true, '65536'])
   t.not(a[1], b[1], 'its own alone')
 })
 
@@ -523,17 +523,17 @@ t.test('containers that are to have more or less', t => {
   const runs = { containers: new Map([['app', { ...newContainerView, run }]]), ending: undefined }
   const allocation = new PodAllocation(host as never, sized('1'))
   const given = (): unknown => allocation.given.get('app')?.requests?.cpu
-  t.same([allocation.settle(sized('1'), runs), events], [[], []])
+  t.strictSame([allocation.settle(sized('1'), runs), events], [[], []])
   room = { reason: 'Deferred', message: 'full' }
   allocation.settle(sized('2'), runs)
   allocation.settle(sized('2'), runs)
-  t.same([given(), events.splice(0)], ['1', ['ResizeDeferred']], 'it keeps what it had, and is told once why')
+  t.strictSame([given(), events.splice(0)], ['1', ['ResizeDeferred']], 'it keeps what it had, and is told once why')
   room = undefined
-  t.same([allocation.settle(sized('2'), runs), given(), events.splice(0)], [[], '2', ['ResizeCompleted']])
+  t.strictSame([allocation.settle(sized('2'), runs), given(), events.splice(0)], [[], '2', ['ResizeCompleted']])
   const policy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }]
-  t.same(told, ['79\n'], 'it reads of it at once')
+  t.strictSame(told, ['79\n'], 'it reads of it at once')
   const restarted = sized('3', { resizePolicy: policy })
-  t.match(allocation.settle(restarted, runs), [{ name: 'app' }], 'it starts anew')
+  t.hasStrict(allocation.settle(restarted, runs), [{ name: 'app' }], 'it starts anew')
   const seen = (id: string): unknown => {
     const containers = new Map([['app', { ...newContainerView, run: { ...run, id } as ContainerView['run'] }]])
     const view: PodView = { containers, podIp: undefined, startedAtMs: nowMs, ending: undefined, allocation }
@@ -541,7 +541,7 @@ t.test('containers that are to have more or less', t => {
     const isResized = conditions.some(({ type }) => type === 'PodResizeInProgress')
     return [app?.resources?.requests?.cpu, app?.allocatedResources?.cpu, isResized]
   }
-  t.same(
+  t.strictSame(
     [seen('first'), seen('second')],
     [
       ['2', '3', true],
@@ -567,7 +567,7 @@ t.test('containers that are to have more or less', t => {
     resizePart.prepare(pod, old)
     const faults = resizePart.validate?.(pod, old) ?? []
     if (fault !== undefined) t.match(faults.map(({ message }) => message).join(), fault)
-    else t.same([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'nothing else changes')
+    else t.strictSame([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'nothing else changes')
   }
   t.end()
 })

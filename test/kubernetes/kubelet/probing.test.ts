@@ -50,7 +50,7 @@ t.test('headers: those given, and kubelet’s own unless they are given', async 
     ]
   ]
   for (const [given, headers] of cases) {
-    t.same(
+    t.strictSame(
       probeHeaders(
         given.map(([name, value]) => ({ name, value })),
         'probe'
@@ -68,7 +68,7 @@ t.test('what a gRPC health check says', async t => {
     [5, 0, 'unknown service', 'failure', 'error: health rpc probe failed: rpc error: code = NotFound desc = unknown service'],
     [12, 0, 'no', 'failure', 'error: this server does not implement the grpc health protocol (grpc.health.v1.Health): no']
   ]
-  for (const [code, status, text, result, output] of cases) t.same(healthOutcome({ code, status, text }), { result, output })
+  for (const [code, status, text, result, output] of cases) t.strictSame(healthOutcome({ code, status, text }), { result, output })
 })
 
 t.test('simulated containers: which of their probes an annotation has fail', async t => {
@@ -119,7 +119,7 @@ t.test('an unknown image that is simulated answers every probe and hook, until i
   t.equal(cluster.status('web')?.restartCount, 0)
   annotate('app/liveness')
   cluster.until('restarted', () => cluster.status('web')?.restartCount === 1)
-  t.match(cluster.pod('web')?.status?.initContainerStatuses?.[0], { restartCount: 0, ready: true, state: { running: {} } })
+  t.hasStrict(cluster.pod('web')?.status?.initContainerStatuses?.[0], { restartCount: 0, ready: true, state: { running: {} } })
 })
 
 t.test('gRPC probes, redirects, and what cannot be carried out', async t => {
@@ -213,7 +213,7 @@ t.test('a liveness probe with a grace of its own, and lifecycle hooks', async t 
   cluster.until('the hook failed', () => cluster.events('unheard').includes('Killing: FailedPostStartHook'))
   t.ok(cluster.events('unheard').includes('FailedPostStartHook: PostStartHook failed'))
   cluster.until('restarted', () => cluster.status('unheard')?.restartCount === 1)
-  t.match(cluster.status('answered'), { ready: true, restartCount: 0 }, 'any answer will do')
+  t.hasStrict(cluster.status('answered'), { ready: true, restartCount: 0 }, 'any answer will do')
 })
 
 t.test('whose turn it is to end', async t => {
@@ -237,7 +237,7 @@ t.test('whose turn it is to end', async t => {
     const containers = new Map(running.split(' ').map(name => [name, { ...newContainerView, run }]))
     const all = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].filter(({ name }) => containers.has(name))
     const view = { containers, podIp: undefined, startedAtMs: undefined, ending: undefined }
-    t.same(
+    t.strictSame(
       all.filter(one => isTurnToEnd(pod, view, one)).map(({ name }) => name),
       [turn],
       running
@@ -256,7 +256,7 @@ t.test('a pod that is through is not over before its sidecar is', async t => {
   cluster.until('through', () => cluster.status('job')?.state?.terminated !== undefined)
   t.equal(cluster.pod('job')?.status?.phase, 'Running')
   cluster.until('succeeded', () => cluster.pod('job')?.status?.phase === 'Succeeded')
-  t.match(cluster.pod('job')?.status?.initContainerStatuses?.[0], {
+  t.hasStrict(cluster.pod('job')?.status?.initContainerStatuses?.[0], {
     ready: false,
     restartCount: 0,
     state: { terminated: { exitCode: 137 } }

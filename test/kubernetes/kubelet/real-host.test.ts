@@ -200,7 +200,7 @@ t.test('a node on threads', { skip }, async t => {
     await node.runtime.killThread(kubelet, 'killed')
     await node.create('late', { image: 'registry.k8s.io/pause:3.10' })
     await node.until(t, 'late', isReady)
-    t.same((await node.pod('web'))?.status?.containerStatuses, before)
+    t.strictSame((await node.pod('web'))?.status?.containerStatuses, before)
     for (const name of ['web', 'own']) await node.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, {})
     for (const name of ['web', 'own']) await node.until(t, name, pod => pod === undefined)
     await t.rejects(fetchText(ip, 80, '/').catch(() => fetchText(ip, 50_080, '/')))

@@ -12,7 +12,7 @@ t.test('a node registers, renews its lease and keeps its heartbeat', async t => 
   const node = cluster.get<Node>('/api/v1/nodes/worker-1')
   t.equal(node?.metadata.labels?.['kubernetes.io/hostname'], 'worker-1')
   t.equal(node?.spec?.podCIDR, '127.9.2.0/24')
-  t.match(node?.status?.addresses, [
+  t.hasStrict(node?.status?.addresses, [
     { address: '127.9.2.1', type: 'InternalIP' },
     { address: 'worker-1', type: 'Hostname' }
   ])
@@ -35,15 +35,21 @@ t.test('a pod becomes Running and Ready', async t => {
   const cluster = simulated({ startDelayMs: 500 })
   cluster.create('web', web)
   cluster.until('pending', () => cluster.pod('web')?.status?.phase === 'Pending')
-  t.match(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
+  t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'ContainerCreating' } })
   cluster.until('ready', () => cluster.ready('web'))
   const pod = cluster.pod('web')
-  t.match(pod?.status, { phase: 'Running', hostIP: '127.9.2.1', podIP: '127.9.2.2', podIPs: [{ ip: '127.9.2.2' }], observedGeneration: 1 })
-  t.same(
+  t.hasStrict(pod?.status, {
+    phase: 'Running',
+    hostIP: '127.9.2.1',
+    podIP: '127.9.2.2',
+    podIPs: [{ ip: '127.9.2.2' }],
+    observedGeneration: 1
+  })
+  t.strictSame(
     pod?.status?.conditions?.map(({ type, status }) => `${type}=${status}`),
     ['PodReadyToStartContainers=True', 'Initialized=True', 'Ready=True', 'ContainersReady=True', 'PodScheduled=True']
   )
-  t.match(cluster.status('web'), { ready: true, started: true, restartCount: 0, image: 'docker.io/library/nginx:1.27' })
+  t.hasStrict(cluster.status('web'), { ready: true, started: true, restartCount: 0, image: 'docker.io/library/nginx:1.27' })
 })
 
 t.test('a container that gets another image is missed only if the new one takes long', async t => {
@@ -89,10 +95,10 @@ t.test('jobs: scripted exits end in Succeeded or Failed, or are restarted', asyn
   cluster.create('again', { ...web, restartPolicy: 'OnFailure' }, annotated(1, 3))
   cluster.until('done', () => cluster.pod('good')?.status?.phase === 'Succeeded')
   cluster.until('failed', () => cluster.pod('bad')?.status?.phase === 'Failed')
-  t.match(cluster.status('bad')?.state, { terminated: { exitCode: 3, reason: 'Error' } })
+  t.hasStrict(cluster.status('bad')?.state, { terminated: { exitCode: 3, reason: 'Error' } })
   cluster.until('back-off', () => cluster.status('again')?.state?.waiting?.reason === 'CrashLoopBackOff')
   t.equal(cluster.status('again')?.restartCount, 1, 'the first restart is immediate')
-  t.match(cluster.status('again')?.lastState, { terminated: { exitCode: 3 } })
+  t.hasStrict(cluster.status('again')?.lastState, { terminated: { exitCode: 3 } })
   cluster.until('10 s later', () => cluster.status('again')?.restartCount === 2)
 })
 
@@ -104,7 +110,7 @@ t.test('a restarted kubelet takes over its pods, and cleans up', async t => {
   cluster.world.killActor(kubeletAddress)
   cluster.pass(5000)
   t.equal(cluster.world.lives(kubeletAddress), true)
-  t.same(cluster.pod('web')?.status, before?.status)
+  t.strictSame(cluster.pod('web')?.status, before?.status)
   cluster.create('other', web)
   cluster.until('ready', () => cluster.ready('other'))
   t.not(cluster.pod('other')?.status?.podIP, before?.status?.podIP)

@@ -41,7 +41,7 @@ t.test('nginx: Running, Ready by its probe, answers, logs, ends gracefully', asy
     imageID: /^docker.io\/library\/nginx@sha256:[0-9a-f]{64}$/,
     containerID: /^kabuki:/
   })
-  t.same([...loopback.moved], [['127.9.2.2:80', 50_080]], 'a privileged port is moved, and found')
+  t.strictSame([...loopback.moved], [['127.9.2.2:80', 50_080]], 'a privileged port is moved, and found')
   t.match(
     cluster.events('web').join('\n'),
     /Port 80 of container app cannot be bound on this host and is served on 127.9.2.2:50080; the cluster finds it there/
@@ -68,8 +68,8 @@ t.test('a crash loop: back-off doubles, restarts are counted, the previous log i
     cluster.until('restart', () => cluster.status('web')?.restartCount === restarts + 1, 200_000)
     gaps.push(Math.round((cluster.world.nowMs - from) / 10_000))
   }
-  t.same(gaps, [1, 2, 4, 8])
-  t.match(cluster.status('web')?.lastState, { terminated: { exitCode: 7, reason: 'Error' } })
+  t.strictSame(gaps, [1, 2, 4, 8])
+  t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 7, reason: 'Error' } })
   t.ok(
     cluster.events('web').some(text => /^BackOff: Back-off restarting failed container app in pod web_default\(uid-web-\d+\)$/.test(text))
   )
@@ -83,7 +83,7 @@ t.test('a container that cannot start waits for its next try', async t => {
   cluster.create('web', one('busybox', { command: ['nonsense'] }))
   cluster.until('back-off', () => cluster.status('web')?.state?.waiting?.reason === 'CrashLoopBackOff', 5_000)
   cluster.pass(5_000)
-  t.match(cluster.status('web'), { restartCount: 1, lastState: { terminated: { reason: 'StartError', exitCode: 128 } } })
+  t.hasStrict(cluster.status('web'), { restartCount: 1, lastState: { terminated: { reason: 'StartError', exitCode: 128 } } })
   t.match(cluster.events('web').join('\n'), /Failed: Error: failed to create containerd task: exec: "nonsense"/)
   t.notOk(cluster.events('web').some(text => text.startsWith('Started')))
 })
@@ -134,13 +134,13 @@ t.test('init containers one by one, a sidecar that stays, volumes between them',
     volumes: [{ name: 'shared', emptyDir: {} }]
   })
   cluster.until('initializing', () => cluster.pod('web')?.status?.initContainerStatuses?.[0]?.state?.running !== undefined)
-  t.match(cluster.status('web')?.state, { waiting: { reason: 'PodInitializing' } })
-  t.match(cluster.pod('web')?.status?.conditions?.[1], { status: 'False', message: 'containers with incomplete status: [first side]' })
+  t.hasStrict(cluster.status('web')?.state, { waiting: { reason: 'PodInitializing' } })
+  t.hasStrict(cluster.pod('web')?.status?.conditions?.[1], { status: 'False', message: 'containers with incomplete status: [first side]' })
   cluster.until('running', () => cluster.pod('web')?.status?.phase === 'Running')
   const log = read(cluster, { follow: true })
   cluster.until('succeeded', () => cluster.pod('web')?.status?.phase === 'Succeeded')
   t.equal(log.lines, 'hello')
-  t.match(cluster.pod('web')?.status?.initContainerStatuses?.[1]?.state, { terminated: { exitCode: 143 } }, 'the sidecar went last')
+  t.hasStrict(cluster.pod('web')?.status?.initContainerStatuses?.[1]?.state, { terminated: { exitCode: 143 } }, 'the sidecar went last')
 })
 
 t.test('images: unknown, invalid, simulated', async t => {
@@ -178,7 +178,7 @@ t.test('another image replaces the container, whatever its restart policy, and e
   t.match(cluster.status('once'), { restartCount: 1, image: /alpine/, lastState: { terminated: { exitCode: 143 } } })
   t.ok(cluster.events('once').includes('Killing: Container app definition changed, will be restarted'))
   cluster.pass(20_000)
-  t.match(cluster.status('once'), { restartCount: 1 })
+  t.hasStrict(cluster.status('once'), { restartCount: 1 })
 })
 
 t.test('environment: ConfigMaps, Secrets, fields; what is missing is named', async t => {
@@ -243,8 +243,8 @@ t.test('a killed kubelet comes back to the containers it left', async t => {
   t.equal(cluster.pod('done')?.status?.phase, 'Running', 'nobody says otherwise yet')
   cluster.world.client.tell('root/worker-1' as never, 'release' as never, held as never)
   cluster.until('done', () => cluster.pod('done')?.status?.phase === 'Failed')
-  t.match(cluster.status('done')?.state, { terminated: { exitCode: 4 } })
-  t.same(cluster.status('web'), before)
+  t.hasStrict(cluster.status('done')?.state, { terminated: { exitCode: 4 } })
+  t.strictSame(cluster.status('web'), before)
   const log = read(cluster, { follow: true })
   cluster.until('the same run goes on', () => log.lines === 'a\nb\n')
 })
@@ -256,7 +256,7 @@ t.test('the containers thread dies: everything runs again, counted', async t => 
   cluster.until('ready', () => cluster.ready('web') && cluster.ready('once'))
   cluster.world.killThread(containersAddress)
   cluster.until('restarted', () => cluster.status('web')?.restartCount === 1 && cluster.ready('web'))
-  t.match(cluster.status('web')?.lastState, { terminated: { exitCode: 137 } })
+  t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 137 } })
   cluster.until('failed', () => cluster.pod('once')?.status?.phase === 'Failed')
 })
 
@@ -271,7 +271,7 @@ t.test('a machine loses power: pods come back, those deleted meanwhile do not', 
   cluster.pass(3000)
   cluster.world.restartMachine('worker-1')
   cluster.until('back', () => cluster.status('web')?.restartCount === 1 && cluster.ready('web') && cluster.ready('late'))
-  t.match(cluster.status('web')?.lastState, { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
+  t.hasStrict(cluster.status('web')?.lastState, { terminated: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
   t.equal(cluster.pod('gone'), undefined)
 })
 
@@ -291,5 +291,5 @@ t.test('activeDeadlineSeconds', async t => {
   cluster.create('web', { ...script('sleep 1000'), activeDeadlineSeconds: 5 })
   cluster.until('failed', () => cluster.pod('web')?.status?.phase === 'Failed', 10_000)
   t.match(cluster.pod('web')?.status, { reason: 'DeadlineExceeded', message: /longer than the specified deadline/ })
-  t.match(cluster.status('web')?.state, { terminated: { exitCode: 143 } })
+  t.hasStrict(cluster.status('web')?.state, { terminated: { exitCode: 143 } })
 })

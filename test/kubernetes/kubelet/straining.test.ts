@@ -41,8 +41,8 @@ t.test('who goes first', t => {
     const of = scarcities.find(one => one.name === name)
     return of === undefined ? [] : ranked(all, of).map(({ pod }) => pod.metadata.name ?? '')
   }
-  t.same(order('memory'), ['greedier', 'greedy', 'dear', 'idle', 'modest'])
-  t.same(order('pids'), ['idle', 'modest', 'greedier', 'greedy', 'dear'])
+  t.strictSame(order('memory'), ['greedier', 'greedy', 'dear', 'idle', 'modest'])
+  t.strictSame(order('pids'), ['idle', 'modest', 'greedier', 'greedy', 'dear'])
   t.equal(order('disk')[0], 'idle', 'it alone uses any')
   t.end()
 })
@@ -51,10 +51,10 @@ t.test('when a node is short, and what a pod is told', t => {
   const capacity = { memory: 16 * gibi, disk: 100 * gibi, pids: 1000 }
   const shortOf = (used: Partial<typeof capacity>): string[] =>
     shortfalls(capacity, { memory: 0, disk: 0, pids: 0, ...used }).map(({ of }) => of.pressure)
-  t.same(shortOf({}), [])
-  t.same(shortOf({ memory: 16 * gibi - 100 * mebi }), [])
-  t.same(shortOf({ memory: 16 * gibi - 99 * mebi }), ['MemoryPressure'])
-  t.same(shortOf({ disk: 86 * gibi, pids: 901 }), ['DiskPressure', 'PIDPressure'])
+  t.strictSame(shortOf({}), [])
+  t.strictSame(shortOf({ memory: 16 * gibi - 100 * mebi }), [])
+  t.strictSame(shortOf({ memory: 16 * gibi - 99 * mebi }), ['MemoryPressure'])
+  t.strictSame(shortOf({ disk: 86 * gibi, pids: 901 }), ['DiskPressure', 'PIDPressure'])
   const [short] = shortfalls(capacity, { memory: 16 * gibi - 50 * mebi, disk: 0, pids: 0 })
   t.ok(short)
   if (short === undefined) return t.end()
@@ -107,12 +107,12 @@ t.test('in which order pods end before a shutdown', t => {
     podOf('system', { priority: 2_000_001_000 })
   ]
   const groups = shutdownGroups(graces, pods).map(group => [group.seconds, ...group.pods.map(({ metadata }) => metadata.name)])
-  t.same(groups, [
+  t.strictSame(groups, [
     [20, 'low', 'none'],
     [5, 'edge'],
     [10, 'system']
   ])
-  t.same(shutdownGroups(graces, []), [], 'nobody waits for nobody')
+  t.strictSame(shutdownGroups(graces, []), [], 'nobody waits for nobody')
   t.end()
 })
 
@@ -134,7 +134,7 @@ t.test('a node without memory evicts as many pods as it must, and recovers', asy
     reason: 'Evicted',
     message: /^The node was low on resource: memory\. .*Container web was using 500Mi, request is 0/
   })
-  t.match(
+  t.hasStrict(
     cluster.pod('large')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget'),
     { type: 'DisruptionTarget', status: 'True', reason: 'TerminationByKubelet' }
   )
@@ -161,10 +161,10 @@ t.test('a node that is shut down ends its pods by their priority', async t => {
     { priority: 2_000_000_000, seconds: 10 }
   ]
   const shutDown = () => cluster.world.client.call(kubeletAddress, 5_000, 'shutDown', { graces })
-  t.match(shutDown(), { ok: true, value: false })
+  t.hasStrict(shutDown(), { ok: true, value: false })
   cluster.until('web has ended', () => cluster.pod('web')?.status?.phase === 'Failed')
   const message = 'Pod was terminated in response to imminent node shutdown.'
-  t.match(cluster.pod('web')?.status, { reason: 'Terminated', message })
+  t.hasStrict(cluster.pod('web')?.status, { reason: 'Terminated', message })
   cluster.until('all have', () => (shutDown() as { readonly value?: boolean }).value === true)
   t.equal(cluster.pod('critical')?.status?.reason, 'Terminated')
   t.equal(conditionsOf(cluster).Ready, 'False KubeletNotReady')

@@ -86,7 +86,7 @@ t.test('metadata of new objects', async t => {
       t.match(found[index], pattern)
     })
   }
-  t.same(texts(validateMetadata({ name: 'a', namespace: 'b' }, { ...rule, namespaced: false })), [
+  t.strictSame(texts(validateMetadata({ name: 'a', namespace: 'b' }, { ...rule, namespaced: false })), [
     'metadata.namespace: Forbidden: not allowed on this type'
   ])
 })
@@ -124,7 +124,7 @@ t.test('metadata of updates', async t => {
     const before = { ...old, ...was }
     const meta = { ...old, ...change }
     carryOverMetadata(meta, before)
-    t.same(texts(validateMetadataUpdate(meta, before)), expected, JSON.stringify(change))
+    t.strictSame(texts(validateMetadataUpdate(meta, before)), expected, JSON.stringify(change))
     t.equal(meta.generation, 2)
     t.equal(meta.creationTimestamp, old.creationTimestamp)
   }
@@ -133,7 +133,7 @@ t.test('metadata of updates', async t => {
 t.test('conditions', async t => {
   const now = 1_000_000
   const first = setCondition(undefined, { type: 'Ready', status: 'False', reason: 'No' }, now)
-  t.same(first, [{ type: 'Ready', status: 'False', reason: 'No', lastTransitionTime: '1970-01-01T00:16:40Z' }])
+  t.strictSame(first, [{ type: 'Ready', status: 'False', reason: 'No', lastTransitionTime: '1970-01-01T00:16:40Z' }])
   t.equal(setCondition(first, { type: 'Ready', status: 'False', reason: 'No' }, now + 5000), first, 'nothing changes: the same list')
   const reworded = setCondition(first, { type: 'Ready', status: 'False', reason: 'Still' }, now + 5000) as Condition[]
   t.equal(reworded[0]?.lastTransitionTime, '1970-01-01T00:16:40Z', 'the status is the same')
@@ -145,7 +145,7 @@ t.test('conditions', async t => {
 t.test('owners', async t => {
   const owner: ApiObject = { apiVersion: 'apps/v1', kind: 'ReplicaSet', metadata: { name: 'r', uid: '1' } }
   const owned: ApiObject = { apiVersion: 'v1', kind: 'Pod', metadata: { ownerReferences: [controllerReference(owner)] } }
-  t.same(controllerOf(owned), {
+  t.strictSame(controllerOf(owned), {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     name: 'r',
@@ -161,14 +161,14 @@ t.test('tables', async t => {
   const source = { columns: [nameColumn, column('N', '', 'integer')], cells: (object: ApiObject) => [object.metadata.name ?? '', 1] }
   const object: ApiObject = { apiVersion: 'v1', kind: 'X', metadata: { name: 'a' } }
   const metadata = { resourceVersion: '5' }
-  t.same(table(source, [object], metadata, 'None', 0).rows, [{ cells: ['a', 1] }])
-  t.same(table(source, [object], metadata, 'Object', 0).rows[0]?.object, object)
-  t.same(table(source, [object], metadata, 'Metadata', 0).rows[0]?.object, {
+  t.strictSame(table(source, [object], metadata, 'None', 0).rows, [{ cells: ['a', 1] }])
+  t.strictSame(table(source, [object], metadata, 'Object', 0).rows[0]?.object, object)
+  t.strictSame(table(source, [object], metadata, 'Metadata', 0).rows[0]?.object, {
     kind: 'PartialObjectMetadata',
     apiVersion: 'meta.k8s.io/v1',
     metadata: { name: 'a' }
   })
-  t.same(table(source, [], metadata, 'None', 0).rows, [])
+  t.strictSame(table(source, [], metadata, 'None', 0).rows, [])
 })
 
 const schemas: Record<string, Schema> = {

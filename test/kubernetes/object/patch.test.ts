@@ -40,8 +40,8 @@ t.test('merge patch (the table of RFC 7386, appendix A)', async t => {
   ]
   for (const [target, patch, expected] of table) {
     const before = cloneJson(target)
-    t.same(outcome(applyMergePatch(target, patch)), expected, JSON.stringify(patch))
-    t.same(target, before, 'the target is not changed')
+    t.strictSame(outcome(applyMergePatch(target, patch)), expected, JSON.stringify(patch))
+    t.strictSame(target, before, 'the target is not changed')
   }
   const polluting = JSON.parse('{"__proto__": {"polluted": true}}') as Json
   const result = outcome(applyMergePatch({}, polluting))
@@ -105,8 +105,8 @@ t.test('JSON patch', async t => {
   ]
   for (const [target, patch, expected] of table) {
     const before = cloneJson(target)
-    t.same(outcome(applyJsonPatch(target, patch)), expected, JSON.stringify(patch))
-    t.same(target, before, 'the target is not changed')
+    t.strictSame(outcome(applyJsonPatch(target, patch)), expected, JSON.stringify(patch))
+    t.strictSame(target, before, 'the target is not changed')
   }
   const many = Array.from({ length: 10_001 }, () => ({ op: 'test', path: '/a', value: 1 }))
   t.match(outcome(applyJsonPatch({ a: 1 }, many)), /^413 .*maximum operations in a JSON patch is 10000, got 10001/)
@@ -308,7 +308,7 @@ t.test('strategic merge patch', async t => {
   for (const [name, target, patch, expected] of table) {
     const before = cloneJson(target)
     t.strictSame(strategic(target, patch), expected, name)
-    t.same(target, before, `${name}: the target is not changed`)
+    t.strictSame(target, before, `${name}: the target is not changed`)
   }
 })
 
@@ -334,7 +334,7 @@ t.test('JSON patch does what the reference implementation of RFC 6902 does, wher
       const [failure] = applyPatch(reference, [step as Operation])
       if (failure !== null && failure !== undefined) return // It takes fewer: see the table.
       taken++
-      t.same(result.value, reference, JSON.stringify([target, step]))
+      t.strictSame(result.value, reference, JSON.stringify([target, step]))
     }),
     { seed: 6902, numRuns: 500 }
   )

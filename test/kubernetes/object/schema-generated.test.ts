@@ -20,9 +20,9 @@ t.test('every served kind is there, an object with a kind and metadata', async t
   t.ok(namedKinds.length > 0)
   for (const kind of namedKinds) {
     const { apiVersion, kind: name, metadata } = models[kind.schemaName]?.properties ?? {}
-    t.match(apiVersion, { type: 'string' }, kind.schemaName)
-    t.match(name, { type: 'string' }, kind.schemaName)
-    t.same(metadata?.ref, `${meta}.ObjectMeta`, kind.schemaName)
+    t.hasStrict(apiVersion, { type: 'string' }, kind.schemaName)
+    t.hasStrict(name, { type: 'string' }, kind.schemaName)
+    t.strictSame(metadata?.ref, `${meta}.ObjectMeta`, kind.schemaName)
   }
   for (const name of metaModels) t.ok(models[name], name)
 })
@@ -45,8 +45,8 @@ t.test('every reference leads to a model, and every list says how it merges', as
   }
   for (const [name, schema] of Object.entries(models)) visit(schema, name)
   t.ok(references > 500)
-  t.same(dangling, [])
-  t.same(listless, [])
+  t.strictSame(dangling, [])
+  t.strictSame(listless, [])
 })
 
 t.test('map keys are properties of the elements, required or with a default', async t => {
@@ -62,7 +62,7 @@ t.test('map keys are properties of the elements, required or with a default', as
     }
   }
   // Upstream requires these only in their validation, or not at all: what has no share ID is one without.
-  t.same(wrong, [
+  t.strictSame(wrong, [
     `${core}.ServiceAccount.secrets by name`,
     'io.k8s.api.flowcontrol.v1.FlowSchemaStatus.conditions by type',
     'io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationStatus.conditions by type',
@@ -136,7 +136,7 @@ t.test('facts known from upstream', async t => {
     [`${meta}.ObjectMeta`, 'managedFields', { listType: 'atomic' }],
     [`${meta}.ObjectMeta`, 'creationTimestamp', { ref: `${meta}.Time` }]
   ]
-  for (const [model, field, fact] of facts) t.match(property(model, field), fact, `${model}.${field}`)
+  for (const [model, field, fact] of facts) t.hasStrict(property(model, field), fact, `${model}.${field}`)
   const leaves: Record<string, Schema> = {
     [`${meta}.Time`]: { type: 'string', format: 'date-time' },
     [`${meta}.MicroTime`]: { type: 'string', format: 'date-time-micro' },
@@ -145,10 +145,10 @@ t.test('facts known from upstream', async t => {
     'io.k8s.apimachinery.pkg.util.intstr.IntOrString': { format: 'int-or-string', intOrString: true },
     'io.k8s.apimachinery.pkg.runtime.RawExtension': { type: 'object', preserveUnknownFields: true }
   }
-  for (const [name, schema] of Object.entries(leaves)) t.same(models[name], schema, name)
-  t.same(models[`${core}.Container`]?.required, ['name'])
-  t.same(models[`${core}.PodSpec`]?.required, ['containers'])
-  t.same(models['io.k8s.api.apps.v1.DeploymentSpec']?.required, ['selector', 'template'])
+  for (const [name, schema] of Object.entries(leaves)) t.strictSame(models[name], schema, name)
+  t.strictSame(models[`${core}.Container`]?.required, ['name'])
+  t.strictSame(models[`${core}.PodSpec`]?.required, ['containers'])
+  t.strictSame(models['io.k8s.api.apps.v1.DeploymentSpec']?.required, ['selector', 'template'])
   for (const name of [`${meta}.LabelSelector`, `${meta}.OwnerReference`, `${core}.ObjectReference`])
     t.equal(models[name]?.mapType, 'atomic', name)
 })
@@ -200,7 +200,7 @@ t.test('a deployment as people write it passes untouched', async t => {
 
 t.test('a deployment as people get it wrong', async t => {
   const spec = (change: object) => ({ ...deployment, spec: { ...deployment.spec, ...change } })
-  t.same(validate(spec({ replica: 3 })).unknown, ['spec.replica'])
+  t.strictSame(validate(spec({ replica: 3 })).unknown, ['spec.replica'])
   t.equal(
     validate(spec({ replicas: 'three' })).failure?.message,
     'json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32'

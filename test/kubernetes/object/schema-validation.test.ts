@@ -80,7 +80,7 @@ t.test('what is clean comes back as the very same value', async t => {
   }
   const { object, unknown, failure } = validate(clean)
   t.equal(object, clean)
-  t.same(unknown, [])
+  t.strictSame(unknown, [])
   t.equal(failure, undefined)
   t.equal(createValidators(schemas).get('x.v1.Nothing'), undefined)
 })
@@ -126,7 +126,7 @@ t.test('what is not clean is pruned and brought to canonical form', async t => {
   for (const [name, input, output, unknown = []] of cases) {
     const result = validate(input)
     t.strictSame(result.object, output, name)
-    t.same(result.unknown, unknown, name)
+    t.strictSame(result.unknown, unknown, name)
     t.equal(result.failure, undefined, name)
     t.equal(validate(result.object).object, result.object, `${name}: the result is clean`)
   }
@@ -204,21 +204,21 @@ t.test('a wrong type is told as Go tells it', async t => {
   ]
   for (const [input, message, path, converted = message] of cases) {
     const { failure } = validate(input)
-    t.match(failure, { message, path })
+    t.hasStrict(failure, { message, path })
     t.equal(failure && conversionText(failure), converted)
   }
 })
 
 t.test('the first wrong type counts, but a type that reads itself ends the decoding', async t => {
-  t.match(validate({ spec: { replicas: 'a', big: 'b' } }).failure, { path: 'spec.replicas' })
-  t.match(validate({ spec: { replicas: 'a', port: {}, amounts: { cpu: 'x' } } }).failure, { path: 'spec.port' })
+  t.hasStrict(validate({ spec: { replicas: 'a', big: 'b' } }).failure, { path: 'spec.replicas' })
+  t.hasStrict(validate({ spec: { replicas: 'a', port: {}, amounts: { cpu: 'x' } } }).failure, { path: 'spec.port' })
 })
 
 t.test('names that mean something to JavaScript are names like any other', async t => {
   const input = JSON.parse('{"foo":1,"metadata":{"labels":{"__proto__":"a","constructor":"b"}}}')
   const result = validate(input)
   t.equal(JSON.stringify(result.object), '{"metadata":{"labels":{"__proto__":"a","constructor":"b"}}}')
-  t.same(validate(JSON.parse('{"__proto__":1,"toString":2}')).unknown, ['__proto__', 'toString'])
+  t.strictSame(validate(JSON.parse('{"__proto__":1,"toString":2}')).unknown, ['__proto__', 'toString'])
 })
 
 t.test('unknown fields are counted up to a limit', async t => {
@@ -243,7 +243,7 @@ t.test('times', async t => {
     ['2023-12-31T23:30:00-01:00', 'seconds', '2024-01-01T00:30:00Z'],
     ['2024-05-01T10:00:00.123456Z', 'micros', '2024-05-01T10:00:00.123456Z']
   ]
-  for (const [input, precision, text] of cases) t.same(canonicalTime(input, precision), { text }, input)
+  for (const [input, precision, text] of cases) t.strictSame(canonicalTime(input, precision), { text }, input)
   const layout = '2006-01-02T15:04:05Z07:00'
   const errors: Record<string, string> = {
     '': `parsing time "" as "${layout}": cannot parse "" as "2006"`,
@@ -254,7 +254,7 @@ t.test('times', async t => {
     '2023-02-29T00:00:00Z': 'parsing time "2023-02-29T00:00:00Z": day out of range',
     '2024-05-01T10:00:00Zx': 'parsing time "2024-05-01T10:00:00Zx": extra text: "x"'
   }
-  for (const [input, error] of Object.entries(errors)) t.same(canonicalTime(input, 'seconds'), { error }, input)
+  for (const [input, error] of Object.entries(errors)) t.strictSame(canonicalTime(input, 'seconds'), { error }, input)
   t.match(canonicalTime('2024-05-01T10:00:00Z', 'micros'), { error: /cannot parse "Z" as ".000000"$/ })
 })
 
@@ -286,7 +286,7 @@ t.test('base64', async t => {
     'QQ=': { error: 'illegal base64 data at input byte 3' },
     'QQ=a': { error: 'illegal base64 data at input byte 2' }
   }
-  for (const [input, expected] of Object.entries(cases)) t.same(canonicalBase64(input), expected, input)
+  for (const [input, expected] of Object.entries(cases)) t.strictSame(canonicalBase64(input), expected, input)
   fc.assert(
     fc.property(fc.uint8Array(), bytes => isCanonicalBase64(Buffer.from(bytes).toString('base64'))),
     { seed: 1 }
@@ -306,7 +306,7 @@ t.test('duplicate fields', async t => {
   }
   for (const [text, paths] of Object.entries(cases)) {
     JSON.parse(text)
-    t.same(findDuplicateFields(text), paths, text)
+    t.strictSame(findDuplicateFields(text), paths, text)
   }
   fc.assert(
     fc.property(fc.json(), text => {

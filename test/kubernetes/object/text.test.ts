@@ -148,7 +148,7 @@ t.test('what is no quantity is refused in upstream words', async t => {
     ['1Kim', suffix],
     ['9'.repeat(257), regexp]
   ]
-  for (const [text, fault] of table) t.same(parseQuantity(text), { ok: false, fault }, text)
+  for (const [text, fault] of table) t.strictSame(parseQuantity(text), { ok: false, fault }, text)
 })
 
 t.test('quantities are exact', async t => {
@@ -227,8 +227,8 @@ t.test('names', async t => {
     [portNameFaults, '-a', ['must not begin or end with a hyphen']],
     [portNameFaults, 'a-very-long-port-name', ['must be no more than 15 characters']]
   ]
-  for (const [check, text, faults] of table) t.same(check(text), faults, text)
-  t.same(subdomainName('prefix-', true), [])
+  for (const [check, text, faults] of table) t.strictSame(check(text), faults, text)
+  t.strictSame(subdomainName('prefix-', true), [])
   t.not(subdomainName('prefix-', false).length, 0)
   t.equal(byteLength('aé€😀'), new TextEncoder().encode('aé€😀').length)
 })
@@ -348,7 +348,7 @@ t.test('label selectors that do not parse say why', async t => {
     ['a>x', "unable to parse requirement: values[0]: Invalid value: \"x\": for 'Gt', 'Lt' operators, the value must be an integer"],
     ['/a=b', 'unable to parse requirement: <nil>: Invalid value: "/a": prefix part must be non-empty']
   ]
-  for (const [text, fault] of table) t.same(parseLabelSelector(text), { ok: false, fault }, text)
+  for (const [text, fault] of table) t.strictSame(parseLabelSelector(text), { ok: false, fault }, text)
 })
 
 t.test('LabelSelectors in specs', async t => {
@@ -362,7 +362,7 @@ t.test('LabelSelectors in specs', async t => {
     },
     'spec.selector'
   )
-  t.same(faults.map(field.fieldErrorText), [
+  t.strictSame(faults.map(field.fieldErrorText), [
     "spec.selector.matchExpressions[0].values: Required value: must be specified when `operator` is 'In' or 'NotIn'",
     "spec.selector.matchExpressions[1].values: Forbidden: may not be specified when `operator` is 'Exists' or 'DoesNotExist'",
     'spec.selector.matchExpressions[2].operator: Invalid value: "Near": not a valid selector operator'
@@ -379,9 +379,9 @@ t.test('field selectors', async t => {
   t.equal(matchesFields(result.selector, { 'metadata.name': 'b' }), false)
   t.equal(exactField(result.selector, 'metadata.name'), 'a')
   t.equal(exactField(result.selector, 'status.phase'), undefined)
-  t.same(parse('spec.x=1'), { ok: false, fault: 'field label not supported: spec.x' })
-  t.same(parse('metadata.namespace=a'), { ok: false, fault: 'field label not supported: metadata.namespace' })
-  t.same(parse('nonsense'), { ok: false, fault: "invalid selector: 'nonsense'; can't understand 'nonsense'" })
+  t.strictSame(parse('spec.x=1'), { ok: false, fault: 'field label not supported: spec.x' })
+  t.strictSame(parse('metadata.namespace=a'), { ok: false, fault: 'field label not supported: metadata.namespace' })
+  t.strictSame(parse('nonsense'), { ok: false, fault: "invalid selector: 'nonsense'; can't understand 'nonsense'" })
 })
 
 t.test('errors are what clients know', async t => {
@@ -437,11 +437,11 @@ t.test('errors are what clients know', async t => {
   ]
   for (const [make, code, reason, message] of table) {
     const error = make()
-    t.same([error.code, error.reason, error.message], [code, reason, message])
+    t.strictSame([error.code, error.reason, error.message], [code, reason, message])
     t.equal(error.status.status, 'Failure')
   }
-  t.same(errors.notFound(deployments, 'x').status.details, { name: 'x', group: 'apps', kind: 'deployments' })
-  t.same(errors.tooLargeResourceVersion(9, 5).status.details?.causes, [
+  t.strictSame(errors.notFound(deployments, 'x').status.details, { name: 'x', group: 'apps', kind: 'deployments' })
+  t.strictSame(errors.tooLargeResourceVersion(9, 5).status.details?.causes, [
     { reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }
   ])
   t.equal(errors.continueTooOld('abc').status.metadata.continue, 'abc')
@@ -469,6 +469,6 @@ t.test('field errors', async t => {
   const both = [field.required('a'), field.required('b'), field.required('a')]
   t.equal(field.aggregateText(both), '[a: Required value, b: Required value]')
   const { status } = errors.invalid({ group: '', kind: 'Pod' }, 'p', both)
-  t.same(status.details?.causes?.[0], { reason: 'FieldValueRequired', message: 'Required value', field: 'a' })
+  t.strictSame(status.details?.causes?.[0], { reason: 'FieldValueRequired', message: 'Required value', field: 'a' })
   t.equal(status.details?.kind, 'Pod')
 })

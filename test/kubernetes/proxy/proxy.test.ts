@@ -155,7 +155,7 @@ t.test('rules', async t => {
       const [outer, inner] = [text(endpoints), text(endpointsInside)]
       return [ruleName(listener), inner === outer ? outer : `${outer}|${inner}`]
     })
-    t.same(Object.fromEntries(found), expected, name)
+    t.strictSame(Object.fromEntries(found), expected, name)
   }
 })
 
@@ -172,7 +172,7 @@ t.test('what a node tells load balancers', async t => {
   for (const [name, slices, status] of rows) {
     const [head = '', body = ''] = new TextDecoder().decode(healthAnswer('default/web', slices, 'worker-1').bytes).split('\r\n\r\n')
     t.ok(head.startsWith(`HTTP/1.1 ${status}`), name)
-    t.match(JSON.parse(body), { service: { namespace: 'default', name: 'web' }, localEndpoints: status === '200 OK' ? 1 : 0 })
+    t.hasStrict(JSON.parse(body), { service: { namespace: 'default', name: 'web' }, localEndpoints: status === '200 OK' ? 1 : 0 })
   }
 })
 
@@ -206,7 +206,7 @@ t.test('whose turn it is', async t => {
   if (rule === undefined) return t.fail('no rule')
   const balancer = new Balancer('userspace', seededRandom(1))
   const first = (client = '127.8.1.7', at = 0) => balancer.choose(rule, client, true, at).endpoints[0]?.address
-  t.same([first(), first(), first()], ['127.8.1.5', '127.8.2.5', '127.8.1.5'], 'round robin')
+  t.strictSame([first(), first(), first()], ['127.8.1.5', '127.8.2.5', '127.8.1.5'], 'round robin')
   t.equal(balancer.choose(rule, '127.8.1.7', true, 0).endpoints.length, 2, 'another is there to be tried')
 })
 
@@ -226,7 +226,7 @@ t.test('modes', async t => {
   for (const [mode, tries, byAll, byOne] of rows) {
     const balancer = new Balancer(mode, seededRandom(7))
     const firsts = (names: string[]) => new Set(names.map(name => balancer.choose(rule, name, true, 0).endpoints[0]?.address)).size
-    t.same(
+    t.strictSame(
       [balancer.choose(rule, 'a', true, 0).endpoints.length, firsts(clients), firsts(clients.map(() => 'a'))],
       [tries, byAll, byOne],
       mode
@@ -311,7 +311,7 @@ t.test('session affinity', async t => {
   const fresh = new Balancer('userspace', seededRandom(1))
   const pick = (at: number) => fresh.choose(both[at] as (typeof both)[0], 'a', true, 0).endpoints[0]
   const [a, b] = [pick(0), pick(1)]
-  t.same([pick(0), pick(1), pick(0)], [a, b, a], 'two ports of a service do not disturb each other')
+  t.strictSame([pick(0), pick(1), pick(0)], [a, b, a], 'two ports of a service do not disturb each other')
 })
 
 /** Under the key it is known by. */
@@ -374,7 +374,7 @@ t.test('names of services', t => {
     ['svc.cluster.local', []],
     ['example.com', []]
   ]
-  for (const [name, addresses] of names) t.same(addressesOfName(name, source), addresses, name)
+  for (const [name, addresses] of names) t.strictSame(addressesOfName(name, source), addresses, name)
 
   const records: [type: string, name: string, answer: string][] = [
     ['AAAA', 'web.default.svc.cluster.local', 'NOERROR'],

@@ -56,7 +56,7 @@ t.test('pods are bound, each once, and told of', async t => {
     t.equal(store.objects.get(podPath('foreign')).spec.nodeName, undefined, 'of another scheduler')
     const counts = new Map<string, number>()
     for (const { spec } of podsOf(store)) if (spec.nodeName) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1)
-    t.same([...counts.values()], Array(10).fill(20), 'evenly')
+    t.strictSame([...counts.values()], Array(10).fill(20), 'evenly')
     const scheduled = messages(store, 'Scheduled')
     t.equal(scheduled.length, 200)
     t.ok(scheduled.every(message => /^Successfully assigned default\/p\d+ to n\d$/.test(message)))
@@ -73,14 +73,14 @@ t.test('a pod that nothing fits waits for a node, and is not polled for', async 
     t.ok(world.runUntil(() => condition() !== undefined, 5000))
     const message =
       '0/1 nodes are available: 1 Insufficient cpu. no new claims to deallocate, preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.'
-    t.match(condition(), { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message })
+    t.hasStrict(condition(), { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message })
     world.run(world.nowMs + 60_000)
-    t.same(messages(store, 'FailedScheduling'), [message], 'once')
+    t.strictSame(messages(store, 'FailedScheduling'), [message], 'once')
     const beforeMs = world.nowMs
     put(node('large'))
     t.ok(world.runUntil(() => bound(store) === 1, beforeMs + 1000))
     t.ok(world.nowMs - beforeMs < 20, `${world.nowMs - beforeMs} ms after the node appeared`)
-    t.same(store.bindings, ['default/p large'])
+    t.strictSame(store.bindings, ['default/p large'])
   }
 })
 
@@ -157,10 +157,10 @@ t.test('bindings that fail are made again; those that only seemed to, are not', 
         `${code} ${made}`
       )
       world.run(world.nowMs + 5000)
-      t.same(store.bindings, ['default/p x'])
+      t.strictSame(store.bindings, ['default/p x'])
       const failed = messages(store, 'FailedScheduling')
-      if (!made) t.same(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
-      else if (code === 500) t.same([failed, messages(store, 'Scheduled').length], [[], 1], 'it looked')
+      if (!made) t.strictSame(failed, ['binding rejected: running Bind plugin "DefaultBinder": no'])
+      else if (code === 500) t.strictSame([failed, messages(store, 'Scheduled').length], [[], 1], 'it looked')
     }
   }
 })
@@ -177,8 +177,8 @@ t.test('preemption: victims are told why and deleted, and the pod gets their pla
   put(important('high', 100, { requests: { cpu: '2' } }))
   t.ok(world.runUntil(() => store.bindings.length === 1, 10_000))
   world.run(world.nowMs + 1000)
-  t.same(store.bindings, ['default/high x'])
-  t.same(messages(store, 'Preempted'), ['Preempted by pod uid-high on node x'])
+  t.strictSame(store.bindings, ['default/high x'])
+  t.strictSame(messages(store, 'Preempted'), ['Preempted by pod uid-high on node x'])
   const told = store.changes.map(({ line }) => new TextDecoder().decode(line)).find(line => line.includes('DisruptionTarget'))
   t.match(told, /"reason":"PreemptionByScheduler","message":"default-scheduler: preempting to accommodate a higher priority pod"/)
   t.ok(store.changes.some(({ line }) => new TextDecoder().decode(line).includes('"nominatedNodeName":"x"')))

@@ -224,5 +224,5 @@ t.test('every pod by the profile that it asks for', async t => {
   t.equal(decide('c', 'another', '1'), 'not ours')
   t.equal(decide('d', 'polite', '4'), '0/2 nodes are available: 2 Insufficient cpu.', 'it sends nobody away')
   scheduler.queue.wake(() => true, 0)
-  t.same([scheduler.queue.counts().backOff, scheduler.queue.counts().unschedulable], [1, 0])
+  t.strictSame([scheduler.queue.counts().backOff, scheduler.queue.counts().unschedulable], [1, 0])
 })

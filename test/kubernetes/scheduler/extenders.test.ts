@@ -105,7 +105,7 @@ t.test('an extender has its say', async t => {
     const { bound, said, asked } = play(settings, answers, parts)
     t.equal(bound.join().replace(/ [abc]$/, want.endsWith('any') ? ' any' : '$&'), want, what)
     t.equal(said, message, `${what}: what is told`)
-    if (what === 'it has no interest') t.same(asked, [])
+    if (what === 'it has no interest') t.strictSame(asked, [])
   }
 })
 
@@ -116,15 +116,15 @@ t.test('an extender binds, and chooses victims', async t => {
     return {}
   }
   const binds = play({ bindVerb: 'bind' }, { '/x/bind': keep })
-  t.same([binds.bound, binds.said], [[], undefined], 'the scheduler leaves it to him')
-  t.match(questions, [{ PodName: 'p', PodNamespace: 'default', PodUID: 'uid-p' }])
+  t.strictSame([binds.bound, binds.said], [[], undefined], 'the scheduler leaves it to him')
+  t.hasStrict(questions, [{ PodName: 'p', PodNamespace: 'default', PodUID: 'uid-p' }])
 
   const full = { requests: { cpu: '4' } }
   const cordon = { '/x/filter': ({ NodeNames }) => ({ NodeNames: NodeNames.filter(name => name !== 'c') }) }
   const spare = { '/x/preempt': ({ NodeNameToMetaVictims: { b } }) => ({ NodeNameToMetaVictims: { b } }) }
   const important = { ...full, spec: { priority: 9 } }
   const { bound } = play({ filterVerb: 'filter', preemptVerb: 'preempt' }, { ...cordon, ...spare }, important, full)
-  t.same(bound, ['default/p b'], 'its victim went, and it came')
+  t.strictSame(bound, ['default/p b'], 'its victim went, and it came')
 })
 
 t.test('what happens while advisers think is not lost', async t => {

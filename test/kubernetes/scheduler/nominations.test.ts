@@ -38,17 +38,17 @@ function wordsOf(decision: Decision): string {
 t.test('whoever loses a nomination to a more important pod looks for another place at once', async t => {
   const scheduler = schedulerOf(['x'], [placed('low-1', 1, '2', 'x'), placed('low-2', 1, '2', 'x')])
   scheduler.podSet(waiting('medium', 5, '2'), 0)
-  t.same(decisions(scheduler, 0), ['medium instead of low-2'])
+  t.strictSame(decisions(scheduler, 0), ['medium instead of low-2'])
   scheduler.podSet(waiting('high', 9, '2'), 10)
-  t.same(decisions(scheduler, 10), ['high instead of low-2', 'medium instead of low-1 low-2'])
+  t.strictSame(decisions(scheduler, 10), ['high instead of low-2', 'medium instead of low-1 low-2'])
 })
 
 t.test('a victim that cannot be deleted: whom it was to make room for is tried again after its back-off', async t => {
   const scheduler = schedulerOf(['x'], [placed('low', 1, '4', 'x'), waiting('high', 9, '4')])
-  t.same(decisions(scheduler, 0), ['high instead of low'])
+  t.strictSame(decisions(scheduler, 0), ['high instead of low'])
   scheduler.spared('uid-low', 'uid-high', 10)
-  t.same(decisions(scheduler, 10), [])
-  t.same(decisions(scheduler, 1000), ['high instead of low'])
+  t.strictSame(decisions(scheduler, 10), [])
+  t.strictSame(decisions(scheduler, 1000), ['high instead of low'])
 })
 
 t.test('room that is kept no more is offered to those who counted it as taken', async t => {
@@ -68,12 +68,12 @@ t.test('room that is kept no more is offered to those who counted it as taken', 
   ]
   for (const [what, happen, want] of rows) {
     const scheduler = schedulerOf(['x', 'y'], [placed('vip', 9, '4', 'y'), placed('victim', 1, '4', 'x'), waiting('holder', 5, '2')])
-    t.same(decisions(scheduler, 0), ['holder instead of victim'])
+    t.strictSame(decisions(scheduler, 0), ['holder instead of victim'])
     scheduler.podSet(holder, 0)
     scheduler.podSet(waiting('other', 3, '4'), 0)
-    t.same(decisions(scheduler, 0), ['other waits'])
+    t.strictSame(decisions(scheduler, 0), ['other waits'])
     happen(scheduler)
-    t.same(decisions(scheduler, 1), want, what)
+    t.strictSame(decisions(scheduler, 1), want, what)
   }
 })
 
@@ -81,7 +81,7 @@ t.test('late news of a nomination does not undo what was decided since', async t
   const scheduler = schedulerOf(['x'], [placed('low-1', 1, '2', 'x'), placed('low-2', 1, '2', 'x'), waiting('medium', 5, '2')])
   decisions(scheduler, 0)
   scheduler.podSet(waiting('high', 9, '4'), 10)
-  t.same(decisions(scheduler, 10), ['high instead of low-1 low-2', 'medium waits'])
+  t.strictSame(decisions(scheduler, 10), ['high instead of low-1 low-2', 'medium waits'])
   scheduler.podSet(waiting('medium', 5, '2', 'x'), 20)
   scheduler.podSet(waiting('medium', 5, '2'), 21)
   t.equal(scheduler.cluster.nominationOf('uid-medium'), undefined)

@@ -278,7 +278,7 @@ const rows: readonly Row[] = [
 
 t.test('filters say what upstream says', async t => {
   for (const row of rows) {
-    t.same(verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
+    t.strictSame(verdicts(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
   }
 })
 
@@ -384,7 +384,7 @@ const scoreRows: readonly ScoreRow[] = [
 
 t.test('scores are what upstream would give', async t => {
   for (const row of scoreRows) {
-    t.same(scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
+    t.strictSame(scores(row.plugin, pod('new', row.pod), clusterOf(row.nodes, row.on)), row.want, `${row.plugin}: ${row.what}`)
   }
 })
 
@@ -421,7 +421,7 @@ t.test('what a pod requests', async t => {
   ]
   for (const [what, spec, want] of rows) t.equal(podRequests(pod('p', { spec }).spec).requests.milliCpu, want, what)
   const { requests } = podRequests(pod('p', { requests: { memory: '1Ki', 'ephemeral-storage': '1k', 'hugepages-2Mi': '2Mi' } }).spec)
-  t.same([requests.memory, requests.ephemeralStorage, requests.scalars.get('hugepages-2Mi')], [1024, 1000, 2097152])
+  t.strictSame([requests.memory, requests.ephemeralStorage, requests.scalars.get('hugepages-2Mi')], [1024, 1000, 2097152])
 })
 
 t.test('a node takes no more volumes of a driver than it says', async t => {
@@ -438,7 +438,7 @@ t.test('a node takes no more volumes of a driver than it says', async t => {
   cluster.setPod(info(using('there', 'a')), 'x')
   const ask = (...names: string[]) => verdicts('NodeVolumeLimits', using('p', ...names), cluster)
   const full = 'node(s) exceed max volume count'
-  t.same(
+  t.strictSame(
     [ask('b'), ask('b', 'c'), ask('a', 'b')],
     [
       { x: '', y: '' },
@@ -447,7 +447,7 @@ t.test('a node takes no more volumes of a driver than it says', async t => {
     ]
   )
   attachments.set({ ...meta('left'), spec: { attacher: 'd', nodeName: 'x', source: { persistentVolumeName: 'c' } } })
-  t.same(
+  t.strictSame(
     [ask('b'), ask('c'), ask('file')],
     [
       { x: full, y: '' },

@@ -112,51 +112,51 @@ t.test('the queue: priority, then time; back-off; events; gates', async t => {
   queue.set(info(pod('a')), 0)
   queue.set(info(pod('b')), 0)
   queue.set(info(owned(pod('c'), 10)), 5)
-  t.same(names(5), ['c', 'a', 'b'])
-  t.same(queue.counts().taken, 3)
+  t.strictSame(names(5), ['c', 'a', 'b'])
+  t.strictSame(queue.counts().taken, 3)
 
   queue.unschedulable('uid-a', fitPlugin, 100)
   queue.wake(() => false, 150)
-  t.same(names(150), [], 'an event that does not help it')
+  t.strictSame(names(150), [], 'an event that does not help it')
   queue.set(info(pod('a')), 160)
-  t.same(names(160), [], 'nor does what did not change')
+  t.strictSame(names(160), [], 'nor does what did not change')
   queue.wake(() => true, 200)
   t.equal(queue.counts().backOff, 1, 'back-off of 1 s')
   queue.set(info(pod('d')), 200)
-  t.same(names(200), ['d', 'a'], 'who backs off is taken when nobody is ready')
+  t.strictSame(names(200), ['d', 'a'], 'who backs off is taken when nobody is ready')
 
   queue.failed('uid-b', 1000)
-  t.same(names(1999), [], 'an error is waited out')
+  t.strictSame(names(1999), [], 'an error is waited out')
   t.equal(queue.dueMs(), 2000)
   t.ok(queue.hasNext(2000))
-  t.same(names(2000), ['b'])
+  t.strictSame(names(2000), ['b'])
   const dues: number[] = []
   for (let nowMs = 2000; dues.length < 5; nowMs = queue.dueMs()) {
-    if (dues.length > 0) t.same(names(nowMs), ['b'])
+    if (dues.length > 0) t.strictSame(names(nowMs), ['b'])
     queue.failed('uid-b', nowMs)
     dues.push(queue.dueMs() - nowMs)
   }
-  t.same(dues, [2000, 4000, 8000, 10_000, 10_000], 'doubling up to 10 s')
+  t.strictSame(dues, [2000, 4000, 8000, 10_000, 10_000], 'doubling up to 10 s')
 
   queue.delete('uid-b')
   queue.unschedulable('uid-c', fitPlugin, 1_000_000)
   t.equal(queue.dueMs(), 1_300_000)
-  t.same(names(1_299_999), [])
-  t.same(names(1_300_000), ['c'], 'tried again after five minutes')
+  t.strictSame(names(1_299_999), [])
+  t.strictSame(names(1_300_000), ['c'], 'tried again after five minutes')
 
   queue.unschedulable('uid-c', fitPlugin, 1_300_000)
   queue.set(info(owned(pod('c', { spec: { tolerations: [{ operator: 'Exists' }] } }), 10)), 1_300_001)
-  t.same(names(1_310_000), ['c'], 'what changed of the pod itself may help')
+  t.strictSame(names(1_310_000), ['c'], 'what changed of the pod itself may help')
   queue.unschedulable('uid-c', new Set(), 1_310_000)
   queue.wake(() => false, 1_310_000)
-  t.same(names(1_310_000), ['c'], 'nothing is known of why: any event is worth a try')
+  t.strictSame(names(1_310_000), ['c'], 'nothing is known of why: any event is worth a try')
 
   queue.set(info(pod('g', { spec: { schedulingGates: [{ name: 'wait' }] } })), 2_000_000)
   queue.wake(() => true, 2_000_000)
-  t.same(names(2_000_000), [])
+  t.strictSame(names(2_000_000), [])
   t.equal(queue.counts().gated, 1)
   queue.set(info(pod('g')), 2_000_001)
-  t.same(names(2_000_001), ['g'])
+  t.strictSame(names(2_000_001), ['g'])
 })
 
 t.test('a pod is assumed to be where it is being bound, until that fails', async t => {
@@ -292,7 +292,7 @@ t.test('preemption: the cheapest victims, and room kept for whom it was made', a
   for (const one of victims) scheduler.podSet(one, 0)
   scheduler.podSet(owned(pod('vip', { requests: { cpu: '2' } }), 100), 0)
   const decision = unfit(scheduler.next(0))
-  t.same([decision.nominatedNodeName, decision.victims.map(({ key }) => key)], ['y', ['default/y2']], 'the least important victim')
+  t.strictSame([decision.nominatedNodeName, decision.victims.map(({ key }) => key)], ['y', ['default/y2']], 'the least important victim')
   t.equal(decision.message, '0/3 nodes are available: 3 Insufficient cpu.', 'preemption that helps says nothing')
   t.equal(scheduler.cluster.podCount, 5, 'nothing is removed before it is gone')
 
@@ -302,7 +302,7 @@ t.test('preemption: the cheapest victims, and room kept for whom it was made', a
   for (let next = scheduler.next(2000); next !== undefined; next = scheduler.next(2000)) {
     order.push(`${next.pod.key} ${next.kind === 'bind' ? next.nodeName : next.message.split('. ')[0]}`)
   }
-  t.same(order, ['default/vip y', 'default/thief 0/3 nodes are available: 3 Insufficient cpu'])
+  t.strictSame(order, ['default/vip y', 'default/thief 0/3 nodes are available: 3 Insufficient cpu'])
 
   // The thief comes while the room is still empty and whom it was made for still backs off.
   const again = newScheduler()
@@ -361,7 +361,7 @@ t.test('preemption keeps disruption budgets as far as it can', async t => {
     t.equal(`${nominatedNodeName}: ${victims.map(victim => victim.pod.metadata.name).join(' ')}`, want, what)
     scheduler.queue.wake(() => true, 5000)
     const again = unfit(scheduler.next(5000))
-    t.same([again.victims, /terminating pod on the nominated node/.test(again.message)], [[], true], 'while they go, no others do')
+    t.strictSame([again.victims, /terminating pod on the nominated node/.test(again.message)], [[], true], 'while they go, no others do')
   }
 })
 
@@ -394,12 +394,12 @@ t.test('large clusters: enough nodes, from where the last search ended', async t
 t.test('nodes are offered zone by turns', async t => {
   const zoned = (name: string, zone: string): Node => node(name, { labels: { 'topology.kubernetes.io/zone': zone } })
   const cluster = clusterOf([zoned('a1', 'a'), zoned('a2', 'a'), zoned('a3', 'a'), zoned('b1', 'b')])
-  t.same(
+  t.strictSame(
     cluster.nodes.map(({ name }) => name),
     ['a1', 'b1', 'a2', 'a3']
   )
   cluster.deleteNode('a1')
-  t.same(
+  t.strictSame(
     cluster.nodes.map(({ name, index }) => [name, index]),
     [
       ['a2', 0],
@@ -458,7 +458,7 @@ t.test('whatever comes and goes, the books agree with a count from nothing', asy
         }
       }
       t.equal(cluster.podCount, model.size)
-      t.same(cluster.nodes.map(({ name }) => name).sort(), [...nodes].sort())
+      t.strictSame(cluster.nodes.map(({ name }) => name).sort(), [...nodes].sort())
       for (const { name, requested, pods } of cluster.nodes) {
         const there = [...model.values()].filter(one => one.node === name)
         t.equal(requested.milliCpu, 1000 * there.reduce((sum, { cpu }) => sum + cpu, 0))
@@ -473,7 +473,7 @@ t.test('whatever comes and goes, the books agree with a count from nothing', asy
           counts.set(zone, (counts.get(zone) ?? 0) + pods)
         }
         const kept = [...cluster.groups.countsBy(group, 'zone')].filter(([, pods]) => pods > 0)
-        t.same(new Map(kept), counts)
+        t.strictSame(new Map(kept), counts)
       }
     }),
     { numRuns: 100, seed: 11 }

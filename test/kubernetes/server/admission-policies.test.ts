@@ -102,7 +102,7 @@ t.test('each policy', async t => {
     await known()
     const { status, body } = await cluster.post(configMaps, { metadata: { name: 'one' }, data: { a: 'b' } })
     const why = `configmaps "one" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' denied request: ${refusal}`
-    t.same([status, body.message], refusal === undefined ? [201, undefined] : [422, why], name)
+    t.strictSame([status, body.message], refusal === undefined ? [201, undefined] : [422, why], name)
     for (const path of [
       `${registration}/validatingadmissionpolicies/p`,
       `${registration}/validatingadmissionpolicybindings/b`,
@@ -150,7 +150,7 @@ t.test('policies change objects, where they are served', async t => {
     await own.post(`${beta}/mutatingadmissionpolicybindings`, bindingOf('p'))
     const { status, body } = await own.post('/apis/apps/v1/namespaces/default/deployments?dryRun=All', deployment)
     if (at === undefined)
-      t.match({ status, isSaid: body.message?.includes(shown) }, { status: 403, isSaid: true }, `${name}: ${body.message}`)
+      t.hasStrict({ status, isSaid: body.message?.includes(shown) }, { status: 403, isSaid: true }, `${name}: ${body.message}`)
     else
       t.match(
         at.split('.').reduce((part, key) => part?.[key], body),

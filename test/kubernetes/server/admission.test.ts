@@ -21,7 +21,7 @@ t.test('a pod runs as an account that exists', async t => {
   const pods = inNamespace('accounts', 'pods')
   await makeNamespace('accounts')
   const early = cluster.post(pods, pod('early'))
-  t.match(await cluster.post(pods, pod('orphan', { serviceAccountName: 'nobody' })), {
+  t.hasStrict(await cluster.post(pods, pod('orphan', { serviceAccountName: 'nobody' })), {
     status: 403,
     body: {
       reason: 'Forbidden',
@@ -29,13 +29,13 @@ t.test('a pod runs as an account that exists', async t => {
     }
   })
   await makeAccount('accounts', 'default', { imagePullSecrets: [{ name: 'registry' }] })
-  t.match(await early, {
+  t.hasStrict(await early, {
     status: 201,
     body: { spec: { serviceAccountName: 'default', serviceAccount: 'default', imagePullSecrets: [{ name: 'registry' }] } }
   })
   const own = await cluster.post(pods, pod('own', { imagePullSecrets: [{ name: 'mine' }] }))
-  t.same(own.body.spec.imagePullSecrets, [{ name: 'mine' }])
-  t.match(await cluster.post(pods, pod('sealed', { runtimeClassName: 'gvisor' })), {
+  t.strictSame(own.body.spec.imagePullSecrets, [{ name: 'mine' }])
+  t.hasStrict(await cluster.post(pods, pod('sealed', { runtimeClassName: 'gvisor' })), {
     status: 403,
     body: { message: 'pods "sealed" is forbidden: pod rejected: RuntimeClass "gvisor" not found' }
   })
@@ -104,10 +104,10 @@ t.test('priorities and mirror pods', async t => {
   ]
   for (const [spec, metadata, why] of rows) {
     const answer = await cluster.post(inNamespace('rules', 'pods'), pod('p', spec, metadata))
-    t.match(answer, { status: 403, body: { message: `pods "p" is forbidden: ${why}` } })
+    t.hasStrict(answer, { status: 403, body: { message: `pods "p" is forbidden: ${why}` } })
   }
   const critical = await cluster.post(inNamespace('rules', 'pods'), pod('critical', { priorityClassName: 'system-node-critical' }))
-  t.match(critical.body.spec, { priority: 2_000_001_000, preemptionPolicy: 'PreemptLowerPriority' })
+  t.hasStrict(critical.body.spec, { priority: 2_000_001_000, preemptionPolicy: 'PreemptLowerPriority' })
 })
 
 t.test('what was filled in stays when a manifest is sent again', async t => {
@@ -121,7 +121,7 @@ t.test('what was filled in stays when a manifest is sent again', async t => {
   })
   const made = await cluster.post(path, manifest)
   t.equal(made.status, 201)
-  t.same(await cluster.put(`${path}/p`, manifest), { status: 200, body: made.body }, 'nothing changes')
+  t.strictSame(await cluster.put(`${path}/p`, manifest), { status: 200, body: made.body }, 'nothing changes')
   t.match(await cluster.put(`${path}/p`, pod('p', { ...manifest.spec, serviceAccountName: 'other' })), {
     status: 422,
     body: { message: /pod updates may not change fields other than/ }
@@ -159,7 +159,7 @@ t.test('a service has addresses of the families the cluster has', async t => {
     const metadata = { name: `s${index}` }
     const { status, body } = await cluster.post(path, { metadata, spec: { ports, ...spec } })
     if (typeof expected === 'string') t.match({ status, message: body.message }, { status: 422, message: expected })
-    else t.match({ status, ...body.spec }, { status: 201, ...expected }, JSON.stringify(spec))
+    else t.hasStrict({ status, ...body.spec }, { status: 201, ...expected }, JSON.stringify(spec))
   }
   const turned = await cluster.put(`${path}/s5`, { metadata: { name: 's5' }, spec: { type: 'ClusterIP', ports } })
   t.match(turned, { status: 200, body: { spec: { ...ordinary, clusterIP: /^10\.96\./ } } }, 'an external name becomes a service')
@@ -199,7 +199,7 @@ t.test('a cluster of both families gives addresses of each', async t => {
     else {
       const { ipFamilyPolicy, ipFamilies, clusterIP, clusterIPs } = body.spec
       const found = clusterIP === 'None' ? ipFamilies : clusterIPs.map((ip: string) => (ip.includes(':') ? 'IPv6' : 'IPv4'))
-      t.same([[ipFamilyPolicy, ...found].join(' '), ipFamilies], [expected, expected.split(' ').slice(1)], JSON.stringify(spec))
+      t.strictSame([[ipFamilyPolicy, ...found].join(' '), ipFamilies], [expected, expected.split(' ').slice(1)], JSON.stringify(spec))
     }
   }
 })

@@ -62,12 +62,12 @@ t.test('an APIService becomes available step by step', async t => {
     versionPriority: 200,
     service: { name: 'api', namespace: 'default' }
   }
-  t.match(await cluster.post(services, { metadata: { name }, spec }), { status: 201 })
+  t.hasStrict(await cluster.post(services, { metadata: { name }, spec }), { status: 201 })
   await becomes('ServiceNotFound')
-  t.match(await condition(), { status: 'False', message: 'service/api in "default" is not present' })
-  t.match(await cluster.get(`${base}/flunders`), { status: 503 })
+  t.hasStrict(await condition(), { status: 'False', message: 'service/api in "default" is not present' })
+  t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503 })
   const discovered = await cluster.get('/apis')
-  t.match(discovered.body.groups.at(0), { name: 'apiregistration.k8s.io' })
+  t.hasStrict(discovered.body.groups.at(0), { name: 'apiregistration.k8s.io' })
   t.ok(
     discovered.body.groups.some((one: { name: string }) => one.name === group),
     'discovery names it all the same'
@@ -85,39 +85,39 @@ t.test('an APIService becomes available step by step', async t => {
     ports: [{ name: '', port: 7443 }]
   })
   const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices'
-  t.match(await cluster.post(slices, slice(false)), { status: 201 })
+  t.hasStrict(await cluster.post(slices, slice(false)), { status: 201 })
   await becomes('MissingEndpoints')
   isUp = false
-  t.match(await cluster.put(`${slices}/api`, slice(true)), { status: 200 })
+  t.hasStrict(await cluster.put(`${slices}/api`, slice(true)), { status: 200 })
   await becomes('FailedDiscoveryCheck')
   t.match(await condition(), { message: /^failing or missing response from .*: dial tcp 10.1.2.3:7443: connect: connection refused$/ })
   isUp = true
   await becomes('Passed')
-  t.match(await condition(), { status: 'True', message: 'all checks passed' })
+  t.hasStrict(await condition(), { status: 'True', message: 'all checks passed' })
 })
 
 t.test('a request reaches it, with who asks', async t => {
   asked = []
   const path = `${base}/namespaces/default/flunders?limit=5`
-  t.match(await cluster.get(path), { status: 200, body: { path } })
+  t.hasStrict(await cluster.get(path), { status: 200, body: { path } })
   const { headers, trust, address, port } = asked.at(-1) as FetchRequest
-  t.match({ address, port }, { address: '10.1.2.3', port: 7443 })
-  t.match(headers, { 'x-remote-user': 'system:root', 'x-remote-group': ['system:masters', 'system:authenticated'] })
+  t.hasStrict({ address, port }, { address: '10.1.2.3', port: 7443 })
+  t.hasStrict(headers, { 'x-remote-user': 'system:root', 'x-remote-group': ['system:masters', 'system:authenticated'] })
   t.match(trust, { serverName: 'api.default.svc', caPem: /^$/ })
-  t.same((await cluster.get(base)).body.resources[0].verbs, ['get', 'list'], 'a component cannot watch it')
-  t.match(await cluster.get(`${base}/flunders`, 'nobody/there'), { status: 403 }, 'whoever may not is not sent on')
+  t.strictSame((await cluster.get(base)).body.resources[0].verbs, ['get', 'list'], 'a component cannot watch it')
+  t.hasStrict(await cluster.get(`${base}/flunders`, 'nobody/there'), { status: 403 }, 'whoever may not is not sent on')
 })
 
 t.test('its documents are among the others', async t => {
   const index = await cluster.get('/openapi/v3')
   t.equal(index.body.paths[base.slice(1)].serverRelativeURL, `/openapi/v3${base}?hash=ABC`)
   t.ok(index.body.paths['apis/apps/v1'])
-  t.match(await cluster.get(`/openapi/v3${base}?hash=ABC`), { status: 200, body: { path: `/openapi/v3${base}?hash=ABC` } })
+  t.hasStrict(await cluster.get(`/openapi/v3${base}?hash=ABC`), { status: 200, body: { path: `/openapi/v3${base}?hash=ABC` } })
   const { paths, definitions } = (await cluster.get('/openapi/v2')).body
-  t.match(paths[`${base}/flunders`].get.responses[200], reference('Flunder'))
+  t.hasStrict(paths[`${base}/flunders`].get.responses[200], reference('Flunder'))
   const renamed = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta_v2'
-  t.match(definitions.Flunder.properties.metadata, reference(renamed).schema, 'what means something else there has a name of its own')
-  t.match(definitions[renamed], { description: 'of old' })
+  t.hasStrict(definitions.Flunder.properties.metadata, reference(renamed).schema, 'what means something else there has a name of its own')
+  t.hasStrict(definitions[renamed], { description: 'of old' })
   t.notOk(definitions.Unused)
 })
 
@@ -140,7 +140,7 @@ t.test('without its server the group is known, and not served', async t => {
   isUp = false
   await cluster.remove('/api/v1/namespaces/default/services/api')
   await becomes('ServiceNotFound')
-  t.match(await cluster.get(`${base}/flunders`), { status: 503, body: { message: 'service unavailable' } })
+  t.hasStrict(await cluster.get(`${base}/flunders`), { status: 503, body: { message: 'service unavailable' } })
   await cluster.remove(`${services}/${name}`)
   await cluster.until('it is gone', async () => (await cluster.get(base)).status === 404)
   t.notOk((await cluster.get('/apis')).body.groups.some((one: { name: string }) => one.name === group))

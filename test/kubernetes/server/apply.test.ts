@@ -41,14 +41,18 @@ t.test('server-side apply: who states a field owns it', async t => {
   const config = { metadata: { name: 'applied', labels: { a: '1', b: '2' } }, spec: { ...spec, template } }
   const made = await applied('one', config)
   t.equal(made.status, 201, made.body.message)
-  t.match(made.body.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
+  t.hasStrict(made.body.metadata.managedFields, [{ manager: 'one', operation: 'Apply', fieldsV1: { 'f:spec': { 'f:replicas': {} } } }])
   t.equal(made.body.metadata.managedFields.length, 1)
   const again = await applied('one', config)
-  t.same([again.status, again.body.metadata.resourceVersion], [200, made.body.metadata.resourceVersion], 'nothing new, nothing written')
+  t.strictSame(
+    [again.status, again.body.metadata.resourceVersion],
+    [200, made.body.metadata.resourceVersion],
+    'nothing new, nothing written'
+  )
 
   await cluster.patch(`${path}?fieldManager=scaler`, 'merge-patch+json', { spec: { replicas: 5 } })
   const refused = await applied('one', config)
-  t.match(refused, {
+  t.hasStrict(refused, {
     status: 409,
     body: {
       reason: 'Conflict',
@@ -56,11 +60,11 @@ t.test('server-side apply: who states a field owns it', async t => {
       details: { causes: [{ reason: 'FieldManagerConflict', field: '.spec.replicas' }] }
     }
   })
-  t.match((await applied('one', config, true)).body.spec, { replicas: 2 }, 'unless it is forced')
+  t.hasStrict((await applied('one', config, true)).body.spec, { replicas: 2 }, 'unless it is forced')
 
   const sidecar = { name: 'd', image: 'side' }
   const two = await applied('two', { metadata: { labels: { c: '3' } }, spec: { template: { spec: { containers: [sidecar] } } } })
-  t.same(
+  t.strictSame(
     two.body.spec.template.spec.containers.map((one: { name: string }) => one.name),
     ['c', 'd'],
     'another adds'
@@ -71,10 +75,10 @@ t.test('server-side apply: who states a field owns it', async t => {
     spec: { ...rest, template: { ...template, spec: { containers: [{ name: 'c', image: 'nginx' }] } } }
   })
   t.equal(less.status, 200, less.body.message)
-  t.same(less.body.metadata.labels, { a: '1', c: '3' }, 'what is no longer stated goes')
+  t.strictSame(less.body.metadata.labels, { a: '1', c: '3' }, 'what is no longer stated goes')
   t.equal(less.body.spec.template.spec.containers[0].ports, undefined)
   t.equal(less.body.spec.replicas, 1, 'back to its default')
-  t.match(await applied('two', { spec: { template: { spec: { containers: [{ name: 'c', image: 'other' }] } } } }), {
+  t.hasStrict(await applied('two', { spec: { template: { spec: { containers: [{ name: 'c', image: 'other' }] } } } }), {
     status: 409,
     body: { message: 'Apply failed with 1 conflict: conflict with "one": .spec.template.spec.containers[name="c"].image' }
   })
@@ -92,13 +96,13 @@ t.test('a large object that is applied again stays as it is', async t => {
 t.test('large objects may come all at once', async t => {
   const data = { text: 'the same text again and again. '.repeat(10_000) }
   const made = await Promise.all(Array.from({ length: 20 }, (_, n) => cluster.post(configMaps, configMap(`large-${n}`, data))))
-  t.same([...new Set(made.map(({ status }) => status))], [201])
+  t.strictSame([...new Set(made.map(({ status }) => status))], [201])
 })
 
 t.test('the entries can be written', async t => {
   const path = `${configMaps}/entries`
   const made = await cluster.post(`${configMaps}?fieldManager=creator`, configMap('entries', { a: '1' }))
-  t.match(owners(made), { 'creator Update': { 'f:data': { '.': {}, 'f:a': {} } } })
+  t.hasStrict(owners(made), { 'creator Update': { 'f:data': { '.': {}, 'f:a': {} } } })
   const entry = { manager: 'kubectl', operation: 'Apply', apiVersion: 'v1', fieldsType: 'FieldsV1', fieldsV1: { 'f:data': { 'f:a': {} } } }
   const handed = await cluster.patch(path, 'merge-patch+json', { metadata: { managedFields: [entry] } })
   t.strictSame(owners(handed), { 'kubectl Apply': { 'f:data': { 'f:a': {} } } })
@@ -126,7 +130,7 @@ t.test('the entries can be written', async t => {
     const cleared = await cluster.patch(path, type, { metadata: { managedFields: stated } })
     t.strictSame([cleared.status, owners(cleared)], [200, {}], 'they can be taken away')
     t.strictSame(owners(await cluster.patch(path, 'merge-patch+json', { data: { b: '2' } })), {}, 'and are not taken up again')
-    t.match(
+    t.hasStrict(
       owners(await apply(path, 'one', configMap('entries', { a: '1' }))),
       { 'before-first-apply Update': { 'f:data': { '.': {}, 'f:b': {} } }, 'one Apply': {} },
       'before somebody applies'
@@ -189,7 +193,7 @@ t.test('what cannot be applied', async t => {
   ]
   for (const [body, status, message] of table) t.match(await apply(path, 'm', body), { status, body: { message } }, String(message))
   t.equal((await cluster.get(path)).status, 404)
-  t.match(await apply(`${path}/status`, 'm', web), { status: 404 }, 'a status needs its object')
+  t.hasStrict(await apply(`${path}/status`, 'm', web), { status: 404 }, 'a status needs its object')
   const collector = 'control-0/garbage-collector'
   t.match(
     await cluster.patch(`${path}?fieldManager=m`, 'apply-patch+yaml', web, collector),
@@ -197,15 +201,15 @@ t.test('what cannot be applied', async t => {
     'who may only patch'
   )
   const twice = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: twice}\ndata:\n  a: "1"\n  a: "2"\n'
-  t.match(await apply(`${configMaps}/twice`, 'm', twice, '&fieldValidation=Strict'), {
+  t.hasStrict(await apply(`${configMaps}/twice`, 'm', twice, '&fieldValidation=Strict'), {
     status: 400,
     body: {
       message: 'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:\n  line 6: key "a" already set in map'
     }
   })
-  t.match(await apply(`${configMaps}/twice`, 'm', twice), { status: 201, body: { data: { a: '2' } } })
+  t.hasStrict(await apply(`${configMaps}/twice`, 'm', twice), { status: 201, body: { data: { a: '2' } } })
   const times = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: times}\ndata: {born: 2024-02-29, opens: 9:30}\n'
-  t.match(await apply(`${configMaps}/times`, 'm', times), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
+  t.hasStrict(await apply(`${configMaps}/times`, 'm', times), { status: 201, body: { data: { born: '2024-02-29', opens: '9:30' } } })
 })
 
 t.test('the order applied is the order there is', async t => {
@@ -244,7 +248,7 @@ t.test('a status and a scale are applied apart', async t => {
   const base = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'apart' } }
   await apply(path, 'owner', { ...base, spec })
   const status = await apply(`${path}/status`, 'watcher', { ...base, spec: { replicas: 9 }, status: { replicas: 3 } })
-  t.match(status, { status: 200, body: { spec: { replicas: 1 }, status: { replicas: 3 } } })
+  t.hasStrict(status, { status: 200, body: { spec: { replicas: 1 }, status: { replicas: 3 } } })
   t.strictSame(owners(status)['watcher Apply status'], { 'f:status': { 'f:replicas': {} } })
   t.strictSame(
     owners(await apply(path, 'idle', { ...base, status: { replicas: 4 } }))['idle Apply'],
@@ -268,11 +272,11 @@ t.test('a status and a scale are applied apart', async t => {
     scaled.body.metadata.managedFields.every((entry: any) => entry.apiVersion === 'apps/v1'),
     'in the parent’s version'
   )
-  t.match(await apply(path, 'owner', deployment('apart')), {
+  t.hasStrict(await apply(path, 'owner', deployment('apart')), {
     status: 409,
     body: { message: 'Apply failed with 1 conflict: conflict with "scaler" with subresource "scale": .spec.replicas' }
   })
-  t.match(await apply(`${path}/scale`, 'other', scale(4)), {
+  t.hasStrict(await apply(`${path}/scale`, 'other', scale(4)), {
     status: 409,
     body: { message: 'Apply failed with 1 conflict: conflict with "scaler" with subresource "scale": .spec.replicas' }
   })
@@ -347,7 +351,7 @@ t.test('patches that make what cannot be', async t => {
     status: 422,
     body: { message: /strict decoding error: unknown field "spec.paces"$/ }
   })
-  t.match(await cluster.patch(path, 'json-patch+json', [{ op: 'add', path: '/metadata/labels', value: { constructor: 'x' } }]), {
+  t.hasStrict(await cluster.patch(path, 'json-patch+json', [{ op: 'add', path: '/metadata/labels', value: { constructor: 'x' } }]), {
     status: 200,
     body: { metadata: { labels: { constructor: 'x' } } }
   })

@@ -109,7 +109,7 @@ t.test('what one may not do', { timeout: 120_000 }, async t => {
     const lines = told(answer).map(text => `  ${text}`)
     said.push(...lines)
     if (answer.status >= 400) refused++
-    if (record === undefined) t.same(lines, expected, line)
+    if (record === undefined) t.strictSame(lines, expected, line)
   }
   if (record !== undefined) writeFileSync(file, `${said.join('\n')}\n`)
   t.ok(refused >= attemptsMin, `${refused} are refused`)

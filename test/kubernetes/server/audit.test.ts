@@ -108,14 +108,14 @@ t.test('a request is written down as upstream does', async t => {
   const secrets = '/api/v1/namespaces/default/secrets'
   await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
   const [received, complete, ...none] = await said(2)
-  t.same(none, [])
-  t.match(received, {
+  t.strictSame(none, [])
+  t.hasStrict(received, {
     stage: 'RequestReceived',
     verb: 'create',
     objectRef: { resource: 'secrets', namespace: 'default', apiVersion: 'v1' }
   })
   t.notOk(JSON.stringify(complete).includes('hush') || JSON.stringify(complete).includes(btoa('hush')))
-  t.match(complete, {
+  t.hasStrict(complete, {
     kind: 'Event',
     apiVersion: 'audit.k8s.io/v1',
     level: 'Metadata',
@@ -135,7 +135,7 @@ t.test('a request is written down as upstream does', async t => {
   t.equal(created.responseObject.metadata.managedFields, undefined)
 
   await cluster.patch('/api/v1/namespaces/default/configmaps/a', 'merge-patch+json', { data: { k: 'w' } }, 'worker-1/kube-proxy')
-  t.match(await said(1), [
+  t.hasStrict(await said(1), [
     {
       user: { username: 'system:kube-proxy' },
       responseStatus: { status: 'Failure', reason: 'Forbidden', code: 403 },
@@ -144,7 +144,7 @@ t.test('a request is written down as upstream does', async t => {
   ])
 
   cluster.watch('/api/v1/configmaps?watch=1&timeoutSeconds=1')
-  t.match(await said(2), [
+  t.hasStrict(await said(2), [
     { stage: 'ResponseStarted', verb: 'watch' },
     { stage: 'ResponseComplete', verb: 'watch', responseStatus: { code: 200 } }
   ])
@@ -152,7 +152,7 @@ t.test('a request is written down as upstream does', async t => {
   isFull = true
   await cluster.get('/version')
   await cluster.until('a loss that is told', () => cluster.host.logged.some(({ event }) => event === 'audit events lost'))
-  t.match(cluster.host.logged.find(({ event }) => event === 'audit events lost')?.fields, { count: 1, why: 'no space left' })
+  t.hasStrict(cluster.host.logged.find(({ event }) => event === 'audit events lost')?.fields, { count: 1, why: 'no space left' })
   t.match((await cluster.get('/metrics')).body, /apiserver_audit_error_total\{plugin="log"\} 1\n/)
 })
 
@@ -214,19 +214,19 @@ t.test('a webhook gets events in batches, and again if it fails; requests wait i
   }
   t.equal(await make('a'), 500, 'what cannot be written down does not happen')
   t.equal(posts.length, 5, 'it was tried five times')
-  t.match(posts[0], { method: 'POST', path: '/events', headers: { authorization: 'Bearer me' }, trust })
-  t.match(posts[0], { kind: 'EventList', apiVersion: 'audit.k8s.io/v1', items: [{ stage: 'RequestReceived', verb: 'create' }] })
+  t.hasStrict(posts[0], { method: 'POST', path: '/events', headers: { authorization: 'Bearer me' }, trust })
+  t.hasStrict(posts[0], { kind: 'EventList', apiVersion: 'audit.k8s.io/v1', items: [{ stage: 'RequestReceived', verb: 'create' }] })
   status = 200
   posts.length = 0
   t.equal(await make('a'), 201)
-  t.same(
+  t.strictSame(
     posts.flatMap(({ items }) => items.map(({ stage }: { stage: string }) => stage)),
     ['RequestReceived', 'ResponseComplete']
   )
   posts.length = 0
   t.equal(await make('b', 'long'.repeat(1_000)), 201)
   const [complete] = posts.at(-1).items
-  t.match(complete, { stage: 'ResponseComplete', annotations: { 'audit.k8s.io/truncated': 'true' } })
+  t.hasStrict(complete, { stage: 'ResponseComplete', annotations: { 'audit.k8s.io/truncated': 'true' } })
   t.equal(complete.requestObject ?? complete.responseObject, undefined)
   t.match((await cluster.get('/metrics')).body, /apiserver_audit_error_total\{plugin="webhook"\} \d\n/)
 })

@@ -44,7 +44,7 @@ t.test('a configuration that is wrong says where', async t => {
       `${fault}: ${faults}`
     )
   }
-  t.match(authorizationOf(changed({})), { ok: true, authorizers: [{ type: 'Webhook', timeoutMs: 3_000, allowedMs: 300_000 }] })
+  t.hasStrict(authorizationOf(changed({})), { ok: true, authorizers: [{ type: 'Webhook', timeoutMs: 3_000, allowedMs: 300_000 }] })
 })
 
 t.test('a webhook allows, denies, or leaves it to the others', async t => {
@@ -87,8 +87,8 @@ t.test('a webhook allows, denies, or leaves it to the others', async t => {
   specs.length = 0
 
   const path = '/api/v1/namespaces/default/configmaps'
-  t.match(await as('ann', `${path}?labelSelector=a%3Db,!c&fieldSelector=metadata.name%3Dx`), { status: 200 })
-  t.match(specs, [
+  t.hasStrict(await as('ann', `${path}?labelSelector=a%3Db,!c&fieldSelector=metadata.name%3Dx`), { status: 200 })
+  t.hasStrict(specs, [
     {
       user: 'ann',
       groups: ['staff', 'system:authenticated'],
@@ -113,7 +113,7 @@ t.test('a webhook allows, denies, or leaves it to the others', async t => {
   for (const name of ['ann', 'bob', 'eve']) await as(name, path)
   t.equal(specs.length, asked + 1, 'answers count for a while')
 
-  t.match(await as('ann', path, { body: { metadata: { name: 'a' } } }), { status: 201 })
+  t.hasStrict(await as('ann', path, { body: { metadata: { name: 'a' } } }), { status: 201 })
   t.match(
     await as('ann', path, { headers: { 'impersonate-user': 'bob' } }),
     { status: 403, body: { message: /he may not$/ } },
@@ -121,13 +121,13 @@ t.test('a webhook allows, denies, or leaves it to the others', async t => {
   )
   const review = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } }
   const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
-  t.match((await as('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
+  t.hasStrict((await as('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
   const role = { metadata: { name: 'all' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }
-  t.match(await as('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }), { status: 201 }, 'she may escalate')
+  t.hasStrict(await as('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }), { status: 201 }, 'she may escalate')
 
   const before = specs.length
-  t.match(await as('eve', '/version'), { status: 200 }, 'a role allows it')
+  t.hasStrict(await as('eve', '/version'), { status: 200 }, 'a role allows it')
   t.equal(specs.length, before, 'that is none of its business')
   status = 400
-  t.match(await as('ann', '/api/v1/secrets'), { status: 403 }, 'nobody says yes')
+  t.hasStrict(await as('ann', '/api/v1/secrets'), { status: 403 }, 'nobody says yes')
 })

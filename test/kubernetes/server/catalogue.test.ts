@@ -68,7 +68,7 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
   t.equal((await cluster.request({ method: 'GET', path }, undefined, 1)).status, 404, 'the other server does not know it yet')
   second.add([widget, oldWidget])
   const found = await cluster.request({ method: 'GET', path }, undefined, 1)
-  t.same(
+  t.strictSame(
     found.body.items.map(({ metadata, size }) => [metadata.name, size]),
     [
       ['a', 3],
@@ -79,14 +79,14 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
   )
 
   const older = path.replace('v1', 'v1beta1')
-  t.match((await cluster.get(`${older}/a`)).body, { apiVersion: 'example.com/v1beta1', width: 3 })
+  t.hasStrict((await cluster.get(`${older}/a`)).body, { apiVersion: 'example.com/v1beta1', width: 3 })
   const wrong = await cluster.post(`${path}?fieldValidation=Strict`, { ...named('d'), width: 3 })
   t.match(wrong.body, { code: 400, message: /strict decoding error: unknown field "width"/ }, 'its own schema counts')
   t.match((await cluster.post(path, { ...named('d'), kind: 'Gadget' })).body.message, /kind: Invalid value: "Gadget": must be Widget/)
 
   const versions = (await cluster.get(group)).body
-  t.same([versions.preferredVersion.version, versions.versions.length], ['v1', 2])
-  t.same(
+  t.strictSame([versions.preferredVersion.version, versions.versions.length], ['v1', 2])
+  t.strictSame(
     (await cluster.get(`${group}/v1`)).body.resources.map(({ name }) => name),
     ['widgets', 'widgets/status']
   )
@@ -100,7 +100,7 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
 
   first.remove([widget, oldWidget])
   await cluster.until('both watches end', () => watched.every(({ ended }) => ended !== undefined))
-  t.same(
+  t.strictSame(
     watched.map(({ ended, events }) => [ended, events.length]),
     [
       ['end', 3],
@@ -116,12 +116,12 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
   // Meanwhile another server changes what this one does not serve.
   t.equal((await cluster.request({ method: 'DELETE', path: `${path}/b` }, undefined, 1)).status, 200)
   first.add([widget])
-  t.same(
+  t.strictSame(
     (await cluster.get(next)).body.items.map(({ metadata }) => metadata.name),
     ['c'],
     'the list goes on where it was'
   )
-  t.same(
+  t.strictSame(
     (await cluster.get(path)).body.items.map(({ metadata }) => metadata.name),
     ['a', 'c']
   )
@@ -145,7 +145,7 @@ t.test('controllers find a kind that came by discovery: its objects go with thei
 
   await cluster.remove('/api/v1/namespaces/shop')
   await cluster.until('the namespace is gone', async () => (await cluster.get('/api/v1/namespaces/shop')).status === 404)
-  t.same(
+  t.strictSame(
     (await cluster.get(`${group}/v1/widgets`)).body.items.filter(({ metadata: { namespace } }) => namespace === 'shop'),
     []
   )
@@ -176,7 +176,7 @@ t.test('what the server itself makes of objects follows them: when they change, 
   await cluster.remove(`${maps}/x`)
   await cluster.until('it is gone', () => watching.ended === 'end')
   t.equal((await cluster.get(path)).status, 404)
-  t.same(seen, [['Widget'], []])
+  t.strictSame(seen, [['Widget'], []])
 })
 
 t.test('a kind that changes: its watches begin anew, its objects are read by the new one', async t => {
@@ -207,25 +207,25 @@ t.test('OpenAPI documents of a kind that came are written here; kubectl explains
   const manifest = size => JSON.stringify({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' }, size })
   t.match(await kubectl(manifest(1), 'apply', '-f', '-'), /widget.example.com\/a created/)
   t.match(await kubectl(manifest(2), 'apply', '-f', '-'), /widget.example.com\/a configured/)
-  t.match((await cluster.patch(`${path}/a`, 'strategic-merge-patch+json', { size: 3 })).body, { code: 415 })
+  t.hasStrict((await cluster.patch(`${path}/a`, 'strategic-merge-patch+json', { size: 3 })).body, { code: 415 })
 
   const index = (await cluster.get('/openapi/v3')).body
   const url = index.paths['apis/example.com/v1'].serverRelativeURL
-  t.same({ ...index.paths, 'apis/example.com/v1': undefined }, { ...before[0].paths, 'apis/example.com/v1': undefined })
+  t.strictSame({ ...index.paths, 'apis/example.com/v1': undefined }, { ...before[0].paths, 'apis/example.com/v1': undefined })
   const document = (await cluster.get(url)).body
-  t.same(
+  t.strictSame(
     Object.keys(document.paths).filter(name => name.endsWith('/status')),
     [`${group}/v1/namespaces/{namespace}/widgets/{name}/status`]
   )
   const references = [...JSON.stringify(document).matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, name]) => name)
-  t.same(
+  t.strictSame(
     references.filter(name => document.components.schemas[name] === undefined),
     []
   )
   const swagger = (await cluster.get('/openapi/v2')).body
-  t.same(swagger.definitions['com.example.v1.Widget'].properties.size, { type: 'integer', description: 'How large it is.' })
+  t.strictSame(swagger.definitions['com.example.v1.Widget'].properties.size, { type: 'integer', description: 'How large it is.' })
   kinds.add([{ ...widget, openApi: () => ({ ...openApi(), 'x-kubernetes-preserve-unknown-fields': true }), edition: '2' }])
-  t.same(Object.keys((await cluster.get('/openapi/v2')).body.definitions['com.example.v1.Widget']), [
+  t.strictSame(Object.keys((await cluster.get('/openapi/v2')).body.definitions['com.example.v1.Widget']), [
     'type',
     'x-kubernetes-group-version-kind'
   ])
@@ -233,13 +233,13 @@ t.test('OpenAPI documents of a kind that came are written here; kubectl explains
   t.equal((await cluster.get(url)).status, 301)
   kinds.remove([widget])
   t.equal((await cluster.get(url)).status, 404)
-  t.same([(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body], before)
+  t.strictSame([(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body], before)
 })
 
 t.test('the preferred version of a group comes first', async t => {
   const { Catalogue } = await import('../../../lib/kubernetes/server/catalogue.js')
   const given = ['v1alpha1', 'v2beta1', 'foo', 'v1', 'v2', 'v1beta2', 'v10', 'v1beta1', 'bar']
   const catalogue = new Catalogue(given.map(version => ({ ...widget, version })))
-  t.same(catalogue.versions('example.com'), ['v10', 'v2', 'v1', 'v2beta1', 'v1beta2', 'v1beta1', 'v1alpha1', 'bar', 'foo'])
+  t.strictSame(catalogue.versions('example.com'), ['v10', 'v2', 'v1', 'v2beta1', 'v1beta2', 'v1beta1', 'v1alpha1', 'bar', 'foo'])
   t.equal(catalogue.versions('example.org'), undefined)
 })

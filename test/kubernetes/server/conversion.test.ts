@@ -60,39 +60,39 @@ const door = (version: string, name: string, more: object) => ({
 t.test('each version shows every object, however it was written', async t => {
   const cluster = await TestCluster.start({ ports: { sockets } })
   t.teardown(() => cluster.close())
-  t.match(await cluster.post(definitions, definition('v1')), { status: 201 })
+  t.hasStrict(await cluster.post(definitions, definition('v1')), { status: 201 })
   await cluster.until('doors are served', async () => (await cluster.get(doors('v2'))).status === 200)
 
   const watching = cluster.watch(`${doors('v2')}?watch=1`)
-  t.match(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201, body: { address: 'x:1' } })
-  t.match(await cluster.post(doors('v2'), door('v2', 'b', { host: 'y', port: '2' })), {
+  t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201, body: { address: 'x:1' } })
+  t.hasStrict(await cluster.post(doors('v2'), door('v2', 'b', { host: 'y', port: '2' })), {
     status: 201,
     body: { host: 'y', port: '2' }
   })
-  t.match(await cluster.get(`${doors('v2')}/a`), { body: { apiVersion: 'example.com/v2', host: 'x', port: '1' } })
-  t.match(await cluster.get(`${doors('v1')}/b`), { body: { apiVersion: 'example.com/v1', address: 'y:2' } })
+  t.hasStrict(await cluster.get(`${doors('v2')}/a`), { body: { apiVersion: 'example.com/v2', host: 'x', port: '1' } })
+  t.hasStrict(await cluster.get(`${doors('v1')}/b`), { body: { apiVersion: 'example.com/v1', address: 'y:2' } })
   const patched = await cluster.patch(`${doors('v2')}/a`, 'merge-patch+json', { port: '3' })
-  t.match(patched, { status: 200, body: { host: 'x', port: '3' } })
-  t.match(await cluster.get(doors('v1')), { body: { items: [{ address: 'x:3' }, { address: 'y:2' }] } })
+  t.hasStrict(patched, { status: 200, body: { host: 'x', port: '3' } })
+  t.hasStrict(await cluster.get(doors('v1')), { body: { items: [{ address: 'x:3' }, { address: 'y:2' }] } })
 
   const before = asked
-  t.match(await cluster.get(doors('v2')), { body: { items: [{ port: '3' }, { port: '2' }] } })
+  t.hasStrict(await cluster.get(doors('v2')), { body: { items: [{ port: '3' }, { port: '2' }] } })
   t.equal(asked, before, 'nobody is asked twice for the same')
 
-  t.match(await cluster.remove(`${doors('v1')}/b`), { status: 200 })
+  t.hasStrict(await cluster.remove(`${doors('v1')}/b`), { status: 200 })
   await cluster.until('the watch was told', () => watching.events.length >= 4)
-  t.same(watching.types, ['ADDED a', 'ADDED b', 'MODIFIED a', 'DELETED b'])
-  t.match(
+  t.strictSame(watching.types, ['ADDED a', 'ADDED b', 'MODIFIED a', 'DELETED b'])
+  t.hasStrict(
     watching.events.map(({ object }) => [object.apiVersion, object.host, object.port]),
     ['x1', 'y2', 'x3', 'y2'].map(([host, port]: any) => ['example.com/v2', host, port])
   )
 
-  t.match(await cluster.patch(`${definitions}/doors.example.com`, 'merge-patch+json', definition('v2')), { status: 200 })
+  t.hasStrict(await cluster.patch(`${definitions}/doors.example.com`, 'merge-patch+json', definition('v2')), { status: 200 })
   await cluster.post(doors('v2'), door('v2', 'c', { host: 'z', port: '4' }))
   for (const name of ['v1', 'v2']) {
     const { status, body } = await cluster.get(doors(name))
     t.equal(status, 200)
-    t.match(
+    t.hasStrict(
       body.items,
       name === 'v1' ? [{ address: 'x:3' }, { address: 'z:4' }] : [{ port: '3' }, { port: '4' }],
       `${name}, after v2 became what is stored`
@@ -105,17 +105,17 @@ t.test('a webhook that fails fails the request', async t => {
   t.teardown(() => cluster.close())
   await cluster.post(definitions, definition('v1'))
   await cluster.until('doors are served', async () => (await cluster.get(doors('v2'))).status === 200)
-  t.match(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201 })
+  t.hasStrict(await cluster.post(doors('v1'), door('v1', 'a', { address: 'x:1' })), { status: 201 })
   const failed = (why: RegExp) => ({ status: 500, body: { message: why } })
   fault = 'gone'
   t.match(await cluster.get(`${doors('v2')}/a`), failed(/conversion webhook for example.com\/v1, Kind=Door failed: Post .*refused/))
-  t.match(await cluster.get(`${doors('v1')}/a`), { status: 200 }, 'who asks for what is stored gets it')
+  t.hasStrict(await cluster.get(`${doors('v1')}/a`), { status: 200 }, 'who asks for what is stored gets it')
   fault = 'refuses'
   t.match(await cluster.get(doors('v2')), failed(/failed: it is Friday/))
   fault = 'renames'
   t.match(await cluster.get(`${doors('v2')}/a`), failed(/must have the same name: a != other/))
   fault = undefined
-  t.match(await cluster.get(`${doors('v2')}/a`), { status: 200, body: { host: 'x' } })
+  t.hasStrict(await cluster.get(`${doors('v2')}/a`), { status: 200, body: { host: 'x' } })
 })
 
 t.test('managers of several versions', async t => {

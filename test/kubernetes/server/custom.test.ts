@@ -62,27 +62,27 @@ t.test('a definition makes a kind; its objects are pruned, filled in and checked
   t.strictSame(answered.body.status, { storedVersions: ['v1'], acceptedNames: { kind: '', plural: '' }, conditions: null }, 'as upstream')
   const made = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
   t.equal(made.body.status.acceptedNames.listKind, 'WidgetList', 'and by then it has its names')
-  t.same(
+  t.strictSame(
     made.body.status.conditions.map(({ type, status }) => [type, status]),
     [
       ['NamesAccepted', 'True'],
       ['Established', 'True']
     ]
   )
-  t.same(
+  t.strictSame(
     made.body.metadata.managedFields.map(({ manager, subresource = '' }) => `${manager} ${subresource}`).sort(),
     ['kube-apiserver status', 'test '],
     'the status is the server’s'
   )
   const [ofStatus] = made.body.metadata.managedFields.filter(({ subresource }) => subresource === 'status')
-  t.match(ofStatus.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
+  t.hasStrict(ofStatus.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
   const first = await cluster.post(objects, object('a', { size: 3, extra: 1, free: { any: 1 }, parts: [{ name: 'x' }] }))
-  t.match(first, { status: 201, body: { metadata: { generation: 1 }, spec: { size: 3, color: 'red' } } })
+  t.hasStrict(first, { status: 201, body: { metadata: { generation: 1 }, spec: { size: 3, color: 'red' } } })
   t.notOk('extra' in first.body.spec)
-  t.same(first.body.spec.free, { any: 1 })
+  t.strictSame(first.body.spec.free, { any: 1 })
   const wrong = await cluster.post(objects, object('b', { size: 'x', color: 'green', port: true, parts: [{ name: 'A' }, { name: 'A' }] }))
   t.equal(wrong.status, 422)
-  t.same(wrong.body.details.causes.map(({ field, message }) => `${field}: ${message}`).sort(), [
+  t.strictSame(wrong.body.details.causes.map(({ field, message }) => `${field}: ${message}`).sort(), [
     'spec.color: Unsupported value: "green": supported values: "red", "blue"',
     'spec.parts[0].name: Invalid value: "A": spec.parts[0].name in body should match \'^[a-z]+$\'',
     'spec.parts[1].name: Invalid value: "A": spec.parts[1].name in body should match \'^[a-z]+$\'',
@@ -95,13 +95,13 @@ t.test('a definition makes a kind; its objects are pruned, filled in and checked
     /unknown field "spec.extra"/
   )
   const merged = await cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: { size: 4 }, status: { phase: 'x' } })
-  t.match(merged.body, { metadata: { generation: 2 }, spec: { size: 4 } })
+  t.hasStrict(merged.body, { metadata: { generation: 2 }, spec: { size: 4 } })
   t.notOk('status' in merged.body)
-  t.match((await cluster.patch(`${objects}/a/status`, 'merge-patch+json', { status: { phase: 'x', replicas: 2 } })).body, {
+  t.hasStrict((await cluster.patch(`${objects}/a/status`, 'merge-patch+json', { status: { phase: 'x', replicas: 2 } })).body, {
     metadata: { generation: 2 },
     status: { phase: 'x' }
   })
-  t.match((await cluster.patch(`${objects}/a/scale`, 'merge-patch+json', { spec: { replicas: 5 } })).body, {
+  t.hasStrict((await cluster.patch(`${objects}/a/scale`, 'merge-patch+json', { spec: { replicas: 5 } })).body, {
     kind: 'Scale',
     spec: { replicas: 5 },
     status: { replicas: 2 }
@@ -116,15 +116,17 @@ t.test('a definition makes a kind; its objects are pruned, filled in and checked
     contentType: 'application/apply-patch+yaml',
     body: object('a', { parts: [{ name: 'y', weight: 1 }] })
   })
-  t.same(applied.body.spec.parts, [{ name: 'x' }, { name: 'y', weight: 1 }])
-  t.match((await cluster.get(`${objects}?fieldSelector=spec.color%3Dred`)).body.items, [{ kind: 'Widget', apiVersion: 'example.com/v1' }])
+  t.strictSame(applied.body.spec.parts, [{ name: 'x' }, { name: 'y', weight: 1 }])
+  t.hasStrict((await cluster.get(`${objects}?fieldSelector=spec.color%3Dred`)).body.items, [
+    { kind: 'Widget', apiVersion: 'example.com/v1' }
+  ])
   t.equal((await cluster.get(`${objects}?fieldSelector=spec.color%3Dblue`)).body.items.length, 0)
   const watching = cluster.watch(`${objects}?watch=1`)
   await cluster.until('the state', () => watching.events.length === 1)
   t.equal((await cluster.remove(`${definitions}/widgets.example.com`)).status, 200)
   await cluster.until('it is gone', async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404)
   await cluster.until('the watch ends', () => watching.ended === 'end')
-  t.same(watching.types, ['ADDED a', 'DELETED a'])
+  t.strictSame(watching.types, ['ADDED a', 'DELETED a'])
   t.equal((await cluster.get(objects)).status, 404)
 })
 
@@ -136,9 +138,9 @@ t.test('limits of a schema are a float64: Traefik has the largest int64 as a max
   t.teardown(() => cluster.close())
   const size = { type: 'integer', maximum: 'MAX' }
   const given = definition({ properties: { spec: { type: 'object', properties: { size } } } })
-  t.match(await cluster.post(definitions, JSON.stringify(given).replace('"MAX"', '9223372036854775807')), { status: 201 })
+  t.hasStrict(await cluster.post(definitions, JSON.stringify(given).replace('"MAX"', '9223372036854775807')), { status: 201 })
   const most = JSON.stringify(object('a', { size: 'MAX' })).replace('"MAX"', '9223372036854775807')
-  t.match(await cluster.post(objects, most), { status: 201 })
+  t.hasStrict(await cluster.post(objects, most), { status: 201 })
 })
 
 t.test('versions show the same objects, each as its schema says; what was wrong before may stay', async t => {
@@ -161,8 +163,11 @@ t.test('versions show the same objects, each as its schema says; what was wrong 
     201,
     'through the other, at once'
   )
-  t.match((await cluster.get(`${older}/a`)).body, { apiVersion: 'example.com/v1beta1', spec: { size: 30, unit: 'cm', name: undefined } })
-  t.match((await cluster.get(`${objects}/a`)).body.spec, { size: 30, name: 'x', unit: undefined })
+  t.hasStrict((await cluster.get(`${older}/a`)).body, {
+    apiVersion: 'example.com/v1beta1',
+    spec: { size: 30, unit: 'cm', name: undefined }
+  })
+  t.hasStrict((await cluster.get(`${objects}/a`)).body.spec, { size: 30, name: 'x', unit: undefined })
 
   // A stricter schema, with a default.
   const live = (await cluster.get(crd)).body
@@ -171,11 +176,11 @@ t.test('versions show the same objects, each as its schema says; what was wrong 
     name: { type: 'string' },
     color: { type: 'string', default: 'red' }
   })
-  t.match((await cluster.put(crd, live)).body.metadata, { generation: 2 })
+  t.hasStrict((await cluster.put(crd, live)).body.metadata, { generation: 2 })
   await cluster.until('it is filled in on reading', async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red')
   t.equal((await cluster.get(`${older}/a`)).body.spec.color, 'red', 'and what is stored so is converted')
   const patch = change => cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: change })
-  t.match(await patch({ name: 'y' }), { status: 200, body: { spec: { size: 30, name: 'y' } } }, 'the size did not change')
+  t.hasStrict(await patch({ name: 'y' }), { status: 200, body: { spec: { size: 30, name: 'y' } } }, 'the size did not change')
   t.match(await patch({ size: 31 }), { status: 422, body: { message: /spec.size in body should be less than or equal to 10/ } })
   t.match(await cluster.patch(crd, 'merge-patch+json', { spec: { scope: 'Cluster' } }), {
     status: 422,
@@ -198,7 +203,7 @@ t.test('of two that want a name the first has it, and the other gets it later; w
   const rival = { ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }), metadata: { name: 'gadgets.example.com' } }
   await cluster.post(definitions, rival)
   const made = await cluster.get(`${definitions}/gadgets.example.com`)
-  t.same(statuses(made), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
+  t.strictSame(statuses(made), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
   t.match(made.body.status, { acceptedNames: { plural: 'gadgets', kind: /^$/ } })
   t.equal((await cluster.get(objects.replace('widgets', 'gadgets'))).status, 404)
   const ofKubernetes = definition(schema, {}, { plural: 'tools', singular: 'tool', kind: 'Tool' })
@@ -215,7 +220,7 @@ t.test('of two that want a name the first has it, and the other gets it later; w
     metadata: { deletionTimestamp: /./, finalizers: ['customresourcecleanup.apiextensions.k8s.io'] }
   })
   await cluster.until('the object is to go', async () => (await cluster.get(`${objects}/a`)).body.metadata.deletionTimestamp !== undefined)
-  t.match(await cluster.post(objects, object('b', { size: 1 })), {
+  t.hasStrict(await cluster.post(objects, object('b', { size: 1 })), {
     status: 403,
     body: { message: 'widgets.example.com "b" is forbidden: create not allowed while custom resource definition is terminating' }
   })
@@ -223,7 +228,7 @@ t.test('of two that want a name the first has it, and the other gets it later; w
   await cluster.patch(`${objects}/a`, 'merge-patch+json', { metadata: { finalizers: null } })
   await cluster.until('it is gone', async () => (await cluster.get(crd)).status === 404)
   await cluster.until('the other is served', async () => (await cluster.get(objects.replace('widgets', 'gadgets'))).status === 200)
-  t.same(statuses(await cluster.get(`${definitions}/gadgets.example.com`)), [
+  t.strictSame(statuses(await cluster.get(`${definitions}/gadgets.example.com`)), [
     'NamesAccepted True NoConflicts',
     'Established True InitialNamesAccepted'
   ])
@@ -253,7 +258,7 @@ t.test('rules in CEL: of what an object is, and of how it may change', async t =
     { rule: '!has(oldSelf.name) || self.name == oldSelf.name', message: 'the name stays' }
   ]
   t.equal((await cluster.post(definitions, definition(ofSpec(rules)))).status, 201)
-  t.match(await cluster.post(objects, object('a', { low: 2, high: 1 })), {
+  t.hasStrict(await cluster.post(objects, object('a', { low: 2, high: 1 })), {
     status: 422,
     body: { message: 'Widget.example.com "a" is invalid: spec: Invalid value: "object": low must not be above high' }
   })
@@ -312,7 +317,7 @@ t.test('an operator installs, and its kinds are used, by kubectl alone', { skip:
   if (record !== '') writeFileSync(session, `${said.join('\n\n')}\n`)
   await watching?.ended
   const copies = watching?.told.filter((one, index, all) => one !== all[index - 1])
-  t.same(copies, [
+  t.strictSame(copies, [
     ...['ADDED data 1', 'MODIFIED data 3', 'MODIFIED data 4', 'MODIFIED data 1', 'MODIFIED data 4', 'DELETED data 4'],
     ...['ADDED data 1', 'DELETED data 1']
   ])

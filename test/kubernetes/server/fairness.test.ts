@@ -49,7 +49,7 @@ t.test('seats', async t => {
     return Object.fromEntries(allotted(demands).map((limit, index) => [names[index], limit]))
   }
   const nominal = Object.fromEntries(shares.map((share, index) => [names[index], share.nominal]))
-  t.match(nominal, {
+  t.hasStrict(nominal, {
     exempt: 0,
     'catch-all': 13,
     'global-default': 49,
@@ -62,8 +62,8 @@ t.test('seats', async t => {
   t.ok((busy['global-default'] ?? 0) > 300, 'who needs more borrows what others do not need')
   t.ok((busy['leader-election'] ?? 0) >= 25, 'but what they do not lend')
   const all = seats(Object.fromEntries(names.map(name => [name, name === 'exempt' ? 0 : 1000])))
-  t.match(all, { 'catch-all': 13, 'global-default': 49, 'workload-low': 245 }, 'when all need more nobody borrows')
-  t.match(seats({ exempt: 600, 'workload-low': 1000 }), { exempt: 600, 'workload-low': 24 }, 'what is exempt comes first')
+  t.hasStrict(all, { 'catch-all': 13, 'global-default': 49, 'workload-low': 245 }, 'when all need more nobody borrows')
+  t.hasStrict(seats({ exempt: 600, 'workload-low': 1000 }), { exempt: 600, 'workload-low': 24 }, 'what is exempt comes first')
 })
 
 t.test('who is served next', async t => {
@@ -93,22 +93,22 @@ t.test('who is served next', async t => {
   t.test('queues are full at last, and what leaves makes room', async t => {
     const level = new Level(clock, 1, { queues: 1, handSize: 1, queueLengthLimit: 2 })
     const all = Array.from({ length: 4 }, () => entrant('a'))
-    t.same(
+    t.strictSame(
       all.map(one => level.arrive(one)),
       [true, true, true, false]
     )
     level.leave(all[1] as Entrant) // Its client gave up.
-    t.same(level.leave(all[0] as Entrant), [all[2]])
-    t.same(level.leave(all[2] as Entrant), [])
+    t.strictSame(level.leave(all[0] as Entrant), [all[2]])
+    t.strictSame(level.leave(all[2] as Entrant), [])
     t.ok(level.isIdle)
   })
   t.test('what is wide waits for all its seats, and is not passed by', async t => {
     const level = new Level(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
     const [first, wide, last] = [entrant('a', 2), entrant('a', 4), entrant('a')]
     for (const one of [first, wide, last]) level.arrive(one)
-    t.same([first.state, wide.state, last.state], ['served', 'waiting', 'waiting'])
+    t.strictSame([first.state, wide.state, last.state], ['served', 'waiting', 'waiting'])
     level.leave(first)
-    t.same([wide.state, last.state], ['served', 'waiting'])
+    t.strictSame([wide.state, last.state], ['served', 'waiting'])
     level.leave(wide)
     t.equal(last.state, 'served')
     const huge = entrant('a', 10)
@@ -118,10 +118,10 @@ t.test('who is served next', async t => {
   })
   t.test('without queues what finds no seat is refused', async t => {
     const level = new Level(clock, 1)
-    t.same([level.arrive(entrant('a')), level.arrive(entrant('b'))], [true, false])
+    t.strictSame([level.arrive(entrant('a')), level.arrive(entrant('b'))], [true, false])
   })
   const hand = handOf('a', 128, 6)
-  t.same([new Set(hand).size, handOf('a', 128, 6)], [6, hand])
+  t.strictSame([new Set(hand).size, handOf('a', 128, 6)], [6, hand])
   t.ok(hand.every(index => index >= 0 && index < 128))
 })
 
@@ -190,12 +190,12 @@ t.test('requests wait and are refused by what the objects say', async t => {
   await cluster.until('it has the seat', () => gate?.stateOf('narrow')?.seatsInUse === 1)
   const second = create('second')
   await cluster.until('one waits', () => gate?.stateOf('narrow')?.waiting === 1)
-  t.match(await create('third'), {
+  t.hasStrict(await create('third'), {
     status: 429,
     body: { reason: 'TooManyRequests', message: 'Too many requests, please try again later.', details: { retryAfterSeconds: 1 } }
   })
-  t.match(await cluster.get('/api/v1/namespaces/default/secrets'), { status: 200 }, 'others do not notice')
+  t.hasStrict(await cluster.get('/api/v1/namespaces/default/secrets'), { status: 200 }, 'others do not notice')
   isHeld = false
-  t.match(await Promise.all([first, second]), [{ status: 201 }, { status: 201 }])
+  t.hasStrict(await Promise.all([first, second]), [{ status: 201 }, { status: 201 }])
   await cluster.until('all have left', () => gate?.stateOf('narrow')?.isIdle === true)
 })

@@ -530,10 +530,10 @@ t.test('what is refused, and in which words', async t => {
     const request = { method, path, ...(contentType === undefined ? {} : { contentType }), ...(body === undefined ? {} : { body }) }
     const answer = await cluster.request(request, from)
     t.equal(answer.status, status, `${name}: ${answer.status} ${answer.body.message}`)
-    t.match(answer.body, { kind: 'Status', status: 'Failure', code: status }, name)
+    t.hasStrict(answer.body, { kind: 'Status', status: 'Failure', code: status }, name)
     if (reason !== undefined) t.equal(answer.body.reason, reason, name)
     if (message !== undefined) t.match(answer.body.message, message, name)
-    if (details !== undefined) t.match(answer.body.details, details, name)
+    if (details !== undefined) t.hasStrict(answer.body.details, details, name)
   }
 })
 
@@ -548,6 +548,6 @@ t.test('parameters that the verb has not, or that ask for what is done anyway, c
   ]
   for (const [method, path, status, kind] of rows) {
     const answer = await cluster.request({ method, path, ...(method === 'POST' ? { body: configMap('a') } : {}) })
-    t.same([answer.status, answer.body.kind], [status, kind], `${path}: ${answer.body.message}`)
+    t.strictSame([answer.status, answer.body.kind], [status, kind], `${path}: ${answer.body.message}`)
   }
 })

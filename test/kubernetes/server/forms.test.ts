@@ -110,7 +110,7 @@ t.test('objects, lists, metadata and errors in protobuf', async t => {
     const answer = await ask(path, accept, body)
     t.equal(answer.status, status, `${path} ${accept}: ${status === answer.status ? '' : answer.bytes}`)
     t.equal(answer.type, typeof expected === 'string' ? expected : protobuf)
-    if (typeof expected !== 'string') t.match(form.read(answer.bytes), expected)
+    if (typeof expected !== 'string') t.hasStrict(form.read(answer.bytes), expected)
   }
 })
 

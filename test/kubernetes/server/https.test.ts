@@ -77,10 +77,10 @@ t.test('who comes without a certificate is anonymous, and sees no more than heal
   ]
   for (const [path, message] of rows) {
     const body = JSON.parse((await request(stranger, { path })).text)
-    t.match(body, { kind: 'Status', reason: 'Forbidden', code: 403, message })
-    t.match(JSON.parse((await request(stranger, { path, headers: { authorization: 'Basic YTpi' } })).text), { code: 403 })
+    t.hasStrict(body, { kind: 'Status', reason: 'Forbidden', code: 403, message })
+    t.hasStrict(JSON.parse((await request(stranger, { path, headers: { authorization: 'Basic YTpi' } })).text), { code: 403 })
     const answer = await request(stranger, { path, headers: { authorization: 'Bearer abc' } })
-    t.match(JSON.parse(answer.text), { kind: 'Status', reason: 'Unauthorized', code: 401, message: 'Unauthorized' })
+    t.hasStrict(JSON.parse(answer.text), { kind: 'Status', reason: 'Unauthorized', code: 401, message: 'Unauthorized' })
   }
 })
 
@@ -101,16 +101,16 @@ t.test('a token is its account, for as long as that and its pod are there', asyn
     return { status: answer.status, user: JSON.parse(answer.text).status?.userInfo }
   }
   const plain = await issue({ expirationSeconds: 600 })
-  t.match(plain, { status: 201, body: { kind: 'TokenRequest', spec: { audiences: ['https://kubernetes.default.svc.cluster.local'] } } })
+  t.hasStrict(plain, { status: 201, body: { kind: 'TokenRequest', spec: { audiences: ['https://kubernetes.default.svc.cluster.local'] } } })
   const { token } = plain.body.status
-  t.match(JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString()), { sub: 'system:serviceaccount:default:default' })
-  t.match(await whoIs(token), { status: 201, user: { username: 'system:serviceaccount:default:default' } })
+  t.hasStrict(JSON.parse(Buffer.from(token.split('.')[1], 'base64url').toString()), { sub: 'system:serviceaccount:default:default' })
+  t.hasStrict(await whoIs(token), { status: 201, user: { username: 'system:serviceaccount:default:default' } })
   const [head, body] = token.split('.')
   for (const forged of [`${token.slice(0, -6)}AAAAAA`, `${head}.${body}.`, `${head}.${body}`, 'x'.repeat(20_000)])
     t.equal((await whoIs(forged)).status, 401, forged.slice(0, 20))
   t.equal((await whoIs((await issue({ audiences: ['vault'] })).body.status.token)).status, 401, 'a token for somebody else')
   const bound = (await issue({ boundObjectRef })).body.status.token
-  t.match(await whoIs(bound), { status: 201, user: { extra: { 'authentication.kubernetes.io/pod-name': ['holder'] } } })
+  t.hasStrict(await whoIs(bound), { status: 201, user: { extra: { 'authentication.kubernetes.io/pod-name': ['holder'] } } })
   const denied = await request(stranger, { path: configMaps, headers: { authorization: `Bearer ${bound}` } })
   t.match(JSON.parse(denied.text), { code: 403, message: /User "system:serviceaccount:default:default" cannot list/ })
   await cluster.remove(`${base}/pods/holder`, { gracePeriodSeconds: 0 })
@@ -140,13 +140,13 @@ t.test('who asks as somebody else is that one', async t => {
   ]
   for (const [headers, expected] of rows) {
     const { text } = await request(admin, { method: 'POST', path: reviews, body: '{}', headers })
-    t.same(JSON.parse(text).status?.userInfo, expected)
+    t.strictSame(JSON.parse(text).status?.userInfo, expected)
   }
   const refused = async (path: string, headers: Record<string, string>, session = admin) =>
     JSON.parse((await request(session, { path, headers })).text)
   t.match(await refused('/api/v1/nodes', { 'impersonate-user': 'joe' }), { code: 403, message: /User "joe" cannot list resource "nodes"/ })
   t.match(await refused('/api/v1/nodes', { 'impersonate-group': 'system:masters' }), { code: 500, message: /must impersonate a user/ })
-  t.match(await refused('/version', { 'impersonate-user': 'joe' }, stranger), {
+  t.hasStrict(await refused('/version', { 'impersonate-user': 'joe' }, stranger), {
     code: 403,
     message: 'users "joe" is forbidden: User "system:anonymous" cannot impersonate resource "users" in API group "" at the cluster scope'
   })
@@ -187,15 +187,15 @@ t.test('answers in the form that was asked for', async t => {
     body: 'metadata: {name: a}\ndata: {x: "on"}\n'
   })
   t.equal(made.status, 201)
-  t.match(JSON.parse(made.text), { kind: 'ConfigMap', data: { x: 'on' } })
+  t.hasStrict(JSON.parse(made.text), { kind: 'ConfigMap', data: { x: 'on' } })
   t.equal(made.headers['content-type'], 'application/json')
   const yaml = await request(admin, { path: `${configMaps}/a`, accept: 'application/yaml' })
   t.equal(yaml.headers['content-type'], 'application/yaml')
   t.match(yaml.text, /^apiVersion: v1\ndata:\n/)
   const [item] = JSON.parse((await request(admin, { path: configMaps, accept: 'application/json' })).text).items
-  t.same(Object.keys(item), ['metadata', 'data'], 'items of a typed list do not say what they are')
+  t.strictSame(Object.keys(item), ['metadata', 'data'], 'items of a typed list do not say what they are')
   const one = JSON.parse((await request(admin, { path: `${configMaps}/a`, accept: `${table},application/json` })).text)
-  t.match(one, {
+  t.hasStrict(one, {
     kind: 'Table',
     columnDefinitions: [{ name: 'Name' }, { name: 'Data' }, { name: 'Age' }],
     rows: [{ cells: ['a', 1], object: { kind: 'PartialObjectMetadata', metadata: { name: 'a' } } }]
@@ -203,11 +203,11 @@ t.test('answers in the form that was asked for', async t => {
   const none = JSON.parse((await request(admin, { path: `${configMaps}?includeObject=None`, accept: table })).text)
   t.equal(none.rows[0].object, undefined)
   const partial = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io'
-  t.match(JSON.parse((await request(admin, { path: configMaps, accept: partial })).text), {
+  t.hasStrict(JSON.parse((await request(admin, { path: configMaps, accept: partial })).text), {
     kind: 'PartialObjectMetadataList',
     items: [{ kind: 'PartialObjectMetadata' }]
   })
-  t.match(JSON.parse((await request(admin, { path: configMaps, accept: 'text/html' })).text), { code: 406, reason: 'NotAcceptable' })
+  t.hasStrict(JSON.parse((await request(admin, { path: configMaps, accept: 'text/html' })).text), { code: 406, reason: 'NotAcceptable' })
   t.equal(
     (await request(admin, { path: configMaps, accept: 'application/vnd.kubernetes.protobuf,application/json' })).headers['content-type'],
     'application/vnd.kubernetes.protobuf'
@@ -216,7 +216,7 @@ t.test('answers in the form that was asked for', async t => {
   t.equal((await request(admin, { ...review, accept: table })).status, 406, 'there is no table of a review')
   const me = await request(admin, { ...review, accept: `${table},application/json` })
   const digest = new X509Certificate(pki.admin.certPem).fingerprint256.replaceAll(':', '').toLowerCase()
-  t.match(JSON.parse(me.text).status.userInfo, {
+  t.hasStrict(JSON.parse(me.text).status.userInfo, {
     username: 'kubernetes-admin',
     extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] }
   })
@@ -273,7 +273,7 @@ t.test('a lenient validation warns', async t => {
 })
 
 t.test('bodies too large or damaged', async t => {
-  t.match(JSON.parse((await request(admin, { method: 'POST', path: configMaps, body: Buffer.alloc((3 << 20) + 1, 'x') })).text), {
+  t.hasStrict(JSON.parse((await request(admin, { method: 'POST', path: configMaps, body: Buffer.alloc((3 << 20) + 1, 'x') })).text), {
     code: 413,
     reason: 'RequestEntityTooLarge'
   })
@@ -312,7 +312,7 @@ t.test('a watch on a socket: events as they happen, tables too, much at the pace
       .slice(0, -1)
       .map(line => JSON.parse(line))
   await cluster.until('all events', () => lines(plain).length === 30 && lines(tables).length === 30)
-  t.match(lines(tables)[0], { type: 'ADDED', object: { kind: 'Table', rows: [{ cells: ['m0', 1] }] } })
+  t.hasStrict(lines(tables)[0], { type: 'ADDED', object: { kind: 'Table', rows: [{ cells: ['m0', 1] }] } })
   late.stream.resume()
   await cluster.until('3 MB of state', () => lines(late).length === 30)
   await cluster.until('the end', () => plain.ended)
@@ -347,7 +347,7 @@ t.test('OpenAPI documents in the form that is asked for, once for who keeps them
   const plain = await ask('/openapi/v2', v2)
   const gzip = await ask('/openapi/v2', v2, { 'accept-encoding': 'deflate, gzip;q=0.5' })
   t.equal(gzip.headers['content-encoding'], 'gzip')
-  t.same(gunzipSync(gzip.bytes), plain.bytes)
+  t.strictSame(gunzipSync(gzip.bytes), plain.bytes)
   t.equal((await ask('/openapi/v2', v2, { 'accept-encoding': 'gzip;q=0' })).headers['content-encoding'], undefined)
   const { etag } = plain.headers
   t.match(etag, /^"[0-9A-F]{128}"$/)
@@ -356,7 +356,7 @@ t.test('OpenAPI documents in the form that is asked for, once for who keeps them
   const { paths } = JSON.parse((await ask('/openapi/v3')).text)
   const fixed = paths['apis/apps/v1'].serverRelativeURL
   t.match((await ask(fixed)).headers, { 'cache-control': /immutable/, vary: 'Accept' })
-  t.match(await ask('/openapi/v3/apis/apps/v1?hash=old'), { status: 301, headers: { location: fixed } })
+  t.hasStrict(await ask('/openapi/v3/apis/apps/v1?hash=old'), { status: 301, headers: { location: fixed } })
 })
 
 t.test('the real kubectl', { skip: noKubectl }, async t => {

@@ -89,7 +89,7 @@ t.test('claims make a user, or none', async t => {
   ] as const) {
     const make = () => userOfClaims(read(jwt), { ...claims, ...change })
     if (typeof expected === 'string') t.throws(make, { message: expected })
-    else t.match(make(), expected, JSON.stringify(jwt))
+    else t.hasStrict(make(), expected, JSON.stringify(jwt))
   }
 })
 
@@ -156,7 +156,7 @@ t.test('over HTTPS', async t => {
   }
   const shown = (token: string) => whoIs({ authorization: `Bearer ${token}` })
 
-  t.match(await shown(tokenOf(old.privateKey, 'old', { sub: 'ann' })), { username: 'ann', groups: ['system:authenticated'] })
+  t.hasStrict(await shown(tokenOf(old.privateKey, 'old', { sub: 'ann' })), { username: 'ann', groups: ['system:authenticated'] })
   for (const [why, token] of [
     ['another key', tokenOf(fresh.privateKey, 'old', { sub: 'ann' }, 'ES256')],
     ['no signature', tokenOf(old.privateKey, 'old', { sub: 'ann' }, 'none')],
@@ -167,23 +167,23 @@ t.test('over HTTPS', async t => {
     t.equal(await shown(token), 401, why)
   keys = [jwkOf(fresh.privateKey, 'fresh')]
   cluster.host.nowMs = () => performance.now() + 10_000
-  t.match(await shown(tokenOf(fresh.privateKey, 'fresh', { sub: 'eve' }, 'ES256')), { username: 'eve' }, 'keys change')
+  t.hasStrict(await shown(tokenOf(fresh.privateKey, 'fresh', { sub: 'eve' }, 'ES256')), { username: 'eve' }, 'keys change')
 
   reviews.length = 0
   for (let times = 0; times < 2; times++)
-    t.match(await shown('hooked'), { username: 'bob', groups: ['staff', 'system:authenticated'], extra: { a: ['b'] } })
+    t.hasStrict(await shown('hooked'), { username: 'bob', groups: ['staff', 'system:authenticated'], extra: { a: ['b'] } })
   t.match(reviews, [{ kind: 'TokenReview', apiVersion: 'authentication.k8s.io/v1', spec: { audiences: [/./] } }], 'it is asked once')
 
   const asAnn = { 'x-remote-user': 'ann', 'x-remote-group': 'dev', 'x-remote-extra-acme.com%2Fproject': 'p' }
-  t.match(await whoIs(asAnn, proxyOf('gate')), {
+  t.hasStrict(await whoIs(asAnn, proxyOf('gate')), {
     username: 'ann',
     groups: ['dev', 'system:authenticated'],
     extra: { 'acme.com/project': ['p'] }
   })
   t.equal(await whoIs(asAnn, proxyOf('stranger')), 401, 'its own name counts for nothing here')
   t.equal(await whoIs(asAnn), 401)
-  t.match(await whoIs(asAnn, cluster.pki?.admin), { username: 'kubernetes-admin' }, 'a client speaks for itself')
+  t.hasStrict(await whoIs(asAnn, cluster.pki?.admin), { username: 'kubernetes-admin' }, 'a client speaks for itself')
 
-  t.match(await overHttps(cluster, { path: '/livez', client: null }), { status: 200 })
-  t.match(await overHttps(cluster, { path: '/version', client: null }), { status: 401 }, 'anonymous users have one path')
+  t.hasStrict(await overHttps(cluster, { path: '/livez', client: null }), { status: 200 })
+  t.hasStrict(await overHttps(cluster, { path: '/version', client: null }), { status: 401 }, 'anonymous users have one path')
 })

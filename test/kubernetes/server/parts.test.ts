@@ -42,11 +42,11 @@ t.test('who knows only stores that are gone finds out which there are, once all 
   const client = new StoreClient(named('a', 'b'), around, find)
   const fail = (): void => client.leave(client.current)
   fail()
-  t.same([client.current, flows.length], ['b', 0], 'the next one first')
+  t.strictSame([client.current, flows.length], ['b', 0], 'the next one first')
   fail()
   fail()
   fail()
-  t.same([client.current, flows.length], ['a', 1], 'asked once at a time')
+  t.strictSame([client.current, flows.length], ['a', 1], 'asked once at a time')
   flows.pop()?.next()
   t.equal(client.current, 'a', 'nobody knows others')
   known = named('c', 'b', 'd')
@@ -58,10 +58,10 @@ t.test('who knows only stores that are gone finds out which there are, once all 
   t.equal(client.current, 'b', 'it stays with one that still is')
   fail()
   fail()
-  t.same([client.current, flows.length], ['c', 1], 'd was next')
+  t.strictSame([client.current, flows.length], ['c', 1], 'd was next')
   const fixed = new StoreClient(named('a'), around)
   fixed.leave(fixed.current)
-  t.same([fixed.current, flows.length], ['a', 1])
+  t.strictSame([fixed.current, flows.length], ['a', 1])
 })
 
 t.test('a store is asked by way of the member that leads, unless it cannot be reached from here', async t => {
@@ -79,14 +79,14 @@ t.test('a store is asked by way of the member that leads, unless it cannot be re
   }
   const answered = (leader?: string) => ({ ok: true, value: { succeeded: true, revision: 2, results: [], leader } })
   const failed = (code: string) => ({ ok: false, error: { code, definite: true, detail: '' } })
-  t.same(write(answered('c')), ['a', true, 'c'])
-  t.same(write(answered()), ['c', true, 'c'])
-  t.same(write(failed('no leader'), answered('c')), ['c a', true, 'c'], 'it was elected meanwhile')
-  t.same(write(failed('down'), answered('c')), ['c a', true, 'c'], 'it is there again')
-  t.same(write(failed('timeout'), answered('c')), ['c a', true, 'a'], 'others reach it')
-  t.same(write(answered('elsewhere')), ['a', true, 'a'])
+  t.strictSame(write(answered('c')), ['a', true, 'c'])
+  t.strictSame(write(answered()), ['c', true, 'c'])
+  t.strictSame(write(failed('no leader'), answered('c')), ['c a', true, 'c'], 'it was elected meanwhile')
+  t.strictSame(write(failed('down'), answered('c')), ['c a', true, 'c'], 'it is there again')
+  t.strictSame(write(failed('timeout'), answered('c')), ['c a', true, 'a'], 'others reach it')
+  t.strictSame(write(answered('elsewhere')), ['a', true, 'a'])
   around.nowMs = 60_000
-  t.same(write(answered('c')), ['a', true, 'c'])
+  t.strictSame(write(answered('c')), ['a', true, 'c'])
 })
 
 t.test('what a path and a method ask for', async t => {
@@ -121,7 +121,7 @@ t.test('what a path and a method ask for', async t => {
   }
   t.throws(() => parseTarget('GET', '/api/v1/nodes/%zz'), { name: 'StatusError' })
   const { query } = parseTarget('GET', '/x?a=1&a=2&b=c+d%20e&__proto__=f')
-  t.same([query.all('a'), query.get('b'), query.get('none'), query.get('__proto__')], [['1', '2'], 'c d e', undefined, 'f'])
+  t.strictSame([query.all('a'), query.get('b'), query.get('none'), query.get('__proto__')], [['1', '2'], 'c d e', undefined, 'f'])
 })
 
 t.test('the first form that can be had', async t => {
@@ -180,15 +180,15 @@ t.test('an entry is what was stored, with its revision, whatever the object', as
       if (entry === undefined) return false
       const expected = (revision: number) =>
         JSON.parse(JSON.stringify({ ...given, metadata: { ...given.metadata, resourceVersion: String(revision) } }))
-      t.same(entry.object(), expected(first))
-      t.same(entry.at(second).object(), expected(second))
+      t.strictSame(entry.object(), expected(first))
+      t.strictSame(entry.at(second).object(), expected(second))
       return true
     }),
     { seed: 1, numRuns: 50 }
   )
   t.equal(format.decode('k', new TextEncoder().encode('{"kind":"Other","metadata":{"name":"a"}}'), 1), undefined)
   const foreign = format.decode('k', new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'), 7)
-  t.match(foreign?.object(), { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } }, 'written by another hand')
+  t.hasStrict(foreign?.object(), { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } }, 'written by another hand')
 })
 
 t.test('a large entry that repeats itself is kept small, and says the same', async t => {
@@ -200,15 +200,15 @@ t.test('a large entry that repeats itself is kept small, and says the same', asy
   const given = format.decode('/registry/configmaps/a/a', stored, 7) as Entry
   const whole = [given.bytes, given.object(), given.at(8).object()]
   for (const entry of [given.settle(), format.decode('/registry/configmaps/a/a', packed(stored), 7) as Entry]) {
-    t.same([entry.bytes, entry.object(), entry.at(8).object()], whole)
-    t.same(unpacked(format.stored(entry)), stored)
+    t.strictSame([entry.bytes, entry.object(), entry.at(8).object()], whole)
+    t.strictSame(unpacked(format.stored(entry)), stored)
     t.ok(entry.keptBytes * 4 < stored.length)
     const { data: _data, ...head } = whole[1] as Record<string, unknown>
-    t.same(JSON.parse(Buffer.from(entry.head).toString()), head)
+    t.strictSame(JSON.parse(Buffer.from(entry.head).toString()), head)
   }
   const { kind, ...rest } = object
   const foreign = packed(new TextEncoder().encode(JSON.stringify({ ...rest, kind })))
-  t.same(format.decode('/registry/configmaps/a/a', foreign, 7)?.object(), whole[1], 'written by another hand')
+  t.strictSame(format.decode('/registry/configmaps/a/a', foreign, 7)?.object(), whole[1], 'written by another hand')
 })
 
 t.test('the outline of a definition is all but its schemas', async t => {
@@ -217,21 +217,21 @@ t.test('the outline of a definition is all but its schemas', async t => {
     metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: awkward }), openAPIV3Schema: '{' } },
     spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema }, served: true }, { name: 'v2' }, { schema: { openAPIV3Schema } }] }
   })
-  t.same(outlineOf(JSON.stringify(of(awkward))), of({}))
-  t.same(outlineOf(JSON.stringify(of(null))), JSON.parse(JSON.stringify(of(undefined))))
+  t.strictSame(outlineOf(JSON.stringify(of(awkward))), of({}))
+  t.strictSame(outlineOf(JSON.stringify(of(null))), JSON.parse(JSON.stringify(of(undefined))))
 })
 
 t.test('tokens, addresses, uids', async t => {
   const prefix = '/registry/pods/'
   const token = continueToken({ revision: 7, start: '/registry/pods/default/a\0' }, prefix)
   t.match(token, /^[\w-]+$/)
-  t.same(parseContinue(token, prefix), { revision: 7, start: '/registry/pods/default/a\0' })
+  t.strictSame(parseContinue(token, prefix), { revision: 7, start: '/registry/pods/default/a\0' })
   for (const bad of ['', '!', btoa('{}'), btoa('{"v":"meta.k8s.io/v1","rv":0,"start":"a"}'), btoa('{"v":"meta.k8s.io/v1","rv":1}')]) {
     t.throws(() => parseContinue(bad, prefix), { name: 'StatusError' }, bad)
   }
   const cidr = parseCidr('10.96.0.0/16')
-  t.same([addressAt(cidr, 1), addressAt(cidr, 65_534), cidr.size], ['10.96.0.1', '10.96.255.254', 65_536])
-  t.same(['10.96.0.0', '10.96.0.1', '10.96.255.255', '10.97.0.0', '10.96.0.1.2', 'x'].map(cidr.contains), [
+  t.strictSame([addressAt(cidr, 1), addressAt(cidr, 65_534), cidr.size], ['10.96.0.1', '10.96.255.254', 65_536])
+  t.strictSame(['10.96.0.0', '10.96.0.1', '10.96.255.255', '10.97.0.0', '10.96.0.1.2', 'x'].map(cidr.contains), [
     false,
     true,
     false,
@@ -282,7 +282,7 @@ const badYaml: readonly (readonly [text: string, message: RegExp])[] = [
 ]
 
 t.test('YAML is what upstream makes of it', async t => {
-  for (const [text, json] of yamlTexts) t.same(parseYaml(text).value, json, text)
+  for (const [text, json] of yamlTexts) t.strictSame(parseYaml(text).value, json, text)
   for (const [text, message] of badYaml) t.throws(() => parseYaml(text), { message }, text.slice(0, 40))
   t.equal(parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates, 'yaml: unmarshal errors:\n  line 3: key "c" already set in map')
   t.equal(parseYaml('{"a":1,"a":2}').duplicates, 'yaml: unmarshal errors:\n  line 1: key "a" already set in map')
@@ -307,7 +307,7 @@ t.test('YAML is what upstream makes of it', async t => {
     fc.property(
       fc.dictionary(fc.oneof(ordinary, words), fc.oneof(ordinary, words, fc.integer(), fc.boolean(), fc.constant(null))),
       value => {
-        t.same(parseYaml(formatYaml(value)).value, value)
+        t.strictSame(parseYaml(formatYaml(value)).value, { ...value })
       }
     ),
     { seed: 1, numRuns: 200 }
@@ -318,7 +318,7 @@ t.test('a body in YAML may be in UTF-16, one in JSON has no mark', async t => {
   const text = 'a: é\n'
   const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
   for (const body of [Buffer.from(text), Buffer.from(`\ufeff${text}`), wide, Buffer.from(wide).swap16()]) {
-    t.same(parseBody(body, 'application/yaml', 'ConfigMap').value, { a: 'é' })
+    t.strictSame(parseBody(body, 'application/yaml', 'ConfigMap').value, { a: 'é' })
   }
   const latin = Buffer.from('a: b\nc: é\n', 'latin1')
   t.throws(() => parseBody(latin, 'application/yaml', 'ConfigMap'), { message: /line 2 is not UTF-8: save it as UTF-8/ })
@@ -367,7 +367,7 @@ t.test('bodies in protobuf', async t => {
     ...int(10, [0]),
     ...bytes(99, 'unknown')
   ]
-  t.same(form.read(wrap(raw)), {
+  t.strictSame(form.read(wrap(raw)), {
     apiVersion: 'v1',
     kind: 'Thing',
     name: 'a',

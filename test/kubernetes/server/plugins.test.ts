@@ -33,13 +33,13 @@ t.test('a plugin may wait; it sees what is asked, and what it fills in is stored
         throw errors.forbidden({ group: '', resource: 'configmaps' }, 'a', 'it is kept')
     }
   })
-  t.match((await cluster.post(path, { ...named('a'), data: { keep: 'yes' } })).body, { data: { keep: 'yes', by: 'plugin' } })
+  t.hasStrict((await cluster.post(path, { ...named('a'), data: { keep: 'yes' } })).body, { data: { keep: 'yes', by: 'plugin' } })
   t.match((await cluster.remove(`${path}/a`, { gracePeriodSeconds: 3 })).body, { code: 403, message: /it is kept/ })
   t.equal((await cluster.put(`${path}/a?dryRun=All`, { ...named('a'), data: { keep: 'dry' } })).status, 200)
-  t.match((await cluster.patch(`${path}/a`, 'merge-patch+json', { data: { keep: 'no' } })).body, { data: { keep: 'no', by: 'plugin' } })
+  t.hasStrict((await cluster.patch(`${path}/a`, 'merge-patch+json', { data: { keep: 'no' } })).body, { data: { keep: 'no', by: 'plugin' } })
   t.equal((await cluster.remove(`${path}/a`)).status, 200)
   const before = { keep: 'yes', by: 'plugin' }
-  t.same(seen, [
+  t.strictSame(seen, [
     ['CREATE', 'system:root', { keep: 'yes' }, undefined, false, undefined],
     ['DELETE', 'system:root', undefined, before, false, 3],
     ['UPDATE', 'system:root', { keep: 'dry' }, before, true, undefined],
@@ -66,7 +66,7 @@ t.test('subresources and connections are admitted by their own names', async t =
   await cluster.post(`${at}/serviceaccounts`, { metadata: { name: 'a' } }) // It is looked up before validating admission.
   t.equal((await cluster.post(`${at}/serviceaccounts/a/token`, {})).status, 403)
   t.equal((await cluster.get(`${at}/pods/a/proxy/`)).status, 403)
-  t.same(seen, [
+  t.strictSame(seen, [
     ['CREATE', 'binding', 'Binding'],
     ['CREATE', 'eviction', 'Eviction'],
     ['CREATE', 'token', 'TokenRequest'],
@@ -100,8 +100,8 @@ t.test('a rider is written with the object or not at all, and is asked anew when
   })
   const statuses = []
   for (const name of ['a', 'b', 'c', 'd']) statuses.push((await cluster.post(path, named(name))).status)
-  t.same([statuses, attempts], [[201, 201, 403, 403], 6], 'the second guess of b is right, that of c is that there is no room')
-  t.same((await cluster.get(path)).body.items.length, most)
+  t.strictSame([statuses, attempts], [[201, 201, 403, 403], 6], 'the second guess of b is right, that of c is that there is no room')
+  t.strictSame((await cluster.get(path)).body.items.length, most)
 })
 
 t.test('the first authorizer with an opinion decides, and its reason is told', async t => {
@@ -123,5 +123,5 @@ t.test('the first authorizer with an opinion decides, and its reason is told', a
   t.equal((await cluster.get(path)).status, 200)
   const review = { spec: { resourceAttributes: { verb: 'get', resource: 'secrets', namespace: 'default' } } }
   const asked = await cluster.post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review)
-  t.same(asked.body.status, { allowed: false, denied: true, reason: 'because' })
+  t.strictSame(asked.body.status, { allowed: false, denied: true, reason: 'because' })
 })

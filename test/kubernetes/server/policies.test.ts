@@ -30,7 +30,7 @@ async function make(path: string, object: object): Promise<any> {
 
 t.test('priority classes', async t => {
   const [pods, classes] = [await namespace('priorities'), '/apis/scheduling.k8s.io/v1/priorityclasses']
-  t.same(
+  t.strictSame(
     (await cluster.get(classes)).body.items.map(({ metadata, value }: any) => [metadata.name, value]),
     [
       ['system-cluster-critical', 2_000_000_000],
@@ -39,9 +39,9 @@ t.test('priority classes', async t => {
   )
   await make(classes, { metadata: { name: 'calm' }, value: 5, preemptionPolicy: 'Never' })
   const calm = { priorityClassName: 'calm', priority: 5, preemptionPolicy: 'Never' }
-  t.match(await make(pods, pod('calm', { priorityClassName: 'calm' })), { spec: calm })
+  t.hasStrict(await make(pods, pod('calm', { priorityClassName: 'calm' })), { spec: calm })
   await make(classes, { metadata: { name: 'usual' }, value: 7, globalDefault: true })
-  t.match(await make(pods, pod('usual')), { spec: { priorityClassName: 'usual', priority: 7 } })
+  t.hasStrict(await make(pods, pod('usual')), { spec: { priorityClassName: 'usual', priority: 7 } })
   const second = { metadata: { name: 'second' }, value: 8, globalDefault: true }
   t.equal(said(await cluster.post(classes, second)), 'PriorityClass usual is already marked as default. Only one default can exist')
   const system = `${classes}/system-node-critical`
@@ -59,7 +59,7 @@ t.test('limit ranges', async t => {
   const of = (limits: object, requests: object = {}): object => ({
     containers: [{ name: 'c', image: 'nginx', resources: { limits, requests } }]
   })
-  t.match(await make(pods, pod('a', of({ memory: '64Mi' }))), {
+  t.hasStrict(await make(pods, pod('a', of({ memory: '64Mi' }))), {
     metadata: {
       annotations: { 'kubernetes.io/limit-ranger': 'LimitRanger plugin set: cpu request for container c; cpu limit for container c' }
     },
@@ -92,7 +92,7 @@ t.test('runtime classes', async t => {
     scheduling: { nodeSelector: { vm: 'yes' }, tolerations: [toleration] }
   })
   const { spec } = await make(pods, pod('a', { runtimeClassName: 'vm', nodeSelector: { disk: 'ssd' } }))
-  t.match(spec, { overhead: { cpu: '250m' }, nodeSelector: { disk: 'ssd', vm: 'yes' } })
+  t.hasStrict(spec, { overhead: { cpu: '250m' }, nodeSelector: { disk: 'ssd', vm: 'yes' } })
   t.ok(spec.tolerations.some(({ key }: any) => key === 'vm'))
   const rows: readonly (readonly [object, string])[] = [
     [{ overhead: { cpu: '1' } }, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"],
@@ -143,14 +143,14 @@ t.test('claims and volumes stay while they are used', async t => {
   const claims = at('volumes', 'persistentvolumeclaims')
   const spec = { accessModes: ['ReadWriteOnce'], storageClassName: '', resources: { requests: { storage: '1Gi' } } }
   const claim = await make(claims, { metadata: { name: 'data' }, spec })
-  t.same(claim.metadata.finalizers, ['kubernetes.io/pvc-protection'])
+  t.strictSame(claim.metadata.finalizers, ['kubernetes.io/pvc-protection'])
   const hostPath = { path: '/data' }
   const volume = { metadata: { name: 'v' }, spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath } }
-  t.same((await make('/api/v1/persistentvolumes', volume)).metadata.finalizers, ['kubernetes.io/pv-protection'])
+  t.strictSame((await make('/api/v1/persistentvolumes', volume)).metadata.finalizers, ['kubernetes.io/pv-protection'])
   await make(pods, pod('user', { nodeName: 'n1', volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }] }))
   const classes = '/apis/storage.k8s.io/v1/volumeattributesclasses'
   const fast = { metadata: { name: 'fast' }, driverName: 'disk.example.com', parameters: { speed: '1' } }
-  t.same((await make(classes, fast)).metadata.finalizers, ['kubernetes.io/vac-protection'])
+  t.strictSame((await make(classes, fast)).metadata.finalizers, ['kubernetes.io/vac-protection'])
   await make(claims, { metadata: { name: 'classy' }, spec: { ...spec, volumeAttributesClassName: 'fast' } })
   const address = 'control-0/storage-protection-controller'
   cluster.host.start(address, controller, { name: 'storage-protection-controller', apiservers: ['control-0/apiserver'] })
@@ -168,7 +168,7 @@ t.test('claims and volumes stay while they are used', async t => {
 
 t.test('nodes that are not ready yet', async t => {
   const taint = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }
-  t.same((await make('/api/v1/nodes', { metadata: { name: 'new' } })).spec.taints, [taint])
+  t.strictSame((await make('/api/v1/nodes', { metadata: { name: 'new' } })).spec.taints, [taint])
   const ready = { metadata: { name: 'ready' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
   t.equal((await make('/api/v1/nodes', ready)).spec.taints, undefined)
 })
@@ -211,7 +211,7 @@ t.test('certificates', async t => {
   const refused = 'use of kubernetes.io/kube-apiserver-client signer with system:masters group is not allowed'
   t.equal(said(await cluster.post(path, request('a', 'kubernetes.io/kube-apiserver-client'))), refused)
   const made = await make(path, request('a', 'x.io/y'))
-  t.match(made.spec, { username: 'system:root', groups: ['system:masters', 'system:authenticated'] })
+  t.hasStrict(made.spec, { username: 'system:root', groups: ['system:masters', 'system:authenticated'] })
   const conditions = [{ type: 'Approved', status: 'True', reason: 'Mine' }]
   const approve = (from?: string): Promise<Answer> => cluster.put(`${path}/a/approval`, { ...made, status: { conditions } }, from)
   const { body } = await approve()

@@ -39,7 +39,7 @@ t.test('every kind and its list, there and back', async t => {
         const back = form.read(bytes as Uint8Array)
         const isSame = isDeepStrictEqual(bare(back), bare(object)) && isDeepStrictEqual(form.write(back as object), bytes)
         if (isSame) continue
-        t.same(bare(back), bare(object), `${apiVersion} ${kind}${end}, seed ${seed}`)
+        t.strictSame(bare(back), bare(object), `${apiVersion} ${kind}${end}, seed ${seed}`)
         return
       }
     }
@@ -75,7 +75,7 @@ t.test('schemas may be nested deeply', async t => {
     kind: 'CustomResourceDefinition',
     spec: { versions: [{ schema: { openAPIV3Schema: schema } }] }
   }
-  t.match(form.read(form.write(definition) as Uint8Array), definition)
+  t.hasStrict(form.read(form.write(definition) as Uint8Array), definition)
 })
 
 t.test('the bytes are those that Go writes', async t => {

@@ -122,7 +122,7 @@ t.test('requests and their answers', async t => {
     seen.some(({ address }) => !address.startsWith('127.9.2.')),
     'nobody outside was asked'
   )
-  t.match(await ask('GET', '/pods/web/proxy?a=1'), { status: 301, location: `${base}/pods/web/proxy/?a=1` })
-  t.match(await ask('GET', '/pods/web/proxy/away'), { status: 302, location: `${base}/pods/web/proxy/page` })
-  t.match(seen.at(-1)?.headers, { 'x-mine': 'a', accept: 'image/png', host: '127.9.2.2:8080' })
+  t.hasStrict(await ask('GET', '/pods/web/proxy?a=1'), { status: 301, location: `${base}/pods/web/proxy/?a=1` })
+  t.hasStrict(await ask('GET', '/pods/web/proxy/away'), { status: 302, location: `${base}/pods/web/proxy/page` })
+  t.hasStrict(seen.at(-1)?.headers, { 'x-mine': 'a', accept: 'image/png', host: '127.9.2.2:8080' })
 })

@@ -36,17 +36,17 @@ t.test('many at once never exceed it', async t => {
       return cluster.request({ method: 'POST', path: at('crowd', isPod ? 'pods' : 'configmaps'), body }, 'root/test', index % 2)
     })
   )
-  t.same([...new Set(answers.map(({ status }) => status))].sort(), [201, 403])
+  t.strictSame([...new Set(answers.map(({ status }) => status))].sort(), [201, 403])
   const made = (kind: string): number => answers.filter(({ status, body }) => status === 201 && body.kind === kind).length
-  t.same([made('Pod'), made('ConfigMap')], [7, 5])
-  t.same(await used(), { pods: '7', 'requests.cpu': '7', 'count/configmaps': '5' })
+  t.strictSame([made('Pod'), made('ConfigMap')], [7, 5])
+  t.strictSame(await used(), { pods: '7', 'requests.cpu': '7', 'count/configmaps': '5' })
   const refused = answers.find(({ status, body }) => status === 403 && body.details.kind === 'pods')
   t.equal(said(refused as Answer), 'exceeded quota: q, requested: pods=1, used: pods=7, limited: pods=7')
 
   const names = answers.filter(({ status, body }) => status === 201 && body.kind === 'Pod').map(({ body }) => body.metadata.name)
   const gone = await Promise.all(names.map(name => cluster.remove(`${at('crowd', 'pods')}/${name}`, { gracePeriodSeconds: 0 })))
-  t.same(new Set(gone.map(({ status }) => status)), new Set([200]))
-  t.same(await used(), { pods: '0', 'requests.cpu': '0', 'count/configmaps': '5' }, 'what is deleted gives back')
+  t.strictSame(new Set(gone.map(({ status }) => status)), new Set([200]))
+  t.strictSame(await used(), { pods: '0', 'requests.cpu': '0', 'count/configmaps': '5' }, 'what is deleted gives back')
 })
 
 t.test('what is refused or only tried takes nothing', async t => {
@@ -56,12 +56,12 @@ t.test('what is refused or only tried takes nothing', async t => {
   t.equal((await cluster.post(path, { metadata: { name: 'a' } })).status, 409)
   t.equal((await cluster.post(`${path}?dryRun=All`, { metadata: { name: 'b' } })).status, 201)
   t.equal((await cluster.remove(`${path}/a?dryRun=All`)).status, 200)
-  t.same(await used(), { configmaps: '1' })
+  t.strictSame(await used(), { configmaps: '1' })
   t.equal((await cluster.post(path, { metadata: { name: 'b' } })).status, 201)
   const why = 'exceeded quota: q, requested: configmaps=1, used: configmaps=2, limited: configmaps=2'
   t.equal(said(await cluster.post(`${path}?dryRun=All`, { metadata: { name: 'c' } })), why)
   t.equal((await cluster.remove(path)).status, 200)
-  t.same(await used(), { configmaps: '0' })
+  t.strictSame(await used(), { configmaps: '0' })
 })
 
 t.test('pods say what they take, and give it back when they are over', async t => {
@@ -84,9 +84,9 @@ t.test('pods say what they take, and give it back when they are over', async t =
     ]
   ]
   for (const [object, why] of rows) t.equal(said(await cluster.post(path, object)), why)
-  t.same(await used(), { 'limits.memory': '512Mi', 'requests.cpu': '750m', pods: '1' })
+  t.strictSame(await used(), { 'limits.memory': '512Mi', 'requests.cpu': '750m', pods: '1' })
   t.equal((await cluster.patch(`${path}/a/status`, 'merge-patch+json', { status: { phase: 'Succeeded' } })).status, 200)
-  t.same(await used(), { 'limits.memory': '0', 'requests.cpu': '0', pods: '0' })
+  t.strictSame(await used(), { 'limits.memory': '0', 'requests.cpu': '0', pods: '0' })
 })
 
 t.test('a quota with scopes is for those within them', async t => {
@@ -98,7 +98,7 @@ t.test('a quota with scopes is for those within them', async t => {
   t.equal(said(await cluster.post(path, pod('a', container('c')))), 'ok')
   t.match(said(await cluster.post(path, pod('b', container('c')))), /^exceeded quota: q, requested: pods=1/)
   t.equal((await cluster.patch(`${path}/a`, 'merge-patch+json', { spec: { activeDeadlineSeconds: 5 } })).status, 200)
-  t.same(await used(), { pods: '0' }, 'it has left the scope')
+  t.strictSame(await used(), { pods: '0' }, 'it has left the scope')
 })
 
 t.test('a volume that changes its class counts for both until it has', async t => {
@@ -110,13 +110,13 @@ t.test('a volume that changes its class counts for both until it has', async t =
   const resources = { requests: { storage: '1Gi' } }
   const spec = { accessModes: ['ReadWriteOnce'], resources, volumeAttributesClassName: 'silver' }
   t.equal(said(await cluster.post(path, { metadata: { name: 'a' }, spec })), 'ok')
-  t.same(await used(), { persistentvolumeclaims: '0' })
+  t.strictSame(await used(), { persistentvolumeclaims: '0' })
   const become = (currentVolumeAttributesClassName: string): Promise<Answer> =>
     cluster.patch(`${path}/a/status`, 'merge-patch+json', { status: { phase: 'Bound', currentVolumeAttributesClassName } })
   t.equal(said(await become('gold')), 'ok')
-  t.same(await used(), { persistentvolumeclaims: '1' })
+  t.strictSame(await used(), { persistentvolumeclaims: '1' })
   t.equal(said(await become('silver')), 'ok')
-  t.same(await used(), { persistentvolumeclaims: '0' })
+  t.strictSame(await used(), { persistentvolumeclaims: '0' })
 })
 
 t.test('services and claims', async t => {
@@ -150,7 +150,7 @@ t.test('services and claims', async t => {
     /requested: fast.storageclass.storage.k8s.io\/persistentvolumeclaims=1,/
   )
   t.match(said(await cluster.post(claims, claim('b', '2Gi', 'slow'))), /requested: requests.storage=2Gi, used: requests.storage=1Gi,/)
-  t.same(await used(), { ...hard, 'services.nodeports': '1', 'requests.storage': '1Gi' })
+  t.strictSame(await used(), { ...hard, 'services.nodeports': '1', 'requests.storage': '1Gi' })
 })
 
 t.test('devices of claims, and who may look at those of others', async t => {
@@ -169,7 +169,7 @@ t.test('devices of claims, and who may look at those of others', async t => {
     said(await cluster.post(path, claim('c', { exactly: of('gold', { allocationMode: 'All' }) }))),
     `requested: ${ofGold}=32, used: ${ofGold}=3`
   )
-  t.same(await used(), { [ofGold]: '3', 'count/resourceclaims.resource.k8s.io': '2' })
+  t.strictSame(await used(), { [ofGold]: '3', 'count/resourceclaims.resource.k8s.io': '2' })
 
   const looking = claim('d', { exactly: of('iron', { adminAccess: true }) })
   const refused = await cluster.post(path, looking)
@@ -191,10 +191,10 @@ t.test('the controller takes over limits and counts what is there', async t => {
   const status = async (): Promise<unknown> => (await cluster.get(`${quotas}/q`)).body.status
   const used = { configmaps: '2', 'count/deployments.apps': '0', 'count/leases.coordination.k8s.io': '0', 'requests.cpu': '0' }
   await cluster.until('counted', async () => ((await status()) as { used?: object }).used !== undefined)
-  t.same(await status(), { hard, used })
+  t.strictSame(await status(), { hard, used })
   t.equal(said(await cluster.post(configMaps, { metadata: { name: 'c' } })), 'ok')
   t.match(said(await cluster.post(configMaps, { metadata: { name: 'd' } })), /^exceeded quota: q, requested: configmaps=1,/)
   await cluster.patch(`${quotas}/q`, 'merge-patch+json', { spec: { hard: { configmaps: '4' } } })
   await cluster.until('raised', async () => said(await cluster.post(configMaps, { metadata: { name: 'd' } })) === 'ok')
-  t.match(await status(), { hard: { configmaps: '4' }, used: { configmaps: '4' } })
+  t.hasStrict(await status(), { hard: { configmaps: '4' }, used: { configmaps: '4' } })
 })

@@ -42,7 +42,7 @@ t.test('what bad requests get', { timeout: 300_000 }, async t => {
     const lines = told(answer).map(text => `  ${text}`)
     said.push(...lines)
     if (answer.status >= 400) refused++
-    if (record === undefined) t.same(lines, expected, line)
+    if (record === undefined) t.strictSame(lines, expected, line)
   }
   if (record !== undefined) writeFileSync(file, `${said.join('\n')}\n`)
   t.ok(refused >= 150, `${refused} are refused`)

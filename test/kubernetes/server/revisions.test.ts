@@ -117,7 +117,7 @@ t.test('watches', async t => {
     const [query, expected] = rows[index] as (typeof rows)[number]
     await cluster.until(query, () => watching.refused !== undefined || watching.types.at(-1) === 'ADDED last')
     const seen = watching.events.map(({ type, object: { metadata } }) => `${type} ${metadata.name ?? metadata.resourceVersion}`)
-    t.same(watching.refused?.status ?? seen.slice(0, -1), expected, query)
+    t.strictSame(watching.refused?.status ?? seen.slice(0, -1), expected, query)
     watching.close()
   }
   await cluster.remove(`${path}/last`)

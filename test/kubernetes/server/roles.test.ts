@@ -145,9 +145,9 @@ t.test('reviews answer by the same rules', async t => {
     ]
   ]
   for (const [who, path, spec, expected] of rows)
-    t.match(await ask(who, 'POST', `${reviews}/${path}`, { spec }), expected, `${who} ${path}`)
+    t.hasStrict(await ask(who, 'POST', `${reviews}/${path}`, { spec }), expected, `${who} ${path}`)
   const listed = await ask('joe', 'POST', `${reviews}/selfsubjectrulesreviews`, { spec: { namespace: 'default' } })
-  t.match(listed.body.status, { incomplete: false, resourceRules: [{}, {}, { verbs: ['get', 'list'], resources: ['pods'] }] })
+  t.hasStrict(listed.body.status, { incomplete: false, resourceRules: [{}, {}, { verbs: ['get', 'list'], resources: ['pods'] }] })
 })
 
 t.test('whose token it is', async t => {
@@ -156,13 +156,13 @@ t.test('whose token it is', async t => {
   const issued = await ask('', 'POST', `${account}/robot/token`, { spec: { audiences: ['vault', 'bank'] } })
   const review = async (spec: object) => (await ask('', 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec })).body
   const { token } = issued.body.status
-  t.match((await review({ token, audiences: ['vault', 'shop'] })).status, {
+  t.hasStrict((await review({ token, audiences: ['vault', 'shop'] })).status, {
     authenticated: true,
     audiences: ['vault'],
     user: { username: 'system:serviceaccount:default:robot' }
   })
-  t.same((await review({ token })).status, { user: {}, error: 'invalid bearer token' }, 'it is not for the API')
-  t.match(await review({}), { code: 400, message: 'token is required for TokenReview in authentication' })
+  t.strictSame((await review({ token })).status, { user: {}, error: 'invalid bearer token' }, 'it is not for the API')
+  t.hasStrict(await review({}), { code: 400, message: 'token is required for TokenReview in authentication' })
 })
 
 t.test('who asks as somebody else must be allowed every part of it', async t => {
@@ -295,7 +295,7 @@ t.test('a kubelet sees the Secrets that drivers need for the volumes of its pods
   t.equal((await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'driven' }, spec: driven })).status, 201)
   const read = async (node: string, name: string) =>
     (await cluster.request({ method: 'GET', path: `/api/v1/namespaces/kube-system/secrets/${name}` }, `${node}/kubelet`)).status
-  t.same([await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')], [404, 403, 403])
+  t.strictSame([await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')], [404, 403, 403])
 })
 
 t.test('every controller has an account with a role', async t => {
@@ -308,7 +308,7 @@ t.test('every controller has an account with a role', async t => {
 t.test('the default roles: whole as the aggregation controller would have them, and few enough for a transaction', async t => {
   const { clusterRoles, clusterRoleBindings } = defaultPolicy()
   for (const one of clusterRoles.filter(({ aggregationRule }) => aggregationRule !== undefined))
-    t.same(aggregatedRules(one, clusterRoles), one.rules, one.metadata.name)
+    t.strictSame(aggregatedRules(one, clusterRoles), one.rules, one.metadata.name)
   const isOfController = ({ metadata }) => metadata.name?.includes(':controller:')
   t.ok([...clusterRoles, ...clusterRoleBindings].filter(isOfController).length + 20 < txnOpsMaxDefault)
   t.equal(
@@ -332,13 +332,13 @@ t.test('a start gives back what a default role has lost, and leaves alone who do
   // Written after it is ready, one after the other; this is the last.
   await cluster.until('roles are looked after', async () => (await ask('', 'GET', discovery)).body.roleRef?.name === 'system:discovery')
   const rulesOf = async (name: string) => (await ask('', 'GET', at(name))).body.rules
-  t.same(await rulesOf('system:kube-dns'), [
+  t.strictSame(await rulesOf('system:kube-dns'), [
     mine,
     rule('list', 'services'),
     rule('list', 'endpoints'),
     rule('watch', 'endpoints'),
     rule('watch', 'services')
   ])
-  t.same(await rulesOf('system:heapster'), [mine])
+  t.strictSame(await rulesOf('system:heapster'), [mine])
   t.equal((await rulesOf('system:node-bootstrapper')).length, 1)
 })

@@ -128,9 +128,9 @@ t.test('what upstream wrote is read, and what is written is nowhere in plain tex
   t.teardown(() => cluster.close())
   for (const [plural, value] of Object.entries(written)) put(cluster, `/registry/${plural}/default/a`, Buffer.from(value, 'base64'))
   const values = async (plural: string): Promise<object> => (await cluster.get(`/api/v1/namespaces/default/${plural}/a`)).body
-  t.match(await values('secrets'), { kind: 'Secret', data: { word: btoa('hush') } })
-  t.match(await values('configmaps'), { kind: 'ConfigMap', data: { word: 'hush' } })
-  t.match(await values('serviceaccounts'), { kind: 'ServiceAccount', metadata: { name: 'a' } })
+  t.hasStrict(await values('secrets'), { kind: 'Secret', data: { word: btoa('hush') } })
+  t.hasStrict(await values('configmaps'), { kind: 'ConfigMap', data: { word: 'hush' } })
+  t.hasStrict(await values('serviceaccounts'), { kind: 'ServiceAccount', metadata: { name: 'a' } })
   for (const [plural, cipher] of [
     ['secrets', 'aescbc'],
     ['configmaps', 'aesgcm'],
@@ -141,9 +141,9 @@ t.test('what upstream wrote is read, and what is written is nowhere in plain tex
     const text = stored(cluster, `/registry/${plural}/default/b`)
     t.ok(text.startsWith(`k8s:enc:${cipher}:v1:one:`), text.slice(0, 40))
     t.notOk(text.includes('hush'))
-    t.match((await cluster.get(`/api/v1/namespaces/default/${plural}/b`)).body, { metadata: { annotations } })
+    t.hasStrict((await cluster.get(`/api/v1/namespaces/default/${plural}/b`)).body, { metadata: { annotations } })
     const patched = await cluster.patch(`/api/v1/namespaces/default/${plural}/b`, 'merge-patch+json', { metadata: { labels: { a: 'b' } } })
-    t.match(patched.body, { metadata: { annotations, labels: { a: 'b' } } }, plural)
+    t.hasStrict(patched.body, { metadata: { annotations, labels: { a: 'b' } } }, plural)
   }
 })
 
@@ -161,8 +161,8 @@ t.test('keys change, and without its key an object is not lost', async t => {
   }
 
   use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [two, one] } }] }])
-  t.match(await cluster.get(`${secrets}/a`), { status: 200 })
-  t.match(await cluster.put(`${secrets}/a`, body), { status: 200 })
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
+  t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
   t.match(stored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'written anew, though nothing changed')
 
   use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [{ ...one, name: 'two' }] } }] }])
@@ -188,19 +188,19 @@ t.test('keys change, and without its key an object is not lost', async t => {
   const why = 'Internal error occurred: invalid padding on input'
   const list = `Internal error occurred: unable to transform key "${key}": invalid padding on input`
   await cluster.until('a fault', async () => (await cluster.get(`${secrets}/a`)).status === 500)
-  t.match((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: why })
-  t.match((await cluster.get('/api/v1/secrets')).body, { message: list })
-  t.match((await cluster.remove(`${secrets}/a`)).body, { message: why })
-  t.match((await cluster.put(`${secrets}/a`, body)).body, { message: why })
-  t.match((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: why })
-  t.match(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 409 })
-  t.match(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'others can be made')
+  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: why })
+  t.hasStrict((await cluster.get('/api/v1/secrets')).body, { message: list })
+  t.hasStrict((await cluster.remove(`${secrets}/a`)).body, { message: why })
+  t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { message: why })
+  t.hasStrict((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: why })
+  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 409 })
+  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'others can be made')
 
   use([{ resources: ['secrets'], providers: [{ identity: {} }, { aescbc: { keys: [two, { ...one, name: 'two' }] } }] }])
   await readAnew()
   await cluster.until('it to be back', async () => (await cluster.get(`${secrets}/a`)).status === 200)
   t.match(String((await reveal())[0]), /^\{"kind":"Secret"/)
-  t.match((await cluster.put(`${secrets}/a`, body)).body, { data: { word: btoa('hush') } })
+  t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { data: { word: btoa('hush') } })
   t.match(stored(cluster, key), /^\{"kind":"Secret"/, 'decrypted by writing it anew')
 })
 
@@ -242,7 +242,7 @@ t.test('a plugin keeps the keys, and may be away for a while', async t => {
   }
   await soon('a key', async () => (await make('b')).status === 201)
   await soon('what upstream wrote', async () => (await cluster.get(`${secrets}/a`)).status === 200)
-  t.match((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
+  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
   t.match(stored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
   const asked = () => plugin.calls.filter(method => method !== 'Status').length
   const before = asked()
@@ -256,11 +256,11 @@ t.test('a plugin keeps the keys, and may be away for a while', async t => {
     /kms-provider-0: failed to perform status section of the healthz check for KMS Provider turner, error: rpc error: code = Dead/
   t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: away })
   t.match(await cluster.get('/readyz'), { status: 500, body: /\[-\]kms-providers failed/ })
-  t.match(await cluster.get(`${secrets}/a`), { status: 200 })
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
   t.equal((await make('d')).status, 201, 'its last key writes on')
   laterMs += 180_000
   t.match((await make('e')).body, { code: 500, message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/ })
-  t.match(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads have no end')
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads have no end')
 
   cluster.startServer(1)
   const other = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
@@ -272,6 +272,6 @@ t.test('a plugin keeps the keys, and may be away for a while', async t => {
   await soon('a new key', async () => (await make('f')).status === 201)
   const { body } = await cluster.get(`${secrets}/a`)
   t.match(stored(cluster, key), 'key-one')
-  t.match(await cluster.put(`${secrets}/a`, body), { status: 200 })
+  t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
   t.match(stored(cluster, key), 'key-two', 'written anew, though nothing changed')
 })

@@ -145,7 +145,7 @@ t.test('a pod’s own token lasts a year, for clients that never read it again; 
   ]
   for (const [spec, seconds, warned] of rows) {
     const { exp, iat, 'kubernetes.io': own } = decoded(await issue(spec))
-    t.same([exp - iat, own.warnafter], [seconds, warned ? iat + 3607 : undefined], JSON.stringify(spec))
+    t.strictSame([exp - iat, own.warnafter], [seconds, warned ? iat + 3607 : undefined], JSON.stringify(spec))
   }
 })
 
@@ -173,13 +173,13 @@ t.test('what a pod finds of its account', async t => {
     const found = containers.map(({ name, volumeMounts = [] }) =>
       [`${name}:`, ...volumeMounts.map((one: any) => one.name.replace(/^kube-api-access-.+/, 'api'))].join(' ')
     )
-    t.same([found, (body.spec.volumes ?? []).length], [mounts, volumes], what)
+    t.strictSame([found, (body.spec.volumes ?? []).length], [mounts, volumes], what)
   }
   const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'plain' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
   const [{ name, projected }] = body.spec.volumes
   t.match(name, /^kube-api-access-[a-z0-9]{5}$/)
-  t.same(body.spec.containers[0].volumeMounts, [{ name, readOnly: true, mountPath: at }])
-  t.same(projected, {
+  t.strictSame(body.spec.containers[0].volumeMounts, [{ name, readOnly: true, mountPath: at }])
+  t.strictSame(projected, {
     defaultMode: 420,
     sources: [
       { serviceAccountToken: { expirationSeconds: 3607, path: 'token' } },
@@ -191,7 +191,7 @@ t.test('what a pod finds of its account', async t => {
 
 t.test('others check tokens by the issuer’s documents', async t => {
   const discovery = await ask('/.well-known/openid-configuration', good)
-  t.match(discovery, { status: 200, type: 'application/json', body: { issuer, id_token_signing_alg_values_supported: ['ES256'] } })
+  t.hasStrict(discovery, { status: 200, type: 'application/json', body: { issuer, id_token_signing_alg_values_supported: ['ES256'] } })
   t.equal(discovery.body.jwks_uri, `https://127.0.0.1:${cluster.port}/openid/v1/jwks`)
   const { type, body } = await ask('/openid/v1/jwks', good)
   t.equal(type, 'application/jwk-set+json')
@@ -225,6 +225,6 @@ t.test('a file of tokens, as people save it', async t => {
   for (const [file, expected] of rows) {
     const result = parseTokenFile(file)
     if (expected instanceof RegExp) t.match(result.ok ? '' : result.fault, expected, JSON.stringify(file))
-    else t.same(result.ok ? result.tokens : result.fault, expected, JSON.stringify(file))
+    else t.strictSame(result.ok ? result.tokens : result.fault, expected, JSON.stringify(file))
   }
 })

@@ -221,7 +221,7 @@ t.test('what a deletion makes of an object', async t => {
       seen = decision.kind === 'store' ? decision.object : decision.kind
     })
     if (typeof becomes === 'string') t.equal(fault === 'ok' ? seen : fault, becomes, name)
-    else t.match(seen, becomes, name)
+    else t.hasStrict(seen, becomes, name)
   }
 })
 
@@ -267,7 +267,7 @@ t.test('whose log is meant, and why there is none', async t => {
   const spec = { containers: [{ name: 'a' }, { name: 'b' }], initContainers: [{ name: 'i' }], ephemeralContainers: [{ name: 'e' }] }
   const many = { metadata: { name: 'p' }, spec } as unknown as Pod
   const one = { metadata: { name: 'p' }, spec: { ...spec, containers: [{ name: 'a' }] } } as unknown as Pod
-  t.same(
+  t.strictSame(
     ['i', 'e', 'b'].map(name => containerOf(many, name)),
     ['i', 'e', 'b']
   )

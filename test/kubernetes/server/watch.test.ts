@@ -23,7 +23,7 @@ t.test('what a watch begins with', async t => {
   for (const start of ['', '&resourceVersion=0']) {
     const state = cluster.watch(`${configMaps}?watch=1${start}`)
     await settled(cluster, state, 2)
-    t.same(state.types, ['ADDED a', 'ADDED b'], `state first${start}`)
+    t.strictSame(state.types, ['ADDED a', 'ADDED b'], `state first${start}`)
     state.close()
   }
   const since = cluster.watch(`${configMaps}?watch=true&resourceVersion=${version}`)
@@ -31,8 +31,8 @@ t.test('what a watch begins with', async t => {
   await cluster.patch(`${configMaps}/a`, 'merge-patch+json', { data: { x: 'y' } })
   await cluster.remove(`${configMaps}/b`)
   await settled(cluster, since, 3)
-  t.same(since.types, ['ADDED c', 'MODIFIED a', 'DELETED b'])
-  t.same(
+  t.strictSame(since.types, ['ADDED c', 'MODIFIED a', 'DELETED b'])
+  t.strictSame(
     revisions(since),
     [...revisions(since)].sort((x, y) => x - y)
   )
@@ -41,19 +41,19 @@ t.test('what a watch begins with', async t => {
 
   const replay = cluster.watch(`${configMaps}?watch=true&resourceVersion=${version}`)
   await settled(cluster, replay, 3)
-  t.same(replay.events, since.events, 'who comes later is told the same')
+  t.strictSame(replay.events, since.events, 'who comes later is told the same')
 
   const listed = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`)
   await settled(cluster, listed, 3)
-  t.same(listed.types, ['ADDED a', 'ADDED c', 'BOOKMARK'])
-  t.match(listed.events[2]?.object, {
+  t.strictSame(listed.types, ['ADDED a', 'ADDED c', 'BOOKMARK'])
+  t.hasStrict(listed.events[2]?.object, {
     kind: 'ConfigMap',
     metadata: { annotations: { 'k8s.io/initial-events-end': 'true' }, resourceVersion: String(cluster.store.mvcc.revision) }
   })
 
   const plain = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`)
   await settled(cluster, plain, 2)
-  t.same(plain.types, ['ADDED a', 'ADDED c'], 'without bookmarks nothing marks the end')
+  t.strictSame(plain.types, ['ADDED a', 'ADDED c'], 'without bookmarks nothing marks the end')
 
   const early = cluster.watch(`${configMaps}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&resourceVersion=99999999`)
   await settled(cluster, early, 1)
@@ -64,7 +64,7 @@ t.test('what a watch begins with', async t => {
   await cluster.post(configMaps, configMap('d'))
   await cluster.post(configMaps, configMap('e'))
   await settled(cluster, future, 1)
-  t.same(future.types, ['ADDED e'], 'from a revision that is yet to come')
+  t.strictSame(future.types, ['ADDED e'], 'from a revision that is yet to come')
 
   for (const [query, status, message] of [
     ['resourceVersionMatch=NotOlderThan', 422, /forbidden for watch unless sendInitialEvents is provided/],
@@ -76,7 +76,7 @@ t.test('what a watch begins with', async t => {
     await cluster.until(query, () => refused.refused !== undefined)
     t.match(refused.refused, { status, body: { message } }, query)
   }
-  t.same(
+  t.strictSame(
     cluster.host.logged.filter(line => line.event !== 'listening'),
     []
   )
@@ -118,11 +118,11 @@ t.test('a component may watch only what ties objects to others', async t => {
     'DELETED owned'
   ]
   await settled(cluster, tied, all.length)
-  t.same(tied.types, all)
+  t.strictSame(tied.types, all)
   t.equal(tied.events[3]?.object.data, undefined, 'of a large one the metadata')
   const later = cluster.watch(`${configMaps}?watch=1`, { heads: 'tied' })
   await settled(cluster, later, 3)
-  t.same(later.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
+  t.strictSame(later.types, ['ADDED early', 'ADDED held', 'ADDED large-owned'])
 })
 
 t.test('what is selected comes and goes', async t => {
@@ -139,11 +139,11 @@ t.test('what is selected comes and goes', async t => {
   await cluster.remove(`${configMaps}/b`)
   await settled(cluster, red, 4)
   await settled(cluster, partial, 6)
-  t.same(red.types, ['ADDED a', 'DELETED a', 'ADDED b', 'DELETED b'])
+  t.strictSame(red.types, ['ADDED a', 'DELETED a', 'ADDED b', 'DELETED b'])
   t.equal(red.events[1]?.object.metadata.labels.color, 'red', 'in its last state that was selected')
   t.equal(red.events[2]?.object.metadata.resourceVersion, body.metadata.resourceVersion)
-  t.same(one.types, ['ADDED a', 'MODIFIED a'])
-  t.same(partial.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
+  t.strictSame(one.types, ['ADDED a', 'MODIFIED a'])
+  t.strictSame(partial.types, ['BOOKMARK', 'ADDED a', 'ADDED b', 'MODIFIED a', 'MODIFIED b', 'DELETED b'])
 })
 
 t.test('a watch ends in time, and one from before the window is told so', async t => {
@@ -186,9 +186,9 @@ t.test('members of the store die under load: no event is lost or told twice', as
     cluster.startMember(victim)
   }
   await settled(cluster, watching, written)
-  t.same([...watching.types].sort(), Array.from({ length: written }, (_, index) => `ADDED m${index}`).sort())
+  t.strictSame([...watching.types].sort(), Array.from({ length: written }, (_, index) => `ADDED m${index}`).sort())
   const seen = revisions(watching)
-  t.same(
+  t.strictSame(
     seen,
     [...new Set(seen)].sort((a, b) => a - b),
     'in order, each once'
@@ -280,14 +280,14 @@ t.test('an apiserver dies, and its watcher goes on at the next, or at its next l
   const second = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`, { server: 1 })
   await cluster.request({ method: 'POST', path: configMaps, body: configMap('c') }, 'root/test', 1)
   await settled(cluster, second, 2)
-  t.same(second.types, ['ADDED b', 'ADDED c'])
+  t.strictSame(second.types, ['ADDED b', 'ADDED c'])
   cluster.startServer(0)
   const third = cluster.watch(`${configMaps}?watch=1&resourceVersion=${revisions(first).at(-1)}`)
   await settled(cluster, third, 2)
-  t.same(third.events, second.events, 'a server that starts knows the history before its start')
+  t.strictSame(third.events, second.events, 'a server that starts knows the history before its start')
   await cluster.until('ready again', () => cluster.facts('control-0/apiserver').ready === true)
   const { body } = await cluster.get('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes')
-  t.match(body, { endpoints: [{ addresses: ['127.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })
+  t.hasStrict(body, { endpoints: [{ addresses: ['127.0.0.1'] }], ports: [{ name: 'https', port: 6443 }] })
 })
 
 t.test('what others write into the store holds up no read', async t => {
@@ -312,9 +312,9 @@ t.test('compaction past what a lagging cache has seen ends its watches, and it s
   cluster.store.mvcc.apply({ type: 'compact', revision: cluster.store.mvcc.revision })
   cluster.startMember(0)
   await cluster.until('the end', () => watching.ended !== undefined)
-  t.match(watching.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } })
+  t.hasStrict(watching.events.at(-1), { type: 'ERROR', object: { code: 410, reason: 'Expired' } })
   const list = await cluster.get(configMaps)
-  t.same(
+  t.strictSame(
     list.body.items.map((one: { metadata: { name: string } }) => one.metadata.name),
     ['x', 'y']
   )
@@ -330,7 +330,7 @@ t.test('who does not read is let go, and nobody waits for it', async t => {
   await settled(cluster, other, 20)
   await cluster.until('the slow one hears of it', () => slow.ended !== undefined)
   t.equal(slow.ended, 'failed: slow')
-  t.same(slow.types, other.types.slice(0, slow.types.length), 'what it has been told has no gap')
+  t.strictSame(slow.types, other.types.slice(0, slow.types.length), 'what it has been told has no gap')
 })
 
 t.test('state and events add up, whatever is written and whenever one begins to watch', async () => {

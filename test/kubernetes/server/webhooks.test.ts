@@ -230,12 +230,12 @@ t.test('who scales asks for a Scale', async t => {
       { at: 'deny', rules: [{ ...rule, apiGroups: ['apps'], resources: ['deployments'] }] }
     ],
     async () => {
-      t.match(await cluster.patch(`${deployments}/x/scale`, 'merge-patch+json', { spec: { replicas: 3 } }), {
+      t.hasStrict(await cluster.patch(`${deployments}/x/scale`, 'merge-patch+json', { spec: { replicas: 3 } }), {
         status: 200,
         body: { spec: { replicas: 4 } }
       })
-      t.match(await cluster.get(`${deployments}/x`), { body: { spec: { replicas: 4 } } })
-      t.match(asked.at(-1), {
+      t.hasStrict(await cluster.get(`${deployments}/x`), { body: { spec: { replicas: 4 } } })
+      t.hasStrict(asked.at(-1), {
         path: 'allow',
         review: { request: { kind: { kind: 'Scale' }, subResource: 'scale', oldObject: { spec: { replicas: 1 } } } }
       })

@@ -71,7 +71,7 @@ t.test('it answers for any moment, in whatever order it was told', async t => {
     for (const record of order) chronicle.add([record])
     const idsBetween = (from, to) => chronicle.messagesBetween(from, to).map(({ id }) => id)
     const generationAt = us => chronicle.objectAt('pods/default/web', us)?.metadata.generation
-    t.same(
+    t.strictSame(
       [
         chronicle.untilUs,
         [idsBetween(0, 4), idsBetween(0, 6), idsBetween(11, 19), idsBetween(21, 30), idsBetween(1e6, 2e6)],
@@ -109,12 +109,12 @@ t.test('what came after a moment can be taken back', async t => {
   chronicle.truncate(20)
   const fresh = new Chronicle()
   fresh.add(records.filter(({ atUs }) => atUs <= 20))
-  t.same(chronicle.messages, fresh.messages)
-  t.same(chronicle.events, fresh.events)
-  t.same(chronicle.objectsAt(1e9), fresh.objectsAt(1e9))
-  t.same(chronicle.actorsAt(1e9), fresh.actorsAt(1e9))
-  t.same([chronicle.untilUs, chronicle.message(3), chronicle.gaps], [20, undefined, []])
-  t.same(chronicle.messagesBetween(0, 1e9).length, 2, 'nor what was still under way')
+  t.strictSame(chronicle.messages, fresh.messages)
+  t.strictSame(chronicle.events, fresh.events)
+  t.strictSame(chronicle.objectsAt(1e9), fresh.objectsAt(1e9))
+  t.strictSame(chronicle.actorsAt(1e9), fresh.actorsAt(1e9))
+  t.strictSame([chronicle.untilUs, chronicle.message(3), chronicle.gaps], [20, undefined, []])
+  t.strictSame(chronicle.messagesBetween(0, 1e9).length, 2, 'nor what was still under way')
   chronicle.reach(30)
   chronicle.reach(25)
   t.equal(chronicle.untilUs, 30)
@@ -129,13 +129,13 @@ t.test('over its limit it forgets the oldest, and still knows how everything was
   t.ok(chronicle.messages.length <= messagesMax)
   t.equal(chronicle.message(1), undefined)
   const [first] = chronicle.messages
-  t.match(chronicle.gaps, [{ sinceUs: 10, atUs: first.atUs - 1, messages: first.id - 1 }], 'how many messages there were')
-  t.match(chronicle.objectAt('pods/default/goes', 2), { metadata: { name: 'goes' } }, 'states are known for longer')
+  t.hasStrict(chronicle.gaps, [{ sinceUs: 10, atUs: first.atUs - 1, messages: first.id - 1 }], 'how many messages there were')
+  t.hasStrict(chronicle.objectAt('pods/default/goes', 2), { metadata: { name: 'goes' } }, 'states are known for longer')
   chronicle.add(
     Array.from({ length: eventsMax + 1 }, (_, at) => ({ what: 'note', atUs: 1_000_000 + at, address: 'a/x', event: 'e', fields: {} }))
   )
   t.ok(chronicle.sinceUs > 1_000_000)
-  t.match(chronicle.objectAt('pods/default/stays', chronicle.sinceUs), { metadata: { name: 'stays' } })
+  t.hasStrict(chronicle.objectAt('pods/default/stays', chronicle.sinceUs), { metadata: { name: 'stays' } })
   t.equal(chronicle.objectAt('pods/default/goes', chronicle.sinceUs), undefined)
   t.equal(chronicle.actorAt('a/x', chronicle.sinceUs)?.state, 'running')
 })
@@ -172,10 +172,10 @@ t.test('objects are read from what stores tell, each once', async t => {
     }
   ])
   hear('ask', { kvs: [put('pods/default/web', 9, web).kv] })
-  t.same(teller.referenceOf('pods/default/web'), { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'default' } })
+  t.strictSame(teller.referenceOf('pods/default/web'), { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web', namespace: 'default' } })
   hear('items', [{ events: [{ type: 'delete', kv: { key: '/registry/pods/default/web', modRevision: 7, value: new Uint8Array() } }] }])
   t.equal(teller.referenceOf('pods/default/web'), undefined)
-  t.same(told, [
+  t.strictSame(told, [
     ['pods/default/web', 3, '3'],
     ['pods/default/web', 4, '4'],
     ['pods/default/web', 7, undefined]

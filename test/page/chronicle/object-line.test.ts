@@ -32,7 +32,7 @@ t.test('it says what is stored, without managed fields and with its revision', a
     const kv = kvOf(one)
     const line = objectLine(5, key, kv) ?? ''
     t.ok(line.endsWith('}\n') && line.indexOf('\n') === line.length - 1)
-    t.same(JSON.parse(line), JSON.parse(traceLine(storedObject(5, { type: 'put', kv }) as any)))
+    t.strictSame(JSON.parse(line), JSON.parse(traceLine(storedObject(5, { type: 'put', kv }) as any)))
   }
 })
 

@@ -95,7 +95,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     const shownMs = performance.now() - beganMs
     await page.getByText('store', { exact: true }).first().waitFor()
     t.comment(`the page is there after ${Math.round(shownMs)} ms, its cluster after ${Math.round(performance.now() - beganMs)} ms`)
-    t.same(faults, [])
+    t.strictSame(faults, [])
   })
 
   // A whole cluster takes half a minute: npm run test:long.
@@ -105,7 +105,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
       await page.waitForFunction(() => document.documentElement.dataset.traceHash)
       const { traceHash } = (workload === 'kv' ? runStore : runCluster)(7, { workload, options: {} })
       t.equal(await page.evaluate(() => document.documentElement.dataset.traceHash), traceHash)
-      t.same(faults, [])
+      t.strictSame(faults, [])
     })
 
   await t.test('the leader loses its power, another is elected, and the link shows the same to somebody else', async t => {
@@ -135,7 +135,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.equal(await story(other.page), told)
     t.equal(new URL(other.page.url()).hash, hash)
     t.notMatch(told, /left out of the page/, 'everything that plays is there')
-    t.same([...faults, ...other.faults], [])
+    t.strictSame([...faults, ...other.faults], [])
   })
 
   await t.test('a link that cannot be opened says so', async t => {

@@ -66,12 +66,12 @@ const links = [
 t.test('what a link says comes back', async t => {
   for (const { text, link } of links) {
     t.equal(linkText(link), text)
-    t.same(readLink(`#${text}`), link, text)
+    t.strictSame(readLink(`#${text}`), link, text)
   }
   const written = { seed: 7, deeds: [at(1, { deed: 'apply', text: nasty })] }
-  t.same(readLink(linkText(written)), written, 'any text')
+  t.strictSame(readLink(linkText(written)), written, 'any text')
   t.match(linkText(written), /^[\x21-\x7e]+$/, 'in signs that every program leaves alone')
-  t.same(readLink(''), { seed: 7, deeds: [] }, 'no link: what everybody sees first')
+  t.strictSame(readLink(''), { seed: 7, deeds: [] }, 'no link: what everybody sees first')
 })
 
 t.test('one that cannot be opened is refused with what to do', async t => {

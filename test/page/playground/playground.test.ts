@@ -37,7 +37,7 @@ const leadersOf = records => records.filter(({ what, event }) => what === 'note'
 t.test('a person plays: objects are applied, a leader is killed and another is elected, objects are deleted', async t => {
   const { playground, chronicle, records } = newPlayground()
   playground.run(upUs)
-  t.same(answerOf(playground, playground.perform({ deed: 'apply', text: web })), { ok: true, text: 'Deployment web is applied.' })
+  t.strictSame(answerOf(playground, playground.perform({ deed: 'apply', text: web })), { ok: true, text: 'Deployment web is applied.' })
   playground.run(playground.nowUs + 3 * second)
   t.equal(readyPods(chronicle).length, 4, 'four pods are ready')
 
@@ -47,7 +47,7 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
   playground.run(playground.nowUs + 3 * second)
   t.equal(leadersOf(records).length, 2, 'another leads')
   t.not(leadersOf(records)[1], first)
-  t.match(
+  t.hasStrict(
     records.filter(({ what }) => what === 'deed').map(({ text, isHarm }) => [text, isHarm]),
     [
       ['You apply objects', false],
@@ -56,9 +56,9 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
     'each deed is told once, in its own words'
   )
 
-  t.match(answerOf(playground, playground.perform({ deed: 'remove', key: 'deployments/default/web' })), { ok: true })
+  t.hasStrict(answerOf(playground, playground.perform({ deed: 'remove', key: 'deployments/default/web' })), { ok: true })
   playground.run(playground.nowUs + 40 * second)
-  t.same(readyPods(chronicle), [], 'what it owned is gone')
+  t.strictSame(readyPods(chronicle), [], 'what it owned is gone')
   t.match(playground.perform({ deed: 'remove', key: 'deployments/default/web' }).value, { ok: false, text: /no deployments\/default\/web/ })
 })
 
@@ -130,7 +130,7 @@ t.test('machines are cut off, slowed and healed', async t => {
   const { playground, chronicle } = newPlayground()
   playground.run(upUs)
   playground.perform({ deed: 'cut', target: 'worker-1', other: 'control-0' })
-  t.same([...chronicle.networkAt(upUs).cuts].sort(), ['control-0>worker-1', 'worker-1>control-0'])
+  t.strictSame([...chronicle.networkAt(upUs).cuts].sort(), ['control-0>worker-1', 'worker-1>control-0'])
   playground.perform({ deed: 'slow', target: 'worker-2', other: 'control-0', delayMs: 100 })
   t.ok(chronicle.networkAt(upUs).slowMs['worker-2>control-0'] >= 100)
   playground.perform({ deed: 'pause', target: 'control-1/store' })
@@ -151,7 +151,7 @@ t.test('what cannot be done is refused, and is not told as done', async t => {
     [{ deed: 'cut', target: 'worker-1', other: 'worker-1' }, /no link to itself/]
   ]
   for (const [deed, text] of rows) t.match(playground.perform(deed).value, { ok: false, text }, text.source)
-  t.same(playground.deeds, [])
+  t.strictSame(playground.deeds, [])
   t.notOk(records.some(({ what }) => what === 'deed'))
 })
 
@@ -168,8 +168,8 @@ t.test('the same seed and deeds give the same records, however often it stops on
   const again = newPlayground(script)
   while (again.playground.nowUs < 8 * second) again.playground.run(Math.min(8 * second, again.playground.nowUs + 33_333))
   t.equal(again.playground.hash, once.playground.hash)
-  t.same(again.records, once.records)
-  t.same(again.playground.deeds, script)
+  t.strictSame(again.records, once.records)
+  t.strictSame(again.playground.deeds, script)
   const other = newPlayground(script, 8)
   other.playground.run(8 * second)
   t.not(other.playground.hash, once.playground.hash)
@@ -186,7 +186,7 @@ t.test('a deed waits for words, and the same at the time when they were said giv
   const once = newPlayground(planned)
   once.playground.run(upUs + tenth)
   const { deeds } = once.playground
-  t.match(deeds, [{ atUs: upUs }, { deed: kill }])
+  t.hasStrict(deeds, [{ atUs: upUs }, { deed: kill }])
   const said = once.records.find(record => record.what === 'message' && record.atUs >= upUs && hasWords(record, wordsOf(words)))
   t.ok(Math.abs(deeds[1].atUs - said.atUs) <= 1)
   for (const script of [planned, deeds]) {
@@ -257,25 +257,25 @@ t.test('it goes back and on from there, as if what came later had never been', a
   show.conductor.perform(1, { deed: 'cut', target: 'worker-1' })
   show.conductor.setSpeed(10)
   t.ok(show.until(() => show.answers.has(1) && show.conductor.nowUs >= 6 * second))
-  t.match(show.answers.get(1), { ok: true })
+  t.hasStrict(show.answers.get(1), { ok: true })
 
   const fresh = newPlayground([...script.slice(0, 2), { atUs: us, deed: { deed: 'cut', target: 'worker-1' } }])
   fresh.playground.run(6 * second)
-  t.same(show.deeds, fresh.playground.deeds)
-  t.same(contentOf(show.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
+  t.strictSame(show.deeds, fresh.playground.deeds)
+  t.strictSame(contentOf(show.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
 })
 
 t.test('it begins with an election in slow motion; who causes one sees it so too', async t => {
   const show = newShow({ seed: 7, deeds: [] })
   t.ok(show.until(() => show.speeds.length > 0))
   t.ok(show.speeds[0] < 0.01, 'slow')
-  t.same(
+  t.strictSame(
     show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).filter(({ event }) => event === 'became leader'),
     [],
     'nobody leads yet'
   )
   t.ok(show.until(() => show.speeds.length === 3))
-  t.same([...show.speeds].sort(), show.speeds, 'faster and faster')
+  t.strictSame([...show.speeds].sort(), show.speeds, 'faster and faster')
   const [usual] = show.speeds.slice(-1)
   const { address } = show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
   show.conductor.perform(1, { deed: 'kill', target: address })

@@ -51,7 +51,7 @@ t.test('what is wanted: topic, words and who takes part; never what somebody say
 t.test('arrows go from line to line; who has none of its own belongs to its machine, or to the others', async t => {
   const lanes = [alone('a/one'), { key: 'b', machine: 'b', actors: ['b/x', 'b/y'] }, { key: 'others', machine: 'others', actors: [] }]
   const messages = [message('a/one', 'b/z'), message('b/x', 'b/y'), message('c/far', 'a/one'), message('c/far', 'd/far')]
-  t.match(arrowsOf(messages, placesOf(lanes)), [
+  t.hasStrict(arrowsOf(messages, placesOf(lanes)), [
     { from: 0, to: 1, topic: 'request' },
     { from: 2, to: 0 }
   ])
@@ -61,7 +61,7 @@ t.test('too many to be arrows: one stroke for each column, pair of lines and top
   const places = placesOf([alone('a/one'), alone('b/two')])
   const messages = [0, 10, 20, 1000, 1010].flatMap(sentUs => [message('a/one', 'b/two', { sentUs }), message('b/two', 'a/one', { sentUs })])
   const strokes = strokesOf(arrowsOf(messages, places), 0, 500)
-  t.match(strokes, [
+  t.hasStrict(strokes, [
     { column: 0, from: 0, to: 1, count: 6 },
     { column: 2, from: 0, to: 1, count: 4 }
   ])
@@ -75,32 +75,32 @@ t.test('a line tells how its actor was, within what is seen', async t => {
     store('a/store', 300, {}, 'down')
   ]
   const look = (fromUs, toUs) => phasesOf(states, { fromUs, toUs }).map(phase => [phase.look, phase.fromUs, phase.toUs])
-  t.same(look(0, 400), [
+  t.strictSame(look(0, 400), [
     ['up', 100, 200],
     ['leads', 200, 300],
     ['down', 300, 400]
   ])
-  t.same(look(210, 260), [['leads', 210, 260]])
-  t.same(look(0, 50), [], 'it was not there yet')
+  t.strictSame(look(210, 260), [['leads', 210, 260]])
+  t.strictSame(look(0, 50), [], 'it was not there yet')
 })
 
 t.test('where messages are missing', async t => {
   const gaps = [100, 300, 500].map(atUs => ({ what: 'gap', atUs, sinceUs: atUs - 50, messages: 9 }))
   const ends = (fromUs, toUs) => gapsIn(gaps, { fromUs, toUs }).map(({ atUs }) => atUs)
-  t.same(ends(0, 1000), [100, 300, 500])
-  t.same(ends(260, 270), [300])
-  t.same(ends(310, 440), [])
+  t.strictSame(ends(0, 1000), [100, 300, 500])
+  t.strictSame(ends(260, 270), [300])
+  t.strictSame(ends(310, 440), [])
 })
 
 t.test('times are round, few enough, and told apart', async t => {
-  t.same(ticksIn({ fromUs: 0, toUs: 10_000_000 }, 5), [0, 2_000_000, 4_000_000, 6_000_000, 8_000_000, 10_000_000])
+  t.strictSame(ticksIn({ fromUs: 0, toUs: 10_000_000 }, 5), [0, 2_000_000, 4_000_000, 6_000_000, 8_000_000, 10_000_000])
   for (const span of [1_000, 16_000, 470_000, 60_000_000]) {
     const ticks = ticksIn({ fromUs: 12_345_678, toUs: 12_345_678 + span }, 7)
     t.ok(ticks.length > 1 && ticks.length <= 8, `${ticks.length} in ${span}`)
     t.equal(new Set(ticks.map(us => tickText(us, ticks))).size, ticks.length)
   }
   const late = [2_383_000_000, 2_383_500_000]
-  t.same(
+  t.strictSame(
     late.map(us => tickText(us, late)),
     ['39:43.0', '39:43.5'],
     'as the moment looked at is written'

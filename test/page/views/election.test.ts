@@ -51,14 +51,14 @@ t.test('every no has its reason', async t => {
       ['no: it stands itself', 'silent']
     ]
   ]
-  for (const [name, records, ballots] of cases) t.same(ballotsOf(records), ballots, name)
+  for (const [name, records, ballots] of cases) t.strictSame(ballotsOf(records), ballots, name)
 })
 
 t.test('and every silence', async t => {
   const down = store(b, 10, {}, 'down')
-  t.same(ballotsOf([...stores(), down, ...asked('vote', 2, [])]), ['silent: it is down', 'silent'])
-  t.same(ballotsOf([...stores({ leader: c }), ...asked('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
-  t.same(ballotsOf([...stores(), ...asked('vote', 2, [], { isLost: true })]), [
+  t.strictSame(ballotsOf([...stores(), down, ...asked('vote', 2, [])]), ['silent: it is down', 'silent'])
+  t.strictSame(ballotsOf([...stores({ leader: c }), ...asked('vote', 2, [])]), ['silent: it still follows c2/store', 'silent'])
+  t.strictSame(ballotsOf([...stores(), ...asked('vote', 2, [], { isLost: true })]), [
     'silent: the question is lost',
     'silent: the question is lost'
   ])
@@ -71,9 +71,9 @@ t.test('a vote belongs to the pre-vote before it; the same pre-vote again is one
     ...asked('vote', 2, ['term 2 granted true'], { sentUs: 401_000 })
   ]
   const leads = store(a, 402_000, { role: 'leader', term: 2 })
-  t.match(campaignsIn(chronicleOf(stores(), again, won, leads), 0, second), [
+  t.hasStrict(campaignsIn(chronicleOf(stores(), again, won, leads), 0, second), [
     { candidate: a, term: 2, triesBefore: 3, outcome: 'elected', untilUs: 402_000, rounds: [{ kind: 'preVote' }, { kind: 'vote' }] }
   ])
-  t.match(campaignsIn(chronicleOf(stores(), again), 0, 9 * second), [{ triesBefore: 2, outcome: 'failed' }])
-  t.same(campaignsIn(chronicleOf(stores()), 0, second), [])
+  t.hasStrict(campaignsIn(chronicleOf(stores(), again), 0, 9 * second), [{ triesBefore: 2, outcome: 'failed' }])
+  t.strictSame(campaignsIn(chronicleOf(stores()), 0, second), [])
 })

@@ -29,7 +29,7 @@ const textsOf = chain => stepsOf(chronicle, chain).steps.map(({ actor, text }) =
 
 t.test("a Deployment's creation leads to its containers' start", async t => {
   const maker = makerOf(chronicle, 'deployments/default/web')
-  t.match(maker, { from: 'root/you', type: 'request' })
+  t.hasStrict(maker, { from: 'root/you', type: 'request' })
   const chain = chainOf(chronicle, maker.id)
   t.ok(chain.isWhole)
   const texts = textsOf(chain)
@@ -42,7 +42,7 @@ t.test("a Deployment's creation leads to its containers' start", async t => {
   ]
   const places = told.map(step => texts.findIndex(text => step.test(text)))
   t.notOk(places.includes(-1), `all of it is told: ${texts.join('\n')}`)
-  t.same(
+  t.strictSame(
     places,
     places.toSorted((a, b) => a - b),
     'in that order'
@@ -86,14 +86,14 @@ t.test('a heartbeat leads to its answer and nothing else', async t => {
 
 t.test('the election that follows, vote by vote', async t => {
   const last = campaignsIn(chronicle, 4 * second, 6 * second).find(({ outcome }) => outcome === 'elected')
-  t.match(last, { term: 2, triesBefore: 0 })
+  t.hasStrict(last, { term: 2, triesBefore: 0 })
   t.not(last.candidate, leader)
-  t.same(
+  t.strictSame(
     last.rounds.map(({ kind }) => kind),
     ['preVote', 'vote']
   )
   for (const { ballots } of last.rounds) t.ok(ballots.some(({ verdict, answeredUs }) => verdict === 'yes' && answeredUs > 4 * second))
-  t.match(reignsOf(chronicle), [
+  t.hasStrict(reignsOf(chronicle), [
     { term: 1, leader, isOver: true },
     { term: 2, leader: last.candidate, isOver: false }
   ])
@@ -108,7 +108,7 @@ t.test('members as they are: who leads has the longest log, who is down has what
     t.ok(logIndex <= now.logIndex && commitIndex <= logIndex && appliedIndex <= commitIndex)
     t.ok(commitIndex > 0)
   }
-  t.match(
+  t.hasStrict(
     members.find(({ address }) => address === leader),
     { state: 'down', term: 1 }
   )

@@ -22,7 +22,7 @@ t.test('differences are short lines', t => {
   ]
   for (const [before, after, lines] of table) {
     const found = differences(before, after).map(one => `${one.path} ${one.before} → ${one.after}`)
-    t.same(found, lines)
+    t.strictSame(found, lines)
   }
   t.end()
 })
@@ -31,9 +31,9 @@ t.test('history: the last first, only what was by then, nothing that only beats'
   const web = (replicas: number) => object('Deployment', 'web', { spec: { replicas } })
   const versions = [stored(1, 1, web(1)), stored(2, 2, web(1)), stored(3, 3, web(2)), removed(4, 4, web(2)), stored(5, 5, web(7))]
   const told = (us: number, since = 0) => historyOf(versions, us, since).map(({ atUs, what }) => `${atUs} ${what}`)
-  t.same(told(4), ['4 deleted', '3 changed', '1 created'])
-  t.same(told(5)[0], '5 created')
-  t.same(told(3, second), ['3 changed', '1 first seen'])
+  t.strictSame(told(4), ['4 deleted', '3 changed', '1 created'])
+  t.strictSame(told(5)[0], '5 created')
+  t.strictSame(told(3, second), ['3 changed', '1 first seen'])
   t.end()
 })
 
@@ -69,17 +69,17 @@ t.test('YAML is read back as the same', t => {
     'odd key: x': 1,
     on: 1
   }
-  t.same(parse(yamlOf(values)), values)
+  t.strictSame(parse(yamlOf(values)), values)
   t.end()
 })
 
 t.test('what one edits is what was asked for', t => {
   const one = object('ConfigMap', 'c', { metadata: { resourceVersion: '4', labels: { a: 'b' } }, status: { x: 1 } })
   const stated = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default', labels: { a: 'b' } } }
-  t.same(parse(yamlOf(statedOf({ ...one, data: { k: 'v' } }))), { ...stated, data: { k: 'v' } })
+  t.strictSame(parse(yamlOf(statedOf({ ...one, data: { k: 'v' } }))), { ...stated, data: { k: 'v' } })
   t.equal(isWhole({ ...object('Secret', 's'), data: { password: 'c2VjcmV0' } }), true)
   t.equal(isWhole({ ...object('Secret', 's'), data: { password: '(not shown)' } }), false, 'who applied that would lose it')
-  t.match(traitsOf({ ...one, data: { k: 'v' } }), [
+  t.hasStrict(traitsOf({ ...one, data: { k: 'v' } }), [
     { name: 'status.x', text: '1' },
     { name: 'data.k', text: 'v' },
     { name: 'Labels', text: 'a=b' }

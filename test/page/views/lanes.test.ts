@@ -31,7 +31,7 @@ t.test('each speaker has a line, those of a machine together, and friends beside
 t.test('where there is no room the quietest of a machine share a line, then the quietest of all', async t => {
   const lanes = lanesOf(talk({ ...cluster, 'c0/api c0/one': 2, 'c0/api c0/two': 1 }), new Set(), 7)
   t.equal(lanes.length, 7)
-  t.match(
+  t.hasStrict(
     lanes.find(({ key }) => key === 'c0'),
     { actors: ['c0/two', 'c0/one', 'c0/scheduler'] }
   )
@@ -52,10 +52,10 @@ t.test('where there is no room the quietest of a machine share a line, then the 
 t.test('many that are alike share a line, though there would be room for some of them', async t => {
   const alike = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, 30 + (at % 7)]))
   const lanes = lanesOf(talk({ ...alike, 'c0/api c0/scheduler': 2, 'c0/api w7/kubelet': 900 }), new Set(['w5/kubelet']), 12)
-  t.same(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])
+  t.strictSame(lanes.map(({ key }) => key).sort(), ['c0/api', 'c0/scheduler', othersKey, 'w5/kubelet', 'w7/kubelet'])
   t.equal(othersInWords(lanes.find(({ key }) => key === othersKey)), '998 kubelets')
   const bursts = Object.fromEntries(Array.from({ length: 1000 }, (_, at) => [`c0/api w${at}/kubelet`, at % 50 === 0 ? 60 : 1]))
-  t.same(
+  t.strictSame(
     lanesOf(talk({ ...bursts, 'c0/api c0/scheduler': 2 }), new Set(), 12)
       .map(({ key }) => key)
       .sort(),
@@ -67,7 +67,7 @@ t.test('many that are alike share a line, though there would be room for some of
 t.test('who stands keeps its place, and who comes is fitted in', async t => {
   const before = ['w2/kubelet', 'c0/api', 'c0/store', 'c1/store']
   const after = keysOf(cluster, 20, [], before)
-  t.same(
+  t.strictSame(
     after.filter(key => before.includes(key)),
     before
   )
@@ -75,6 +75,6 @@ t.test('who stands keeps its place, and who comes is fitted in', async t => {
 })
 
 t.test('nobody speaks: there are only those that are kept', async t => {
-  t.same(keysOf({}), [])
-  t.same(keysOf({}, 20, ['c0/store']), ['c0/store'])
+  t.strictSame(keysOf({}), [])
+  t.strictSame(keysOf({}, 20, ['c0/store']), ['c0/store'])
 })

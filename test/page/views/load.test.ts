@@ -19,13 +19,13 @@ t.test('latency by kind of request; an answer to nobody known counts as a messag
     message(second, 'b/apiserver', 'a/x', 'tell', '', { isLost: true })
   ]
   const { charts } = loadOf(chronicleOf(records), 0, 2 * second)
-  t.same(
+  t.strictSame(
     charts.map(({ title }) => title),
     ['Messages', 'API writes', 'API reads']
   )
   t.equal(charts[0]?.summary, '8 messages, 1 lost')
   t.equal(charts[2]?.summary, '2 answers: half within 1 ms, 99 of 100 within 3 ms')
-  t.same(
+  t.strictSame(
     charts[2]?.lines[1]?.values.filter(value => value !== undefined),
     [1_000, 3_000]
   )
@@ -37,7 +37,7 @@ t.test('messages that were not kept are counted where they were', t => {
   const [chart] = loadOf(chronicleOf([message(5, 'a/x', 'b/y'), gap]), 0, 4 * second).charts
   t.equal(chart?.summary, '401 messages, 400 not kept')
   const values = [15, 60, 100].map(piece => Math.round(chart?.lines[0]?.values[piece] ?? -1))
-  t.same(values, [0, 200, 0])
+  t.strictSame(values, [0, 200, 0])
   t.end()
 })
 
@@ -54,8 +54,8 @@ t.test('threads: busy by what they did since, and from zero after a restart', t 
   const records = [load(0, 0, 0), load(second, 500, 7), load(2 * second, 100, 0), load(3 * second, 1_100, 1)]
   const { charts } = loadOf(chronicleOf(records), 0, 3 * second)
   const values = charts.find(({ unit }) => unit === 'share')?.lines[0]?.values ?? []
-  t.same([values[10], values[60], values[110]], [0.5, undefined, 1])
-  t.match(
+  t.strictSame([values[10], values[60], values[110]], [0.5, undefined, 1])
+  t.hasStrict(
     charts.slice(2).map(({ summary }) => summary),
     ['at most 7', 'at most 1 MiB']
   )
@@ -68,7 +68,7 @@ t.test('nothing known is no failure, deeds and broken promises are marked', t =>
     { what: 'deed', atUs: 5, deed: 'pause', text: 'You pause a', targets: ['a'], isHarm: true },
     { what: 'verdict', atUs: 6, guarantee: 'Reads are not stale', excerpt: '' }
   ]
-  t.match(loadOf(chronicleOf(records), 0, 9).marks, [{ atUs: 5 }, { text: 'Reads are not stale', isHarm: true }])
+  t.hasStrict(loadOf(chronicleOf(records), 0, 9).marks, [{ atUs: 5 }, { text: 'Reads are not stale', isHarm: true }])
   t.equal(amount(0.256, 'share'), '26 %')
   t.end()
 })

@@ -38,7 +38,7 @@ t.test('health, in words', t => {
     ['custom', object('Database', 'a', { status: { conditions: [{ type: 'Ready', status: 'False' }] } }), 'waiting', 'not ready'],
     ['odd', object('Database', 'a', { status: { conditions: 'none' } }), 'good', '']
   ]
-  for (const [name, one, level, text] of table) t.match(healthOf(one), { level, text }, name)
+  for (const [name, one, level, text] of table) t.hasStrict(healthOf(one), { level, text }, name)
   t.end()
 })
 
@@ -59,11 +59,11 @@ const wanted = { grouping: 'workloads', folds: new Map<string, boolean>(), searc
 t.test('a few are unfolded, down to pods; a pod unfolds to its containers', t => {
   const objects = objectsOf(web, set, pod('web-1-b'), pod('web-1-a'), node, object('ConfigMap', 'c'))
   const rows = rowsOf(objects, wanted)
-  t.same(seen(rows), ['Deployment web', ' ReplicaSet web-1', '  Pod web-1-a', '  Pod web-1-b'])
+  t.strictSame(seen(rows), ['Deployment web', ' ReplicaSet web-1', '  Pod web-1-a', '  Pod web-1-b'])
   const folds = new Map([[rows[1]?.id ?? '', false]])
-  t.same(seen(rowsOf(objects, { ...wanted, folds })), ['Deployment web', ' ReplicaSet web-1'])
+  t.strictSame(seen(rowsOf(objects, { ...wanted, folds })), ['Deployment web', ' ReplicaSet web-1'])
   const open = new Map([[rows[2]?.id ?? '', true]])
-  t.same(seen(rowsOf(objects, { ...wanted, folds: open })).slice(2, 4), ['  Pod web-1-a', '   Container web'])
+  t.strictSame(seen(rowsOf(objects, { ...wanted, folds: open })).slice(2, 4), ['  Pod web-1-a', '   Container web'])
   t.end()
 })
 
@@ -71,9 +71,9 @@ t.test('what is not as asked for stands first, and says so where it is folded', 
   const other = object('Deployment', 'api', { spec: { replicas: 1 }, status: { replicas: 1, readyReplicas: 1, updatedReplicas: 1 } })
   const objects = objectsOf(other, web, set, pod('web-1-a', waitingFor('ErrImagePull', 'no such image')))
   const rows = rowsOf(objects, { ...wanted, folds: new Map([['/deployments/default/web', false]]) })
-  t.same(seen(rows), ['Deployment web', 'Deployment api'])
-  t.match(rows[0], { level: 'bad', reason: 'web-1-a ErrImagePull: no such image' })
-  t.match(countsOf(objects), { workload: { total: 2, bad: 1, waiting: 0 }, node: { total: 0 } })
+  t.strictSame(seen(rows), ['Deployment web', 'Deployment api'])
+  t.hasStrict(rows[0], { level: 'bad', reason: 'web-1-a ErrImagePull: no such image' })
+  t.hasStrict(countsOf(objects), { workload: { total: 2, bad: 1, waiting: 0 }, node: { total: 0 } })
   t.end()
 })
 
@@ -86,7 +86,7 @@ t.test('where no condition gives a reason, the last event does', t => {
     involvedObject: { uid: starting.metadata.uid }
   })
   const [row] = rowsOf(objectsOf(starting, said('1', 'Scheduled'), said('2', 'Pulling')), wanted)
-  t.match(row, { level: 'waiting', reason: 'Pulling: x' })
+  t.hasStrict(row, { level: 'waiting', reason: 'Pulling: x' })
   const long = stored(10 * second, 9, starting)
   t.match(
     rowsOf(new Objects([stored(0, 1, said('1', 'Scheduled')), long]), wanted)[0],
@@ -104,7 +104,7 @@ t.test('by Services: what is in their EndpointSlices, and what is selected and i
     endpoints: [{ addresses: ['10.0.0.1'], conditions: { ready: true }, targetRef: { uid: a.metadata.uid } }]
   }
   const rows = rowsOf(objectsOf(service, slice, a, b), { ...wanted, grouping: 'services' })
-  t.same(seen(rows), ['Service web', ' EndpointSlice web-x', '  Pod a', ' Pod b'])
+  t.strictSame(seen(rows), ['Service web', ' EndpointSlice web-x', '  Pod a', ' Pod b'])
   t.match(rows[2]?.text, /gets requests at 10\.0\.0\.1/)
   t.match(rows[3]?.text, /in no EndpointSlice/)
   t.end()
@@ -112,13 +112,13 @@ t.test('by Services: what is in their EndpointSlices, and what is selected and i
 
 t.test('by nodes, by kinds, and by what is searched for', t => {
   const objects = objectsOf(node, web, set, pod('web-1-a'), object('Secret', 's'))
-  t.same(seen(rowsOf(objects, { ...wanted, grouping: 'nodes' })), ['Node w1', ' Pod web-1-a'])
-  t.same(
+  t.strictSame(seen(rowsOf(objects, { ...wanted, grouping: 'nodes' })), ['Node w1', ' Pod web-1-a'])
+  t.strictSame(
     rowsOf(objects, { ...wanted, grouping: 'kinds' }).map(({ name }) => name),
     ['Deployment', 'Node', 'Pod', 'ReplicaSet', 'Secret']
   )
-  t.same(seen(rowsOf(objects, { ...wanted, search: 'APP=web pod' })), ['Pod web-1-a'])
-  t.same(rowsOf(objects, { ...wanted, search: 'nowhere' }), [])
+  t.strictSame(seen(rowsOf(objects, { ...wanted, search: 'APP=web pod' })), ['Pod web-1-a'])
+  t.strictSame(rowsOf(objects, { ...wanted, search: 'nowhere' }), [])
   t.end()
 })
 
@@ -126,7 +126,7 @@ t.test('owners in a circle are no harm', t => {
   const a = object('Thing', 'a')
   const b = object('Thing', 'b', { owner: a })
   const circle = object('Thing', 'a', { owner: b })
-  t.same(rowsOf(objectsOf(circle, b), wanted), [])
+  t.strictSame(rowsOf(objectsOf(circle, b), wanted), [])
   t.equal(rowsOf(objectsOf(circle, b), { ...wanted, grouping: 'kinds' }).length, 1)
   t.end()
 })

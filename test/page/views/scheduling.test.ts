@@ -16,8 +16,8 @@ t.test('every plugin says of every node what it said when it decided', t => {
   const cluster = clusterOf(nodes, { a: [pod('x', { requests: { cpu: '1' } })] })
   const wanted = info(pod('new', { requests: { cpu: '1', memory: '1Gi' } }))
   const { plugins, feasible, totals } = explain(wanted, cluster)
-  t.same(feasible, ['a', 'b'])
-  t.same(plugins.find(({ name }) => name === 'NodeUnschedulable')?.rejections, new Map([['c', ['node(s) were unschedulable']]]))
+  t.strictSame(feasible, ['a', 'b'])
+  t.strictSame(plugins.find(({ name }) => name === 'NodeUnschedulable')?.rejections, new Map([['c', ['node(s) were unschedulable']]]))
   t.equal(plugins.length, defaultPlugins.length)
   const winner = schedule(wanted, cluster, { random: () => 0, start: 0 }).node?.name ?? ''
   t.equal(totals.get(winner), Math.max(...totals.values()))
@@ -51,7 +51,7 @@ t.test('who won, by how much, and when chance decided', t => {
       new RegExp(`^${account?.node} (won with \\d+ points, \\d+ more than|and . had \\d+ points each: chance decided)`)
     )
   }
-  t.same(lastScheduled(chronicle, 9).length, 3)
+  t.strictSame(lastScheduled(chronicle, 9).length, 3)
   t.match(lastScheduled(chronicle, 1)[0], { boundUs: undefined, node: /^$/ })
   t.end()
 })

@@ -49,7 +49,7 @@ t.test('nodes whose kubelets run elsewhere are on the stage too', async t => {
   const node = object('minions/guest', 'Node', { status: { conditions: ready('False') } })
   const { control, workers } = stageAt(chronicleOf(store(1, 'control-0', 'leader', 1), node, pod('a', 'guest')), 9)
   t.equal(control.length, 1)
-  t.match(workers, [{ name: 'guest', isElsewhere: true, troubles: ['NotReady'], pods: [{ state: 'ready' }] }])
+  t.hasStrict(workers, [{ name: 'guest', isElsewhere: true, troubles: ['NotReady'], pods: [{ state: 'ready' }] }])
 })
 
 t.test('machines, who is on them, and what is wrong', async t => {
@@ -75,7 +75,7 @@ t.test('machines, who is on them, and what is wrong', async t => {
     )
   )
   const { control, workers, waiting } = stageAt(chronicle, 10)
-  t.same(
+  t.strictSame(
     control.map(({ name, state, helpers, troubles, parts }) => [name, state, helpers, troubles, parts[0].leading]),
     [
       ['control-2', 'running', 1, ['slow to worker-1: 200 ms'], 'leads'],
@@ -84,7 +84,7 @@ t.test('machines, who is on them, and what is wrong', async t => {
     ],
     'in the order of their numbers; an old leader that does not know of its successor only believes'
   )
-  t.same(
+  t.strictSame(
     workers.map(({ name, state, troubles }) => [name, state, troubles]),
     [
       ['worker-1', 'running', ['slow to control-2: 200 ms', 'takes no new pods']],
@@ -94,7 +94,7 @@ t.test('machines, who is on them, and what is wrong', async t => {
   t.equal(podsInWords(workers[0].pods), '1 ready, 1 starting, 1 ending, 1 failed', 'who has finished is not there')
   t.equal(waiting.length, 1)
   t.ok(workers.every(isRemarkable))
-  t.same(stageAt(chronicle, 0).control, [], 'before they came, nobody is there')
+  t.strictSame(stageAt(chronicle, 0).control, [], 'before they came, nobody is there')
 })
 
 t.test('if all links of a machine are slow it says so, and no other', async t => {
@@ -106,7 +106,7 @@ t.test('if all links of a machine are slow it says so, and no other', async t =>
     ])
   )
   const chronicle = chronicleOf(...['a', ...others].map(name => store(1, name, 'follower', 1)), network([], { ...slow, 'b>c': 50 }))
-  t.same(
+  t.strictSame(
     stageAt(chronicle, 10).control.map(({ troubles }) => troubles),
     [['slow: 200 ms'], ['slow to c: 50 ms'], ['slow to b: 50 ms'], []]
   )
@@ -115,7 +115,7 @@ t.test('if all links of a machine are slow it says so, and no other', async t =>
 t.test('of two that say that they lead by a lease, who holds it does', async t => {
   const lease = object('leases/kube-system/kube-scheduler', 'Lease', { spec: { holderIdentity: 'b/scheduler' } })
   const chronicle = chronicleOf(actor(1, 'a/scheduler', { leader: true }), actor(1, 'b/scheduler', { leader: true }), lease)
-  t.same(
+  t.strictSame(
     [...leadersAt(chronicle, 10)],
     [
       ['a/scheduler', 'believes'],
@@ -143,20 +143,20 @@ t.test('what cuts mean', async t => {
 
 t.test('the time that is shown holds the moment looked at, and moves only if it has to', async t => {
   const known = { fromUs: 0, toUs: 1000 }
-  t.same(windowWith(Number.POSITIVE_INFINITY, 5, known, undefined), known)
-  t.same(windowWith(100, 1000, known, undefined), { fromUs: 900, toUs: 1000 }, 'at the end it follows')
+  t.strictSame(windowWith(Number.POSITIVE_INFINITY, 5, known, undefined), known)
+  t.strictSame(windowWith(100, 1000, known, undefined), { fromUs: 900, toUs: 1000 }, 'at the end it follows')
   const before = { fromUs: 300, toUs: 400 }
   t.equal(windowWith(100, 350, known, before), before)
-  t.same(windowWith(100, 700, known, before), { fromUs: 650, toUs: 750 })
-  t.same(windowWith(100, 3, known, before), { fromUs: 0, toUs: 100 })
+  t.strictSame(windowWith(100, 700, known, before), { fromUs: 650, toUs: 750 })
+  t.strictSame(windowWith(100, 3, known, before), { fromUs: 0, toUs: 100 })
 })
 
 t.test('from event to event, and their marks', async t => {
   const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
   const told = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
-  t.same([sentenceBeside(told, 20, 1)?.atUs, sentenceBeside(told, 20, -1)?.atUs, sentenceBeside(told, 40, 1)], [40, 10, undefined])
-  t.same([currentAt(told, 5), currentAt(told, 20), currentAt(told, 99)], [-1, 2, 3])
-  t.same([snapped(told, 22, 3), snapped(told, 24, 3), snapped(told, 11, 3)], [20, 24, 11], 'near a mark one means it')
+  t.strictSame([sentenceBeside(told, 20, 1)?.atUs, sentenceBeside(told, 20, -1)?.atUs, sentenceBeside(told, 40, 1)], [40, 10, undefined])
+  t.strictSame([currentAt(told, 5), currentAt(told, 20), currentAt(told, 99)], [-1, 2, 3])
+  t.strictSame([snapped(told, 22, 3), snapped(told, 24, 3), snapped(told, 11, 3)], [20, 24, 11], 'near a mark one means it')
   const marks = marksIn(told, { fromUs: 0, toUs: 40 })
   t.equal(marks.harm, 'M0.5000 1v-1M1.0000 1v-1')
   t.equal(marksIn(told, { fromUs: 0, toUs: 10 }).harm, '', 'what is not in it has none')
@@ -175,7 +175,7 @@ t.test('what is known of an actor', async t => {
     message(3, 'a/store', 'b/store')
   )
   const known = acquaint(chronicle, 'a/store', 40, 100)
-  t.match(known, {
+  t.hasStrict(known, {
     sinceUs: 20,
     restarts: 1,
     partners: [{ address: 'b/store', sent: 2, received: 1 }],
@@ -197,18 +197,18 @@ t.test('the first minute goes on with what happens, and with what the visitor do
   t.match(lesson({ fallen }), { text: /^Nobody tells the others/ })
   chronicle.add([store(7000, 'b', 'leader', 2)])
   t.match(lesson({ fallen }), { text: /^b's store leads, 6 ms later/, pointsAt: 'time', offer: { what: 'next' } })
-  t.match(lesson({ fallen, isRead: true }), { offer: { what: 'write' } })
+  t.hasStrict(lesson({ fallen, isRead: true }), { offer: { what: 'write' } })
   t.match(lesson({ fallen, isRead: true, hasWritten: true }), { text: /^Apply it/, offer: undefined })
   chronicle.add([pod('web', 'worker-1')])
   t.match(lesson({ fallen, isRead: true, hasWritten: true }), { text: /^Each square is a pod/, offer: { what: 'end' } })
 })
 
 t.test('words', async t => {
-  t.same(
+  t.strictSame(
     [moment(4_006_000), moment(4_006_123, 10_000), moment(63_041_104, 60_000_000), moment(754_006_000), moment(7_384_500_000)],
     ['4.006 s', '4.006123 s', '63.0 s', '12:34.006', '2:03:04.500']
   )
-  t.same([1, 999, 6000, 6400, 41_000, 1_200_000, 90_000_000, 120_000_000].map(duration), [
+  t.strictSame([1, 999, 6000, 6400, 41_000, 1_200_000, 90_000_000, 120_000_000].map(duration), [
     '1 µs',
     '999 µs',
     '6 ms',
@@ -218,14 +218,14 @@ t.test('words', async t => {
     '1 min 30 s',
     '2 min'
   ])
-  t.same([[], ['a'], ['a', 'b'], ['a', 'b', 'c', 'd'], ['a', 'b', 'c', 'd', 'e']].map(listed), [
+  t.strictSame([[], ['a'], ['a', 'b'], ['a', 'b', 'c', 'd'], ['a', 'b', 'c', 'd', 'e']].map(listed), [
     '',
     'a',
     'a and b',
     'a, b, c and d',
     'a, b and 3 more'
   ])
-  t.same(
+  t.strictSame(
     [spoken('control-0/store'), spoken('control-0'), counted(1, 'pod'), counted(0, 'pod')],
     ["control-0's store", 'control-0', '1 pod', '0 pods']
   )
@@ -243,6 +243,6 @@ t.test('who has to go on so that everybody runs', async t => {
     actor(1, 'worker-2/kubelet'),
     actor(1, 'worker-2/kube-proxy', {}, { state: 'down', reason: 'killed' })
   )
-  t.same(haltedAt(chronicle, 9), ['control-1', 'worker-2/kube-proxy', 'control-0/node-lifecycle-controller', 'worker-1/kubelet'])
-  t.same(haltedAt(chronicle, 0), [])
+  t.strictSame(haltedAt(chronicle, 9), ['control-1', 'worker-2/kube-proxy', 'control-0/node-lifecycle-controller', 'worker-1/kubelet'])
+  t.strictSame(haltedAt(chronicle, 0), [])
 })

@@ -238,11 +238,11 @@ const cases = {
   'texts of others stay as they are': [[deed(5, 'kill', 'You kill <b>x</b>', ['<b>x</b>'])], ['You kill <b>x</b>']]
 }
 
-for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.same(told(records), expected))
+for (const [name, [records, expected]] of Object.entries(cases)) t.test(name, async t => t.strictSame(told(records), expected))
 
 t.test('what is taken back is not told, and what comes instead is', async t => {
   const [records] = cases['the leader loses its power']
-  t.same(told(records, 500), begun)
+  t.strictSame(told(records, 500), begun)
   t.equal(told(records, 7000).at(-1), "c's store leads, term 2 · 6 ms after its predecessor died")
 })
 

@@ -29,7 +29,7 @@ t.test('an answer waits for all that it came of, and for nothing else', t => {
   const answer = said(1_750, 2_000, api, 'c0/scheduler', 'answer', request)
   const tooLate = said(5_000, 5_100, 'c2/store', store, 'tell', late, 'raft')
   const chronicle = chronicleOf([runs(store), runs(follower), request, txn, append, late, appended, done, answer, tooLate])
-  t.same(waitsOf(chronicle, request), {
+  t.strictSame(waitsOf(chronicle, request), {
     tookUs: 2_000,
     waits: [
       { text: 'c1/store', us: 1_000 },
@@ -50,6 +50,6 @@ t.test('a client over HTTPS', t => {
   const request = message(10, port, api, 'tell', 'GET /api/v1/pods by kubectl (7)', { type: 'httpRequest' })
   const other = message(20, api, port, 'tell', 'id 71, status 200', { type: 'respond', cause: request.id })
   const answer = message(50, api, port, 'tell', 'id 7, status 200', { type: 'respond', cause: request.id })
-  t.same(waitsOf(chronicleOf([request, other, answer]), request), { tookUs: 40, waits: [{ text: 'apiserver', us: 40 }] })
+  t.strictSame(waitsOf(chronicleOf([request, other, answer]), request), { tookUs: 40, waits: [{ text: 'apiserver', us: 40 }] })
   t.end()
 })

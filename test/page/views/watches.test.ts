@@ -15,7 +15,7 @@ const event = (type: string, kind: string, name: string, revision: number): obje
 
 t.test('what a watch tells can be read back', t => {
   t.equal(told(event('ADDED', 'Pod', 'a', 7)), 'revision 7: ADDED Pod default/a')
-  t.same(readEventText(told(event('ADDED', 'Pod', 'a', 7), event('DELETED', 'Pod', 'b', 9))), { kind: 'Pod', revision: 9 })
+  t.strictSame(readEventText(told(event('ADDED', 'Pod', 'a', 7), event('DELETED', 'Pod', 'b', 9))), { kind: 'Pod', revision: 9 })
   t.match(digest([encoder.encode('{"type":')]), /8 bytes/)
   t.equal(digest([encoder.encode('{"type":null}\n')]), '14 bytes')
   t.equal(readEventText('revision 5, events 4 put'), undefined)
@@ -42,9 +42,9 @@ t.test('who is behind, by what it asked for', t => {
     stored(30, 7, onNode('b', 'w2')),
     removed(31, 8, onNode('b', 'w2'))
   ]
-  t.same(shown(records, 20), ['c0/scheduler pods 1', 'w1/kubelet pods spec.nodeName=w1 1', 'c0/some pods in default, app=b 0'])
-  t.same(shown(records, 31), ['c0/scheduler pods 1', 'c0/some pods in default, app=b 1', 'w1/kubelet pods spec.nodeName=w1 1'])
-  t.same(shown(records, 5), [])
+  t.strictSame(shown(records, 20), ['c0/scheduler pods 1', 'w1/kubelet pods spec.nodeName=w1 1', 'c0/some pods in default, app=b 0'])
+  t.strictSame(shown(records, 31), ['c0/scheduler pods 1', 'c0/some pods in default, app=b 1', 'w1/kubelet pods spec.nodeName=w1 1'])
+  t.strictSame(shown(records, 5), [])
   t.end()
 })
 
@@ -61,10 +61,10 @@ t.test('who has watched since before anybody looked is known by what the apiserv
     tells(31, 7),
     message(40, port, api, 'tell', 'id 7', { type: 'httpClosed' })
   ]
-  t.same(shown(records, 19), ['c0/scheduler pods 0'])
-  t.same(shown(records, 25), ['c0/scheduler pods 0', 'kubectl pods 0'], 'up to then it has heard of everything')
-  t.same(shown(records, 35), ['kubectl pods 1', 'c0/scheduler pods 0'])
-  t.same(shown(records, 45), ['c0/scheduler pods 0'])
+  t.strictSame(shown(records, 19), ['c0/scheduler pods 0'])
+  t.strictSame(shown(records, 25), ['c0/scheduler pods 0', 'kubectl pods 0'], 'up to then it has heard of everything')
+  t.strictSame(shown(records, 35), ['kubectl pods 1', 'c0/scheduler pods 0'])
+  t.strictSame(shown(records, 45), ['c0/scheduler pods 0'])
   t.end()
 })
 
@@ -91,9 +91,9 @@ t.test('over HTTP: until it is closed, whoever it is', t => {
     ),
     message(400 * second, port, api, 'tell', digest({ id: 14 }), { type: 'httpClosed' })
   ]
-  t.same(shown(records, 20), ['kubectl pods 1', 'kubectl pods metadata.name=a 1'])
-  t.same(shown(records, 300 * second), ['kubectl pods 0', 'kubectl pods metadata.name=a 0'])
-  t.same(shown(records, 400 * second), ['kubectl pods 0'])
+  t.strictSame(shown(records, 20), ['kubectl pods 1', 'kubectl pods metadata.name=a 1'])
+  t.strictSame(shown(records, 300 * second), ['kubectl pods 0', 'kubectl pods metadata.name=a 0'])
+  t.strictSame(shown(records, 400 * second), ['kubectl pods 0'])
   t.end()
 })
 
@@ -112,12 +112,12 @@ t.test('who is gone does not watch; who is held up does', t => {
   const open = opens(10, 'w1/kubelet', '/api/v1/pods?watch=true&resourceVersion=5')
   const change = stored(20, 6, onNode('a', 'w1'))
   const late = 20 * second
-  t.same(shown([open, change], 0.3 * second), ['w1/kubelet pods 1'])
-  t.same(shown([open, change], late), ['w1/kubelet pods 1'], 'it was told nothing for long')
-  t.same(shown([runs(1, 'w1/kubelet', 'running'), open, change, runs(30, 'w1/kubelet', 'paused')], late), ['w1/kubelet pods 1'])
-  t.same(shown([runs(1, 'w1/kubelet', 'running'), open, change, runs(30, 'w1/kubelet', 'down')], second), [])
-  t.same(shown([open, change, { what: 'network', atUs: 15, cuts: ['c0>w1'], slowMs: {} }], late), ['w1/kubelet pods 1'])
-  t.same(shown([says(20, 'c0/x', 'NetworkPolicy', 9)], second), ['c0/x networkpolicies 0'], 'opened before anything is known')
+  t.strictSame(shown([open, change], 0.3 * second), ['w1/kubelet pods 1'])
+  t.strictSame(shown([open, change], late), ['w1/kubelet pods 1'], 'it was told nothing for long')
+  t.strictSame(shown([runs(1, 'w1/kubelet', 'running'), open, change, runs(30, 'w1/kubelet', 'paused')], late), ['w1/kubelet pods 1'])
+  t.strictSame(shown([runs(1, 'w1/kubelet', 'running'), open, change, runs(30, 'w1/kubelet', 'down')], second), [])
+  t.strictSame(shown([open, change, { what: 'network', atUs: 15, cuts: ['c0>w1'], slowMs: {} }], late), ['w1/kubelet pods 1'])
+  t.strictSame(shown([says(20, 'c0/x', 'NetworkPolicy', 9)], second), ['c0/x networkpolicies 0'], 'opened before anything is known')
   t.end()
 })
 
@@ -129,16 +129,20 @@ t.test('which of several watches was closed', t => {
     between(12, 'opened', api, 'w1/kubelet', { cause: (open as MessageRecord).id, stream: at + 1 })
   )
   const asked = [all, some, ...opened]
-  t.same(shown(asked, second), ['w1/kubelet pods 0', 'w1/kubelet pods in a 0'])
-  t.same(shown([...asked, between(20, 'cancel', 'w1/kubelet', api, { stream: 1 })], second), ['w1/kubelet pods in a 0'])
-  t.same(shown([...asked, between(20, 'end', api, 'w1/kubelet', { stream: 2 })], second), ['w1/kubelet pods 0'])
+  t.strictSame(shown(asked, second), ['w1/kubelet pods 0', 'w1/kubelet pods in a 0'])
+  t.strictSame(shown([...asked, between(20, 'cancel', 'w1/kubelet', api, { stream: 1 })], second), ['w1/kubelet pods in a 0'])
+  t.strictSame(shown([...asked, between(20, 'end', api, 'w1/kubelet', { stream: 2 })], second), ['w1/kubelet pods 0'])
   // Opened before anybody looked, and never told anything since.
   const met: TraceRecord = { what: 'watch', atUs: 10, from: 'c0/x', to: api, text: 'GET /api/v1/pods?watch=true', revision: 5, stream: 9 }
-  t.same(shown([met], second), ['c0/x pods 0'])
-  t.same(shown([met, between(20, 'cancel', 'c0/x', api, { stream: 9 })], second), [])
+  t.strictSame(shown([met], second), ['c0/x pods 0'])
+  t.strictSame(shown([met, between(20, 'cancel', 'c0/x', api, { stream: 9 })], second), [])
   const change = stored(15, 6, onNode('a', 'w1'))
-  t.same(shown([met, change], second), ['c0/x pods 1'])
-  t.same(shown([met, change, between(20, 'items', api, 'c0/x', { stream: 9 })], second), ['c0/x pods 0'], 'nobody kept what it was told')
+  t.strictSame(shown([met, change], second), ['c0/x pods 1'])
+  t.strictSame(
+    shown([met, change, between(20, 'items', api, 'c0/x', { stream: 9 })], second),
+    ['c0/x pods 0'],
+    'nobody kept what it was told'
+  )
   t.end()
 })
 

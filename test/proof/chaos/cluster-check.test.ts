@@ -59,7 +59,7 @@ t.test('a replica set never has more pods than were asked for', async t => {
   for (const { name, steps, until = Number.POSITIVE_INFINITY, inDoubt, broken } of cases) {
     const facts = { firstLifeOf: () => until, inDoubt: new Map(inDoubt === undefined ? [] : [['default/web', inDoubt]]) }
     const violations = keepReplicas(historyOf(steps), facts)
-    t.same(
+    t.strictSame(
       violations.map(({ guarantee }) => guarantee),
       broken ? [asMany] : [],
       name
@@ -102,7 +102,7 @@ t.test('nothing is deleted whose owner lives', async t => {
     ]
     const objects = (resource: string) => changes.filter(one => one.key.startsWith(`${resource}/`))
     const violations = keepOwned({ objects } as unknown as Pick<ClusterHistory, 'objects'>, facts)
-    t.same(
+    t.strictSame(
       violations.map(({ guarantee }) => guarantee),
       broken ? [owned] : [],
       name
@@ -128,7 +128,7 @@ t.test('what a quota counts is never created beyond what it allows', async t => 
     ]
     const objects = (resource: string) => changes.filter(({ key }) => key.startsWith(`${resource}/`))
     const found = checkQuotas({ objects } as unknown as Pick<ClusterHistory, 'objects'>)
-    t.same(
+    t.strictSame(
       found.map(({ guarantee }) => guarantee),
       broken ? [withinQuota] : [],
       name
@@ -158,7 +158,7 @@ t.test('what is missing of what users made to rule others', async t => {
   ]
   for (const [change, missing] of table) {
     const found = lawsMissing({ ...right, ...change })
-    if (missing === undefined) t.same(found, [])
+    if (missing === undefined) t.strictSame(found, [])
     else t.match(found, [missing])
     t.ok(found.length <= 1, found.join('; '))
   }
@@ -357,7 +357,7 @@ const stories: readonly [name: string, changes: readonly Change[], broken: RegEx
 t.test('what no history of a cluster may show', async t => {
   for (const [name, changes, broken] of stories) {
     const found = checkHistory(storyOf(changes), facts).map(({ guarantee }) => guarantee)
-    if (broken === undefined) t.same(found, [], name)
+    if (broken === undefined) t.strictSame(found, [], name)
     else t.match(found, [broken], name)
   }
 })

@@ -11,7 +11,7 @@ t.test('who was removed may lead while it and a majority of those that stay have
   const voters = ['a', 'b', 'c']
   t.notOk(removals.isOver('d', voters), 'a member')
   removals.heard(said('a', { kind: 'remove', member: 'd' }))
-  t.same([...removals.all()], ['d'])
+  t.strictSame([...removals.all()], ['d'])
   t.notOk(removals.isOver('d', voters), 'one of three knows')
   removals.heard(said('a', { kind: 'remove', member: 'd' }))
   t.notOk(removals.isOver('d', voters), 'the same one, in its next life')
@@ -30,7 +30,7 @@ t.test('all that go when a joint membership is left are removed', async t => {
   const removals = new Removals()
   removals.heard(said('e', { kind: 'leave', gone: 'a b' }))
   removals.heard(said('f', { kind: 'promote', member: 'e' }))
-  t.same([...removals.all()], ['a', 'b'])
+  t.strictSame([...removals.all()], ['a', 'b'])
   t.notOk(removals.isOver('a', ['e', 'f']))
   removals.heard(said('f', { kind: 'leave', gone: 'a b' }))
   t.ok(removals.isOver('a', ['e', 'f']))

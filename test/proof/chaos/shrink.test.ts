@@ -48,7 +48,7 @@ t.test('what is not needed is taken away', async t => {
   for (const [name, bug] of bugs) {
     const { case: small, trial, rounds } = smallest(bug)
     t.ok(trial.fails && trialOf(small, bug).fails, `${name}: it still fails`)
-    t.same(trial.strikes, bug.strikes, `${name}: these strikes and no other`)
+    t.strictSame(trial.strikes, bug.strikes, `${name}: these strikes and no other`)
     t.equal(trial.clients, bug.clients, name)
     t.equal(trial.watchers, 0, name)
     t.ok(trial.operations <= Math.max(1, bug.operations), `${name}: ${trial.operations} operations`)
@@ -64,7 +64,7 @@ t.test('what fails only as a whole is left as it is', async t => {
   const trying = shrink(start, trial, limits)
   let next = trying.next()
   while (next.done !== true) next = trying.next(next.value.map(() => ({ ...trial, fails: false })))
-  t.same(next.value, { case: start, trial })
+  t.strictSame(next.value, { case: start, trial })
 })
 
 t.test('a case is one line', async t => {

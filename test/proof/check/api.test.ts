@@ -38,7 +38,7 @@ t.test('each history breaks the promise it should, and the good ones none', asyn
     }
     const violations = checkApi(history, true)
     if (broken === undefined) {
-      t.same(violations, [], name)
+      t.strictSame(violations, [], name)
       continue
     }
     t.ok(
@@ -59,7 +59,7 @@ t.test('a healthy server breaks no promise, with and without its own history', a
   for (let seed = 1; seed <= 60; seed++) {
     for (const withStore of [true, false]) {
       const { violations, exercised } = runModel(seed, undefined, withStore)
-      t.same(violations, [], `seed ${seed}${withStore ? '' : ' without the store'}`)
+      t.strictSame(violations, [], `seed ${seed}${withStore ? '' : ' without the store'}`)
       operations += exercised.operations
     }
   }

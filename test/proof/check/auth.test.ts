@@ -17,7 +17,7 @@ t.test('what a run saw is the same from its lines', async t => {
   t.ok(auth.operations.length > 100)
   const decoded = decodeHistory(encodeAuthHistory(auth, { about: 'a run' }))
   if (typeof decoded === 'string' || decoded.kind !== 'auth') return t.fail(String(decoded))
-  t.same([...encodeAuthHistory(decoded.history, decoded.header)], [...encodeAuthHistory(auth, { about: 'a run' })])
+  t.strictSame([...encodeAuthHistory(decoded.history, decoded.header)], [...encodeAuthHistory(auth, { about: 'a run' })])
   t.match(checkHistory(decoded), { verdict: 'passed', violations: { length: 0 } })
 })
 
@@ -37,7 +37,7 @@ t.test('changes in doubt are followed, in whatever order they took effect', asyn
     kind: 'auth',
     operations: [...names.map((name, at) => lost(at, name)), told(100, 1 + roles.length, roles), told(200, 10, names)]
   })
-  t.same(checkAuth(history(['r1', 'r4', 'r7', 'r8'])), { violations: [], unknown: undefined, doubtsResolved: 9 })
+  t.strictSame(checkAuth(history(['r1', 'r4', 'r7', 'r8'])), { violations: [], unknown: undefined, doubtsResolved: 9 })
   const { violations, unknown } = checkAuth(history(['r1', 'r4', 'x']))
   t.equal(unknown, undefined)
   t.match(violations, [{ guarantee: /^what is told of users and roles/, excerpt: /"type":"roles"/ }])

@@ -276,7 +276,7 @@ t.test('histories of operations are judged right', async t => {
   for (const { name, operations, watches = [], broken } of histories) {
     const { violations, unknown } = judge(operations, watches)
     t.equal(unknown, undefined, name)
-    if (broken === undefined) t.same(violations, [], name)
+    if (broken === undefined) t.strictSame(violations, [], name)
     else t.equal(violations[0]?.guarantee, broken, name)
   }
 })
@@ -286,11 +286,11 @@ t.test('watches are judged right', async t => {
     const three = [...both, write(40, 50, put('a', '3'), answered(4))]
     const hasThree = seen.some(({ batches }) => batches.some(({ events }) => events.includes(e4)))
     const { violations } = judge(hasThree ? three : both, seen, compactedMax)
-    if (broken === undefined) t.same(violations, [], name)
+    if (broken === undefined) t.strictSame(violations, [], name)
     else t.equal(violations[0]?.guarantee, broken, name)
   }
   const part = judge(both, [watch(1, [[3]], { request: { key: 'b', startRevision: 1 } })])
-  t.match(part.violations, [{ guarantee: guarantees.agreement }].slice(1), 'a watch of another key has no events to see')
+  t.hasStrict(part.violations, [{ guarantee: guarantees.agreement }].slice(1), 'a watch of another key has no events to see')
 })
 
 t.test('a watch that sees part of a revision', async t => {
@@ -305,8 +305,8 @@ t.test('a watch that sees part of a revision', async t => {
       compactedMax: 0,
       isQuiet: true
     })
-  t.same(check([whole]).violations, [])
-  t.match(check([whole, torn]).violations, [{ guarantee: guarantees.watchAtomic }])
+  t.strictSame(check([whole]).violations, [])
+  t.hasStrict(check([whole, torn]).violations, [{ guarantee: guarantees.watchAtomic }])
 })
 
 // What came as a previous value, or on a watch of some keys, counts too.
@@ -329,14 +329,14 @@ t.test('which of two lost writes took effect, a watch tells that saw no more tha
         isQuiet: false
       })
     })
-  for (const of of ['1', '2']) for (const { violations, unknown } of check(of)) t.same([violations, unknown], [[], undefined])
+  for (const of of ['1', '2']) for (const { violations, unknown } of check(of)) t.strictSame([violations, unknown], [[], undefined])
   for (const { violations } of check('4')) t.equal(violations.length, 1, 'what nobody wrote')
 })
 
 t.test('what cannot be decided within the bound is no pass', async t => {
   const { operations } = sampleHistory({ seed: 1, operations: 20_000, clients: 50, keys: 1000, lostShare: 0.1, watches: 0 })
   const { violations, unknown } = checkOperations(operations, new Map(), [], 100)
-  t.same(violations, [])
+  t.strictSame(violations, [])
   t.match(unknown, /gave up/)
 })
 
@@ -344,7 +344,7 @@ t.test('random runs of a right store are judged right, and one changed answer is
   let found = 0
   for (let seed = 0; seed < 60; seed++) {
     const { operations, change } = randomRun(seed)
-    t.same(judge(operations, []).violations, [], `seed ${seed}`)
+    t.strictSame(judge(operations, []).violations, [], `seed ${seed}`)
     change()
     const { violations, unknown } = judge(operations, [])
     if (violations.length > 0 || unknown !== undefined) found++

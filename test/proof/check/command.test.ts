@@ -70,7 +70,7 @@ t.test('as data, from standard input, and as a page', async t => {
   t.match(readFileSync(trace, 'utf8'), /^\{"what":"trace"[\s\S]*\{"what":"verdict"/)
   t.equal(status, 1)
   const { verdict, operations, violations, smallest } = JSON.parse(stdout)
-  t.match({ verdict, operations }, { verdict: 'violated', operations: 3 })
+  t.hasStrict({ verdict, operations }, { verdict: 'violated', operations: 3 })
   t.equal(violations.length, 1)
   const again = check(['-'], smallest.map((line: unknown) => JSON.stringify(line)).join('\n'))
   t.equal(again.status, 1, 'the smallest history is a history')

@@ -209,7 +209,7 @@ t.test('the search and the slow one agree, on right histories and on wrong ones'
     const verdict = unknown !== undefined ? 'unknown' : violations.length > 0 ? 'violated' : 'passed'
     if (verdict !== right) disagreeing.push(`${seed}: ${verdict}, is ${right}`)
   }
-  t.same(disagreeing, [], 'seeds that disagree')
+  t.strictSame(disagreeing, [], 'seeds that disagree')
   t.ok(found.passed > runs / 4 && found.violated > runs / 10, JSON.stringify(found))
 })
 
@@ -218,7 +218,7 @@ t.test('many lost answers of many clients are decided, though nobody watched', a
     const history = sampleHistory({ seed, operations: 30_000, clients: 50, keys: 300, lostShare: 0.05, watches: 0 })
     const question = { history, isWhole: () => true, compactedMax: 0, isQuiet: true }
     const { violations, unknown, doubtsResolved } = checkStore(question)
-    t.same({ violations, unknown }, { violations: [], unknown: undefined }, `seed ${seed}`)
+    t.strictSame({ violations, unknown }, { violations: [], unknown: undefined }, `seed ${seed}`)
     t.ok(doubtsResolved > 300, `${doubtsResolved}`)
   }
 })

@@ -49,7 +49,7 @@ for (const name of readdirSync(folder).sort()) {
     const known = decoded(readFileSync(new URL(name, folder), 'utf8').split('\n'))
     const { expect } = known.header
     const copy = decoded(linesOf(known))
-    t.same(copy.history, known.history, 'the same from its own lines')
+    t.strictSame(copy.history, known.history, 'the same from its own lines')
     // To search up to the bound takes half a minute: command.test.ts does it, for the exit code.
     if (expect?.verdict === 'unknown') return
     const { verdict, violations, unknown } = checkHistory(known)
@@ -59,7 +59,7 @@ for (const name of readdirSync(folder).sort()) {
         ? undefined
         : { ...guarantees, ...(known.kind === 'api' ? apiGuarantees : {}) }[expect.guarantee as keyof typeof guarantees]
     t.equal(violations[0]?.guarantee, guarantee)
-    t.same(checkHistory(copy), { verdict, violations, unknown })
+    t.strictSame(checkHistory(copy), { verdict, violations, unknown })
     const [first] = violations
     if (first === undefined) return
     t.match(violationPage({ title: name, violations, history: known.history }), / marked/, 'the page marks what is named')
@@ -78,25 +78,25 @@ t.test('there are enough of them, and all kinds', async t => {
   const all = readdirSync(folder).map(name => decoded(readFileSync(new URL(name, folder), 'utf8').split('\n')))
   const heads = all.map(({ header }) => header)
   t.ok(heads.length >= 20)
-  t.same([...new Set(heads.map(({ expect }) => expect?.verdict))].sort(), ['passed', 'unknown', 'violated'])
+  t.strictSame([...new Set(heads.map(({ expect }) => expect?.verdict))].sort(), ['passed', 'unknown', 'violated'])
   const of = (kind: string): Set<string | undefined> =>
     new Set(all.filter(one => one.kind === kind).map(({ header }) => header.expect?.guarantee))
-  t.same(
+  t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('watch') && name !== 'watchTrue' && !of('store').has(name)),
     [],
     'a bad history for each promise of watches'
   )
-  t.same(
+  t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('lease') && !of('lease').has(name)),
     [],
     'for each of leases'
   )
-  t.same(
+  t.strictSame(
     Object.keys(guarantees).filter(name => name.startsWith('auth') && name !== 'authTokenEverywhere' && !of('auth').has(name)),
     [],
     'for each of users and roles'
   )
-  t.same(
+  t.strictSame(
     Object.keys(apiGuarantees).filter(name => !of('api').has(name)),
     [],
     'and for each of the API'

@@ -28,8 +28,8 @@ t.test('what is written is read as the same', async t => {
   const decoded = decodeHistory(lines)
   if (typeof decoded === 'string' || decoded.kind !== 'store') return t.fail(String(decoded))
   t.equal(decoded.history.operations.length, 3000)
-  t.same([...encodeHistory(decoded.history, decoded.header)], lines)
-  t.match(checkHistory(decoded), { verdict: 'passed', unknown: undefined })
+  t.strictSame([...encodeHistory(decoded.history, decoded.header)], lines)
+  t.hasStrict(checkHistory(decoded), { verdict: 'passed', unknown: undefined })
 })
 
 t.test('bytes that are not text', async t => {
@@ -44,7 +44,7 @@ t.test('bytes that are not text', async t => {
   t.match(lines[1], /"value":\{"base64":"\/wAB"\}/)
   const decoded = decodeHistory(lines)
   if (typeof decoded === 'string' || decoded.kind !== 'store') return t.fail(String(decoded))
-  t.match(decoded.history.operations[0], { txn: { success: [{ value }] } })
+  t.hasStrict(decoded.history.operations[0], { txn: { success: [{ value }] } })
 })
 
 t.test('what is wrong is refused with its line and its place', async t => {

@@ -38,7 +38,7 @@ t.test('what must always be so', async t => {
     ['within one transaction nobody looks', [a], [change(3, 'ConfigMap b', {}), change(3, 'ConfigMap a')], []],
     ['another kind of that name', [a], [{ ...b, object: { ...(b.object as ApiObject), apiVersion: 'example.com/v1' } }], []]
   ] as const)
-    t.same(told([...begin], ...steps), excerpts, name)
+    t.strictSame(told([...begin], ...steps), excerpts, name)
 })
 
 t.test('who changed it', async t => {
@@ -66,7 +66,7 @@ t.test('what every cluster comes to', async t => {
     const past = new Past({})
     past.begin(objects, 1)
     const excerpts = brokenNow(standing, past.now).map(({ excerpt }) => excerpt)
-    t.same(excerpts, said === '' ? [] : [said])
+    t.strictSame(excerpts, said === '' ? [] : [said])
   }
 })
 

@@ -81,7 +81,7 @@ const bad: readonly [string, keyof typeof guarantees, LeaseHistory][] = [
   ['there long after its time', 'leaseEnds', history([granted, renewed(5), look(21, 1)], { steadyUs: 0 })]
 ]
 
-for (const [name, leases] of good) t.test(name, async t => t.same(checkLeases(leases), []))
+for (const [name, leases] of good) t.test(name, async t => t.strictSame(checkLeases(leases), []))
 for (const [name, guarantee, leases] of bad) {
   t.test(name, async t => {
     const found = checkLeases(leases)
@@ -98,7 +98,7 @@ t.test('what a run of the workload saw, a leader with a bad clock and all, is th
   t.ok(leases.operations.length > 50 && leases.clocks.jumps.length > 0 && leases.steadyUs !== undefined)
   const decoded = decodeHistory(encodeLeaseHistory(leases, { about: 'a run' }))
   if (typeof decoded === 'string' || decoded.kind !== 'lease') return t.fail(String(decoded))
-  t.match(decoded.history.clocks, leases.clocks)
-  t.same([...encodeLeaseHistory(decoded.history, decoded.header)], [...encodeLeaseHistory(leases, { about: 'a run' })])
+  t.hasStrict(decoded.history.clocks, leases.clocks)
+  t.strictSame([...encodeLeaseHistory(decoded.history, decoded.header)], [...encodeLeaseHistory(leases, { about: 'a run' })])
   t.match(checkHistory(decoded), { verdict: 'passed', violations: { length: 0 } })
 })

@@ -6,10 +6,10 @@ import { checkCluster, guarantees, type LogFact } from '../../../lib/proof/check
 t.test('members are judged right', async t => {
   const state = { member: 'a', hash: 1, revision: 5, compactRevision: 0 }
   const leader = { member: 'a', term: 1, atUs: 0 }
-  t.same(checkCluster({ leaders: [leader, { ...leader, member: 'b', term: 2 }], states: [state, { ...state, member: 'b' }] }), [])
-  t.match(checkCluster({ leaders: [leader, { ...leader, member: 'b' }], states: [] }), [{ guarantee: guarantees.oneLeader }])
+  t.strictSame(checkCluster({ leaders: [leader, { ...leader, member: 'b', term: 2 }], states: [state, { ...state, member: 'b' }] }), [])
+  t.hasStrict(checkCluster({ leaders: [leader, { ...leader, member: 'b' }], states: [] }), [{ guarantee: guarantees.oneLeader }])
   for (const wrong of [{ hash: 2 }, { revision: 4 }, { compactRevision: 1 }])
-    t.match(checkCluster({ leaders: [], states: [state, { ...state, ...wrong }] }), [{ guarantee: guarantees.equalStates }])
+    t.hasStrict(checkCluster({ leaders: [], states: [state, { ...state, ...wrong }] }), [{ guarantee: guarantees.equalStates }])
 })
 
 t.test('logs of members are judged right', async t => {
@@ -85,7 +85,7 @@ t.test('logs of members are judged right', async t => {
   ]
   for (const { name, parts, broken } of cases) {
     const violations = checkCluster({ leaders: [], states: [], logs: factsOf(parts) })
-    if (broken === undefined) t.same(violations, [], name)
+    if (broken === undefined) t.strictSame(violations, [], name)
     else t.equal(violations[0]?.guarantee, broken, name)
   }
 })

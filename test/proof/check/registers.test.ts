@@ -54,7 +54,7 @@ t.test('the search and the slow one agree, on right histories and on wrong ones'
     found[right]++
     if (verdict !== right) disagreeing.push(seed)
   }
-  t.same(disagreeing, [], 'seeds that disagree')
+  t.strictSame(disagreeing, [], 'seeds that disagree')
   t.ok(found.passed > 300 && found.violated > 300, JSON.stringify(found))
 })
 
@@ -83,6 +83,6 @@ t.test('a long history of one register is decided, and a hard one is given up', 
   }
   hard.push({ ...side, kind: 'read', value: 'never', invokedUs: 2000, returnedUs: 2001 })
   const { violations, unknown } = checkRegisters({ kind: 'register', initial: null, operations: hard }, 20_000)
-  t.same(violations, [])
+  t.strictSame(violations, [])
   t.match(unknown, /gave up after 20000 steps/)
 })

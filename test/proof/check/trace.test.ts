@@ -30,7 +30,7 @@ t.test('of every kind: one message an operation, and a verdict among them', t =>
     const records = recordsOf(`${kind}.jsonl`)
     const reader = new TraceReader()
     const head = { what: 'trace', version: traceVersion, source: 'cluster', title: kind, beganMs: 0 } as const
-    t.same(reader.take([head, ...records].map(traceLine).join('')), records, `${kind} is read back`)
+    t.strictSame(reader.take([head, ...records].map(traceLine).join('')), records, `${kind} is read back`)
     const verdicts = records.filter(({ what }) => what === 'verdict')
     const messages = records.filter(record => record.what === 'message')
     t.ok(verdicts.length > 0 && messages.length > 2, kind)

@@ -54,7 +54,7 @@ const parented = (['actor', 'thread', 'machine'] as const).flatMap(kind =>
         await h.kill(kind === 'actor' ? { actor: b } : kind === 'thread' ? { thread: b } : { machine: 'm2' })
         await h.until('a knows', () => told(h).length > 0)
         await h.pass(10)
-        t.match(told(h), [{ actor: b }])
+        t.hasStrict(told(h), [{ actor: b }])
         t.equal(told(h).length, 1)
       }
     })
@@ -90,7 +90,7 @@ export const death: readonly Case[] = [
       await h.start(a)
       await play(h, a, { do: 'monitor', actor: 'm1/nobody' })
       await h.until('a knows', () => told(h).length === 1)
-      t.match(told(h), [{ actor: 'm1/nobody', reason: 'not running' }])
+      t.hasStrict(told(h), [{ actor: 'm1/nobody', reason: 'not running' }])
     }
   },
   {
@@ -100,7 +100,7 @@ export const death: readonly Case[] = [
       await playThrough(h, a, b, { do: 'demonitor', actor: b })
       await h.kill({ actor: b })
       await h.pass(10)
-      t.same(told(h), [])
+      t.strictSame(told(h), [])
     }
   },
   {
@@ -131,7 +131,7 @@ export const death: readonly Case[] = [
       await h.pass(10)
       await h.resume({ actor: a })
       await h.until('a knows', () => told(h).length === 1)
-      t.same(texts(h, a), ['n0', 'n1', 'n2', 'n3', 'n4'])
+      t.strictSame(texts(h, a), ['n0', 'n1', 'n2', 'n3', 'n4'])
       t.equal(
         h
           .lines()
@@ -154,7 +154,7 @@ export const death: readonly Case[] = [
       await h.kill({ actor: b })
       await h.pass(10)
       await h.ask(a, 'echo', 'x')
-      t.same(told(h), [])
+      t.strictSame(told(h), [])
     }
   },
   {
@@ -180,8 +180,8 @@ export const death: readonly Case[] = [
       await h.ask(a, 'blow', [])
       const stopped = (address: string) => linesOf(h, address, 'stopping').length === 1
       await h.until('they stopped', () => stopped('m1/near') && stopped('m1/far'))
-      t.match(linesOf(h, 'm1/near', 'stopping'), [{ fields: { reason: 'parent ended: failed: blown' } }])
-      t.match(await h.ask('m1/far', 'echo', 'x'), { ok: false, error: { definite: true } })
+      t.hasStrict(linesOf(h, 'm1/near', 'stopping'), [{ fields: { reason: 'parent ended: failed: blown' } }])
+      t.hasStrict(await h.ask('m1/far', 'echo', 'x'), { ok: false, error: { definite: true } })
     }
   },
   {
@@ -192,8 +192,8 @@ export const death: readonly Case[] = [
       await play(h, a, spawn)
       await play(h, a, spawn)
       await h.until('a knows', () => told(h).length === 1)
-      t.match(told(h), [{ actor: 'm1/child', reason: 'runs already' }])
-      t.same(await h.ask('m1/child', 'echo', 'x'), { ok: true, value: 'x' })
+      t.hasStrict(told(h), [{ actor: 'm1/child', reason: 'runs already' }])
+      t.strictSame(await h.ask('m1/child', 'echo', 'x'), { ok: true, value: 'x' })
       await h.kill({ actor: 'm1/child' })
       await h.until('a knows', () => told(h).length === 2)
       t.equal(linesOf(h, 'm1/child', 'started').length, 1)
@@ -207,7 +207,7 @@ export const death: readonly Case[] = [
       await play(h, a, { do: 'spawn', name: 'near', actor: 'puppet', args })
       await play(h, a, { do: 'spawn', name: 'far', actor: 'puppet', args, thread: 'm1/far' })
       await h.until('a knows', () => told(h).length === 2)
-      t.match(
+      t.hasStrict(
         told(h).sort((x, y) => ((x as { actor: string }).actor < (y as { actor: string }).actor ? -1 : 1)),
         [
           { actor: 'm1/far', reason: 'failed: stillborn' },
@@ -222,7 +222,7 @@ export const death: readonly Case[] = [
       await h.start(a)
       await play(h, a, { do: 'spawn', name: 'far', actor: 'puppet', thread: 'm1/far' }, { do: 'tell', to: 'm1/far', text: 'n#', times: 3 })
       await h.until('they arrived', () => texts(h, 'm1/far').length === 3)
-      t.same(texts(h, 'm1/far'), ['n0', 'n1', 'n2'])
+      t.strictSame(texts(h, 'm1/far'), ['n0', 'n1', 'n2'])
     }
   },
   {
@@ -236,11 +236,11 @@ export const death: readonly Case[] = [
       await play(h, a, { do: 'port', text: 'three' })
       await h.until('all are kept', () => h.lines().filter(line => line.event === 'jar').length === 3)
       const order = h.lines().filter(line => line.event.startsWith('jar') || (line.event === 'started' && line.address === a))
-      t.same(
+      t.strictSame(
         order.map(line => line.event),
         ['started', 'jar opened', 'jar', 'jar', 'jar closed', 'started', 'jar opened', 'jar']
       )
-      t.same(told(h), [])
+      t.strictSame(told(h), [])
     }
   },
   {
@@ -254,8 +254,8 @@ export const death: readonly Case[] = [
       await h.pause({ actor: b })
       await playThrough(h, a, 'm2/c', { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'waiting' })
       await h.kill({ actor: b })
-      t.match(await outcome(h, 'begun'), { code: 'down', definite: false })
-      t.match(await outcome(h, 'waiting'), { code: 'down', definite: true })
+      t.hasStrict(await outcome(h, 'begun'), { code: 'down', definite: false })
+      t.hasStrict(await outcome(h, 'waiting'), { code: 'down', definite: true })
     }
   }
 ]

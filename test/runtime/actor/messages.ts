@@ -18,7 +18,7 @@ export const messages: readonly Case[] = [
         await play(h, a, { do: 'tell', to, text: 'n#', times: 300 })
         await play(h, a, { do: 'tell', to, text: 'last' })
         await h.until(`${to} has all`, () => texts(h, to).length === 301)
-        t.same(texts(h, to), [...numbered(300), 'last'], to)
+        t.strictSame(texts(h, to), [...numbered(300), 'last'], to)
       }
     }
   },
@@ -26,11 +26,11 @@ export const messages: readonly Case[] = [
     name: 'an ask is answered, declined (definite), unknown (definite), unreachable (definite)',
     async run(t, h) {
       await h.start(a)
-      t.same(await h.ask(a, 'echo', 'x'), { ok: true, value: 'x' })
-      t.match(await h.ask(a, 'decline'), { ok: false, error: { code: 'not today', definite: true, detail: 'declined' } })
-      t.match(await h.ask(a, 'nonsense' as 'echo', 'x'), { ok: false, error: { code: 'unknown message', definite: true } })
-      t.match(await h.ask('m1/nobody', 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
-      t.match(await h.ask(`${a}:nothing`, 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
+      t.strictSame(await h.ask(a, 'echo', 'x'), { ok: true, value: 'x' })
+      t.hasStrict(await h.ask(a, 'decline'), { ok: false, error: { code: 'not today', definite: true, detail: 'declined' } })
+      t.hasStrict(await h.ask(a, 'nonsense' as 'echo', 'x'), { ok: false, error: { code: 'unknown message', definite: true } })
+      t.hasStrict(await h.ask('m1/nobody', 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
+      t.hasStrict(await h.ask(`${a}:nothing`, 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
     }
   },
   {
@@ -39,7 +39,7 @@ export const messages: readonly Case[] = [
       await h.start(a)
       await h.start(b)
       await play(h, a, { do: 'ask', to: b, type: 'later', body: { delayMs: 500, text: 'late' }, timeoutMs: 10, tag: 'late' })
-      t.match(await outcome(h, 'late'), { code: 'timeout', definite: false })
+      t.hasStrict(await outcome(h, 'late'), { code: 'timeout', definite: false })
       await h.pass(550)
       t.equal(h.lines().filter(line => line.event === 'outcome').length, 1)
       const left = await h.ask(a, 'left', undefined, 60_000)
@@ -51,12 +51,12 @@ export const messages: readonly Case[] = [
     async run(t, h) {
       await h.start(a)
       await h.start(b)
-      t.same(await h.ask(a, 'later', { delayMs: 5, text: 'done' }), { ok: true, value: 'done' })
+      t.strictSame(await h.ask(a, 'later', { delayMs: 5, text: 'done' }), { ok: true, value: 'done' })
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'held' })
       await h.until('b holds', () => linesOf(h, b, 'held').length === 1)
       t.equal(outcomeOf(h, 'held'), undefined)
-      t.same(await h.ask(b, 'release', 'free'), { ok: true, value: 1 })
-      t.match(await outcome(h, 'held'), { value: 'free' })
+      t.strictSame(await h.ask(b, 'release', 'free'), { ok: true, value: 1 })
+      t.hasStrict(await outcome(h, 'held'), { value: 'free' })
     }
   },
   {
@@ -76,9 +76,9 @@ export const messages: readonly Case[] = [
       await h.ask(b, 'echo', 'after it began')
       await h.kill({ actor: a })
       await h.until('the flow ended', () => lingers('orphaned').length === 1)
-      t.match(lingers('given up'), [{ fields: { ended: 'returned' } }])
-      t.match(lingers('timed out'), [{ fields: { ended: 'returned' } }])
-      t.match(lingers('orphaned'), [{ fields: { ended: 'returned' } }])
+      t.hasStrict(lingers('given up'), [{ fields: { ended: 'returned' } }])
+      t.hasStrict(lingers('timed out'), [{ fields: { ended: 'returned' } }])
+      t.hasStrict(lingers('orphaned'), [{ fields: { ended: 'returned' } }])
       t.equal(outcomeOf(h, 'given up'), undefined, 'a flow that was given up hears of nothing')
     }
   },
@@ -89,12 +89,12 @@ export const messages: readonly Case[] = [
       await h.start(b)
       await h.pause({ actor: b })
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 10, tag: 'stale' })
-      t.match(await outcome(h, 'stale'), { code: 'timeout', definite: false })
+      t.hasStrict(await outcome(h, 'stale'), { code: 'timeout', definite: false })
       await h.pass(30)
       await h.resume({ actor: b })
       await h.ask(b, 'echo', 'x')
-      t.same(linesOf(h, b, 'held'), [])
-      t.match(await h.counters(b), { expired: 1 })
+      t.strictSame(linesOf(h, b, 'held'), [])
+      t.hasStrict(await h.counters(b), { expired: 1 })
     }
   },
   {
@@ -105,11 +105,11 @@ export const messages: readonly Case[] = [
       await h.pause({ actor: b })
       await play(h, a, { do: 'tell', to: b, text: 'n#', times: 10 })
       await play(h, a, { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'refused' })
-      t.match(await outcome(h, 'refused'), { code: 'overloaded', definite: true })
+      t.hasStrict(await outcome(h, 'refused'), { code: 'overloaded', definite: true })
       await h.resume({ actor: b })
       await h.until('b has four', () => texts(h, b).length === 4)
-      t.same(texts(h, b), numbered(4))
-      t.match(await h.counters(b), { deadLetters: 6, refused: 1 })
+      t.strictSame(texts(h, b), numbered(4))
+      t.hasStrict(await h.counters(b), { deadLetters: 6, refused: 1 })
     }
   },
   {
@@ -123,12 +123,12 @@ export const messages: readonly Case[] = [
         { do: 'log', text: 'never' },
         { do: 'spawn', name: 'child', actor: 'puppet' }
       ])
-      t.match(outcome, { ok: false, error: { code: 'down', definite: false } })
+      t.hasStrict(outcome, { ok: false, error: { code: 'down', definite: false } })
       await h.until('a knows', () => linesOf(h, a, 'down').length === 1)
-      t.match(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'failed: blown' } }])
-      t.same(texts(h, a), [])
-      t.same(texts(h, b), [])
-      t.same(linesOf(h, 'm2/child', 'started'), [])
+      t.hasStrict(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'failed: blown' } }])
+      t.strictSame(texts(h, a), [])
+      t.strictSame(texts(h, b), [])
+      t.strictSame(linesOf(h, 'm2/child', 'started'), [])
     }
   },
   {
@@ -142,9 +142,9 @@ export const messages: readonly Case[] = [
         { do: 'stop', reason: 'two' },
         { do: 'tell', to: a, text: 'last words' }
       ] as const
-      t.same(await h.ask(b, 'play', acts), { ok: true, value: 'played' })
+      t.strictSame(await h.ask(b, 'play', acts), { ok: true, value: 'played' })
       await h.until('a has them', () => texts(h, a).length === 1)
-      t.match(await h.ask(b, 'echo', 'x'), { ok: false, error: { definite: true } })
+      t.hasStrict(await h.ask(b, 'echo', 'x'), { ok: false, error: { definite: true } })
     }
   },
   {
@@ -154,9 +154,9 @@ export const messages: readonly Case[] = [
       await h.start(b, 'guarded-puppet')
       const before = await h.ask(b, 'life')
       const outcome = await h.ask(b, 'blow', [{ do: 'tell', to: a, text: 'never' }])
-      t.match(outcome, { ok: false, error: { code: 'internal', definite: false } })
-      t.same(await h.ask(b, 'life'), before, 'the same life')
-      t.same(texts(h, a), [])
+      t.hasStrict(outcome, { ok: false, error: { code: 'internal', definite: false } })
+      t.strictSame(await h.ask(b, 'life'), before, 'the same life')
+      t.strictSame(texts(h, a), [])
       await h.until('it is logged', () => linesOf(h, b, 'guarded handler threw').length > 0)
       t.equal(linesOf(h, b, 'guarded handler threw').length, 1)
     }
@@ -185,18 +185,18 @@ export const messages: readonly Case[] = [
         { do: 'end' },
         { do: 'tell', to: a, text: 'never' }
       ])
-      t.match(outcomeOfBlow, { ok: false, error: { code: 'internal' } })
+      t.hasStrict(outcomeOfBlow, { ok: false, error: { code: 'internal' } })
       await h.until('the timer fires', () => linesOf(h, b, 'fired').length > 0)
       await h.pass(20)
-      t.match(linesOf(h, b, 'fired'), [{ fields: { timer: 'a' } }])
-      t.same(
+      t.hasStrict(linesOf(h, b, 'fired'), [{ fields: { timer: 'a' } }])
+      t.strictSame(
         [outcomeOf(h, 'held'), outcomeOf(h, 'never'), texts(h, a), linesOf(h, a, 'held'), linesOf(h, a, 'end')],
         [undefined, undefined, [], [], []]
       )
       await play(h, b, { do: 'release', text: 'free' }, { do: 'push', items: 1 }, { do: 'end' })
-      t.match(await outcome(h, 'held'), { value: 'free' })
+      t.hasStrict(await outcome(h, 'held'), { value: 'free' })
       await h.until('the end', () => linesOf(h, a, 'end').length === 1)
-      t.same(items(), [0, 1, 0])
+      t.strictSame(items(), [0, 1, 0])
     }
   },
   {
@@ -206,8 +206,8 @@ export const messages: readonly Case[] = [
       await h.start(b)
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'held' })
       await h.until('b holds', () => linesOf(h, b, 'held').length === 1)
-      t.match(await h.ask(b, 'blow', [{ do: 'release', text: 'never' }]), { ok: false, error: { code: 'down', definite: false } })
-      t.match(await outcome(h, 'held'), { code: 'down', definite: false })
+      t.hasStrict(await h.ask(b, 'blow', [{ do: 'release', text: 'never' }]), { ok: false, error: { code: 'down', definite: false } })
+      t.hasStrict(await outcome(h, 'held'), { code: 'down', definite: false })
     }
   },
   {
@@ -222,12 +222,12 @@ export const messages: readonly Case[] = [
       const question = { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'q' } as const
       await playThrough(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, question)
       await h.kill({ actor: b })
-      t.match(await outcome(h, 'q'), { code: 'down', definite: true })
+      t.hasStrict(await outcome(h, 'q'), { code: 'down', definite: true })
       await h.start(b, 'puppet', {}, b)
       const after = await h.ask(b, 'life')
-      t.same(texts(h, b), [])
-      t.match(before, { value: { handled: 1 } })
-      t.match(after, { value: { handled: 0 } })
+      t.strictSame(texts(h, b), [])
+      t.hasStrict(before, { value: { handled: 1 } })
+      t.hasStrict(after, { value: { handled: 0 } })
       t.not(before.ok && before.value.life, after.ok && after.value.life)
     }
   },
@@ -247,7 +247,7 @@ export const messages: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'hold', timeoutMs: 60_000, tag: 'new' })
       await held(2)
       await h.ask(b, 'release', 'answer')
-      t.match(await outcome(h, 'new'), { value: 'answer' })
+      t.hasStrict(await outcome(h, 'new'), { value: 'answer' })
       t.equal(outcomeOf(h, 'old'), undefined)
     }
   },

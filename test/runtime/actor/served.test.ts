@@ -50,9 +50,9 @@ t.test('requests are told apart, whatever place they share: against a table by n
     }
     if (served.size !== known.size || served.get(request)?.request !== known.get(name)) wrong.push(`step ${step}: ${name}`)
   }
-  t.same(wrong, [])
+  t.strictSame(wrong, [])
   t.ok(shared > 100, `${shared} shared a place`)
-  t.same(
+  t.strictSame(
     served
       .all()
       .map(({ request }) => nameOf(request))
@@ -85,7 +85,7 @@ t.test('a mailbox keeps the order through every growing and emptying, and counts
     }
   }
   t.ok(fullest > 2_000, `${fullest} at once`)
-  t.same(mailbox.drain(), expected)
+  t.strictSame(mailbox.drain(), expected)
   t.equal(mailbox.size, 0)
 })
 
@@ -116,7 +116,7 @@ t.test('a refusal is one, though it was made by another copy of this code: each 
     } as unknown as AnyActor
     host.start('m/asker', asker)
   })
-  t.same(await told, [
+  t.strictSame(await told, [
     { ok: false, error: { code: 'no', detail: 'as it is', definite: true } },
     { ok: false, error: { code: 'no', detail: 'of a flow', definite: false } }
   ])

@@ -20,8 +20,8 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 20, how: 'push' }, window: 8, tag: 's' })
       await h.until('the end', () => linesOf(h, a, 'end').length === 1)
-      t.match(linesOf(h, b, 'pushed'), [{ fields: { count: 8, credit: 0 } }])
-      t.same(read(h), upTo(8))
+      t.hasStrict(linesOf(h, b, 'pushed'), [{ fields: { count: 8, credit: 0 } }])
+      t.strictSame(read(h), upTo(8))
     }
   },
   {
@@ -30,8 +30,8 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 500, how: 'flow' }, window: 4, tag: 's' })
       await h.until('the end', () => linesOf(h, a, 'end').length === 1)
-      t.same(read(h), upTo(500))
-      t.match(linesOf(h, b, 'feed over'), [{ fields: { ended: 'finished' } }])
+      t.strictSame(read(h), upTo(500))
+      t.hasStrict(linesOf(h, b, 'feed over'), [{ fields: { ended: 'finished' } }])
     }
   },
   {
@@ -49,8 +49,8 @@ export const streams: readonly Case[] = [
       })
       await h.until('it pushed', () => linesOf(h, b, 'pushed').length === 1)
       await h.pass(20)
-      t.match(linesOf(h, b, 'pushed'), [{ fields: { count: 16, credit: 0 } }])
-      t.same(linesOf(h, b, 'sink'), [], 'no credit came')
+      t.hasStrict(linesOf(h, b, 'pushed'), [{ fields: { count: 16, credit: 0 } }])
+      t.strictSame(linesOf(h, b, 'sink'), [], 'no credit came')
     }
   },
   {
@@ -59,7 +59,7 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'push', finish: 'open' }, window: 16, tag: 's' })
       await h.until('credit', () => linesOf(h, b, 'sink').length > 0)
-      t.match(linesOf(h, b, 'sink')[0], { fields: { event: 'credit', open: true, credit: 16 } })
+      t.hasStrict(linesOf(h, b, 'sink')[0], { fields: { event: 'credit', open: true, credit: 16 } })
     }
   },
   {
@@ -68,16 +68,16 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 3, how: 'push', finish: 'fail' }, window: 8, tag: 's' })
       await h.until('the failure', () => linesOf(h, a, 'failed').length === 1)
-      t.same(read(h), upTo(3))
-      t.match(linesOf(h, a, 'failed'), [{ fields: { tag: 's', code: 'spoilt' } }])
+      t.strictSame(read(h), upTo(3))
+      t.hasStrict(linesOf(h, a, 'failed'), [{ fields: { tag: 's', code: 'spoilt' } }])
       await play(h, a, { do: 'open', to: b, body: { items: 3, how: 'flow', finish: 'fail' }, window: 8, tag: 'f' })
       await h.until('the failure', () => linesOf(h, a, 'failed').length === 2)
       await play(h, a, { do: 'open', to: b, body: { items: 3, how: 'refuse' }, window: 8, tag: 'r' })
       await h.until('the refusal', () => linesOf(h, a, 'stream failed').length === 1)
-      t.match(linesOf(h, a, 'stream failed'), [{ fields: { tag: 'r', code: 'not today', definite: true } }])
+      t.hasStrict(linesOf(h, a, 'stream failed'), [{ fields: { tag: 'r', code: 'not today', definite: true } }])
       await play(h, a, { do: 'open', to: 'm2/nobody', body: { items: 3, how: 'push' }, window: 8, tag: 'n' })
       await h.until('the refusal', () => linesOf(h, a, 'stream failed').length === 2)
-      t.match(linesOf(h, a, 'stream failed')[1], { fields: { tag: 'n', code: 'unreachable', definite: true } })
+      t.hasStrict(linesOf(h, a, 'stream failed')[1], { fields: { tag: 'n', code: 'unreachable', definite: true } })
     }
   },
   {
@@ -86,7 +86,7 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f', batches: 3, after: 'close' })
       await h.until('the flow ended', () => linesOf(h, b, 'feed over').length === 1)
-      t.match(linesOf(h, b, 'feed over'), [{ fields: { ended: 'closed' } }])
+      t.hasStrict(linesOf(h, b, 'feed over'), [{ fields: { ended: 'closed' } }])
       await play(h, a, {
         do: 'open',
         to: b,
@@ -97,7 +97,7 @@ export const streams: readonly Case[] = [
         after: 'close'
       })
       await h.until('the sink closed', () => linesOf(h, b, 'sink').some(line => line.fields.event === 'closed'))
-      t.match(linesOf(h, b, 'sink').at(-1), { fields: { event: 'closed', open: false } })
+      t.hasStrict(linesOf(h, b, 'sink').at(-1), { fields: { event: 'closed', open: false } })
     }
   },
   {
@@ -106,7 +106,7 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 1, how: 'late' }, window: 4, tag: 'l', batches: 1, after: 'close' })
       await h.until('the flow ended', () => linesOf(h, b, 'feed over').length === 1)
-      t.match(linesOf(h, b, 'feed over'), [{ fields: { ended: 'given up' } }])
+      t.hasStrict(linesOf(h, b, 'feed over'), [{ fields: { ended: 'given up' } }])
     }
   },
   ...(['actor', 'thread', 'machine'] as const).flatMap((kind): Case[] => [
@@ -118,7 +118,7 @@ export const streams: readonly Case[] = [
         await h.until('items', () => linesOf(h, a, 'items').length === 1)
         await h.kill(kind === 'actor' ? { actor: a } : kind === 'thread' ? { thread: a } : { machine: 'm1' })
         await h.until('the flow ended', () => linesOf(h, b, 'feed over').length === 1)
-        t.match(linesOf(h, b, 'feed over'), [{ fields: { ended: 'closed' } }])
+        t.hasStrict(linesOf(h, b, 'feed over'), [{ fields: { ended: 'closed' } }])
       }
     },
     {
@@ -129,8 +129,8 @@ export const streams: readonly Case[] = [
         await h.until('items', () => linesOf(h, a, 'items').length === 1)
         await h.kill(kind === 'actor' ? { actor: b } : kind === 'thread' ? { thread: b } : { machine: 'm2' })
         await h.until('the failure', () => linesOf(h, a, 'failed').length === 1)
-        t.same(read(h), upTo(4))
-        t.match(linesOf(h, a, 'failed'), [{ fields: { tag: 's', code: 'down' } }])
+        t.strictSame(read(h), upTo(4))
+        t.hasStrict(linesOf(h, a, 'failed'), [{ fields: { tag: 's', code: 'down' } }])
       }
     }
   ]),
@@ -148,7 +148,7 @@ export const streams: readonly Case[] = [
       t.equal(linesOf(h, a, 'failed').length, 0, 'it waits: nobody can know yet')
       await play(h, a, { do: 'giveUp' })
       await h.until('the producer ended', () => linesOf(h, b, 'feed over').length === 1)
-      t.same(read(h), upTo(before), 'nothing was skipped')
+      t.strictSame(read(h), upTo(before), 'nothing was skipped')
     }
   },
   {
@@ -166,7 +166,7 @@ export const streams: readonly Case[] = [
         await h.until(`${tag} is over`, () => of('end', 'failed', 'stream failed').length > 0 || of('idle').length > 3)
         await play(h, a, { do: 'giveUp' })
         const items = of('items').flatMap(line => line.fields.items as number[])
-        t.same(items, upTo(items.length), 'a prefix')
+        t.strictSame(items, upTo(items.length), 'a prefix')
         const kind = of('end').length > 0 ? 'end' : of('failed').length > 0 ? 'failed' : 'other'
         if (kind === 'end') t.equal(items.length, 12, 'the whole')
         if (kind === 'failed') t.match(of('failed')[0]?.fields.code, /^(gap|down)$/)
@@ -182,13 +182,13 @@ export const streams: readonly Case[] = [
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 4, how: 'push', finish: 'open' }, window: 8, tag: 's', idleMs: 10 })
       await h.until('idle', () => linesOf(h, a, 'idle').length > 2)
-      t.same(linesOf(h, a, 'failed'), [])
+      t.strictSame(linesOf(h, a, 'failed'), [])
       await h.lose?.('m2', 'm1', 1)
       await h.kill({ actor: b })
       await h.start(b)
       await h.lose?.('m2', 'm1', 0)
       await h.until('the failure', () => linesOf(h, a, 'failed').length === 1)
-      t.match(linesOf(h, a, 'failed'), [{ fields: { code: 'down' } }])
+      t.hasStrict(linesOf(h, a, 'failed'), [{ fields: { code: 'down' } }])
     }
   }
 ]

@@ -45,7 +45,7 @@ export const time: readonly Case[] = [
       )
       await h.until('it fired', () => linesOf(h, a, 'fired').length > 0)
       await h.pass(30)
-      t.match(linesOf(h, a, 'fired'), [{ fields: { timer: 'a' } }], 'once')
+      t.hasStrict(linesOf(h, a, 'fired'), [{ fields: { timer: 'a' } }], 'once')
       await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: 50 })
       await h.kill({ actor: a })
       await h.start(a, 'puppet', {}, a)
@@ -67,11 +67,11 @@ export const time: readonly Case[] = [
         const before = linesOf(h, b, 'fired').length // One, where pausing takes long.
         await play(h, a, { do: 'tell', to: b, text: 'n#', times: 3 })
         await h.pass(30)
-        t.same(texts(h, b), [])
+        t.strictSame(texts(h, b), [])
         t.equal(linesOf(h, b, 'fired').length, before)
         await h.resume(target)
         await h.until('it went on', () => texts(h, b).length === 3 && linesOf(h, b, 'fired').length === 1)
-        t.same(texts(h, b), ['n0', 'n1', 'n2'])
+        t.strictSame(texts(h, b), ['n0', 'n1', 'n2'])
       }
     })
   ),
@@ -87,9 +87,9 @@ export const time: readonly Case[] = [
       await playThrough(h, a, 'm2/c', { do: 'tell', to: b, text: 'n#', times: 3 }, stop)
       await h.resume({ actor: b })
       await h.until('it stopped', () => linesOf(h, a, 'down').length === 1)
-      t.match(linesOf(h, b, 'stopping'), [{ fields: { reason: 'enough' } }])
-      t.match(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'enough' } }])
-      t.same(texts(h, b), [])
+      t.hasStrict(linesOf(h, b, 'stopping'), [{ fields: { reason: 'enough' } }])
+      t.hasStrict(linesOf(h, a, 'down'), [{ fields: { actor: b, reason: 'enough' } }])
+      t.strictSame(texts(h, b), [])
     }
   },
   {
@@ -117,13 +117,13 @@ export const time: readonly Case[] = [
         { do: 'ask', to: b, type: 'echo', body: 'x', timeoutMs: 60_000, tag: 'next' }
       )
       await h.until('the first arrived', () => texts(h, a).length === 1)
-      t.same(texts(h, a), ['before'])
+      t.strictSame(texts(h, a), ['before'])
       await h.pass(15)
-      t.same(texts(h, a), ['before'], 'the disk is still at it')
-      t.same(linesOf(h, a, 'outcome'), [], 'and the next turn waits')
-      t.match(await outcome(h, 'saved'), { value: 'played' })
-      t.match(await outcome(h, 'next'), { value: 'x' })
-      t.same(texts(h, a), ['before', 'after'])
+      t.strictSame(texts(h, a), ['before'], 'the disk is still at it')
+      t.strictSame(linesOf(h, a, 'outcome'), [], 'and the next turn waits')
+      t.hasStrict(await outcome(h, 'saved'), { value: 'played' })
+      t.hasStrict(await outcome(h, 'next'), { value: 'x' })
+      t.strictSame(texts(h, a), ['before', 'after'])
     }
   },
   {
@@ -144,12 +144,12 @@ export const time: readonly Case[] = [
       await play(h, a, { do: 'ask', to: b, type: 'play', body, timeoutMs: 60_000, tag: 'saved' })
       await h.pass(10)
       await h.kill({ machine: 'm3' })
-      t.match(await outcome(h, 'to the dead'), { code: 'down', definite: false })
+      t.hasStrict(await outcome(h, 'to the dead'), { code: 'down', definite: false })
       await h.until('b knows', () => linesOf(h, b, 'down').length === 1)
-      t.match(await outcome(h, 'saved'), { value: 'played' })
-      t.same(texts(h, a), ['after'])
+      t.hasStrict(await outcome(h, 'saved'), { value: 'played' })
+      t.strictSame(texts(h, a), ['after'])
       const order = h.lines().filter(line => line.address === b && ['note', 'down', 'outcome'].includes(line.event))
-      t.same(
+      t.strictSame(
         order.map(line => line.event),
         ['note', 'outcome', 'down']
       )
@@ -168,10 +168,10 @@ export const time: readonly Case[] = [
         { do: 'save', text: 'x' },
         { do: 'tell', to: a, text: 'after' }
       ])
-      t.match(answer, { ok: false, error: { code: 'down', definite: false } })
+      t.hasStrict(answer, { ok: false, error: { code: 'down', definite: false } })
       await h.until('a knows', () => linesOf(h, a, 'down').length === 1)
       t.match(linesOf(h, a, 'down')[0]?.fields.reason, /^save failed: no space/)
-      t.same(texts(h, a), ['before'])
+      t.strictSame(texts(h, a), ['before'])
     }
   }
 ]

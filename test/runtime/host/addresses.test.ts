@@ -23,23 +23,23 @@ t.test('claims', async t => {
   const claim = (name: string) => claimAddresses({ dataDir: path.join(dir, name), startAt: 0.5, tryListen })
   const dir = t.testdir()
   const a = await claim('a')
-  t.match(a, { loopback: 'many', podOctet: 126, serviceOctet: 127, changed: false })
+  t.hasStrict(a, { loopback: 'many', podOctet: 126, serviceOctet: 127, changed: false })
   t.equal(nodeAddress(a, 3), '127.126.3.1')
   t.equal(podCidr(a, 3), '127.126.3.0/24')
   t.equal(serviceCidr(a), '127.127.0.0/16')
   const b = await claim('b')
-  t.match(b, { podOctet: 128, serviceOctet: 129 }, 'another cluster has others')
+  t.hasStrict(b, { podOctet: 128, serviceOctet: 129 }, 'another cluster has others')
   await a.release()
   await b.release()
-  t.match(await claim('b'), { podOctet: 128, serviceOctet: 129, changed: false }, 'the same again at a restart')
+  t.hasStrict(await claim('b'), { podOctet: 128, serviceOctet: 129, changed: false }, 'the same again at a restart')
   taken.add('127.127.255.254')
-  t.match(await claim('a'), { podOctet: 126, serviceOctet: 130, changed: true }, 'another if it was lost')
+  t.hasStrict(await claim('a'), { podOctet: 126, serviceOctet: 130, changed: true }, 'another if it was lost')
   fs.writeFileSync(path.join(dir, 'a/addresses.json'), '{"podOctet": 700')
-  t.match(await claim('a'), { changed: false }, 'what is not readable is as nothing')
+  t.hasStrict(await claim('a'), { changed: false }, 'what is not readable is as nothing')
   for (let octet = 2; octet <= 250; octet++) taken.add(`127.${octet}.255.254`)
   await t.rejects(claim('c'), /no \/16/)
   const only = system(address => address === '127.0.0.1')
-  t.match(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: only.tryListen }), { loopback: 'one' })
+  t.hasStrict(await claimAddresses({ dataDir: path.join(dir, 'd'), startAt: 0, tryListen: only.tryListen }), { loopback: 'one' })
 })
 
 t.test('for real', { skip: process.platform !== 'linux' && 'not Linux' }, async t => {
@@ -72,7 +72,7 @@ t.test('ports: whoever comes at once gets one of his own, until he gives it back
   for (const claim of claims.slice(1)) await claim.release()
   const refusing = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }))
   const [one, two] = [await claimPort(first, refusing('EADDRNOTAVAIL')), await claimPort(first, refusing('EADDRNOTAVAIL'))]
-  t.same([typeof one, two], ['function', undefined], 'also where there is one loopback address')
+  t.strictSame([typeof one, two], ['function', undefined], 'also where there is one loopback address')
   await one?.()
   await t.rejects(claimPort(443, refusing('EACCES')), /port 443 is for root only: choose another, from 1024 on/)
 })
@@ -83,14 +83,14 @@ t.test('a cluster that knows its pods by IPv6', async t => {
   table.place({ range: '127.9.1.0/24', machine: 'worker-1' })
   table.place({ range: 'fd00:10:244:1::/120', machine: 'worker-1', twin: '127.9.1.0/24', isFirst: true })
   table.place({ range: 'fd00:10:244::a', twin: '127.0.0.1' })
-  t.same(
+  t.strictSame(
     ['127.9.1.5', 'fd00:10:244:1::5', '127.9.2.5', '127.0.0.1', 'fd00:10:96::1'].map(address => table.nameOf(address)),
     ['fd00:10:244:1::5', 'fd00:10:244:1::5', '127.9.2.5', '127.0.0.1', 'fd00:10:96::1']
   )
-  t.same([table.standIn('fd00:10:244:1::5'), table.standIn('fd00:10:244::a')], ['127.9.1.5', '127.0.0.1'])
+  t.strictSame([table.standIn('fd00:10:244:1::5'), table.standIn('fd00:10:244::a')], ['127.9.1.5', '127.0.0.1'])
   table.note('TCP', 'fd00:10:244:1::5', 8080, 58_080)
   const place = { address: '127.9.1.5', port: 58_080 }
-  t.same(
+  t.strictSame(
     ['fd00:10:244:1::5', '127.9.1.5'].map(address => table.wayTo('TCP', address, 8080)),
     [place, place],
     'by either address'
@@ -106,7 +106,7 @@ t.test('the table all threads share', async t => {
   t.equal(two.boundAt('TCP', '127.9.1.2', 80), undefined)
   t.ok(one.note('TCP', '127.9.1.2', 80, 20_080))
   t.ok(one.note('UDP', '127.9.1.2', 80, 80))
-  t.same(
+  t.strictSame(
     [two.boundAt('TCP', '127.9.1.2', 80), two.boundAt('UDP', '127.9.1.2', 80), two.boundAt('TCP', '127.9.1.3', 80)],
     [20_080, 80, undefined]
   )
@@ -115,13 +115,13 @@ t.test('the table all threads share', async t => {
   t.notOk(one.note('TCP', '10.0.0.256', 80, 80), 'no address')
   t.ok(one.note('TCP', '10.0.0.1', 80, 41_000, '127.0.0.1'))
   t.ok(one.note('TCP', 'fd00::1', 80, 80))
-  t.same(
+  t.strictSame(
     ['10.0.0.1', 'fd00:0::1', 'fd00::2'].map(address => two.placeOf('TCP', address, 80)),
     [{ address: '127.0.0.1', port: 41_000 }, { address: 'fd00:0::1', port: 80 }, undefined],
     'any address is a name for where it is served'
   )
   one.note('TCP', '10.0.0.1', 80, 'refused')
-  t.same([two.boundAt('TCP', '10.0.0.1', 80), two.isRefused('TCP', '10.0.0.1', 80)], [undefined, true])
+  t.strictSame([two.boundAt('TCP', '10.0.0.1', 80), two.isRefused('TCP', '10.0.0.1', 80)], [undefined, true])
   one.note('TCP', '10.0.0.1', 80, null)
   t.notOk(two.isRefused('TCP', '10.0.0.1', 80))
   // As pods that come and go: more listeners than there are slots, few of them at once.
@@ -141,7 +141,7 @@ t.test('the table all threads share', async t => {
   t.ok(one.place({ range: '10.96.0.0/16' }))
   t.ok(one.place({ range: 'fd00:10:244:1::/120', machine: 'worker-3', twin: '127.9.1.0/24' }))
   t.notOk(one.place({ range: '10.96.0.0/33' }))
-  t.same(
+  t.strictSame(
     ['10.96.3.4', '10.97.0.1', 'fd00:10:244:1::5'].map(address => [two.isPlaced(address), two.machineOf(address), two.twinOf(address)]),
     [
       [true, undefined, '10.96.3.4'],
@@ -149,7 +149,7 @@ t.test('the table all threads share', async t => {
       [true, 'worker-3', '127.9.1.5']
     ]
   )
-  t.same(
+  t.strictSame(
     ['127.9.1.77', '127.9.0.10', '127.9.0.11', '10.0.0.1'].map(address => two.machineOf(address)),
     ['worker-3', 'control-0', undefined, undefined]
   )

@@ -21,7 +21,7 @@ t.test('DER', async t => {
   ]
   for (const [bytes, hex] of cases) t.equal(bytes.toString('hex'), hex)
   const long = der(4, Buffer.alloc(70_000, 7))
-  t.same(
+  t.strictSame(
     read(Buffer.concat([long, sequence()])).map(({ tag, content }) => [tag, content.length]),
     [
       [4, 70_000],
@@ -42,19 +42,19 @@ t.test('an authority and whom it certifies', async t => {
   t.equal(certificate.subject, 'O=one\nO=two\nCN=sérver')
   t.ok(!certificate.ca && certificate.checkIssued(signer) && certificate.verify(signer.publicKey))
   t.ok(certificate.checkPrivateKey(createPrivateKey(server.keyPem)))
-  t.same(certificate.keyUsage, ['1.3.6.1.5.5.7.3.1'])
+  t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.1'])
   for (const host of hosts)
     t.ok(host.includes(':') || host === '127.0.0.1' ? certificate.checkIP(host) : certificate.checkHost(host.replace('*', 'a')), host)
   t.notOk(certificate.checkIP('::2'))
   const client = new X509Certificate(makeLeaf(authority, { commonName: 'me', organizations: [], hosts: [] }, period).certPem)
-  t.same([client.subject, client.subjectAltName, client.keyUsage], ['CN=me', undefined, ['1.3.6.1.5.5.7.3.2']])
+  t.strictSame([client.subject, client.subjectAltName, client.keyUsage], ['CN=me', undefined, ['1.3.6.1.5.5.7.3.2']])
 })
 
 t.test('a request keeps its names', async t => {
   const authority = makeAuthority(period)
   const order = { authority, requestPem, usages: ['digital signature', 'server auth', 'client auth'], fromMs: 0, untilMs: 1e12 }
   const certificate = new X509Certificate(certify(order))
-  t.match(certificate, { subject: 'O=system:nodes\nCN=system:node:a', subjectAltName: 'DNS:a.test, IP Address:10.0.0.7' })
+  t.hasStrict(certificate, { subject: 'O=system:nodes\nCN=system:node:a', subjectAltName: 'DNS:a.test, IP Address:10.0.0.7' })
   t.ok(certificate.verify(createPublicKey(authority.certPem)))
   t.equal(Date.parse(certificate.validTo), 1e12)
   const body = requestPem.split('\n').slice(1, -1).join('')

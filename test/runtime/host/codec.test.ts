@@ -33,13 +33,13 @@ t.test('what several streams say at once is written once, and is one thing to al
   const packed = sender.pack(said)
   t.ok(packed.length < 2.1 * bytes.length, `${packed.length} bytes`)
   const heard = receiver.unpack(packed)
-  t.same(
+  t.strictSame(
     heard.map(({ body }) => body),
     said.map(({ body }) => body)
   )
   const [first, fourth] = [heard[0], heard[3]].map(one => (one as Envelope).body as readonly Uint8Array[])
   t.equal(fourth?.[0], first?.[0], 'the same bytes')
-  t.same(receiver.unpack(sender.pack(said.slice(3, 4)))[0], { ...said[3] }, 'no batch refers to another')
+  t.strictSame(receiver.unpack(sender.pack(said.slice(3, 4)))[0], { ...said[3] }, 'no batch refers to another')
 })
 
 t.test('texts and keys of users arrive as they were, and what follows them too', async t => {

@@ -61,7 +61,7 @@ const raw = (socket: string, text: string | Buffer, until: (received: string) =>
 t.test('the control socket answers its owner, line by line', async t => {
   const { socket, close } = await serving(newDirectory())
   t.equal(fs.statSync(socket).mode & 0o777, 0o600)
-  t.same(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), { method: 'ping', params: { a: 1 }, pid: 4711 })
+  t.strictSame(await callControl(socket, { method: 'ping', params: { a: 1 } }, timeoutMs), { method: 'ping', params: { a: 1 }, pid: 4711 })
   await t.rejects(callControl(socket, { method: 'fail', params: {} }, timeoutMs), /^it failed$/)
   const lines = (count: number) => (received: string) => received.split('\n').length > count
   const { received } = await raw(socket, 'garbage\n{"method":"one"}\nnull\n{"met', lines(3))
@@ -70,7 +70,7 @@ t.test('the control socket answers its owner, line by line', async t => {
     .split('\n')
     .map(line => JSON.parse(line))
   t.match(answers.filter(answer => 'error' in answer).length, 2)
-  t.match(
+  t.hasStrict(
     answers.find(answer => 'result' in answer),
     { result: { method: 'one' } }
   )
@@ -101,7 +101,7 @@ t.test('a path too long for a socket is replaced by a short one of the same clus
   t.ok(socket.length <= 100)
   t.equal(path.dirname(socket), os.tmpdir())
   t.not(socket, controlSocketPath(`${long}2`))
-  t.match(await callControl(controlSocketPath(long), { method: 'ping', params: {} }, timeoutMs), { method: 'ping' })
+  t.hasStrict(await callControl(controlSocketPath(long), { method: 'ping', params: {} }, timeoutMs), { method: 'ping' })
   await t.rejects(claimDataDir(long), /already runs/)
   await close()
 })
@@ -190,7 +190,7 @@ t.test('a cluster’s facts are kept, and its time never goes back', async t => 
   t.equal(readFacts(dataDir), undefined)
   writeFacts(dataDir, { id: 'x', clockOffsetMs: 3_600_000, clusterMs: 10_000_000 })
   const facts = readFacts(dataDir)
-  t.match(facts, { id: 'x' })
+  t.hasStrict(facts, { id: 'x' })
   fs.writeFileSync(path.join(dataDir, 'cluster.json'), '{ torn')
   t.equal(readFacts(dataDir), undefined)
   for (const [realMs, clusterMs] of [
@@ -234,7 +234,7 @@ t.test('a power cut undoes what was written and not synced, and nothing else', a
   next.append(bytes('more'))
   t.equal(content(directory, 1), 'kept more')
   next.append(bytes('second'), 2)
-  t.same([content(directory, 1), content(directory, 2)], ['kept more', 'second'])
+  t.strictSame([content(directory, 1), content(directory, 2)], ['kept more', 'second'])
   next.close()
 })
 

@@ -49,11 +49,11 @@ t.test('what its owner knows is told to resolvers', async t => {
     const found = await resolver.resolve(name, type).catch(error => error.code)
     return type === 'SRV' ? found.map(plain) : found
   }
-  for (const [name, type, answer] of rows) t.same(await ask(name, type), answer, `${type} ${name}`)
+  for (const [name, type, answer] of rows) t.strictSame(await ask(name, type), answer, `${type} ${name}`)
 
   const socket = dgram.createSocket('udp4')
   for (const bytes of ['', 'no message', '\0'.repeat(12), '\xff'.repeat(600)]) socket.send(Buffer.from(bytes, 'latin1'), port, '127.0.0.1')
-  t.same(await resolver.resolve('web.test', 'A'), ['127.9.0.10'], 'it goes on after what is no question')
+  t.strictSame(await resolver.resolve('web.test', 'A'), ['127.9.0.10'], 'it goes on after what is no question')
   socket.close()
 
   const ids = Array.from({ length: 40 }, (_, id) => id)

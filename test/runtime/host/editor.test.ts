@@ -27,7 +27,7 @@ const rows: [name: string, keys: string, text: string, message?: string | RegExp
 t.test('what keys do', async t => {
   for (const [name, keys, text, message] of rows) {
     const editor = new Editor('file', 'one two\nthree\n', false)
-    for (const key of keys) t.same(editor.press(key), {}, `${name}: it goes on`)
+    for (const key of keys) t.strictSame(editor.press(key), {}, `${name}: it goes on`)
     t.equal(editor.text, text, name)
     if (message !== undefined) t.match(editor.message, message, name)
   }
@@ -44,15 +44,15 @@ t.test('what it wants written, and when it is over', async t => {
   ]
   for (const [keys, wish] of ends) {
     const editor = new Editor('file', 'a\n', false)
-    t.same([...keys].map(key => editor.press(key)).at(-1), wish, JSON.stringify(keys))
+    t.strictSame([...keys].map(key => editor.press(key)).at(-1), wish, JSON.stringify(keys))
   }
 })
 
 t.test('how it looks', async t => {
   const editor = new Editor('', Array.from({ length: 9 }, (_, i) => `line ${i}`).join('\n'), true)
-  t.same(editor.view(4, 5), { lines: ['line ', 'line ', 'line ', ''], row: 0, column: 0 })
+  t.strictSame(editor.view(4, 5), { lines: ['line ', 'line ', 'line ', ''], row: 0, column: 0 })
   editor.press('G')
-  t.same(editor.view(4, 20), { lines: ['line 6', 'line 7', 'line 8', ''], row: 2, column: 0 })
+  t.strictSame(editor.view(4, 20), { lines: ['line 6', 'line 7', 'line 8', ''], row: 2, column: 0 })
   editor.press(':')
   t.match(editor.view(4, 20), { lines: { 3: ':' }, row: 3, column: 1 })
 })

@@ -69,6 +69,6 @@ t.test('grpc.health.v1.Health/Check', async t => {
     const timeoutMs = expected === 'timeout' ? 100 : 10_000
     const outcome = await port.ask<GrpcHealthAnswer>('check', { address, port: at, service, timeoutMs })
     if (typeof expected === 'string') t.equal(outcome.ok ? '' : outcome.error.code, expected, what)
-    else t.match(outcome.ok ? outcome.value : outcome.error, expected, what)
+    else t.hasStrict(outcome.ok ? outcome.value : outcome.error, expected, what)
   }
 })

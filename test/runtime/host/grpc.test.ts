@@ -136,11 +136,11 @@ t.test('unary calls: messages of every size, statuses, deadlines, cancels, limit
     t.ok(error === undefined && value?.equals(body), `${size} bytes come back`)
   }
   const refused = await unary(client, 'refuse', Buffer.from('x'))
-  t.match(refused.error, { code: grpcCodes.outOfRange, details: refusal }, 'a status keeps its text')
+  t.hasStrict(refused.error, { code: grpcCodes.outOfRange, details: refusal }, 'a status keeps its text')
   const unknown = await unary(client, 'unknown', Buffer.from('x'))
-  t.match(unknown.error, { code: grpcCodes.unimplemented, details: 'unknown method Unknown for service test.Service' })
+  t.hasStrict(unknown.error, { code: grpcCodes.unimplemented, details: 'unknown method Unknown for service test.Service' })
   const large = await unary(client, 'echo', Buffer.alloc(messageBytesMax + 1))
-  t.match(large.error, {
+  t.hasStrict(large.error, {
     code: grpcCodes.resourceExhausted,
     details: `grpc: received message larger than max (1048577 vs. ${messageBytesMax})`
   })
@@ -163,7 +163,7 @@ t.test('unary calls: messages of every size, statuses, deadlines, cancels, limit
   call.cancel()
   await until('the cancel is told', () => told.some(([what, id]) => what === 'closed' && id === calls.at(-1)?.id))
   const again = await harness.ask('listen', { ...options, port })
-  t.match(again, { ok: false, error: { code: 'EADDRINUSE', definite: true } })
+  t.hasStrict(again, { ok: false, error: { code: 'EADDRINUSE', definite: true } })
   client.close()
   harness.kill()
 })
@@ -177,7 +177,7 @@ t.test('streams: in order, both ways, ended by either side', async t => {
     stream.on('data', (data: Buffer) => counted.push(data[0] as number))
     stream.on('status', resolve)
   })
-  t.same([counted, status.code], [[0, 1, 2], 0])
+  t.strictSame([counted, status.code], [[0, 1, 2], 0])
 
   const talk = client.talk()
   const heard: string[] = []
@@ -185,13 +185,13 @@ t.test('streams: in order, both ways, ended by either side', async t => {
   const ended = new Promise<grpcJs.StatusObject>(resolve => talk.on('status', resolve))
   for (const text of ['one', 'two', 'x'.repeat(200_000)]) talk.write(Buffer.from(text))
   await until('three answers', () => heard.length === 3)
-  t.same(
+  t.strictSame(
     heard.map(text => text.slice(0, 3)),
     ['one', 'two', 'xxx']
   )
   talk.end()
   t.equal((await ended).code, 0)
-  t.match(told.at(-1), ['halfClosed'])
+  t.hasStrict(told.at(-1), ['halfClosed'])
 
   const other = client.talk()
   other.on('data', () => undefined)
@@ -199,7 +199,7 @@ t.test('streams: in order, both ways, ended by either side', async t => {
   const aborted = new Promise<grpcJs.StatusObject>(resolve => other.on('status', resolve))
   other.write(Buffer.from('one'))
   other.write(Buffer.from('bye'))
-  t.match(await aborted, { code: grpcCodes.aborted, details: 'bye' }, 'the server ends a stream that the client still sends on')
+  t.hasStrict(await aborted, { code: grpcCodes.aborted, details: 'bye' }, 'the server ends a stream that the client still sends on')
   t.equal((await unary(client, 'echo', Buffer.from('still'))).value?.toString(), 'still')
   client.close()
   harness.kill()
@@ -243,7 +243,7 @@ t.test('a large answer is delivered once its client has it, is gone, or was too 
   const [read, readId] = await hang()
   deliver('read', readId, long)
   await once(read, 'response')
-  t.same(delivered, [], 'it does not read yet')
+  t.strictSame(delivered, [], 'it does not read yet')
   let bytes = 0
   read.on('data', (chunk: Buffer) => {
     bytes += chunk.length
@@ -264,7 +264,7 @@ t.test('a large answer is delivered once its client has it, is gone, or was too 
   t.equal(slow.rstCode, constants.NGHTTP2_ENHANCE_YOUR_CALM)
   deliver('over', slowId, long)
   await until('of a call that is over, at once', () => delivered.length === 4)
-  t.same(delivered, ['read true', 'gone true', 'slow true', 'over true'])
+  t.strictSame(delivered, ['read true', 'gone true', 'slow true', 'over true'])
   session.destroy()
   harness.kill()
 })
@@ -291,7 +291,7 @@ t.test('who gives up many streams at once may lose the connection, and nobody el
   const next = clientOf(port)
   t.equal((await unary(next, 'echo', Buffer.from('c'))).value?.toString(), 'c', 'the next connection')
   await until('all are over', () => ends.length === many)
-  t.same(new Set(ends), new Set([constants.NGHTTP2_CANCEL]), 'what was given up was given up by the client')
+  t.strictSame(new Set(ends), new Set([constants.NGHTTP2_CANCEL]), 'what was given up was given up by the client')
   session.destroy()
   for (const one of [next, other]) one.close()
   harness.kill()
@@ -317,7 +317,7 @@ t.test('with TLS only clients with a certificate of the authority come in', asyn
     messageBytesMax,
     tls: { certPem: 'no', keyPem: 'no' }
   })
-  t.match(invalid, { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(invalid, { ok: false, error: { code: 'invalid' } })
   harness.kill()
 })
 
@@ -342,7 +342,7 @@ t.test('garbage closes its own connection only', async t => {
 })
 
 t.test('headers: timeouts and texts', async t => {
-  t.same(['5S', '20m', '1H', '3000u', '9n', undefined, '5', 'xS', '123456789S'].map(timeoutOf), [
+  t.strictSame(['5S', '20m', '1H', '3000u', '9n', undefined, '5', 'xS', '123456789S'].map(timeoutOf), [
     5000,
     20,
     3_600_000,

@@ -181,10 +181,10 @@ t.test('certificates are made once, kept private, and made anew when they expire
   const first = await ensurePki({ directory: pki, nowMs })
   t.equal(statSync(pki).mode & 0o777, 0o700)
   for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) t.equal(statSync(join(pki, file)).mode & 0o777, 0o600, file)
-  t.same(await ensurePki({ directory: pki, nowMs }), first, 'reused')
+  t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'reused')
   const wider = await ensurePki({ directory: pki, nowMs, hosts: ['10.96.0.1', 'api.example'] })
   t.equal(wider.caPem, first.caPem)
-  t.same(wider.admin, first.admin)
+  t.strictSame(wider.admin, first.admin)
   t.not(wider.server.certPem, first.server.certPem)
   const nextYear = await ensurePki({ directory: pki, nowMs: nowMs + 364 * 86_400_000 })
   t.equal(nextYear.caPem, first.caPem, 'the authority lasts longer than what it signed')
@@ -224,9 +224,9 @@ t.test('large bodies wait for those before them, but not for ever', async t => {
   ] as const)
     t.notOk(intake.enter(one as typeof a, bytes))
   intake.leave(a)
-  t.same(came, ['b'], 'in their order')
+  t.strictSame(came, ['b'], 'in their order')
   await until('nobody leaves', () => came.length === 3)
-  t.same(came, ['b', 'c', 'd'])
+  t.strictSame(came, ['b', 'c', 'd'])
 })
 
 t.test('what large bodies leave is collected once, when no more come', async t => {
@@ -238,7 +238,7 @@ t.test('what large bodies leave is collected once, when no more come', async t =
     leftovers.look()
     return collected
   })
-  t.same(after, [0, 0, 1, 1, 1, 1, 1, 1, 1, 2])
+  t.strictSame(after, [0, 0, 1, 1, 1, 1, 1, 1, 1, 2])
 
   // And V8 then still takes the code that it compiled before.
   const cachedData = new Script('1 + 1').createCachedData()
@@ -262,14 +262,14 @@ t.test('over TLS', async t => {
   await t.test('the client certificate says who asks, over both protocols', async t => {
     const two = await h2(session, 'POST', '/a?b=c', Buffer.from('body'))
     t.equal(two.status, 200)
-    t.match(JSON.parse(two.body), { method: 'POST', path: '/a?b=c', client: me, body: 'body' })
+    t.hasStrict(JSON.parse(two.body), { method: 'POST', path: '/a?b=c', client: me, body: 'body' })
     const one = await h1(port, admin, 'PUT', '/x', Buffer.from('é'))
-    t.match(JSON.parse(one.body), { method: 'PUT', path: '/x', client: me, body: 'é' })
+    t.hasStrict(JSON.parse(one.body), { method: 'PUT', path: '/x', client: me, body: 'é' })
     t.equal(one.headers['content-length'], String(Buffer.byteLength(one.body)))
-    t.match(JSON.parse((await h1(port, { ca: pki.caPem }, 'GET', '/')).body), { client: null })
+    t.hasStrict(JSON.parse((await h1(port, { ca: pki.caPem }, 'GET', '/')).body), { client: null })
     const forged = { ca: pki.caPem, cert: stranger.admin.certPem, key: stranger.admin.keyPem }
     t.equal(state.requests.at(-1)?.refusedCertificate, undefined)
-    t.match(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'another authority is not believed')
+    t.hasStrict(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'another authority is not believed')
     t.equal(state.requests.at(-1)?.refusedCertificate, true)
     t.equal(state.requests.at(-1)?.headers.host, `127.0.0.1:${port}`)
   })
@@ -283,10 +283,14 @@ t.test('over TLS', async t => {
         })
         socket.on('error', reject)
       })
-    t.same([await shown('any.example'), await shown('kubelet')], [pki.server.certPem, pki.kubelet.certPem])
+    t.strictSame([await shown('any.example'), await shown('kubelet')], [pki.server.certPem, pki.kubelet.certPem])
     await call('identify', { port, ...stranger.server })
-    t.same([await shown('any.example'), await shown('kubelet')], [stranger.server.certPem, pki.kubelet.certPem])
-    t.match(JSON.parse((await h1(port, { ...admin, ca: stranger.caPem }, 'GET', '/')).body), { client: me }, 'and still asks for theirs')
+    t.strictSame([await shown('any.example'), await shown('kubelet')], [stranger.server.certPem, pki.kubelet.certPem])
+    t.hasStrict(
+      JSON.parse((await h1(port, { ...admin, ca: stranger.caPem }, 'GET', '/')).body),
+      { client: me },
+      'and still asks for theirs'
+    )
     await call('identify', { port, ...pki.server })
   })
 
@@ -321,9 +325,9 @@ t.test('over TLS', async t => {
 
   await t.test('a body over the limit is told as such, and the connection goes on', async t => {
     const big = Buffer.alloc(bodyBytesMax + 1)
-    t.match(await h2(session, 'POST', '/big', big), { status: 413 })
-    t.match(JSON.parse((await h2(session, 'POST', '/big', big.subarray(1))).body), { fault: undefined })
-    t.match(await h1(port, admin, 'POST', '/big', big), { status: 413, headers: { connection: 'close' } })
+    t.hasStrict(await h2(session, 'POST', '/big', big), { status: 413 })
+    t.hasStrict(JSON.parse((await h2(session, 'POST', '/big', big.subarray(1))).body), { fault: undefined })
+    t.hasStrict(await h1(port, admin, 'POST', '/big', big), { status: 413, headers: { connection: 'close' } })
     t.equal(state.requests.filter(request => request.fault === 'too large').length, 2)
   })
 
@@ -337,9 +341,9 @@ t.test('over TLS', async t => {
     const before = state.requests.length
     await until('as many as there is room for', () => state.requests.length >= before + 2)
     const others = [1, 2, 3].flatMap(() => [h2(session, 'POST', '/a', body), h1(port, admin, 'POST', '/a', body)])
-    t.match(JSON.parse((await h2(session, 'POST', '/a', Buffer.from('small'))).body), { body: 'small' })
+    t.hasStrict(JSON.parse((await h2(session, 'POST', '/a', Buffer.from('small'))).body), { body: 'small' })
     for (const stream of holding) stream.close()
-    for (const { status, body: said } of await Promise.all(others)) t.same([status, JSON.parse(said).body.length], [200, body.length])
+    for (const { status, body: said } of await Promise.all(others)) t.strictSame([status, JSON.parse(said).body.length], [200, body.length])
     await until('those are over', () => state.closed.length === state.requests.filter(({ path }) => path === '/hang').length)
     state.closed.length = 0
   })
@@ -368,10 +372,10 @@ t.test('over TLS', async t => {
       await call('fan', { ids, bytes: chunk })
       await until('every reader has all of it', () => readers.every(reader => reader.bytes === index * chunk.length))
     }
-    t.same(state.stalled, [lazyId])
+    t.strictSame(state.stalled, [lazyId])
     const flood = call<{ taken: boolean }>('flood', { id: ids[0], bytes: Buffer.alloc(4 << 20) })
-    t.same(await flood, { taken: true }, 'an asked write is answered when it was taken')
-    t.same(state.stalled, [lazyId], 'and stalls nobody')
+    t.strictSame(await flood, { taken: true }, 'an asked write is answered when it was taken')
+    t.strictSame(state.stalled, [lazyId], 'and stalls nobody')
     lazySession.destroy()
     await until('the owner hears of it', () => state.closed.includes(lazyId))
     for (const reader of readers) reader.stream.close()
@@ -385,7 +389,7 @@ t.test('over TLS', async t => {
     const stream = slow.request({ ':path': '/large' })
     await new Promise(resolve => stream.on('response', resolve))
     await h2(session, 'GET', '/')
-    t.same(state.taken, [], 'it waits for its client')
+    t.strictSame(state.taken, [], 'it waits for its client')
     stream.resume()
     await until('it was taken', () => state.taken.length === 1)
     slow.close()

@@ -64,7 +64,7 @@ t.test('copies: of what is below a place, whole or read-only, and gone with who 
   if (spot === undefined) return t.fail('nothing there')
   const copy = Mount.copy(spot, { isReadOnly: true, propagation: 'shared' })
   t.equal(paths(copy), '/=none /in=deep /beside=beside')
-  t.same([copy.isReadOnly, copy.path, viewOf(copy).spotOf('/in')?.mount.isReadOnly], [true, '/data', false])
+  t.strictSame([copy.isReadOnly, copy.path, viewOf(copy).spotOf('/in')?.mount.isReadOnly], [true, '/data', false])
   t.equal(paths(Mount.copy(spot, {}, false)), '/=none')
   t.equal(viewOf(Mount.copy(spot, { isDeeplyReadOnly: true })).spotOf('/in')?.mount.isReadOnly, true)
   copy.forget()

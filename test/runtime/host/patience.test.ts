@@ -27,10 +27,10 @@ function waits(...messagesAfterUs: readonly number[]): number[] {
 t.test('a thread waits awake after a short wait, until a message is there or for its time', async t => {
   const most = awakeMs * 1000
   const rounded = (...messagesAfterUs: readonly number[]): number[] => waits(...messagesAfterUs).map(us => (us === most + 1 ? most : us))
-  t.same(rounded(10, 10, 30), [0, 10, 30], 'the first wait is asleep')
-  t.same(rounded(80, 80, 80), [0, most, most], 'asleep it would have taken as long')
-  t.same(rounded(10, 5000, 10, 10), [0, most, 0, 10], 'after a long one it sleeps')
-  t.same(rounded(5000, 5000, 200, 101), [0, 0, 0, 0])
+  t.strictSame(rounded(10, 10, 30), [0, 10, 30], 'the first wait is asleep')
+  t.strictSame(rounded(80, 80, 80), [0, most, most], 'asleep it would have taken as long')
+  t.strictSame(rounded(10, 5000, 10, 10), [0, most, 0, 10], 'after a long one it sleeps')
+  t.strictSame(rounded(5000, 5000, 200, 101), [0, 0, 0, 0])
 })
 
 t.test('a message that came while it rests, and turns without any, change nothing', async t => {
@@ -72,7 +72,7 @@ t.test('a link says what waits on it as soon as it is posted, before any turn of
     from.send({ kind: 'tell', from: 'm/a', to: 'm/b', life: 0, id: 0, type: 'x', body: 1, count: 0 })
     t.notOk(to.waiting, 'not posted yet')
     from.flush()
-    t.same([to.waiting, from.waiting], [true, false])
+    t.strictSame([to.waiting, from.waiting], [true, false])
     await arrived
     t.notOk(to.waiting)
   }

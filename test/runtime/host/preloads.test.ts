@@ -15,7 +15,7 @@ t.test('a thread loads nothing before its worker', async t => {
   ]
   for (const [options, left] of table) {
     process.execArgv = options
-    t.same(withoutPreloads().execArgv, left, options.join(' '))
+    t.strictSame(withoutPreloads().execArgv, left, options.join(' '))
   }
 })
 

@@ -154,7 +154,7 @@ t.test('requests by the annotations of their Ingress', { skip }, async t => {
 
 t.test('annotations that the router does not do are named', t => {
   const given = { affinity: 'ip', 'backend-protocol': 'GRPC', 'auth-url': 'http://x', 'enable-cors': 'true', 'limit-rps': '5' }
-  t.same(
+  t.strictSame(
     notDone(ingress('a', 'b', given)),
     ['affinity', 'backend-protocol', 'auth-url', 'limit-rps'].map(name => prefix + name)
   )

@@ -41,12 +41,12 @@ test('every thread has a worker of its own, and says what runs in it', async (t,
   await h.start('m1/c', 'puppet', {}, a)
   await h.start(b)
   const status = await h.runtime.status()
-  t.same(
+  t.strictSame(
     status.map(({ name }) => name),
     ['root/main', a, b]
   )
   t.equal(new Set(status.map(({ threadId }) => threadId)).size, 3)
-  t.match(
+  t.hasStrict(
     status[1]?.actors.map(({ address }) => address),
     [a, 'm1/c']
   )
@@ -74,7 +74,7 @@ for (const [how, { actor = 'puppet', reason, kill }] of Object.entries(deaths)) 
       await h.until('the thread is gone', () => h.runtime.where.named(b) === undefined)
       t.equal(h.runtime.threadOf(b), undefined)
       await h.start(b)
-      t.match(await h.ask(b, 'echo', 'again'), { ok: true, value: 'again' })
+      t.hasStrict(await h.ask(b, 'echo', 'again'), { ok: true, value: 'again' })
     },
     { heapBudgetBytes: 48 << 20, hungAfterMs: how === 'a turn without end' ? 2_000 : 60_000 }
   )
@@ -87,7 +87,7 @@ test('what cannot start says so: to its parent, and to who starts it', async (t,
   await t.rejects(h.start('m1/root', 'nonesuch'), /no actor is called nonesuch/)
   await t.rejects(h.start(a), /m1\/a runs already/)
   await h.start('m1/root')
-  t.match(await h.ask('m1/nobody', 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
+  t.hasStrict(await h.ask('m1/nobody', 'echo', 'x'), { ok: false, error: { code: 'unreachable', definite: true } })
   await h.start(
     'root/s',
     'supervisor',
@@ -117,7 +117,7 @@ test('a supervisor restarts what dies, after a while; what is held stays down un
     const children = await h.runtime.call(supervisor, timeoutMs, 'children')
     return children.ok ? children.value[0] : undefined
   }
-  t.match(await childOf(), { state: 'up', restarts: 3, lastDeath: 'killed' })
+  t.hasStrict(await childOf(), { state: 'up', restarts: 3, lastDeath: 'killed' })
   await h.runtime.call(supervisor, timeoutMs, 'hold', { addresses: [b] })
   await h.kill({ thread: b })
   await h.until('it is held', async () => (await childOf())?.state === 'held')
@@ -132,7 +132,7 @@ test('over the window of a link asks are refused at once, tells are dead letters
   await h.start(b, 'trouble')
   const sender = a as Ref<TroubleProtocol>
   const flood = (asks: number, tells: number) => h.runtime.call(sender, timeoutMs, 'flood', { to: b, asks, tells, timeoutMs: 60_000 })
-  t.match(await flood(1, 0), { ok: true })
+  t.hasStrict(await flood(1, 0), { ok: true })
   const tally = async () => {
     const outcomes = await h.runtime.call(sender, timeoutMs, 'tally')
     return outcomes.ok ? outcomes.value : {}
@@ -140,7 +140,7 @@ test('over the window of a link asks are refused at once, tells are dead letters
   await h.until('the link is there', async () => (await tally()).answered === 1)
   await h.pause({ thread: b })
   const window = 4096 * 16
-  for (let sent = 0; sent < window + 20_000; sent += 20_000) t.match(await flood(0, 20_000), { ok: true })
+  for (let sent = 0; sent < window + 20_000; sent += 20_000) t.hasStrict(await flood(0, 20_000), { ok: true })
   await flood(100, 0)
   await h.until('the asks are refused', async () => (await tally())['overloaded definite'] === 100)
   const { deadLetters, refused } = await h.counters(a)
@@ -173,10 +173,12 @@ test('what cannot be packed fails its sender, and the link goes on', async (t, h
   await play(h, 'm1/keeps', { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'after' })
   await h.until('the link goes on', () => linesOf(h, 'm1/keeps', 'outcome').some(line => line.fields.value === 2))
   await h.start('m2/guarded', 'guarded-trouble', undefined, b)
-  t.match(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'knot'), { error: { code: 'internal', definite: false } })
+  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'knot'), {
+    error: { code: 'internal', definite: false }
+  })
   await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'tangle', 'm1/keeps')
   await h.until('both ends of it arrived', () => texts(h, 'm1/keeps').length === 2)
-  t.match(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor lives')
+  t.hasStrict(await h.runtime.call('m2/guarded' as Ref<TroubleProtocol>, timeoutMs, 'count'), { ok: true }, 'a guarded actor lives')
 })
 
 test(
@@ -185,13 +187,13 @@ test(
     await h.start(a)
     await h.start(b, 'trouble')
     await h.pause({ thread: b })
-    t.match(
+    t.hasStrict(
       (await h.runtime.status()).find(({ name }) => name === b),
       { paused: true }
     )
     await play(h, a, { do: 'ask', to: b, type: 'count', timeoutMs, tag: 'idle' })
     await h.pass(hungAfterMs + 200)
-    t.same(linesOf(h, a, 'outcome'), [])
+    t.strictSame(linesOf(h, a, 'outcome'), [])
     await h.resume({ thread: b })
     await h.until('it answers', () => linesOf(h, a, 'outcome').length === 1)
     void h.runtime.call(trouble, timeoutMs, 'hoard', 300)
@@ -232,7 +234,7 @@ test('cluster time is scaled and advanced, in small steps, and never runs backwa
   const count = ticks(a).length
   await h.until('six cluster seconds pass in a tenth of one', () => ticks(a).length >= count + 6)
   await t.rejects(h.runtime.setClockScale(61), /at most 60/)
-  t.same(
+  t.strictSame(
     ticks(a),
     [...ticks(a)].sort((x, y) => x - y)
   )
@@ -261,7 +263,7 @@ test('a cut loses what is sent, one way; a slow link delays it, in order', async
   await faults({ cut: ['m1>m2'] })
   await play(h, a, { do: 'tell', to: b, text: 'lost' }, { do: 'ask', to: b, type: 'echo', timeoutMs: 50, tag: 'cut' })
   await h.until('it times out', () => linesOf(h, a, 'outcome').some(line => line.fields.tag === 'cut'))
-  t.match(linesOf(h, a, 'outcome').at(-1), { fields: { code: 'timeout', definite: false } })
+  t.hasStrict(linesOf(h, a, 'outcome').at(-1), { fields: { code: 'timeout', definite: false } })
   await play(h, b, { do: 'tell', to: a, text: 'the other way' })
   await h.until('it arrives', () => texts(h, a).length === 1)
   await h.pause({ thread: a })
@@ -274,11 +276,15 @@ test('a cut loses what is sent, one way; a slow link delays it, in order', async
   await play(h, a, { do: 'tell', to: b, text: 'last' })
   await h.until('all arrived', () => texts(h, b).length === 41)
   t.ok(performance.now() - atMs >= 99, 'late')
-  t.same(texts(h, b), [...Array.from({ length: 40 }, (_, i) => `n${i}`), 'last'])
+  t.strictSame(texts(h, b), [...Array.from({ length: 40 }, (_, i) => `n${i}`), 'last'])
   await h.start('m2/late')
   await faults({ cut: ['m2>m1', 'm1>m2'] })
   await h.start('m2/later')
-  t.match(await h.ask('m2/later', 'play', [{ do: 'tell', to: a, text: 'lost' }]), { ok: true }, 'a thread started later knows of the cut')
+  t.hasStrict(
+    await h.ask('m2/later', 'play', [{ do: 'tell', to: a, text: 'lost' }]),
+    { ok: true },
+    'a thread started later knows of the cut'
+  )
   await playThrough(h, 'm2/later', 'm2/late', { do: 'tell', to: a, text: 'lost' })
   t.equal(texts(h, a).length, 1)
 })
@@ -293,7 +299,7 @@ test('nothing runs once it has stopped, in the main thread neither, and who call
   const waiting = h.runtime.call(trouble, timeoutMs, 'hang')
   await h.runtime.stop()
   t.notOk((await waiting).ok)
-  t.match(await h.runtime.call(trouble, timeoutMs, 'count'), { ok: false, error: { code: 'unreachable' } }, 'afterwards, too')
+  t.hasStrict(await h.runtime.call(trouble, timeoutMs, 'count'), { ok: false, error: { code: 'unreachable' } }, 'afterwards, too')
   for (let turn = 0; turn < 200; turn++) {
     await new Promise(resolve => setImmediate(resolve))
     if (timers() <= before) continue

@@ -27,12 +27,12 @@ t.test('volumes and exec', async t => {
   const within = (timeoutMs: number, ...argv: string[]): Promise<ShellResult> => shell.port.must('exec', { id, argv, timeoutMs })
   const exec = (...argv: string[]): Promise<ShellResult> => within(limitMs, ...argv)
   const text = ({ code, stdout, timedOut }: ShellResult) => [code, Buffer.from(stdout).toString(), timedOut]
-  t.same(text(await exec('cat', '/data/ready')), [0, '', false])
-  t.same(text(await exec('sh', '-c', 'echo $GREETING; exit 2')), [2, '\n', false])
-  t.same(text(await exec('cat', '/none')).slice(0, 1), [1])
-  t.same(text(await exec('nosuch')).slice(0, 1), [127])
-  t.same(text(await within(300, 'sleep', '100')), [137, '', true])
-  t.same(text(await within(300, 'sh', '-c', 'while :; do :; done')), [137, '', true], 'a loop without end holds nobody up')
+  t.strictSame(text(await exec('cat', '/data/ready')), [0, '', false])
+  t.strictSame(text(await exec('sh', '-c', 'echo $GREETING; exit 2')), [2, '\n', false])
+  t.strictSame(text(await exec('cat', '/none')).slice(0, 1), [1])
+  t.strictSame(text(await exec('nosuch')).slice(0, 1), [127])
+  t.strictSame(text(await within(300, 'sleep', '100')), [137, '', true])
+  t.strictSame(text(await within(300, 'sh', '-c', 'while :; do :; done')), [137, '', true], 'a loop without end holds nobody up')
   const other = await shell.whole('ls /data; printf "%02000d" 0 > /data/big; echo $?', { mounts })
   t.match(other.stdout, /^ready\n/, 'a volume is shared')
   t.notMatch(other.stdout, /\n0\n$/, 'and bounded')
@@ -47,14 +47,20 @@ t.test('volumes and exec', async t => {
   })
   t.match(token, { stdout: /^one(.|\n)*kubernetes.io\n/, exit: { code: 0 } }, 'deep mounts show on the way')
   await shell.port.must('volume', { name: 'config', files: { 'a.txt': 'changed' } })
-  t.same(text(await exec('cat', '/etc/config/a.txt')), [0, 'changed', false], 'a changed ConfigMap is seen')
-  t.same(
+  t.strictSame(text(await exec('cat', '/etc/config/a.txt')), [0, 'changed', false], 'a changed ConfigMap is seen')
+  t.strictSame(
     await shell.port.must('readFile', { id, path: '/etc/config/a.txt' }).then(bytes => Buffer.from(bytes as Uint8Array).toString()),
     'changed'
   )
   t.equal(await shell.port.must('readFile', { id, path: '/none' }), null)
-  t.same(await shell.port.must('look', { id, path: '/etc/config' }), { kind: 'directory', names: ['a.txt'], mode: 0o777, uid: 0, gid: 0 })
-  t.match(await shell.port.must('look', { id, path: '/etc/config/a.txt' }), { kind: 'file', bytes: Buffer.from('changed') })
+  t.strictSame(await shell.port.must('look', { id, path: '/etc/config' }), {
+    kind: 'directory',
+    names: ['a.txt'],
+    mode: 0o777,
+    uid: 0,
+    gid: 0
+  })
+  t.hasStrict(await shell.port.must('look', { id, path: '/etc/config/a.txt' }), { kind: 'file', bytes: Buffer.from('changed') })
   await t.rejects(shell.port.must('look', { id, path: '/none' }), /open \/none: no such file or directory/)
   t.equal(await shell.port.must('written', { id }), 0, 'what is in volumes is not its own')
   await shell.port.must('exec', { id, argv: ['sh', '-c', 'echo 12345 > /tmp/own'], timeoutMs: limitMs })
@@ -134,7 +140,7 @@ t.test('what a node has at a path', async t => {
   }
   await shell.whole('echo 12345 > /n/kept; ln -s /tmp/b /n/link', { mounts: [{ path: '/n', volume: 'node', subPath: 'tmp' }] })
   t.ok((await shell.port.ask('provide', { volume: { ...volume, ifAbsent: true }, path: '/tmp/link', type: 'Directory' })).ok, 'a link')
-  t.same(await shell.port.must('measure', { names: ['node', 'none'] }), { node: 7, none: 0 })
+  t.strictSame(await shell.port.must('measure', { names: ['node', 'none'] }), { node: 7, none: 0 })
 })
 
 t.test('subPaths that links lead out of a volume', async t => {
@@ -204,7 +210,7 @@ t.test('a volume whose files are the host’s: each side sees what the other doe
   t.equal(ran.stdout, 'from the host\nold\nsub\nup\n1from the host\n600 1000 7 9\nnew\n')
   t.match(ran.stderr, /up\/secret: No such file/, 'a link is followed in the container')
   t.equal(readFileSync(join(data, 'other/moved'), 'utf8'), 'new\nmore\n')
-  t.same(readdirSync(data).sort(), ['copy', 'link', 'old', 'other', 'same', 'sub', 'up'])
+  t.strictSame(readdirSync(data).sort(), ['copy', 'link', 'old', 'other', 'same', 'sub', 'up'])
   t.equal(readFileSync(join(data, 'copy/deep'), 'utf8'), '1')
   t.equal(readlinkSync(join(data, 'link')), 'old')
   writeFileSync(join(data, 'old'), 'changed')
@@ -212,10 +218,10 @@ t.test('a volume whose files are the host’s: each side sees what the other doe
     'cat /data/same; cat /data/other/moved; rm -r /data/sub; ln -s ../outside /data/sub; ls /deep; cat /deep/secret; echo 1 > /deep/x'
   const other = await shell.whole(swap, { mounts, uid: 7 })
   t.equal(other.stdout, 'changed', 'what is another’s stays so')
-  t.same(readdirSync(join(top, 'outside')), ['secret'])
+  t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
   const root = await shell.whole(swap, { mounts })
   t.equal(root.stdout, 'changednew\nmore\n', 'a link in place of a directory that is mounted leads nowhere')
-  t.same(readdirSync(join(top, 'outside')), ['secret'])
+  t.strictSame(readdirSync(join(top, 'outside')), ['secret'])
   await shell.port.must('removeVolume', { name: 'host' })
   t.equal(readFileSync(join(data, 'old'), 'utf8'), 'changed', 'the files stay')
 })

@@ -54,7 +54,7 @@ t.test('files as devices, and filesystems on them', async t => {
 t.test('a device whose filesystem a pod wants', async t => {
   const volume = { name: 'machine', isNode: true, files: {}, lasts: true, ifAbsent: true }
   const provide = (path: string) => shell.port.ask('provide', { volume, path, type: 'xfs', mountAt: '/var/mounted' })
-  t.match(await provide('/tmp'), { ok: false, error: { detail: '/tmp is not a block device' } })
+  t.hasStrict(await provide('/tmp'), { ok: false, error: { detail: '/tmp is not a block device' } })
   const run = { files, mounts: [{ path: '/host', volume: 'machine' }] }
   const setup = 'mkdir -p /tmp; truncate -s 1M /tmp/disk; losetup -f /tmp/disk'
   await shell.whole(`nsenter --mount=/host/proc/1/ns/mnt -- sh -c "${setup}"`, run)
@@ -97,7 +97,7 @@ t.test('what containers share of mounts', async t => {
     timeoutMs: 20_000
   })
   const seen = await Promise.all(ids.map(id => shell.port.must('exec', { id, argv: ['cat', '/v/in/f'], timeoutMs: 20_000 })))
-  t.same(
+  t.strictSame(
     seen.map(({ stdout }) => Buffer.from(stdout).toString()),
     ['', 'seen\n', 'seen\n']
   )

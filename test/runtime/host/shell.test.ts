@@ -177,14 +177,14 @@ t.test('another user, and a standard input that is open', async t => {
     ['id; id -G; id -u; hostname -i; echo $HOME', 'uid=1000 gid=3000 groups=3000,2000\n3000 2000\n1000\n127.0.0.1\n/\n', 0],
     ['whoami', '', 1]
   ]
-  for (const [script, stdout, code] of cases) t.match(await shell.whole(script, user), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script, user), { stdout, exit: { code } }, script)
   for (const argv of [['sh'], ['/bin/bash', '-i'], ['cat']]) {
-    t.match((await shell.whole(argv)).exit, { code: 0 }, `${argv} ends with its input`)
+    t.hasStrict((await shell.whole(argv)).exit, { code: 0 }, `${argv} ends with its input`)
     const id = await shell.begin(argv, { stdin: true })
-    t.same(await shell.port.must('exec', { id, argv: ['echo'], timeoutMs: limitMs }).then(result => (result as ShellResult).code), 0)
+    t.strictSame(await shell.port.must('exec', { id, argv: ['echo'], timeoutMs: limitMs }).then(result => (result as ShellResult).code), 0)
     t.equal(shell.of(id).exit, undefined, `${argv} waits for input`)
     await shell.port.must('signal', { id, signal: 'SIGTERM' })
-    t.match((await shell.until(id, seen => seen.exit !== undefined)).exit, { code: 143 })
+    t.hasStrict((await shell.until(id, seen => seen.exit !== undefined)).exit, { code: 143 })
   }
 })
 
@@ -198,8 +198,8 @@ t.test('a program of the owner', async t => {
   await shell.until(id, () => shell.called.length === 3)
   await shell.port.must('volume', { ...volume, files: { go: '' } })
   const seen = await shell.until(id, ({ exit }) => exit !== undefined)
-  t.same(shell.called, ['before\n: serve a', 'before\n3\n: serve b given 1', 'before\n3\n: serve c given 2', 'stop'])
-  t.match(seen, { stdout: 'before\n3\n143\n', exit: { code: 0 } })
+  t.strictSame(shell.called, ['before\n: serve a', 'before\n3\n: serve b given 1', 'before\n3\n: serve c given 2', 'stop'])
+  t.hasStrict(seen, { stdout: 'before\n3\n143\n', exit: { code: 0 } })
 })
 
 t.test('a command that is named by a variable', async t => {
@@ -224,8 +224,8 @@ t.test('a command that is named by a variable', async t => {
     ['set -- echo "a  b"; exec "$@"', 'a  b\n', 0],
     ['x="sh -c"; $x "echo in; exit 3"; echo $?', 'in\n3\n', 0]
   ]
-  for (const [script, stdout, code] of cases) t.match(await shell.whole(script), { stdout, exit: { code } }, script)
-  t.match(await shell.whole(['sh', '-c', 'exec "$@"', 'sh', 'echo', 'a  b']), { stdout: 'a  b\n' })
+  for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script), { stdout, exit: { code } }, script)
+  t.hasStrict(await shell.whole(['sh', '-c', 'exec "$@"', 'sh', 'echo', 'a  b']), { stdout: 'a  b\n' })
 })
 
 t.test('output comes as it is written', async t => {
@@ -238,8 +238,8 @@ t.test('output comes as it is written', async t => {
     const seen = await shell.until(id, ({ stdout }) => (stdout.match(/hello/g)?.length ?? 0) >= 4)
     t.ok(seen.lines.length >= 4, 'each round is told by itself')
     t.equal(seen.exit, undefined)
-    t.same(await shell.port.ask('signal', { id, signal: 'SIGTERM' }), { ok: true, value: true })
-    t.match((await shell.until(id, ({ exit }) => exit !== undefined)).exit, { code: 143, signal: 'SIGTERM' })
+    t.strictSame(await shell.port.ask('signal', { id, signal: 'SIGTERM' }), { ok: true, value: true })
+    t.hasStrict((await shell.until(id, ({ exit }) => exit !== undefined)).exit, { code: 143, signal: 'SIGTERM' })
   }
 })
 
@@ -259,13 +259,13 @@ t.test('signals', async t => {
     await shell.port.must('signal', { id, signal })
     const seen = await shell.until(id, seen => seen.exit !== undefined)
     t.equal(seen.stdout, stdout, script)
-    t.match(seen.exit, exit, script)
+    t.hasStrict(seen.exit, exit, script)
   }
   const ignoring = await shell.begin('trap "" TERM; echo up; sleep 0.05; echo still')
   await shell.until(ignoring, seen => seen.stdout === 'up\n')
   await shell.port.must('signal', { id: ignoring, signal: 'SIGTERM' })
-  t.match(await shell.until(ignoring, seen => seen.exit !== undefined), { stdout: 'up\nstill\n', exit: { code: 0 } })
-  t.same(await shell.port.ask('signal', { id: 99_999, signal: 'SIGTERM' }), { ok: true, value: false })
+  t.hasStrict(await shell.until(ignoring, seen => seen.exit !== undefined), { stdout: 'up\nstill\n', exit: { code: 0 } })
+  t.strictSame(await shell.port.ask('signal', { id: 99_999, signal: 'SIGTERM' }), { ok: true, value: false })
 })
 
 t.test('sleeps are on the clock of the cluster', async t => {
@@ -273,7 +273,7 @@ t.test('sleeps are on the clock of the cluster', async t => {
   await shell.until(id, seen => seen.stdout === 'up\n')
   await new Promise(resolve => setTimeout(resolve, 20))
   shell.port.setClock(Math.ceil(Date.now() / 86_400_000) * 86_400_000 + 5 * 3_600_000, 1)
-  t.match(await shell.until(id, seen => seen.stdout.length > 3), { stdout: 'up\n05\n' })
+  t.hasStrict(await shell.until(id, seen => seen.stdout.length > 3), { stdout: 'up\n05\n' })
   await shell.port.must('signal', { id, signal: 'SIGKILL' })
 })
 
@@ -408,7 +408,7 @@ t.test('interfaces of a container that may add them', async t => {
     ['ip link add name b type bridge', '', 2],
     ['ip addr add 10.0.0.1/24 dev eth0', '', 2]
   ]
-  for (const [script, stdout, code] of cases) t.match(await shell.whole(script, { files }), { stdout, exit: { code } }, script)
+  for (const [script, stdout, code] of cases) t.hasStrict(await shell.whole(script, { files }), { stdout, exit: { code } }, script)
 })
 
 t.test('bounds and refusals', async t => {
@@ -421,21 +421,24 @@ t.test('bounds and refusals', async t => {
   const rate = (shell.of(id).stdout.length - before) / (performance.now() - startMs)
   t.ok(rate < 2000, `${rate.toFixed()} kB/s`)
   await shell.until(id, ({ stdout }) => stdout.length > before)
-  t.match(await shell.port.ask('run', { id, argv: ['true'], env: {}, cwd: '/', hostname: '' }), { ok: false, error: { code: 'exists' } })
+  t.hasStrict(await shell.port.ask('run', { id, argv: ['true'], env: {}, cwd: '/', hostname: '' }), {
+    ok: false,
+    error: { code: 'exists' }
+  })
   await shell.port.must('signal', { id, signal: 'SIGKILL' })
   const run = { id: 5000, env: {}, cwd: '/', hostname: '' }
-  t.match(await shell.port.ask('run', { ...run, argv: [] }), { ok: false, error: { code: 'invalid' } })
-  t.match(await shell.port.ask('run', { ...run, argv: ['/nosuch'] }), {
+  t.hasStrict(await shell.port.ask('run', { ...run, argv: [] }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await shell.port.ask('run', { ...run, argv: ['/nosuch'] }), {
     ok: false,
     error: { code: 'not found', detail: 'exec: "/nosuch": executable file not found in $PATH' }
   })
   const mounts = [{ path: '/x', volume: 'none' }]
-  t.match(await shell.port.ask('run', { ...run, argv: ['true'], mounts }), {
+  t.hasStrict(await shell.port.ask('run', { ...run, argv: ['true'], mounts }), {
     ok: false,
     error: { code: 'not found', detail: 'no volume none' }
   })
-  t.same(await shell.port.must('knows', { name: '/bin/sleep' }), true)
-  t.same(await shell.port.must('knows', { name: 'java' }), false)
+  t.strictSame(await shell.port.must('knows', { name: '/bin/sleep' }), true)
+  t.strictSame(await shell.port.must('knows', { name: 'java' }), false)
   const exited = await shell.whole(['true'])
-  t.match(exited.exit, { code: 0 })
+  t.hasStrict(exited.exit, { code: 0 })
 })

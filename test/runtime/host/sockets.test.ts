@@ -77,12 +77,12 @@ t.test('pipes to the endpoint the owner names, from the address of the client, w
   })
   t.teardown(() => [port.kill(), server.close()])
   const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.77.0.5', port: 0 })
-  t.match(at, { address: '127.77.0.5', moved: false })
+  t.hasStrict(at, { address: '127.77.0.5', moved: false })
   const socket = connect(at, '127.77.1.3')
   socket.end('hello')
   t.equal(await collected(socket), 'heard hello', 'what came after our half-close arrived')
-  t.same(clients, ['127.77.1.3'])
-  t.match(asked, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: at.port }, client: { address: '127.77.1.3' } }])
+  t.strictSame(clients, ['127.77.1.3'])
+  t.hasStrict(asked, [{ transport: 'TCP', listener: { address: '127.77.0.5', port: at.port }, client: { address: '127.77.1.3' } }])
   t.ok(await eventually(async () => (await port.must<SocketsMetrics>('metrics')).connections === 0), 'the connection is forgotten')
 })
 
@@ -91,7 +91,7 @@ t.test('a connection nobody takes is reset', async t => {
   t.teardown(() => port.kill())
   const at = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
   t.equal(await closedWith(connect(at)), 'ECONNRESET')
-  t.match(await port.ask('metrics'), { ok: true, value: { accepted: 1, refused: 1 } })
+  t.hasStrict(await port.ask('metrics'), { ok: true, value: { accepted: 1, refused: 1 } })
   await port.ask('closeListener', { transport: 'TCP', ...at })
   t.equal(await closedWith(connect(at)), 'ECONNREFUSED')
 })
@@ -143,35 +143,35 @@ t.test('moved ports', async t => {
     const elsewhere = await start(nobody, 'worker-2/owner', addresses)
     t.teardown(() => [port.kill(), elsewhere.kill(), other.close()])
     const listener = { transport: 'TCP', ...taken }
-    t.same(await port.ask('probe', listener), { ok: true, value: false })
+    t.strictSame(await port.ask('probe', listener), { ok: true, value: false })
     const opened = await port.must<SocketAddress>('listen', { ...listener, serves: Buffer.from('inside') })
-    t.match(opened, { address: '127.0.0.1', moved: true })
+    t.hasStrict(opened, { address: '127.0.0.1', moved: true })
     if (taken.port + movedBy <= 65_535) t.equal(opened.port, taken.port + movedBy)
-    t.same(await elsewhere.ask('locate', listener), { ok: true, value: { address: '127.0.0.1', port: opened.port } })
+    t.strictSame(await elsewhere.ask('locate', listener), { ok: true, value: { address: '127.0.0.1', port: opened.port } })
     const body = { transport: 'TCP', ...taken, bytes: new Uint8Array(), timeoutMs: limitMs, bodyBytesMax: 100 }
     const heard = await elsewhere.ask<Uint8Array>('exchange', body)
     t.equal(heard.ok && Buffer.from(heard.value).toString(), 'inside', 'the table is shared by the threads')
-    t.match(
+    t.hasStrict(
       await elsewhere.ask('listen', listener),
       { ok: false, error: { code: 'EADDRINUSE', definite: true } },
       'taken by the cluster itself'
     )
     port.kill()
-    t.match(await elsewhere.ask('listen', { ...listener, mayMove: false }), { ok: false, error: { code: 'EADDRINUSE' } })
+    t.hasStrict(await elsewhere.ask('listen', { ...listener, mayMove: false }), { ok: false, error: { code: 'EADDRINUSE' } })
   })
   t.test('a port held by the cluster is refused, and free once its holder died', async t => {
     const addresses = table()
     const [one, two] = [await start(nobody, 'worker-1/a', addresses), await start(nobody, 'worker-1/b', addresses)]
     t.teardown(() => two.kill())
     const same = { transport: 'TCP', ...(await one.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })) }
-    t.match(await two.ask('listen', same), { ok: false, error: { code: 'EADDRINUSE' } })
+    t.hasStrict(await two.ask('listen', same), { ok: false, error: { code: 'EADDRINUSE' } })
     one.kill()
-    t.match(await two.ask('listen', same), { ok: true, value: { port: same.port, moved: false } })
+    t.hasStrict(await two.ask('listen', same), { ok: true, value: { port: same.port, moved: false } })
   })
   t.test('a privileged port is had by root', { skip: !root && 'not root' }, async t => {
     const port = await start()
     t.teardown(() => port.kill())
-    t.match(await port.ask('listen', { transport: 'TCP', address: ownAddress, port: 997 }), {
+    t.hasStrict(await port.ask('listen', { transport: 'TCP', address: ownAddress, port: 997 }), {
       ok: true,
       value: { port: 997, moved: false }
     })
@@ -188,7 +188,10 @@ t.test('moved ports', async t => {
       if (root) process.seteuid?.(0)
     }
   })
-  t.match(await (await start()).ask('listen', { transport: 'TCP', address: 'nowhere', port: 1 }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await (await start()).ask('listen', { transport: 'TCP', address: 'nowhere', port: 1 }), {
+    ok: false,
+    error: { code: 'invalid' }
+  })
 })
 
 t.test('where a port of the cluster stands on the host', async t => {
@@ -204,7 +207,7 @@ t.test('where a port of the cluster stands on the host', async t => {
     [0, false, [0]],
     [0, true, [0]]
   ]
-  for (const [port, promised, tried] of cases) t.same(hostPorts(port, promised), tried, `${port} ${promised}`)
+  for (const [port, promised, tried] of cases) t.strictSame(hostPorts(port, promised), tried, `${port} ${promised}`)
 })
 
 t.test('the cluster and the programs of the host do not take ports from each other', { skip: skipOneAddress }, async t => {
@@ -226,9 +229,9 @@ t.test('the cluster and the programs of the host do not take ports from each oth
     const before = await program(host)
     t.equal(await heard(), 'ECONNREFUSED', `${host}: no program answers for a pod that does not listen`)
     const expected = { address: pod.address, port: wanted + movedBy, moved: true }
-    t.same(await port.must('listen', { ...pod, serves: Buffer.from('the pod') }), expected, `${host}: a pod after the program`)
+    t.strictSame(await port.must('listen', { ...pod, serves: Buffer.from('the pod') }), expected, `${host}: a pod after the program`)
     t.equal(await heard(), 'the pod')
-    t.match(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'one listener for each port of a pod')
+    t.hasStrict(await port.ask('listen', pod), { ok: false, error: { code: 'EADDRINUSE' } }, 'one listener for each port of a pod')
     await new Promise(resolve => before.close(resolve))
     const after = await program(host)
     t.equal(await heard(), 'the pod', `${host}: a program after the pod`)
@@ -248,7 +251,7 @@ t.test('one loopback address: all others are names for ports of 127.0.0.1', asyn
       port.must<SocketAddress>('listen', { transport: 'TCP', address, port: 80, serves: Buffer.from(address) })
     )
   )
-  for (const place of at) t.match(place, { address: '127.0.0.1', moved: true })
+  for (const place of at) t.hasStrict(place, { address: '127.0.0.1', moved: true })
   await port.must('listen', { transport: 'TCP', address: '127.78.0.10', port: 80 })
   const cases = { '127.77.1.4': '127.77.1.4', '127.77.1.5': '127.77.1.5', '127.78.0.10': '127.77.1.4', '127.77.1.6': 'ECONNREFUSED' }
   for (const [address, expected] of Object.entries(cases)) {
@@ -266,18 +269,18 @@ t.test('UDP sessions', { skip: skipOneAddress }, async t => {
   const request = { transport: 'UDP', ...at, from: '127.77.1.3', bytes: Buffer.from('ping'), timeoutMs: limitMs, bodyBytesMax: 100 }
   const heard = await port.ask<Uint8Array>('exchange', request)
   t.equal(heard.ok && Buffer.from(heard.value).toString(), 'ping')
-  t.match(await port.ask('metrics'), { ok: true, value: { connections: 1 } })
-  t.same(await port.ask('sever', { from: '127.77.1.9', to: null }), { ok: true, value: 1 })
-  t.match(await port.ask('metrics'), { ok: true, value: { connections: 0, broken: 1 } })
+  t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1 } })
+  t.strictSame(await port.ask('sever', { from: '127.77.1.9', to: null }), { ok: true, value: 1 })
+  t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 0, broken: 1 } })
   const client = dgram.createSocket('udp4')
   const back: string[] = []
   client.on('message', bytes => back.push(bytes.toString()))
   for (const word of ['a', 'b', 'c']) client.send(word, at.port, at.address)
   t.ok(await eventually(() => back.length === 3), 'what came before the decision was kept')
-  t.match(await port.ask('metrics'), { ok: true, value: { connections: 1, accepted: 2 } }, 'one session a client')
+  t.hasStrict(await port.ask('metrics'), { ok: true, value: { connections: 1, accepted: 2 } }, 'one session a client')
   client.close()
   const silent = { ...request, address: '127.0.0.1', port: 9, timeoutMs: 200 }
-  t.match(await port.ask('exchange', silent), { ok: false })
+  t.hasStrict(await port.ask('exchange', silent), { ok: false })
 })
 
 t.test('one-shot clients', async t => {
@@ -293,19 +296,22 @@ t.test('one-shot clients', async t => {
   const port = await start()
   t.teardown(() => [port.kill(), server.closeAllConnections(), server.close()])
   const base = { scheme: 'http', method: 'GET', headers: {}, ...at, timeoutMs: limitMs, bodyBytesMax: 100 }
-  t.match(await port.ask('fetch', { ...base, path: '/a?b' }), { ok: true, value: { status: 200, headers: { 'x-one': 'a' } } })
+  t.hasStrict(await port.ask('fetch', { ...base, path: '/a?b' }), { ok: true, value: { status: 200, headers: { 'x-one': 'a' } } })
   const cut = await port.ask<{ body: Uint8Array }>('fetch', { ...base, path: '/' })
   t.equal(cut.ok && cut.value.body.length, 100, 'the body is cut')
-  t.match(await port.ask('fetch', { ...base, path: '/moved' }), { ok: true, value: { status: 302 } }, 'redirects are not followed')
-  t.match(await port.ask('fetch', { ...base, path: '/slow', timeoutMs: 50 }), { ok: false, error: { code: 'ETIMEDOUT', definite: true } })
-  t.match(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
+  t.hasStrict(await port.ask('fetch', { ...base, path: '/moved' }), { ok: true, value: { status: 302 } }, 'redirects are not followed')
+  t.hasStrict(await port.ask('fetch', { ...base, path: '/slow', timeoutMs: 50 }), {
+    ok: false,
+    error: { code: 'ETIMEDOUT', definite: true }
+  })
+  t.hasStrict(await port.ask('fetch', { ...base, path: '/', port: 1 }), { ok: false, error: { code: 'ECONNREFUSED' } })
   for (const odd of [{ path: '/odd' }, { path: '/a b' }, { path: '/', headers: { 'a b': '' } }, { path: '/', port: 70_000 }])
     t.equal((await port.ask('fetch', { ...base, ...odd })).ok, false, 'what cannot be sent or passed on is refused')
-  t.same(await port.ask('dial', { ...at, timeoutMs: limitMs }), { ok: true, value: undefined })
-  t.match(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
+  t.strictSame(await port.ask('dial', { ...at, timeoutMs: limitMs }), { ok: true, value: undefined })
+  t.hasStrict(await port.ask('dial', { address: '127.0.0.1', port: 1, timeoutMs: limitMs }), { ok: false, error: { code: 'ECONNREFUSED' } })
   if (!oneAddress) {
     await port.ask('fetch', { ...base, path: '/from', from: '127.77.1.3' })
-    t.same(seen.at(-1), ['GET', '/from', `127.0.0.1:${at.port}`, '127.77.1.3'])
+    t.strictSame(seen.at(-1), ['GET', '/from', `127.0.0.1:${at.port}`, '127.77.1.3'])
   }
 })
 
@@ -330,14 +336,17 @@ t.test('machines that are cut off', { skip: skipOneAddress }, async t => {
   same.write('x')
   t.ok(await eventually(() => echoed === 3), 'one within a machine goes on')
   t.equal(await closedWith(connect(at, '127.77.1.3')), 'ECONNRESET', 'a new one is refused')
-  t.match(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), { ok: false, error: { code: 'EHOSTUNREACH' } })
-  t.match(
+  t.hasStrict(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), {
+    ok: false,
+    error: { code: 'EHOSTUNREACH' }
+  })
+  t.hasStrict(
     await port.ask('dial', { ...endpoint, timeoutMs: limitMs }),
     { ok: false, error: { code: 'EHOSTUNREACH' } },
     'the owner is on worker-1'
   )
   port.setFaults({ cut: [], slowMs: {} })
-  t.match(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), { ok: true })
+  t.hasStrict(await port.ask('dial', { ...endpoint, from: '127.77.1.3', timeoutMs: limitMs }), { ok: true })
   same.destroy()
 })
 
@@ -349,7 +358,7 @@ t.test('what a port holds is closed with its owner', async t => {
   const closed = closedWith(socket)
   port.kill()
   port.startOwner({})
-  t.match(
+  t.hasStrict(
     await port.ask('listen', { transport: 'TCP', ...at }),
     { ok: true, value: { moved: false } },
     'the next life binds it again at once'

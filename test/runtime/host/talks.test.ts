@@ -134,7 +134,7 @@ t.test('over a pipe', async t => {
     const client = talk(first, { argv })
     client.send(...sent)
     await client.until(() => client.end !== undefined)
-    t.same([client.said, client.end], [said, code], name)
+    t.strictSame([client.said, client.end], [said, code], name)
   }
   const hung = talk(first, { argv: ['sh', '-c', 'echo up; sleep 1000'] })
   await hung.until(() => hung.said === 'up\n')
@@ -214,7 +214,7 @@ t.test('the container’s own program', async t => {
   await other.until(() => other.said.includes('/ # '))
   other.send('exit 5\r')
   await one.until(() => one.end !== undefined && other.end !== undefined)
-  t.same([one.end, other.end], ['5', '5'], 'all that are attached hear of its end')
+  t.strictSame([one.end, other.end], ['5', '5'], 'all that are attached hear of its end')
   t.match(logs[id], /hello\r\n/, 'and the log has it')
 })
 

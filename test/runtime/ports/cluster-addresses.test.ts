@@ -22,8 +22,8 @@ t.test('the ranges of services say which addresses a cluster has, and which come
     [six, ['fd00:10:244:2::'], ['fd00:10:244:ff::'], 'fd00:10:244::a']
   ]
   for (const [given, node, balancers, apiserver] of table) {
-    t.same(nodePrefixes(given, '127.9.2', 1), node, given)
-    t.same(balancerPrefixes(ground, given), balancers, given)
+    t.strictSame(nodePrefixes(given, '127.9.2', 1), node, given)
+    t.strictSame(balancerPrefixes(ground, given), balancers, given)
     t.equal(apiserverName(given, '127.0.0.1', 0), apiserver, given)
   }
 })
@@ -31,8 +31,8 @@ t.test('the ranges of services say which addresses a cluster has, and which come
 t.test('every range is placed, and a name of IPv6 leads to loopback', async t => {
   const node = { range: '127.9.1.0/24', machine: 'worker-1' }
   const apiservers = { range: `127.${ground.podOctet}.0.0/24` }
-  t.same(rangePlaces(ground, '', ['worker-1'], '127.0.0.1'), [node, apiservers])
-  t.same(rangePlaces(ground, `${four},${six}`, ['worker-1'], '127.0.0.1'), [
+  t.strictSame(rangePlaces(ground, '', ['worker-1'], '127.0.0.1'), [node, apiservers])
+  t.strictSame(rangePlaces(ground, `${four},${six}`, ['worker-1'], '127.0.0.1'), [
     node,
     apiservers,
     { range: four },
@@ -55,11 +55,11 @@ t.test('addresses of one node', async t => {
     ['fd00:10:244:2::4d', 'fd00:10:244:2::1']
   ] as const) {
     t.equal(nodeAddressOf(address), node)
-    t.same([isNodeAddress(address), isNodeAddress(node)], [false, true])
+    t.strictSame([isNodeAddress(address), isNodeAddress(node)], [false, true])
   }
-  t.same(withTwin('127.9.2.77', 'fd00:10:244:2::'), ['127.9.2.77', 'fd00:10:244:2::4d'])
-  t.same(withTwin('fd00:10:244:2::4d', '127.9.2'), ['fd00:10:244:2::4d', '127.9.2.77'])
-  t.same(withTwin('fd00:10:244:2::4d', undefined), ['fd00:10:244:2::4d'])
+  t.strictSame(withTwin('127.9.2.77', 'fd00:10:244:2::'), ['127.9.2.77', 'fd00:10:244:2::4d'])
+  t.strictSame(withTwin('fd00:10:244:2::4d', '127.9.2'), ['fd00:10:244:2::4d', '127.9.2.77'])
+  t.strictSame(withTwin('fd00:10:244:2::4d', undefined), ['fd00:10:244:2::4d'])
 })
 
 t.test('an address and a port', async t => {
@@ -68,8 +68,8 @@ t.test('an address and a port', async t => {
     ['fd00::1', '80'],
     ['web', '443']
   ] as const)
-    t.same(splitHostPort(joinHostPort(host, port)), [host, port])
-  t.same(['web', '[::1]', 'fd00::1'].map(splitHostPort), [
+    t.strictSame(splitHostPort(joinHostPort(host, port)), [host, port])
+  t.strictSame(['web', '[::1]', 'fd00::1'].map(splitHostPort), [
     ['web', ''],
     ['::1', ''],
     ['fd00::1', '']

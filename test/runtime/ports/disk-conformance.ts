@@ -68,8 +68,8 @@ const cases: Readonly<Record<string, Case>> = {
   },
 
   async 'an empty disk has no journal and no files'(t, h) {
-    t.same(await journal(h), {})
-    t.same((await must(h.call('recover'))).files, [])
+    t.strictSame(await journal(h), {})
+    t.strictSame((await must(h.call('recover'))).files, [])
     t.equal(await must(h.call('readFile', { name: 'meta' })), null)
     await must(h.call('removeFile', { name: 'meta' }))
   },
@@ -77,13 +77,13 @@ const cases: Readonly<Record<string, Case>> = {
     await reopen(h)
     await h.save(bytes('one '))
     await h.save(bytes('two '))
-    t.same(await journal(h), { 1: 'one two ' })
+    t.strictSame(await journal(h), { 1: 'one two ' })
     for (const power of [false, true]) {
       await h.crash(power)
-      t.same(await reopen(h), { 1: power ? 'one two three-false ' : 'one two ' })
+      t.strictSame(await reopen(h), { 1: power ? 'one two three-false ' : 'one two ' })
       await h.save(bytes(`three-${power} `))
     }
-    t.same(await journal(h), { 1: 'one two three-false three-true ' })
+    t.strictSame(await journal(h), { 1: 'one two three-false three-true ' })
   },
   async 'repair cuts the last segment, and saves go on there'(t, h) {
     await reopen(h)
@@ -92,9 +92,9 @@ const cases: Readonly<Record<string, Case>> = {
     await must(h.call('recover'))
     await must(h.call('repair', { sequence: 1, length: 5 }))
     await h.save(bytes('new'))
-    t.same(await journal(h), { 1: 'good new' })
+    t.strictSame(await journal(h), { 1: 'good new' })
     await h.crash(true)
-    t.same(await reopen(h), { 1: 'good new' })
+    t.strictSame(await reopen(h), { 1: 'good new' })
   },
   async 'repair is refused for other segments and beyond the end'(t, h) {
     await reopen(h)
@@ -107,26 +107,26 @@ const cases: Readonly<Record<string, Case>> = {
       { sequence: 2, length: -1 },
       { sequence: 2, length: 1 << 30 }
     ]) {
-      t.match(await h.call('repair', at), { ok: false, error: { code: invalid, definite: true } }, JSON.stringify(at))
+      t.hasStrict(await h.call('repair', at), { ok: false, error: { code: invalid, definite: true } }, JSON.stringify(at))
     }
-    t.same(await journal(h), { 1: 'x', 2: 'y' })
+    t.strictSame(await journal(h), { 1: 'x', 2: 'y' })
   },
   async 'rotate begins the next segment, release drops old ones but never the last'(t, h) {
     await reopen(h)
     await h.save(bytes('a'))
-    t.same(await must(h.call('rotate')), { sequence: 2 })
+    t.strictSame(await must(h.call('rotate')), { sequence: 2 })
     await h.save(bytes('b'))
-    t.same(await must(h.call('rotate')), { sequence: 3 })
+    t.strictSame(await must(h.call('rotate')), { sequence: 3 })
     await h.save(bytes('c'))
     await h.crash(true)
-    t.same(await reopen(h), { 1: 'a', 2: 'b', 3: 'c' })
+    t.strictSame(await reopen(h), { 1: 'a', 2: 'b', 3: 'c' })
     await must(h.call('release', { before: 3 }))
-    t.same(await journal(h), { 3: 'c' })
+    t.strictSame(await journal(h), { 3: 'c' })
     await must(h.call('release', { before: 99 }))
     await h.save(bytes('d'))
     await h.crash(true)
-    t.same(await reopen(h), { 3: 'cd' })
-    t.same(await must(h.call('rotate')), { sequence: 4 })
+    t.strictSame(await reopen(h), { 3: 'cd' })
+    t.strictSame(await must(h.call('rotate')), { sequence: 4 })
   },
   async 'a save that names a newer segment begins it; another goes to the last'(t, h) {
     await reopen(h)
@@ -134,11 +134,11 @@ const cases: Readonly<Record<string, Case>> = {
     await h.save(bytes('b'), 2)
     await h.save(bytes('c'), 1)
     await h.save(bytes('d'))
-    t.same(await journal(h), { 1: 'a', 2: 'bcd' })
+    t.strictSame(await journal(h), { 1: 'a', 2: 'bcd' })
     await h.crash(true)
-    t.same(await reopen(h), { 1: 'a', 2: 'bcd' })
+    t.strictSame(await reopen(h), { 1: 'a', 2: 'bcd' })
     await h.save(bytes('e'), 3)
-    t.same(await journal(h), { 1: 'a', 2: 'bcd', 3: 'e' })
+    t.strictSame(await journal(h), { 1: 'a', 2: 'bcd', 3: 'e' })
   },
   async 'files are written whole, replaced, read and removed, durably'(t, h) {
     const big = new Uint8Array(100_000).map((_, i) => i * 7)
@@ -148,9 +148,9 @@ const cases: Readonly<Record<string, Case>> = {
     await must(h.call('writeFile', { name: 'empty', bytes: bytes('') }))
     await h.crash(true)
     const names = (await must(h.call('recover'))).files.map(file => file.name).sort()
-    t.same(names, ['empty', 'meta', 'snapshot-1.db'])
-    t.same((await must(h.call('files'))).files.map(file => file.name).sort(), names)
-    t.same(Buffer.from((await must(h.call('readFile', { name: 'meta' }))) as Uint8Array).toString(), 'new')
+    t.strictSame(names, ['empty', 'meta', 'snapshot-1.db'])
+    t.strictSame((await must(h.call('files'))).files.map(file => file.name).sort(), names)
+    t.strictSame(Buffer.from((await must(h.call('readFile', { name: 'meta' }))) as Uint8Array).toString(), 'new')
     t.equal(Buffer.compare(Buffer.from((await must(h.call('readFile', { name: 'snapshot-1.db' }))) as Uint8Array), Buffer.from(big)), 0)
     t.equal((await must(h.call('readFile', { name: 'empty' })))?.length, 0)
     await must(h.call('removeFile', { name: 'meta' }))
@@ -163,16 +163,16 @@ const cases: Readonly<Record<string, Case>> = {
     const begin = (): Promise<void> => must(h.call('beginFile', { name }))
     const append = (i: number): Promise<Outcome<void>> => h.call('appendFile', { name, offset: i * 70_000, bytes: parts[i] as Uint8Array })
     await must(h.call('writeFile', { name, bytes: bytes('old') }))
-    t.match(await append(0), { ok: false, error: { code: invalid, definite: true } }, 'it was not begun')
+    t.hasStrict(await append(0), { ok: false, error: { code: invalid, definite: true } }, 'it was not begun')
     await begin()
     for (let i = 0; i < 3; i++) await must(append(i))
-    t.match(await append(4), { ok: false, error: { code: invalid } }, 'a part was left out')
-    t.match(await append(1), { ok: false, error: { code: invalid } }, 'a part comes twice')
-    t.match(await h.call('commitFile', { name, length: 350_000 }), { ok: false, error: { code: invalid } }, 'parts are missing')
-    t.same(Buffer.from((await must(h.call('readFile', { name }))) as Uint8Array).toString(), 'old')
+    t.hasStrict(await append(4), { ok: false, error: { code: invalid } }, 'a part was left out')
+    t.hasStrict(await append(1), { ok: false, error: { code: invalid } }, 'a part comes twice')
+    t.hasStrict(await h.call('commitFile', { name, length: 350_000 }), { ok: false, error: { code: invalid } }, 'parts are missing')
+    t.strictSame(Buffer.from((await must(h.call('readFile', { name }))) as Uint8Array).toString(), 'old')
     await h.crash(false)
-    t.same((await must(h.call('recover'))).files, [{ name }], 'what was begun is gone')
-    t.match(await append(3), { ok: false, error: { code: invalid } })
+    t.strictSame((await must(h.call('recover'))).files, [{ name }], 'what was begun is gone')
+    t.hasStrict(await append(3), { ok: false, error: { code: invalid } })
     await begin()
     await must(append(0))
     await begin()
@@ -187,26 +187,26 @@ const cases: Readonly<Record<string, Case>> = {
     t.ok(whole.subarray(340_000).equals(Buffer.from(part?.bytes ?? [])), 'a part ends with the file')
     t.equal((await must(h.call('readPart', { name, offset: 350_000, length: 10 })))?.bytes.length, 0)
     t.equal(await must(h.call('readPart', { name: 'none', offset: 0, length: 10 })), null)
-    t.match(await h.call('readPart', { name, offset: 0, length: filePartBytesMax + 1 }), { ok: false, error: { code: invalid } })
+    t.hasStrict(await h.call('readPart', { name, offset: 0, length: filePartBytesMax + 1 }), { ok: false, error: { code: invalid } })
     await begin()
     await must(append(0))
     await must(h.call('abandonFile', { name }))
     await must(h.call('abandonFile', { name }))
-    t.match(await append(1), { ok: false, error: { code: invalid } })
+    t.hasStrict(await append(1), { ok: false, error: { code: invalid } })
     t.equal((await must(h.call('readFile', { name })))?.length, 350_000)
   },
   // Also in the first segment, which is begun after the promise.
   async 'what is reserved can be saved, over a new segment and a crash'(t, h) {
     const room = 3 << 20 // More than a journal sets aside by itself.
     await reopen(h)
-    t.same(await must(h.call('reserve', { bytes: room })), { bytes: room }, 'before there is a segment')
+    t.strictSame(await must(h.call('reserve', { bytes: room })), { bytes: room }, 'before there is a segment')
     await h.save(bytes('a'))
     await h.fill?.(true)
     await h.save(new Uint8Array(room / 2).fill(97))
     await h.save(new Uint8Array(room / 2 - 1).fill(97))
     await h.fill?.(false)
     await must(h.call('repair', { sequence: 1, length: 1 }))
-    t.same(await must(h.call('reserve', { bytes: room })), { bytes: room })
+    t.strictSame(await must(h.call('reserve', { bytes: room })), { bytes: room })
     await h.fill?.(true)
     await h.save(new Uint8Array(room / 4).fill(98))
     await h.crash(false)
@@ -221,17 +221,17 @@ const cases: Readonly<Record<string, Case>> = {
       await h.crash(false)
       t.equal((await reopen(h))[2]?.length, room / 2)
     }
-    t.same(await must(h.call('reserve', { bytes: room })), { bytes: room })
+    t.strictSame(await must(h.call('reserve', { bytes: room })), { bytes: room })
     await h.crash(true)
     t.equal((await reopen(h))[2]?.length, room / 2, 'what is set aside is not taken for the journal')
-    t.same((await must(h.call('recover'))).files, [])
+    t.strictSame((await must(h.call('recover'))).files, [])
   },
   async 'names that are not plain are refused'(t, h) {
     for (const name of ['', '../x', 'a/b', '.hidden', 'UPPER', 'segment-00000001', 'x.tmp', 'a'.repeat(200)]) {
-      t.match(await h.call('writeFile', { name, bytes: bytes('x') }), { ok: false, error: { code: invalid, definite: true } }, name)
-      t.match(await h.call('beginFile', { name }), { ok: false, error: { code: invalid, definite: true } }, name)
+      t.hasStrict(await h.call('writeFile', { name, bytes: bytes('x') }), { ok: false, error: { code: invalid, definite: true } }, name)
+      t.hasStrict(await h.call('beginFile', { name }), { ok: false, error: { code: invalid, definite: true } }, name)
     }
-    t.same((await must(h.call('recover'))).files, [])
+    t.strictSame((await must(h.call('recover'))).files, [])
   },
   async 'a full disk refuses files and fails saves; what was there stays'(t, h) {
     if (h.fill === undefined) return void t.pass('full disk', { skip: 'this host cannot fill its disk' })
@@ -239,12 +239,12 @@ const cases: Readonly<Record<string, Case>> = {
     await h.save(bytes('kept'))
     await must(h.call('writeFile', { name: 'meta', bytes: bytes('kept') }))
     await h.fill(true)
-    t.match(await h.call('writeFile', { name: 'meta', bytes: bytes('lost') }), { ok: false, error: { code: noSpace } })
+    t.hasStrict(await h.call('writeFile', { name: 'meta', bytes: bytes('lost') }), { ok: false, error: { code: noSpace } })
     await t.rejects(h.save(new Uint8Array(overFull).fill(120)))
     await h.fill(false)
     await h.crash(false)
     t.match((await reopen(h))[1], /^kept/)
-    t.same(Buffer.from((await must(h.call('readFile', { name: 'meta' }))) as Uint8Array).toString(), 'kept')
+    t.strictSame(Buffer.from((await must(h.call('readFile', { name: 'meta' }))) as Uint8Array).toString(), 'kept')
   }
 }
 

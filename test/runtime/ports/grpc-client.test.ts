@@ -126,24 +126,24 @@ const unary = (endpoint: string, name: string, text = '') => ({ endpoint, method
 t.test('unary calls: an answer, and how each failure counts', async t => {
   const { url, server, heard } = await serve(insecure)
   const { harness } = await portOf()
-  t.match(await harness.ask('connect', { endpoints: ['nonsense'] }), { ok: false, error: { code: 'invalid', definite: true } })
-  t.match(await harness.ask('connect', { endpoints: ['unix://a'] }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await harness.ask('connect', { endpoints: ['nonsense'] }), { ok: false, error: { code: 'invalid', definite: true } })
+  t.hasStrict(await harness.ask('connect', { endpoints: ['unix://a'] }), { ok: false, error: { code: 'invalid' } })
   const nobody = 'http://127.0.0.1:1'
   await harness.must('connect', { endpoints: [url, nobody], metadata: { token: 'secret' } })
   t.equal(Buffer.from(await harness.must<Uint8Array>('unary', unary(url, 'Echo', 'hello '))).toString(), 'hello secret')
-  t.match(await harness.must('state'), [{ endpoint: url, state: 'ready' }, { endpoint: nobody }])
-  t.match(await harness.ask('unary', unary('http://other', 'Echo')), { error: { code: 'invalid', definite: true } })
+  t.hasStrict(await harness.must('state'), [{ endpoint: url, state: 'ready' }, { endpoint: nobody }])
+  t.hasStrict(await harness.ask('unary', unary('http://other', 'Echo')), { error: { code: 'invalid', definite: true } })
   const definite = ['INVALID_ARGUMENT', 'NOT_FOUND', 'PERMISSION_DENIED', 'RESOURCE_EXHAUSTED', 'FAILED_PRECONDITION', 'OUT_OF_RANGE']
   for (const code of [...definite, 'UNAVAILABLE', 'UNKNOWN', 'INTERNAL', 'ABORTED', 'DEADLINE_EXCEEDED', 'CANCELLED']) {
     const failure = { code, detail: `it is ${code}`, definite: definite.includes(code) }
-    t.same(await harness.ask('unary', unary(url, 'Fail', code)), { ok: false, error: failure })
+    t.strictSame(await harness.ask('unary', unary(url, 'Fail', code)), { ok: false, error: failure })
   }
-  t.match(await harness.ask('unary', unary(url, 'Absent')), { error: { code: 'UNIMPLEMENTED', definite: true } })
+  t.hasStrict(await harness.ask('unary', unary(url, 'Absent')), { error: { code: 'UNIMPLEMENTED', definite: true } })
   t.match(await harness.ask('unary', unary(nobody, 'Echo')), { error: { code: 'UNAVAILABLE', definite: true, detail: /ECONNREFUSED/ } })
   const times = (word: string): number => heard.filter(one => one === word).length
   // On a busy machine the port may give up before it has sent anything.
   for (let timeoutMs = 50; times('hang') === 0; timeoutMs *= 2) {
-    t.match(await harness.ask('unary', unary(url, 'Hang'), timeoutMs), { ok: false, error: { definite: false } }, 'a deadline')
+    t.hasStrict(await harness.ask('unary', unary(url, 'Hang'), timeoutMs), { ok: false, error: { definite: false } }, 'a deadline')
     await harness.must('unary', unary(url, 'Echo')) // Behind it on the same connection.
   }
   await until('the server hears of the deadline', () => times('cancelled') === times('hang'))
@@ -151,7 +151,7 @@ t.test('unary calls: an answer, and how each failure counts', async t => {
   const broken = harness.ask('unary', unary(url, 'Hang'))
   await until('the call is there', () => times('hang') > before)
   server.forceShutdown()
-  t.match(await broken, { ok: false, error: { definite: false } }, 'it was there when the connection broke')
+  t.hasStrict(await broken, { ok: false, error: { definite: false } }, 'it was there when the connection broke')
 })
 
 t.test('a server that comes back is reached again', async t => {
@@ -179,13 +179,13 @@ t.test('streams: both ways, ended by the server, cancelled by the owner, closed 
   tell('read')
   tell('send', { stream: 1, message: bytes('two') })
   await until('both are answered', () => items.length === 2)
-  t.same(items.map(String), ['re one', 're two'])
+  t.strictSame(items.map(String), ['re one', 're two'])
   tell('open', talk(1, 'again'))
   await until('the name is in use', () => ends.length === 1)
-  t.match(ends, [{ code: 'invalid' }])
+  t.hasStrict(ends, [{ code: 'invalid' }])
   tell('send', { stream: 1, message: bytes('bye') })
   await until('it ends', () => ends.length === 2)
-  t.match(ends[1], { code: 'OUT_OF_RANGE', detail: 'too far' })
+  t.hasStrict(ends[1], { code: 'OUT_OF_RANGE', detail: 'too far' })
   tell('open', talk(2, 'three'))
   await until('another is open', () => heard.includes('three'))
   tell('close')
@@ -212,8 +212,8 @@ t.test('an owner that does not read makes the server wait, and then has everythi
   t.ok(served.written < floodCount / 2, `${served.written} of ${floodCount} written, with ${grpcStreamMessagesMax} kept`)
   tell('read')
   await until('it ends', () => ends.length === 1)
-  t.same(ends, ['end'])
-  t.same(
+  t.strictSame(ends, ['end'])
+  t.strictSame(
     items.map(item => Buffer.from(item).readUInt32BE()),
     Array.from({ length: floodCount }, (_, at) => at)
   )
@@ -228,7 +228,7 @@ t.test('what came before the end is read before it, also by one who is late', as
   for (let round = 0; round < 20; round++) await harness.must('unary', unary(served.url, 'Echo')) // Behind it on the same connection.
   tell('read')
   await until('it ends', () => ends.length === 1)
-  t.same([items.map(item => item[0]), ends], [Array.from({ length: burstCount }, (_, at) => at), ['end']])
+  t.strictSame([items.map(item => item[0]), ends], [Array.from({ length: burstCount }, (_, at) => at), ['end']])
 })
 
 t.test('certificates: of the server, and of the client', async t => {
@@ -241,13 +241,13 @@ t.test('certificates: of the server, and of the client', async t => {
     await harness.must('connect', { endpoints: [url], tls })
     return harness.ask('unary', unary(url, 'Echo'))
   }
-  t.match(await as({ caPem: pki.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), { ok: true })
+  t.hasStrict(await as({ caPem: pki.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), { ok: true })
   t.match(await as({ caPem: other.caPem, certPem: pki.admin.certPem, keyPem: pki.admin.keyPem }), {
     error: { code: 'UNAVAILABLE', definite: true, detail: /certificate/ }
   })
-  t.match(await as({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), { ok: false })
-  t.match(await as({ caPem: pki.caPem }), { ok: false }, 'no certificate')
-  t.match(await harness.ask('connect', { endpoints: [url], tls: { caPem: 'x', certPem: 'nonsense', keyPem: 'y' } }), {
+  t.hasStrict(await as({ caPem: pki.caPem, certPem: other.admin.certPem, keyPem: other.admin.keyPem }), { ok: false })
+  t.hasStrict(await as({ caPem: pki.caPem }), { ok: false }, 'no certificate')
+  t.hasStrict(await harness.ask('connect', { endpoints: [url], tls: { caPem: 'x', certPem: 'nonsense', keyPem: 'y' } }), {
     error: { code: 'invalid', definite: true }
   })
 })

@@ -17,19 +17,19 @@ t.test('a log is set aside before it is too long', async t => {
   const rotation: LogRotation = { bytesMax: 10, backupsMax: 2, ageMsMax: 0 }
   const old = 'audit-2020-01-01T00-00-00.000.log'
   for (const text of ['12345\n', '678\n', 'too long for ten\n', 'a\n', 'b\n']) {
-    t.match(await harness.ask('append', { path, text, rotation }), { ok: true })
+    t.hasStrict(await harness.ask('append', { path, text, rotation }), { ok: true })
     if (text === '678\n') writeFileSync(join(directory, 'logs', old), 'long ago')
     await new Promise(resolve => setTimeout(resolve, 2)) // Files are named by the millisecond.
   }
   const names = readdirSync(join(directory, 'logs')).sort()
   t.equal(names.length, 3, `${names}`)
   t.notOk(names.includes(old), 'the oldest goes')
-  t.same(
+  t.strictSame(
     names.map(name => readFileSync(join(directory, 'logs', name), 'utf8')),
     ['12345\n678\n', 'too long for ten\n', 'a\nb\n']
   )
   t.equal(statSync(path).mode & 0o777, 0o600, 'only its owner reads it')
-  t.match(await harness.ask('append', { path: directory, text: 'x', rotation }), { ok: false, error: { code: 'io' } })
+  t.hasStrict(await harness.ask('append', { path: directory, text: 'x', rotation }), { ok: false, error: { code: 'io' } })
 })
 
 t.test('what is set aside is compressed', async t => {
@@ -44,8 +44,8 @@ t.test('what is set aside is compressed', async t => {
 
 t.test('settings are read as they are now', async t => {
   const path = join(t.testdir({ settings: 'a' }), 'settings')
-  t.match(await harness.ask('read', { path }), { ok: true, value: 'a' })
+  t.hasStrict(await harness.ask('read', { path }), { ok: true, value: 'a' })
   writeFileSync(path, 'b')
-  t.match(await harness.ask('read', { path }), { ok: true, value: 'b' })
-  t.match(await harness.ask('read', { path: `${path}.none` }), { ok: false, error: { code: 'io' } })
+  t.hasStrict(await harness.ask('read', { path }), { ok: true, value: 'b' })
+  t.hasStrict(await harness.ask('read', { path: `${path}.none` }), { ok: false, error: { code: 'io' } })
 })

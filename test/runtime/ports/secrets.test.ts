@@ -74,8 +74,8 @@ for (const [name, askPort] of [
   t.test(`${name}: a signature is that of one text by one key`, async t => {
     const signed = await askPort<string>('sign', { keyPem, text: 'a' })
     const signature = signed.ok ? signed.value : ''
-    t.same(await askPort('isSigned', { keyPem, text: 'a', signature }), { ok: true, value: true })
-    t.same(await askPort('isSigned', { keyPem, text: 'b', signature }), { ok: true, value: false })
+    t.strictSame(await askPort('isSigned', { keyPem, text: 'a', signature }), { ok: true, value: true })
+    t.strictSame(await askPort('isSigned', { keyPem, text: 'b', signature }), { ok: true, value: false })
     const open = await askPort<PublicKey>('publicKey', { keyPem })
     const { id = '', jwk = {}, algorithm } = open.ok ? open.value : {}
     for (const part of [id, jwk.x, jwk.y]) t.match(part, /^[\w-]{43,}$/)
@@ -87,18 +87,18 @@ t.test('real: keys of RSA sign, too; others do not', async t => {
   const pemOf = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString()
   const rsa = pemOf(generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey)
   const signed = await real<string>('sign', { keyPem: rsa, text: 'a' })
-  t.same(await real('isSigned', { keyPem: rsa, text: 'a', signature: signed.ok ? signed.value : '' }), { ok: true, value: true })
+  t.strictSame(await real('isSigned', { keyPem: rsa, text: 'a', signature: signed.ok ? signed.value : '' }), { ok: true, value: true })
   const publicPem = createPublicKey(rsa).export({ type: 'spki', format: 'pem' })
-  t.same(await real('isSigned', { keyPem: publicPem, text: 'b', signature: 'x' }), { ok: true, value: false }, 'by its public half')
+  t.strictSame(await real('isSigned', { keyPem: publicPem, text: 'b', signature: 'x' }), { ok: true, value: false }, 'by its public half')
   t.match(await real('certificate', { hosts: ['web', '127.0.0.1'] }), { ok: true, value: { certPem: /BEGIN CERT/, keyPem: /PRIVATE/ } })
-  t.match(await real('publicKey', { keyPem: rsa }), { ok: true, value: { algorithm: 'RS256', jwk: { kty: 'RSA', e: 'AQAB' } } })
+  t.hasStrict(await real('publicKey', { keyPem: rsa }), { ok: true, value: { algorithm: 'RS256', jwk: { kty: 'RSA', e: 'AQAB' } } })
   const other = pemOf(generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey)
-  t.match(await real('publicKey', { keyPem: other }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await real('publicKey', { keyPem: other }), { ok: false, error: { code: 'invalid' } })
 })
 
 t.test('real: what is no key is refused', async t => {
   for (const type of ['sign', 'publicKey'] as const)
-    t.match(await real(type, { keyPem: 'none', text: 'a' }), { ok: false, error: { code: 'invalid' } })
+    t.hasStrict(await real(type, { keyPem: 'none', text: 'a' }), { ok: false, error: { code: 'invalid' } })
 })
 
 const requestPem = [
@@ -117,10 +117,10 @@ t.test('real: what a request asks for is certified, for no longer than its autho
   const certificate = new X509Certificate(made.ok ? made.value : '')
   t.equal(certificate.subject, 'O=devs\nCN=jane')
   t.equal(Date.parse(certificate.validTo), endMs)
-  t.same(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2'], 'clients')
+  t.strictSame(certificate.keyUsage, ['1.3.6.1.5.5.7.3.2'], 'clients')
   t.ok(certificate.verify(createPublicKey(authority.certPem)))
   for (const odd of ['none', requestPem.replace('MI', 'MA')])
-    t.match(await real('certify', { ...order, requestPem: odd }), { ok: false, error: { code: 'invalid' } })
+    t.hasStrict(await real('certify', { ...order, requestPem: odd }), { ok: false, error: { code: 'invalid' } })
 })
 
 t.test('real: certificates as an issuer makes them', async t => {
@@ -146,9 +146,9 @@ t.test('real: certificates as an issuer makes them', async t => {
   const facts = { fromMs, untilMs: order.untilMs, isAuthority: false }
   const alone = await issue({})
   t.match(alone, { keyPem: /BEGIN RSA/, caPem: alone.certPem })
-  t.match(new X509Certificate(alone.certPem), { subject: 'O=a + O=b\nCN=web', keyUsage: ['1.3.6.1.5.5.7.3.1'] })
+  t.hasStrict(new X509Certificate(alone.certPem), { subject: 'O=a + O=b\nCN=web', keyUsage: ['1.3.6.1.5.5.7.3.1'] })
   t.equal(new X509Certificate(alone.certPem).subjectAltName, 'DNS:web.shop.svc, IP Address:127.0.0.1, URI:spiffe://shop/web')
-  t.same(await real('examine', { ...alone, order }), { ok: true, value: { ...facts, differs: [] } })
+  t.strictSame(await real('examine', { ...alone, order }), { ok: true, value: { ...facts, differs: [] } })
 
   const others: Record<string, object> = {
     subject: { subject: { commonName: ['web'] } },
@@ -157,7 +157,11 @@ t.test('real: certificates as an issuer makes them', async t => {
     key: { key: { algorithm: 'ECDSA', sizeBits: 256 } }
   }
   for (const [part, more] of Object.entries(others))
-    t.same(await real('examine', { ...alone, order: { ...order, ...more } }), { ok: true, value: { ...facts, differs: [part] } }, part)
+    t.strictSame(
+      await real('examine', { ...alone, order: { ...order, ...more } }),
+      { ok: true, value: { ...facts, differs: [part] } },
+      part
+    )
 
   // Whoever signs has a key of any kind, and a root is in no chain.
   for (const [algorithm, sizeBits] of [
@@ -180,20 +184,20 @@ t.test('real: certificates as an issuer makes them', async t => {
     t.equal(createPublicKey(leaf.certPem).equals(createPublicKey(alone.certPem)), true, 'a key that is given is kept')
   }
   for (const wrong of [{ usages: ['flying'] }, { key: { algorithm: 'ECDSA', sizeBits: 1 } }, { names: [{ kind: 'ip', value: 'x' }] }])
-    t.match(await real('issue', { ...order, ...wrong }), { ok: false, error: { code: 'invalid' } })
+    t.hasStrict(await real('issue', { ...order, ...wrong }), { ok: false, error: { code: 'invalid' } })
   const other = await issue({})
-  t.match(await real('examine', { certPem: alone.certPem, keyPem: other.keyPem }), { ok: false, error: { code: 'invalid' } })
+  t.hasStrict(await real('examine', { certPem: alone.certPem, keyPem: other.keyPem }), { ok: false, error: { code: 'invalid' } })
 })
 
 t.test('real: so many hashes at once, and no more', async t => {
   const outcomes = await Promise.all(Array.from({ length: hashesMax + 3 }, () => real<string>('hash', { password: 'pw' })))
   t.equal(outcomes.filter(({ ok }) => ok).length, hashesMax)
-  for (const outcome of outcomes.slice(hashesMax)) t.match(outcome, { ok: false, error: { code: 'overloaded', definite: true } })
-  t.match(await real('hash', { password: 'pw' }), { ok: true }, 'and again, when they are made')
+  for (const outcome of outcomes.slice(hashesMax)) t.hasStrict(outcome, { ok: false, error: { code: 'overloaded', definite: true } })
+  t.hasStrict(await real('hash', { password: 'pw' }), { ok: true }, 'and again, when they are made')
 })
 
 t.test('simulated: chance is the seed’s', async t => {
   const tokenOf = async (seed: number): Promise<unknown> => await simulated(seed)('token')
-  t.same(await tokenOf(3), await tokenOf(3))
-  t.notSame(await tokenOf(3), await tokenOf(4))
+  t.strictSame(await tokenOf(3), await tokenOf(3))
+  t.strictNotSame(await tokenOf(3), await tokenOf(4))
 })

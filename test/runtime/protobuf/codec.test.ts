@@ -81,7 +81,8 @@ t.test('what it writes protobufjs reads the same, and the other way round', asyn
           if (!Buffer.from(codec.encode(name, codec.decode(name, again))).equals(Buffer.from(bytes))) throw new Error('theirs differ')
           if (!Buffer.from(codec.encode(name, decoded)).equals(Buffer.from(bytes))) throw new Error('it does not come back')
           for (const [field, value] of Object.entries(message)) {
-            if (typeof value !== 'object' || value instanceof Uint8Array) t.same(plain(decoded[field], field), plain(value, field), field)
+            if (typeof value !== 'object' || value instanceof Uint8Array)
+              t.strictSame(plain(decoded[field], field), plain(value, field), field)
           }
         }),
         { numRuns: 20, seed: 1 }
@@ -92,14 +93,14 @@ t.test('what it writes protobufjs reads the same, and the other way round', asyn
 
 t.test('values by hand', async t => {
   const put = codec.encode('etcdserverpb.PutRequest', { key: 'a\xff', value: Uint8Array.of(1, 2), lease: -1 }, 5)
-  t.same([...put.subarray(0, 5)], [0, 0, 0, 0, 0], 'room is left before it')
+  t.strictSame([...put.subarray(0, 5)], [0, 0, 0, 0, 0], 'room is left before it')
   t.equal(Buffer.from(put.subarray(5)).toString('hex'), '0a0261ff1202010218ffffffffffffffffff01')
-  t.match(codec.decode('etcdserverpb.PutRequest', put.subarray(5)), { key: 'a\xff', lease: -1, prevKv: false })
-  t.same(codec.decode('etcdserverpb.RangeResponse', new Uint8Array(0)), { header: undefined, kvs: [], more: false, count: 0 })
+  t.hasStrict(codec.decode('etcdserverpb.PutRequest', put.subarray(5)), { key: 'a\xff', lease: -1, prevKv: false })
+  t.strictSame(codec.decode('etcdserverpb.RangeResponse', new Uint8Array(0)), { header: undefined, kvs: [], more: false, count: 0 })
   const packed = Buffer.from('2a020001', 'hex')
-  t.same(codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', packed).filters, [0, 1], 'packed')
+  t.strictSame(codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', packed).filters, [0, 1], 'packed')
   const single = Buffer.from('28002801', 'hex')
-  t.same(codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', single).filters, [0, 1], 'not packed')
+  t.strictSame(codec.decode<{ filters: number[] }>('etcdserverpb.WatchCreateRequest', single).filters, [0, 1], 'not packed')
   t.equal(
     codec.decode<{ key: string }>('etcdserverpb.PutRequest', Buffer.from('fa0f01610a0162', 'hex')).key,
     'b',

@@ -66,8 +66,8 @@ function played(...steps) {
 }
 
 t.test('after a timer and after a sleep it is still known why', async t => {
-  t.match(played('soon').heard('soon'), ['hear', 'soon'])
-  t.match(played('sleep').heard('slept'), ['hear', 'sleep'])
+  t.hasStrict(played('soon').heard('soon'), ['hear', 'soon'])
+  t.hasStrict(played('sleep').heard('slept'), ['hear', 'sleep'])
 })
 
 t.test('a timer that keeps time has no cause, and what comes much later comes of the time', async t => {
@@ -75,19 +75,19 @@ t.test('a timer that keeps time has no cause, and what comes much later comes of
   const ticks = messages.filter(({ text }) => text === 'tick')
   t.ok(ticks.length > 10)
   t.ok(ticks[0].cause > 0, 'the first was asked for')
-  t.same([...new Set(ticks.slice(1).map(({ cause }) => cause))], [0], 'the others keep time')
-  t.same(played('late').heard('soon'), ['hear'])
+  t.strictSame([...new Set(ticks.slice(1).map(({ cause }) => cause))], [0], 'the others keep time')
+  t.strictSame(played('late').heard('soon'), ['hear'])
 })
 
 t.test('an actor that is started does what it does because of its parent', async t => {
-  t.match(played('spawn').heard('born'), ['hear', 'spawn'])
+  t.hasStrict(played('spawn').heard('born'), ['hear', 'spawn'])
 })
 
 t.test('an answer comes of its request, whatever was handled in between', async t => {
   const { messages, cameOf } = played('defer', 'release')
   const answers = messages.filter(({ kind, to }) => kind === 'answer' && to === 'root/defer')
   t.equal(answers.length, 1)
-  t.match(
+  t.hasStrict(
     cameOf(message => message === answers[0]),
     ['answer', 'defer']
   )
@@ -104,7 +104,7 @@ t.test('a refusal comes of the request that reached nobody', async t => {
   const failures = messages.filter(({ kind }) => kind === 'failure')
   t.equal(failures.length, 2)
   for (const { cause, from } of failures)
-    t.match(
+    t.hasStrict(
       messages.find(({ id }) => id === cause),
       { kind: 'ask', to: from, isLost: true }
     )

@@ -24,7 +24,7 @@ t.test('one line is one run', async t => {
   const resultOf = ({ stdout }: { stdout: string }): { clients: number; troubles: string[]; traceHash: string } =>
     JSON.parse(stdout).workloads[0].results[0]
   t.equal(resultOf(first).traceHash, resultOf(second).traceHash)
-  t.same(resultOf(first).troubles, ['powerLoss', 'isolate'])
+  t.strictSame(resultOf(first).troubles, ['powerLoss', 'isolate'])
   t.equal(resultOf(first).clients, 3)
 })
 

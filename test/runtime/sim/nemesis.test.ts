@@ -39,9 +39,9 @@ t.test('leaving out strikes changes no other, and a choice of all is the whole r
     t.equal(raged(seed, numbers).world.trace.hash, whole.world.trace.hash, 'all of them')
     const every = numbers.filter((_, at) => at % 3 === 0)
     const some = raged(seed, every).nemesis.log.inflicted
-    t.same(some.map(outside), strikes.filter(({ number }) => some.some(other => other.number === number)).map(outside))
+    t.strictSame(some.map(outside), strikes.filter(({ number }) => some.some(other => other.number === number)).map(outside))
     t.ok(some.every(({ number }) => every.includes(number)))
-    t.same(raged(seed, []).nemesis.log.inflicted, [])
+    t.strictSame(raged(seed, []).nemesis.log.inflicted, [])
   }
 })
 
@@ -49,7 +49,7 @@ t.test('who is left behind stays away, and the others run again; then all do', a
   const kinds = new Set<string>()
   for (let seed = 0; seed < 12; seed++) {
     const { world, nemesis, left } = raged(seed, undefined, ['m2'])
-    t.same(left, ['m2'])
+    t.strictSame(left, ['m2'])
     const kind = nemesis.log.inflicted.at(-1)?.faults[0]?.fault ?? ''
     kinds.add(kind)
     world.run(world.nowMs + 2000)
@@ -62,12 +62,12 @@ t.test('who is left behind stays away, and the others run again; then all do', a
       `seed ${seed}: all answer`
     )
   }
-  t.same([...kinds].sort(), ['crashMachine', 'cut', 'pauseMachine'], 'dead, cut off or paused')
+  t.strictSame([...kinds].sort(), ['crashMachine', 'cut', 'pauseMachine'], 'dead, cut off or paused')
 })
 
 t.test('a minority that is left out of the strikes is not left behind', async t => {
   const { left, world } = raged(3, [], ['m2'])
-  t.same(left, [])
+  t.strictSame(left, [])
   world.run(world.nowMs + 2000)
   t.ok(answers(world, 'm2'))
 })

@@ -21,8 +21,8 @@ t.test('without faults every write is acknowledged, and the operations asked for
     for (let seed = 1; seed <= (isLong ? 5 : 2); seed++) {
       const answer = storeSeed(seed, { workload, options: { faults: [], forMs: 3000 } })
       const what = `${workload} ${seed}`
-      t.same([answer.violations, answer.unknown], [[], undefined], what)
-      t.same([answer.inDoubt, answer.inflicted, answer.events.election], [0, {}, 0], what)
+      t.strictSame([answer.violations, answer.unknown], [[], undefined], what)
+      t.strictSame([answer.inDoubt, answer.inflicted, answer.events.election], [0, {}, 0], what)
       t.ok(answer.acknowledged > 20 && answer.operations > perSecond * 3, `${what}: ${answer.operations} operations`)
     }
   }
@@ -31,9 +31,9 @@ t.test('without faults every write is acknowledged, and the operations asked for
 t.test('only what is chosen befalls a run, and only whom it leaves take part', async t => {
   const { workload, seed } = { workload: 'kv', seed: 4 } as const
   const whole = storeSeed(seed, { workload, options: { faults: ['skew', 'isolate'] } })
-  t.same(Object.keys(whole.inflicted).sort(), ['isolate', 'skew'])
+  t.strictSame(Object.keys(whole.inflicted).sort(), ['isolate', 'skew'])
   const few = storeSeed(seed, { workload, options: { clients: 1, watchers: 0, operations: 30, strikes: [] } })
-  t.same([few.clients, few.watchers, few.inflicted], [1, 0, {}])
+  t.strictSame([few.clients, few.watchers, few.inflicted], [1, 0, {}])
   t.ok(few.operations >= 30 && few.operations <= 30 + 2 * few.members, 'and a write through every member in the end')
 })
 
@@ -54,7 +54,7 @@ t.test('every kind of fault of every workload can be chosen, and is then inflict
 t.test('a quiet cluster acknowledges all it is asked and brings back nothing', async t => {
   const options = { faults: [], forMs: 20_000, plan: { calmMs: 5_000, thinkMs: 600 } }
   const { violations, acknowledged, inDoubt, events } = clusterSeed(1, { workload: 'kubernetes', options })
-  t.same(violations, [])
+  t.strictSame(violations, [])
   t.equal(inDoubt, 0)
   t.ok(acknowledged >= 5, `${acknowledged} writes`)
   t.notOk(events.eviction)

@@ -58,7 +58,7 @@ function judge(t: Test, { lot, results, crashed, rare }: LotFound): void {
   }
   for (const { seed, error } of crashed) t.fail(`${say(seed)}: ${error}`)
   for (const line of exercised({ lot, results, crashed, rare })) t.comment(line)
-  t.same(rare.map(rareText), [])
+  t.strictSame(rare.map(rareText), [])
 }
 
 t.test('no seed breaks a promise, equal seeds give equal runs, and seeds exercise what they are for', { timeout: 1_800_000 }, async t => {

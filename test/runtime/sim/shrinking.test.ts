@@ -17,7 +17,7 @@ const runsMax = 40 // What comes after them takes away one operation after the o
 t.test('a member that answers reads from its own state once it has been started again', { timeout: 600_000 }, async t => {
   const answers: SeedAnswer[] = []
   const tasks = Array.from({ length: seedsMax }, (_, seed) => ({ module, seed, order: { workload, options: { forMs } } }))
-  t.same(await here.runAll<SeedAnswer>(tasks, answer => void answers.push(answer)), [])
+  t.strictSame(await here.runAll<SeedAnswer>(tasks, answer => void answers.push(answer)), [])
   const failing = answers.filter(isFailing).sort((a, b) => a.seed - b.seed)
   t.ok(failing.length > seedsMax / 4, `${failing.length} of ${seedsMax} seeds find it`)
   const [, result] = failing // The first needs four strikes, however long it is made smaller.
@@ -56,7 +56,7 @@ t.test(
     t.equal(result.api, undefined, 'only if it is asked for')
     const small = await shrunk(here, flawed, { case: whole, result }, 0, () => undefined)
     const files = writeFailure(t.testdir(), small.case, small.answer)
-    t.same(
+    t.strictSame(
       files.map(name => name.slice(name.lastIndexOf('.'))),
       ['.json', '.jsonl', '.html']
     )
@@ -64,7 +64,7 @@ t.test(
     const history = decodeHistory(String(lines).split('\n'))
     if (typeof history === 'string') return t.fail(history)
     t.equal(history.kind, 'api')
-    t.match(checkHistory(history).violations[0], { guarantee: apiGuarantees.agreement })
+    t.hasStrict(checkHistory(history).violations[0], { guarantee: apiGuarantees.agreement })
     t.equal(history.header.about, commandOf(small.case))
     t.match(page, / marked/)
     t.notMatch(readFileSync(files[0] as string, 'utf8'), /"api"/)

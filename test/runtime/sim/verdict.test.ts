@@ -108,7 +108,7 @@ t.test('an event that fewer than a tenth of the seeds reached fails the search, 
   for (const [count, having, rare] of rows) {
     const without = { ...counts(wanted), election: 0 }
     const got = await found(lotOf(count), seed => answerOf(seed, seed <= having ? {} : { events: without }))
-    t.same(got.lots[0]?.rare, rare, `${having} of ${count}`)
+    t.strictSame(got.lots[0]?.rare, rare, `${having} of ${count}`)
     t.equal(isSound(got), rare.length === 0)
     if (rare.length > 0) t.match(summary(got, []), /too rare: election occurs in less than 10 % of seeds\n.*Failed/s)
   }
@@ -122,7 +122,7 @@ t.test('a kind of fault that is hardly ever inflicted fails the search, from 100
     [99, []],
     [100, ['corrupt']]
   ] as const)
-    t.same((await found(lotOf(count), seed => answerOf(seed, { inflicted: without }))).lots[0]?.rare, rare)
+    t.strictSame((await found(lotOf(count), seed => answerOf(seed, { inflicted: without }))).lots[0]?.rare, rare)
 })
 
 t.test('what fails is told: a broken promise, what was not decided, another hash, a crash', async t => {

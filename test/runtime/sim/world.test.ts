@@ -67,12 +67,12 @@ t.test('whatever happens, what was acknowledged is kept, what was refused is not
       }
       const kept = new Set(read.value)
       const of = (list: Told[]): number[] => list.filter(({ to }) => to === address).map(({ number }) => number)
-      t.same(
+      t.strictSame(
         of(before).filter(number => !kept.has(number)),
         [],
         `seed ${seed} ${address}: lost`
       )
-      t.same(
+      t.strictSame(
         of(not).filter(number => kept.has(number)),
         [],
         `seed ${seed} ${address}: refused and yet kept`
@@ -127,7 +127,7 @@ t.test('clocks differ between machines, never run back, and timers keep to them'
   world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'real', delayMs: 1000 }])
   world.client.call('m2/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'real', delayMs: 1000 }])
   world.run(world.nowMs + 2000)
-  t.same(
+  t.strictSame(
     fired.map(us => Math.round((us - startUs) / 100_000)),
     [5, 10],
     'twice as fast, half as long'
@@ -147,7 +147,7 @@ t.test('a death behind a cut is told when the cut heals, or after its detection'
     inflict(world, { fault: 'crashMachine', machine: 'm2', power: false })
     const diedUs = world.timeline.nowUs
     world.run(world.nowMs + 5000)
-    t.same(down, [], 'nobody can know')
+    t.strictSame(down, [], 'nobody can know')
     if (heals) heal(world)
     world.run(world.nowMs + 20_000)
     t.equal(down.length, 1)
@@ -171,7 +171,7 @@ t.test('a cut is one way, loses messages, and leaves supervision waiting', async
   play('m2/b', 'm1/a')
   world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'stopActor', actor: 'm2/b', reason: 'x' }])
   world.run(world.nowMs + 1000)
-  t.same(notes, ['m2/b to m1/a'])
+  t.strictSame(notes, ['m2/b to m1/a'])
   t.ok(world.lives('m2/b'), 'the stop has not arrived')
   inflict(world, { fault: 'heal', from: 'm1', to: 'm2' })
   world.run(world.nowMs + 1000)
@@ -225,7 +225,7 @@ t.test('a power loss keeps what was synced, and any part of what was not', async
     else if (last === 2999 && !rest.slice(0, 3000).includes(0)) kinds.add('all')
     else kinds.add(rest.slice(0, last).includes(0) ? 'holes' : 'prefix')
   }
-  t.same(
+  t.strictSame(
     [...kinds].sort().filter(kind => kind !== 'all'),
     ['holes', 'nothing', 'prefix']
   )
@@ -246,7 +246,7 @@ t.test('what was sent is frozen, bytes are copied', async t => {
   })
   world.client.tell('m1/a' as Ref<{ take(body: typeof sent): void }>, 'take', sent)
   world.run(100)
-  t.same(got, sent)
+  t.strictSame(got, sent)
   t.throws(() => sent.list.push(2))
   t.throws(() => got?.list.push(2))
   sent.bytes[0] = 9
@@ -278,11 +278,11 @@ t.test('a spawn on a machine that is down, and a thread killed before it began, 
   spawn()
   inflict(world, { fault: 'crashThread', thread: 'm1/x' })
   world.run(world.nowMs + 100)
-  t.match(told, [{ actor: 'm1/x', reason: 'killed' }])
+  t.hasStrict(told, [{ actor: 'm1/x', reason: 'killed' }])
   inflict(world, { fault: 'crashMachine', machine: 'm1', power: true })
   spawn()
   world.run(world.nowMs + 100)
-  t.match(told[1], { actor: 'm1/x', reason: 'machine down' })
+  t.hasStrict(told[1], { actor: 'm1/x', reason: 'machine down' })
   t.equal(ran(), 1, 'only the parent')
   inflict(world, { fault: 'restartMachine', machine: 'm1' })
   spawn()
@@ -305,5 +305,5 @@ t.test('two actors that keep each other busy do not stop time', async t => {
   world.start('m1/b', busy, undefined, 'm1/t')
   world.start('m2/c', puppet)
   world.run(50)
-  t.match(world.client.call('m2/c' as PuppetRef, 1000, 'echo', 'x'), { ok: true })
+  t.hasStrict(world.client.call('m2/c' as PuppetRef, 1000, 'echo', 'x'), { ok: true })
 })

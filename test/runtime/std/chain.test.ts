@@ -24,9 +24,9 @@ t.test('first in, first out; what comes in while others are taken is for the nex
     if (bead.name !== 'b') chain.push(bead) // It may stand in line again at once.
     bead = following
   }
-  t.same(seen, ['a', 'b', 'c'])
+  t.strictSame(seen, ['a', 'b', 'c'])
   const again: string[] = []
   for (let bead = chain.take(); bead !== undefined; bead = unlink(bead)) again.push(bead.name)
-  t.same(again, ['a', 'c'])
+  t.strictSame(again, ['a', 'c'])
   t.ok(chain.isEmpty)
 })

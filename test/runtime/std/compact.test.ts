@@ -18,7 +18,7 @@ t.test('text that repeats itself takes little, and what does not hardly more tha
   t.ok(compacted(noise).length < 100_100)
   const twice = Buffer.concat([noise, noise])
   t.ok(compacted(twice).length < 100_200, 'however far back it was said')
-  t.same(expanded(compacted(twice)), twice)
+  t.strictSame(expanded(compacted(twice)), twice)
 })
 
 t.test('a packed value says whether it is compact, whatever was packed', async t => {
@@ -26,9 +26,9 @@ t.test('a packed value says whether it is compact, whatever was packed', async t
   const small = packed(text)
   t.ok(small.length * 100 < text.length)
   for (const value of [text, small, packed(small), small.subarray(0, 9), small.subarray(0, 8), text.subarray(0, 1000), Buffer.alloc(0)]) {
-    t.same(Buffer.from(unpacked(packed(value))), Buffer.from(value))
+    t.strictSame(Buffer.from(unpacked(packed(value))), Buffer.from(value))
     t.equal(unpackedBytes(packed(value)), value.length)
-    t.same(Buffer.from(unpackedHead(packed(value), 100)), Buffer.from(value.subarray(0, 100)))
+    t.strictSame(Buffer.from(unpackedHead(packed(value), 100)), Buffer.from(value.subarray(0, 100)))
   }
   for (let cut = 9; cut < small.length; cut++) t.throws(() => unpacked(small.subarray(0, cut)), RangeError)
 })

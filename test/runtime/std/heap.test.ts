@@ -38,7 +38,7 @@ t.test('a heap agrees with a sorted array under pushes, removals and moves', asy
 
 t.test('the generator is fixed for ever: seeds in the record must replay', async t => {
   const random = seededRandom(1)
-  t.same(
+  t.strictSame(
     [random(), random(), random()].map(x => Math.floor(x * 2 ** 32)),
     [393288148, 2174103013, 3814759091]
   )

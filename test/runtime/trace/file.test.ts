@@ -51,8 +51,8 @@ t.test('what is written comes back, as it was and as people and programs save it
     ['with the line ends of Windows', text.replaceAll('\n', '\r\n')],
     ['with empty lines', text.replaceAll('\n', '\n\n')]
   ]
-  for (const [name, saved] of rows) t.same(read(saved), { head, records }, name)
-  for (const length of [1, 7, 100]) t.same(read(text, length), { head, records }, `in pieces of ${length}`)
+  for (const [name, saved] of rows) t.strictSame(read(saved), { head, records }, name)
+  for (const length of [1, 7, 100]) t.strictSame(read(text, length), { head, records }, `in pieces of ${length}`)
 })
 
 const many: any[] = Array.from({ length: 5_000 }, (_, at) => {
@@ -63,8 +63,8 @@ const many: any[] = Array.from({ length: 5_000 }, (_, at) => {
 t.test('many messages in a few lines are the same messages', async t => {
   const lines = messagesText(many)
   t.ok(lines.split('\n').length < 9)
-  t.same(read(traceLine(head) + lines).records, many)
-  t.same(read(traceLine({ ...head, version: 1 }) + many.map(traceLine).join('')).records, many, 'as kabuki wrote them before')
+  t.strictSame(read(traceLine(head) + lines).records, many)
+  t.strictSame(read(traceLine({ ...head, version: 1 }) + many.map(traceLine).join('')).records, many, 'as kabuki wrote them before')
 })
 
 const together = (change: object) => `${traceLine(head)}${JSON.stringify({ ...JSON.parse(messagesText(many.slice(0, 2))), ...change })}\n`

@@ -11,7 +11,7 @@ t.test('a batch is told message by message, with its numbers', async t => {
   const append = { type: 'append', ...ends, term: 2, prevIndex: 4, prevTerm: 1, entries: [entry, entry], commit: 4 }
   const answer = { type: 'voteResponse', ...ends, term: 2, campaign: 123, granted: true }
   t.equal(digest({ messages: [vote] }), 'vote term 2 lastIndex 30 lastTerm 1')
-  t.same(readRaftText(digest({ messages: [append, answer] })), [
+  t.strictSame(readRaftText(digest({ messages: [append, answer] })), [
     { type: 'append', term: 2, fields: { term: 2, prevIndex: 4, prevTerm: 1, entries: 2, commit: 4 } },
     { type: 'voteResponse', term: 2, fields: { term: 2, granted: true } }
   ])
@@ -26,7 +26,7 @@ t.test('a batch that is too long ends with a sign of it, and is read as far as i
 
 t.test('other texts say nothing of the log', async t => {
   for (const text of ['', 'status 200, body 12 bytes', 'GET /api/v1/pods', 'vote', 'vote term x', '<b>vote</b> term 1'])
-    t.same(readRaftText(text), [], text)
+    t.strictSame(readRaftText(text), [], text)
   t.equal(digest({ messages: [] }), 'messages none')
   t.equal(digest({ messages: [{ text: 'hello' }] }), 'messages text hello')
 })

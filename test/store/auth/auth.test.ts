@@ -163,7 +163,7 @@ t.test('who may do what', async t => {
     )
   t.equal(auth.misfitOfKeys(anonymous, { key: 'a' }, 'read'), 'userEmpty')
   t.equal(auth.misfitOfKeys({ user: 'root', authRevision: revision - 1 }, { key: 'a' }, 'read'), 'authRevisionOld')
-  t.same(
+  t.strictSame(
     ['', 'root', 'u', 'not a user'].map(user => auth.misfitOfRoot({ user, authRevision: 1 })),
     ['userEmpty', undefined, 'permissionDenied', 'userNotFound']
   )
@@ -171,7 +171,7 @@ t.test('who may do what', async t => {
   const caller = { user: 'u', authRevision: auth.revision }
   t.equal(auth.misfitOfKeys(caller, { key: 'a' }, 'read'), 'permissionDenied', 'with its role')
   t.equal(auth.misfitOfKeys(caller, { key: 'z' }, 'read'), undefined)
-  t.same(auth.user('u')?.roles, ['open'])
+  t.strictSame(auth.user('u')?.roles, ['open'])
   auth.apply(grantRole('u', 'root'))
   t.equal(auth.misfitOfKeys({ ...caller, authRevision: auth.revision }, { key: 'a' }, 'write'), undefined, 'the role root may everything')
 })
@@ -202,7 +202,7 @@ t.test('permissions together cover what one of them covers key by key', async t 
     if (expected) covered++
     if (expected && !granted.some(one => probes.every(key => isIn(one, key)))) split++
   }
-  t.same(wrong, [])
+  t.strictSame(wrong, [])
   t.ok(covered > 300 && split > 10, `${covered} covered, ${split} by several together`)
 })
 
@@ -240,19 +240,19 @@ t.test('in the log: every change, and who asked, as it was written; without a na
 t.test('in a snapshot: all of it, byte for byte; and not in the hash of the keys', async t => {
   const store = new Mvcc()
   const before = hashOf(store)
-  for (const change of changes) t.match(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))
+  for (const change of changes) t.hasStrict(store.apply({ type: 'auth', change }), { type: 'auth' }, JSON.stringify(change))
   t.equal(store.revision, 1, 'no key changed')
-  t.same(hashOf(store), before)
+  t.strictSame(hashOf(store), before)
   const bytes = Buffer.concat([...snapshot(store)])
   const restored = restore([bytes])
   t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes))
   t.equal(restored.auth.isEnabled, true)
   t.equal(restored.auth.revision, store.auth.revision)
-  t.same(restored.auth.users(), [
+  t.strictSame(restored.auth.users(), [
     { name: 'cn', hash: undefined, roles: [] },
     { name: 'root', hash: '', roles: ['root'] }
   ])
-  t.same(restored.auth.roles(), [
+  t.strictSame(restored.auth.roles(), [
     {
       name: 'r',
       permissions: [
@@ -271,8 +271,8 @@ t.test('what was written before there was auth is read', async t => {
   store.applyEntry(Buffer.from(entry, 'hex'))
   const restored = restore([Buffer.from(saved, 'hex')])
   for (const one of [store, restored]) {
-    t.match(one.range({ key: '\0', end: '\0' }), { count: 1, kvs: [{ key: 'a', lease: 5, modRevision: 2 }] })
-    t.match([one.compactRevision, one.leases.list().length, one.alarms.list()], [2, 1, [{ member: 'm', alarm: 'noSpace' }]])
+    t.hasStrict(one.range({ key: '\0', end: '\0' }), { count: 1, kvs: [{ key: 'a', lease: 5, modRevision: 2 }] })
+    t.hasStrict([one.compactRevision, one.leases.list().length, one.alarms.list()], [2, 1, [{ member: 'm', alarm: 'noSpace' }]])
     t.strictSame([one.auth.isEnabled, one.auth.revision, one.auth.users()], [false, 1, []])
   }
   t.ok(Buffer.concat([...snapshot(restored)]).equals(Buffer.concat([...snapshot(store)])))

@@ -12,7 +12,7 @@ t.test('equal watches are one of the store’s, and are written the same bytes',
   const calls = [1, 2, 3].map(() => scene.call('Watch/Watch', null))
   for (const id of calls) scene.message(id, { createRequest: { key: 'a', rangeEnd: 'b' } })
   await scene.until('three are created', () => calls.every(id => scene.of(id).length === 1))
-  t.same(
+  t.strictSame(
     calls.map(id => [scene.of(id)[0].watchId, scene.of(id)[0].created, scene.of(id)[0].header.revision]),
     [
       [0, true, 10],
@@ -21,7 +21,7 @@ t.test('equal watches are one of the store’s, and are written the same bytes',
     ]
   )
   await scene.until('the store is asked', () => scene.watched.length > 0)
-  t.match(
+  t.hasStrict(
     scene.watched.map(({ request }) => request),
     [{ key: 'a', end: 'b', startRevision: 11 }]
   )
@@ -30,7 +30,7 @@ t.test('equal watches are one of the store’s, and are written the same bytes',
     batch: { revision: 12, events: [put('a1', 11), { type: 'delete', kv: kv('a2', 12), prev: kv('a2', 3) }] }
   })
   await scene.until('all are told', () => calls.every(id => scene.of(id).length === 2))
-  t.match(scene.of(calls[2] as number)[1], {
+  t.hasStrict(scene.of(calls[2] as number)[1], {
     watchId: 0,
     events: [
       { type: 0, kv: { key: 'a1' } },
@@ -42,7 +42,7 @@ t.test('equal watches are one of the store’s, and are written the same bytes',
 
   scene.message(calls[0] as number, { createRequest: { key: 'a', rangeEnd: 'b', startRevision: 5 } })
   await scene.until('one from the past is its own', () => scene.watched.length === 2)
-  t.match(scene.watched[1]?.request, { startRevision: 5 })
+  t.hasStrict(scene.watched[1]?.request, { startRevision: 5 })
   scene.message(calls[0] as number, { createRequest: { key: 'x', watchId: 1 } })
   await scene.until('a duplicate is refused', () => scene.of(calls[0] as number).at(-1).canceled)
   t.match(scene.of(calls[0] as number).at(-1), { watchId: -1, created: true, canceled: true, cancelReason: /duplicate watch ID/ })
@@ -68,7 +68,7 @@ t.test('a client that does not read leaves its group, and goes on where it was',
   t.equal(scene.of(slow).length, 2)
   scene.tell('control-1/etcd', 'grpcDrained', { id: slow })
   await scene.until('a watch of its own', () => scene.watched.length === 2)
-  t.match(scene.watched[1]?.request, { startRevision: 12 })
+  t.hasStrict(scene.watched[1]?.request, { startRevision: 12 })
   scene.host.close()
 })
 
@@ -83,7 +83,7 @@ t.test(
       scene.leader = null
       if (isAway) scene.host.kill(member)
       else scene.tell(member, 'stand', undefined)
-      t.match(await scene.answer(needs), {
+      t.hasStrict(await scene.answer(needs), {
         code: grpcCodes.unavailable,
         text: isAway ? 'etcdserver: server stopped' : 'etcdserver: no leader'
       })
@@ -116,18 +116,18 @@ t.test('progress: one answer for all watches of a stream, once the store has sai
   scene.message(id, { createRequest: { key: 'b', progressNotify: true } })
   scene.message(id, { progressRequest: {} })
   await scene.until('the store is asked', () => scene.asked.length === 1)
-  t.match(
+  t.hasStrict(
     scene.watched.map(({ request }) => request),
     [
       { key: 'a', progressNotify: false },
       { key: 'b', progressNotify: true }
     ]
   )
-  t.same(scene.asked[0], ['requestProgress', { group: scene.watched[0]?.request.group, caller: {} }])
+  t.strictSame(scene.asked[0], ['requestProgress', { group: scene.watched[0]?.request.group, caller: {} }])
   scene.tell(member, 'push', { at: 0, batch: { revision: 14, events: [] } })
   scene.tell(member, 'push', { at: 1, batch: { revision: 13, events: [] } })
   await scene.until('it is told', () => scene.of(id).some(message => message.watchId === -1))
-  t.same(
+  t.strictSame(
     scene
       .of(id)
       .slice(2)
@@ -159,10 +159,10 @@ t.test('who may not watch is told so in the stream, which goes on', async t => {
     'Unauthenticated desc = etcdserver: invalid auth token'
   ]
   for (const [at, reason] of reasons.entries())
-    t.match(scene.sent[at]?.message, { watchId: -1, created: true, canceled: true, cancelReason: `rpc error: code = ${reason}` })
-  t.match(scene.sent[3]?.message, { watchId: 0, created: true, canceled: false })
+    t.hasStrict(scene.sent[at]?.message, { watchId: -1, created: true, canceled: true, cancelReason: `rpc error: code = ${reason}` })
+  t.hasStrict(scene.sent[3]?.message, { watchId: 0, created: true, canceled: false })
   t.equal(asked, 4, 'whose member had not heard of the last change is asked again')
-  t.match(scene.asked.at(-1), ['admit', { need: { key: 'a', end: 'c' }, caller: {} }])
+  t.hasStrict(scene.asked.at(-1), ['admit', { need: { key: 'a', end: 'c' }, caller: {} }])
   scene.host.close()
 })
 
@@ -179,13 +179,13 @@ t.test('a client that has asked for all it wants hears on, and watches that can 
   scene.tell('control-1/etcd', 'grpcHalfClosed', { id })
   await scene.until('all are answered', () => scene.of(id).length === 4)
   for (const [at, [, cancelReason]] of refused.entries()) {
-    t.match(scene.of(id)[at], { watchId: -1, created: true, canceled: true, cancelReason })
+    t.hasStrict(scene.of(id)[at], { watchId: -1, created: true, canceled: true, cancelReason })
   }
-  t.match(scene.of(id)[3], { watchId: 0, created: true, canceled: false })
+  t.hasStrict(scene.of(id)[3], { watchId: 0, created: true, canceled: false })
   await scene.until('the store is asked', () => scene.watched.length > 0)
   scene.tell(member, 'push', { at: 0, batch: { revision: 11, events: [put('b', 11)] } })
   await scene.until('it is told', () => scene.of(id).length === 5)
-  t.match(scene.of(id)[4], { watchId: 0, events: [{ kv: { key: 'b' } }] })
+  t.hasStrict(scene.of(id)[4], { watchId: 0, events: [{ kv: { key: 'b' } }] })
   t.notOk(scene.ended.has(id))
   scene.host.close()
 })

@@ -8,10 +8,10 @@ import { kv, member, Scene, store } from './scene.js'
 
 t.test('it listens on the port of its machine, and every answer has a whole header', async t => {
   const scene = await new Scene({ range: () => ({ kvs: [kv('a', 7)], count: 1, more: false, revision: 9 }) }).ready()
-  t.match(scene.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
+  t.hasStrict(scene.listened, { address: '127.0.0.1', port: 5001, methods: { '/etcdserverpb.Watch/Watch': { requestStream: true } } })
   const answer = await scene.answer(scene.call('KV/Range', { key: 'a' }))
-  t.same(answer.header, { clusterId: clusterIdOf('c'), memberId: memberIdOf('c', member), revision: 9, raftTerm: 3n })
-  t.match(answer.kvs, [{ key: 'a', modRevision: 7 }])
+  t.strictSame(answer.header, { clusterId: clusterIdOf('c'), memberId: memberIdOf('c', member), revision: 9, raftTerm: 3n })
+  t.hasStrict(answer.kvs, [{ key: 'a', modRevision: 7 }])
   t.not(memberIdOf('c', member), memberIdOf('d', member))
   t.not(memberIdOf('c', member), memberIdOf('c', 'control-2/store'))
   scene.host.close()
@@ -47,7 +47,7 @@ t.test('requests become what the store understands, wrong ones never reach it', 
   ]
   for (const [request, query] of ranges) {
     await scene.answer(scene.call('KV/Range', request))
-    t.match(scene.asked.at(-1), ['range', query])
+    t.hasStrict(scene.asked.at(-1), ['range', query])
   }
   t.notMatch(scene.asked.at(-1)?.[1], { limit: Number }, 'no limit is none')
   const rangeOf = (...end: readonly number[]): Uint8Array => Uint8Array.of(0x0a, 1, 97, ...end)
@@ -81,7 +81,7 @@ t.test('requests become what the store understands, wrong ones never reach it', 
   }
   t.equal(scene.asked.length, before)
   t.match(await scene.answer(scene.call('Maintenance/Downgrade', {})), { code: grpcCodes.unimplemented, text: /Downgrade is not part/ })
-  t.match(await scene.answer(scene.call('Lease/LeaseLeases', {})), {
+  t.hasStrict(await scene.answer(scene.call('Lease/LeaseLeases', {})), {
     code: grpcCodes.unimplemented,
     text: 'the store of kabuki has no such request'
   })
@@ -121,10 +121,10 @@ t.test('a learner answers what rests on no majority, and who needs a leader is t
     }
     return false
   })
-  t.match(await scene.answer(scene.call('KV/Range', { key: 'a', serializable: true })), { header: { revision: 9 } })
+  t.hasStrict(await scene.answer(scene.call('KV/Range', { key: 'a', serializable: true })), { header: { revision: 9 } })
   t.match(await scene.answer(scene.call('Maintenance/Status', {})), { version: /^3\.5/ })
-  t.same(await scene.answer(scene.call('KV/Put', { key: 'a' })), learner)
-  t.same(await scene.answer(scene.call('Watch/Watch', null)), learner)
+  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), learner)
+  t.strictSame(await scene.answer(scene.call('Watch/Watch', null)), learner)
   scene.host.close()
 })
 
@@ -136,10 +136,10 @@ t.test('alarms, and in the status among the errors', async t => {
   const status = (): object => ({ ...store(10), alarms, errors: ['etcdserver: no leader'] })
   const scene = await new Scene({ status, alarms: () => ({ alarms, revision: 10 }) }).ready()
   const listed = await scene.answer(scene.call('Maintenance/Alarm', {}))
-  t.match(listed.alarms, [{ alarm: 1 }, { alarm: 2 }])
+  t.hasStrict(listed.alarms, [{ alarm: 1 }, { alarm: 2 }])
   const { errors } = await scene.answer(scene.call('Maintenance/Status', {}))
   const [first, second] = listed.alarms.map(({ memberID }: { memberID: bigint }) => memberID)
-  t.same(errors, ['etcdserver: no leader', `memberID:${first} alarm:NOSPACE `, `memberID:${second} alarm:CORRUPT `])
+  t.strictSame(errors, ['etcdserver: no leader', `memberID:${first} alarm:NOSPACE `, `memberID:${second} alarm:CORRUPT `])
   scene.host.close()
 })
 
@@ -157,7 +157,7 @@ t.test('refusals of the store are etcd’s errors', async t => {
   ]
   for (const [code, status, text] of expected) {
     refusal = refuse(code, 'detail')
-    t.same(await scene.answer(scene.call('KV/Put', { key: 'a' })), { code: status, text: `etcdserver: ${text}` })
+    t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), { code: status, text: `etcdserver: ${text}` })
   }
   scene.host.close()
 })
@@ -168,16 +168,16 @@ t.test('without a leader a request waits, is sent again, and fails in the end; o
   const scene = await new Scene({
     txn: () => (refused-- > 0 ? refusal() : { succeeded: true, revision: 12, results: [{ type: 'put' }] })
   }).ready()
-  t.match(await scene.answer(scene.call('KV/Put', { key: 'a' })), { header: { revision: 12 } })
+  t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'a' })), { header: { revision: 12 } })
   t.equal(scene.asked.length, 4)
   refused = Number.POSITIVE_INFINITY
-  t.same(await scene.answer(scene.call('KV/Put', { key: 'a' }, {}, 100)), {
+  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' }, {}, 100)), {
     code: grpcCodes.unavailable,
     text: 'etcdserver: request timed out'
   })
   const asked = scene.asked.length
   refusal = () => doubt('leader lost', '')
-  t.same(await scene.answer(scene.call('KV/Put', { key: 'a' })), {
+  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), {
     code: grpcCodes.unavailable,
     text: 'etcdserver: request timed out, possibly due to previous leader failure'
   })
@@ -190,7 +190,7 @@ t.test('a mistake of ours ends its call, and no other', async t => {
     range: () => ({ kvs: [{ key: 'a', value: 5 }], count: 1, more: false, revision: 9 }),
     txn: () => ({ results: null })
   }).ready()
-  t.same(await scene.answer(scene.call('KV/Put', { key: 'a' })), { code: grpcCodes.internal, text: 'etcdserver: internal error' })
+  t.strictSame(await scene.answer(scene.call('KV/Put', { key: 'a' })), { code: grpcCodes.internal, text: 'etcdserver: internal error' })
   t.ok(scene.host.logged.some(({ event }) => event === 'call failed'))
   t.match(await scene.answer(scene.call('Maintenance/Status', {})), { version: /^3/ })
   scene.host.close()
@@ -205,11 +205,11 @@ t.test('large answers wait for those before them; small ones and writes do not',
   }).ready()
   const reads = [1, 2, 3].map(() => scene.call('KV/Range', { key: 'a', rangeEnd: 'b' }))
   const small = scene.call('KV/Range', { key: 'b', rangeEnd: 'c' })
-  t.match(await scene.answer(small), { kvs: [{ key: 'b' }] })
-  t.match(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
-  t.same([scene.delivering.length, scene.ended.has(reads[2] as number)], [2, false], 'two are under way')
+  t.hasStrict(await scene.answer(small), { kvs: [{ key: 'b' }] })
+  t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
+  t.strictSame([scene.delivering.length, scene.ended.has(reads[2] as number)], [2, false], 'two are under way')
   const given = scene.call('KV/Range', { key: 'a', rangeEnd: 'b' })
-  t.match(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
+  t.hasStrict(await scene.answer(scene.call('KV/Put', { key: 'b' })), { header: {} })
   scene.tell('control-1/etcd', 'grpcClosed', { id: given })
   scene.delivering.shift()?.()
   await scene.until('the third is', () => scene.ended.has(reads[2] as number))
@@ -228,7 +228,7 @@ t.test('large responses come in parts to who asked for it', async t => {
   const events = [11, 12, 13].map(revision => ({ type: 'put', kv: { ...kv('a', revision), value: new Uint8Array(900_000) } }))
   scene.tell(member, 'push', { at: 0, batch: { revision: 13, events } })
   await scene.until('three parts', () => scene.of(id).length === 4)
-  t.same(
+  t.strictSame(
     scene
       .of(id)
       .slice(1)

@@ -40,10 +40,10 @@ const users: readonly AuthChange[] = [
 
 function guardedBench(disk?: BenchDisk): Bench {
   const bench = alone(disk)
-  for (const one of users) t.match(change(bench, one), { isEnabled: false })
-  t.match(asked(bench, 'grantLease', { id: 5, ttlSeconds: 1000 }), { id: 5 })
+  for (const one of users) t.hasStrict(change(bench, one), { isEnabled: false })
+  t.hasStrict(asked(bench, 'grantLease', { id: 5, ttlSeconds: 1000 }), { id: 5 })
   for (const key of ['/u/seed', '/w/seed', '/secret']) put(bench, undefined, key, key === '/secret' ? { lease: 5 } : {})
-  t.match(change(bench, { type: 'enable' }), { isEnabled: true })
+  t.hasStrict(change(bench, { type: 'enable' }), { isEnabled: true })
   return bench
 }
 
@@ -64,17 +64,17 @@ t.test('what is done by the time it is applied: a command proposed before a revo
   ]
   bench.settle()
   t.equal(bench.answer(granted).revision, before + 1)
-  t.match(bench.answer(revoked), { isEnabled: true })
-  t.match(bench.failure(late), { code: 'auth revision old', definite: true, detail: 'etcdserver: revision of auth store is old' })
-  t.match(bench.failure(anonymousLate), empty)
+  t.hasStrict(bench.answer(revoked), { isEnabled: true })
+  t.hasStrict(bench.failure(late), { code: 'auth revision old', definite: true, detail: 'etcdserver: revision of auth store is old' })
+  t.hasStrict(bench.failure(anonymousLate), empty)
   t.equal(bench.answer(own).revision, before + 2, 'a part of kabuki')
-  t.match(put(bench, named('u'), '/u/5'), denied, 'and now it has no role')
+  t.hasStrict(put(bench, named('u'), '/u/5'), denied, 'and now it has no role')
   t.equal(revision(), before + 2)
   // As a follower that has not heard of the revocation passes it on.
   const proposal = (authRevision: number): any =>
     asked(bench, 'propose', { type: 'put', key: '/u/6', value: new Uint8Array(), by: { user: 'u', authRevision } })
-  t.match(proposal(9), { code: 'auth revision old' })
-  t.match(proposal(10), denied)
+  t.hasStrict(proposal(9), { code: 'auth revision old' })
+  t.hasStrict(proposal(10), denied)
 })
 
 t.test('who is let in before auth is on is asked when it is applied', async t => {
@@ -83,8 +83,8 @@ t.test('who is let in before auth is on is asked when it is applied', async t =>
   const enabled = bench.put('changeAuth', { change: { type: 'enable' }, caller: nobody })
   const late = bench.put('txn', { ...txnOf(putOf('a')), caller: nobody })
   bench.settle()
-  t.match(bench.answer(enabled), { isEnabled: true })
-  t.match(bench.failure(late), empty)
+  t.hasStrict(bench.answer(enabled), { isEnabled: true })
+  t.hasStrict(bench.failure(late), empty)
 })
 
 t.test('what each request needs', async t => {
@@ -155,7 +155,7 @@ t.test('what each request needs', async t => {
     const may = { users: [idle, u, root], u: [u, root], root: [root] }[who]
     for (const caller of [nobody, idle, u, root]) {
       const found = asked(bench, type, { ...body, caller })
-      if (caller === nobody) t.match(found, empty, `${about} by nobody`)
+      if (caller === nobody) t.hasStrict(found, empty, `${about} by nobody`)
       else t.equal(!isBarred(found), may.includes(caller), `${about} by ${caller.commonName}: ${JSON.stringify(found)}`)
     }
   }
@@ -165,9 +165,9 @@ t.test('what each request needs', async t => {
     return bench.failure(id)
   }
   t.equal(watch('/u/a', u), undefined)
-  t.match(watch('/secret', u), denied)
-  t.match(watch('/u/a', nobody), empty)
-  t.match(asked(bench, 'auth', { type: 'status', caller: nobody }), { isEnabled: true, authRevision: 11 }, 'for everybody')
+  t.hasStrict(watch('/secret', u), denied)
+  t.hasStrict(watch('/u/a', nobody), empty)
+  t.hasStrict(asked(bench, 'auth', { type: 'status', caller: nobody }), { isEnabled: true, authRevision: 11 }, 'for everybody')
 })
 
 t.test('a token is good until its user changes, is not used for long, or the member starts again', async t => {
@@ -180,26 +180,26 @@ t.test('a token is good until its user changes, is not used for long, or the mem
   const invalid = { code: 'invalid auth token', definite: true, detail: 'etcdserver: invalid auth token' }
   const token = logIn('u')
   t.match(token, /^token-u\.\d+$/)
-  t.match(read(token), { count: 1 })
-  t.match(put(bench, { token }, '/u/token'), { succeeded: true })
-  t.match(read('token-u.1'), invalid, 'whatever the certificate says')
-  t.match(read('garbage'), invalid)
+  t.hasStrict(read(token), { count: 1 })
+  t.hasStrict(put(bench, { token }, '/u/token'), { succeeded: true })
+  t.hasStrict(read('token-u.1'), invalid, 'whatever the certificate says')
+  t.hasStrict(read('garbage'), invalid)
   bench.nowMs += 299_000
-  t.match(read(token), { count: 1 })
+  t.hasStrict(read(token), { count: 1 })
   bench.nowMs += 299_000
-  t.match(read(token), { count: 1 }, 'since its last use')
+  t.hasStrict(read(token), { count: 1 }, 'since its last use')
   bench.nowMs += 300_001
-  t.match(read(token), invalid)
+  t.hasStrict(read(token), invalid)
   const second = logIn('u')
   change(bench, { type: 'changePassword', name: 'u', hash: 'new' })
-  t.match(read(second), invalid)
+  t.hasStrict(read(second), invalid)
   const third = logIn('u')
-  t.match(read(third), { count: 1 })
-  t.match(change(bench, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), { code: 'auth revision old' })
+  t.hasStrict(read(third), { count: 1 })
+  t.hasStrict(change(bench, { type: 'authenticate', user: 'u', token: 'x', authRevision: 3 }), { code: 'auth revision old' })
   const next = alone(disk, undefined, 2)
-  t.match(read(third, next), invalid, 'its login is in the log, but not how long ago it was')
-  t.match(asked(next, 'range', { key: '/u/seed', caller: named('u') }), { count: 1 }, 'users are')
-  t.match(asked(next, 'range', { key: '/secret', caller: named('u') }), denied)
+  t.hasStrict(read(third, next), invalid, 'its login is in the log, but not how long ago it was')
+  t.hasStrict(asked(next, 'range', { key: '/u/seed', caller: named('u') }), { count: 1 }, 'users are')
+  t.hasStrict(asked(next, 'range', { key: '/secret', caller: named('u') }), denied)
 })
 
 t.test('a member that is behind a login catches up before it says that it does not know the token', async t => {
@@ -210,22 +210,22 @@ t.test('a member that is behind a login catches up before it says that it does n
   const body = { key: '/u/seed', caller: { token: `second.${next}` } }
   const [early, forged] = [bench.put('range', body), bench.put('range', { ...body, caller: { token: `none.${next + 100}` } })]
   bench.settle()
-  t.match(bench.effects.at(-1), { kind: 'ask', to: self, type: 'revision' })
+  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: self, type: 'revision' })
   t.equal(bench.answer(early) ?? bench.failure(early), undefined)
   t.equal(logIn('second'), `second.${next}`)
   bench.reply(self, 'revision', { revision: 9 })
-  t.match(bench.failure(forged), { code: 'invalid auth token' }, 'the later of the two')
+  t.hasStrict(bench.failure(forged), { code: 'invalid auth token' }, 'the later of the two')
   bench.effects.splice(
     bench.effects.findLastIndex(effect => effect.kind === 'ask' && effect.type === 'revision'),
     1
   )
   bench.reply(self, 'revision', { revision: 9 })
-  t.match(bench.effects.at(-1), { kind: 'ask', to: self, type: 'range', body })
+  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: self, type: 'range', body })
   bench.reply(self, 'range', { count: 1 })
-  t.match(bench.answer(early), { count: 1 })
+  t.hasStrict(bench.answer(early), { count: 1 })
   const watch = bench.put('watch', [256, { key: '/u/a', startRevision: 0, caller: { token: `third.${next + 1}` } }], 'root/client', 'open')
   bench.settle()
-  t.match(bench.failure(watch), { code: 'no leader', definite: true }, 'of a watch it is told, and it may be asked for again')
+  t.hasStrict(bench.failure(watch), { code: 'no leader', definite: true }, 'of a watch it is told, and it may be asked for again')
 })
 
 t.test('tokens: the one that was used longest ago makes room', async t => {
@@ -236,14 +236,14 @@ t.test('tokens: the one that was used longest ago makes room', async t => {
   t.equal(tokens.userOf('t.0', 5_000), 'a')
   tokens.add('more', 'b', 12, 5_000)
   t.equal(tokens.size, 100_000)
-  t.same(
+  t.strictSame(
     ['t.0', 't.1', 't.2', 'more'].map(token => tokens.userOf(token, 5_001)),
     ['a', undefined, 'a', 'b']
   )
   tokens.add('later', 'b', 13, 302_000)
   t.ok(tokens.size < 90_000, 'what is over goes with the next login')
   tokens.dropUser('b')
-  t.same(
+  t.strictSame(
     ['later', 'more'].map(token => tokens.userOf(token, 302_001)),
     [undefined, undefined]
   )
@@ -268,37 +268,37 @@ t.test('three members: a login at one is good at all, and what was acknowledged 
     { type: 'addRole', name: 'r' },
     { type: 'grantPermission', role: 'r', permission: { access: 'readwrite', key: 'a' } }
   ] as StoreAuthRequest[])
-    t.match(auth(1, { ...request, caller: nobody }), { isEnabled: false }, JSON.stringify(request))
+    t.hasStrict(auth(1, { ...request, caller: nobody }), { isEnabled: false }, JSON.stringify(request))
   const logIn = (at: number, name: string, password: string): any => call(at, 'authenticate', { name, password })
-  t.match(logIn(0, 'u', 'pw'), { code: 'auth not enabled' })
-  t.match(auth(2, { type: 'enable', caller: nobody }), { isEnabled: true })
-  t.match(logIn(0, 'u', 'wrong'), { code: 'auth failed', detail: 'etcdserver: authentication failed, invalid user ID or password' })
-  t.match(logIn(0, 'cn', 'x'), { code: 'no password user' })
-  t.match(logIn(0, 'who', 'x'), { code: 'auth failed' })
-  t.match(auth(0, { type: 'addUser', name: 'long', password: 'x'.repeat(1_025) }), { code: 'invalid' })
+  t.hasStrict(logIn(0, 'u', 'pw'), { code: 'auth not enabled' })
+  t.hasStrict(auth(2, { type: 'enable', caller: nobody }), { isEnabled: true })
+  t.hasStrict(logIn(0, 'u', 'wrong'), { code: 'auth failed', detail: 'etcdserver: authentication failed, invalid user ID or password' })
+  t.hasStrict(logIn(0, 'cn', 'x'), { code: 'no password user' })
+  t.hasStrict(logIn(0, 'who', 'x'), { code: 'auth failed' })
+  t.hasStrict(auth(0, { type: 'addUser', name: 'long', password: 'x'.repeat(1_025) }), { code: 'invalid' })
   for (let round = 0; round < 9; round++) {
     const root = { token: logIn(round, 'root', 'secret').token }
     // Whoever does not lead has not applied the login yet.
-    for (const at of [0, 1, 2]) t.match(call(at, 'txn', { ...txnOf(putOf('root')), caller: root }), { succeeded: true }, `at ${at}`)
+    for (const at of [0, 1, 2]) t.hasStrict(call(at, 'txn', { ...txnOf(putOf('root')), caller: root }), { succeeded: true }, `at ${at}`)
     const u = { token: logIn(round + 1, 'u', 'pw').token }
     const read = (): any => call(round + 2, 'range', { key: 'a', caller: u })
-    t.match(read(), denied)
-    t.match(auth(round, { type: 'grantRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
-    t.match(read(), { count: round === 0 ? 0 : 1 }, 'granted at one, seen at another')
+    t.hasStrict(read(), denied)
+    t.hasStrict(auth(round, { type: 'grantRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
+    t.hasStrict(read(), { count: round === 0 ? 0 : 1 }, 'granted at one, seen at another')
     const written = call(round + 1, 'txn', { ...txnOf(putOf('a')), caller: u })
     t.ok(written.succeeded === true || written.code === 'auth revision old', JSON.stringify(written))
     if (written.succeeded !== true) call(round, 'txn', txnOf(putOf('a')))
-    t.match(auth(round + 1, { type: 'revokeRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
-    t.match(read(), denied, 'and so is what was taken')
-    t.match(auth(round + 2, { type: 'changePassword', name: 'u', password: 'pw', caller: root }), { isEnabled: true })
-    t.match(read(), { code: 'invalid auth token' })
+    t.hasStrict(auth(round + 1, { type: 'revokeRole', user: 'u', role: 'r', caller: root }), { isEnabled: true })
+    t.hasStrict(read(), denied, 'and so is what was taken')
+    t.hasStrict(auth(round + 2, { type: 'changePassword', name: 'u', password: 'pw', caller: root }), { isEnabled: true })
+    t.hasStrict(read(), { code: 'invalid auth token' })
   }
-  t.match(
+  t.hasStrict(
     call(0, 'range', { key: 'a', caller: { token: `x.${2 ** 40}` } }),
     { code: 'invalid auth token' },
     'of an entry that there is not'
   )
-  t.match(auth(0, { type: 'users' }), { users: ['cn', 'root', 'u'] })
-  t.match(auth(1, { type: 'roles' }), { roles: ['r'] })
-  t.match(auth(2, { type: 'role', name: 'r' }), { permissions: [{ access: 'readwrite', key: 'a' }] })
+  t.hasStrict(auth(0, { type: 'users' }), { users: ['cn', 'root', 'u'] })
+  t.hasStrict(auth(1, { type: 'roles' }), { roles: ['r'] })
+  t.hasStrict(auth(2, { type: 'role', name: 'r' }), { permissions: [{ access: 'readwrite', key: 'a' }] })
 })

@@ -40,7 +40,7 @@ t.test('a crash at any byte of any write to the disk, of log or snapshot, loses 
     answered.push({ steps: disk.record.length, revision: bench.answer(id).revision })
   }
   const kinds = new Set(disk.record.map(step => ('save' in step ? 'save' : step.type)))
-  t.same([...kinds].sort(), ['appendFile', 'beginFile', 'commitFile', 'release', 'removeFile', 'save'])
+  t.strictSame([...kinds].sort(), ['appendFile', 'beginFile', 'commitFile', 'release', 'removeFile', 'save'])
   let crashes = 0
   const check = (at: number, what: string, cut: (bytes: Uint8Array) => Uint8Array): boolean => {
     crashes++

@@ -49,8 +49,8 @@ t.test('a snapshot file is read in parts of any size, and says what it is of', a
   for (const partBytes of [1 << 30, 1 << 20, 65_536, 1000]) {
     const content = readInParts(bytes, partBytes)
     if (isSnapshotFault(content)) return t.fail(content.reason)
-    t.same(content.header, header)
-    t.same(hashOf(content.mvcc), hashOf(mvcc))
+    t.strictSame(content.header, header)
+    t.strictSame(hashOf(content.mvcc), hashOf(mvcc))
     t.ok(Buffer.from(fileOf(content.mvcc)).equals(Buffer.from(bytes)), 'byte for byte')
   }
 })
@@ -63,7 +63,7 @@ t.test('a snapshot file that was changed, cut short, lengthened or mixed with an
     if (!isSnapshotFault(outcome) || outcome.fault !== 'damaged') return t.fail(`byte ${at} changed`, { outcome })
     if (!isSnapshotFault(readSnapshot(bytes.subarray(0, at)))) return t.fail(`cut at ${at}`)
   }
-  t.match(readSnapshot(Buffer.concat([bytes, bytes])), { fault: 'damaged' }, 'twice')
+  t.hasStrict(readSnapshot(Buffer.concat([bytes, bytes])), { fault: 'damaged' }, 'twice')
   const old = [...snapshotFile(header, filled(300, 10_000))]
   const later = [...snapshotFile(header, filled(300, 10_000, 1))]
   t.ok(old.length > 6 && old.length === later.length)
@@ -74,14 +74,14 @@ t.test('a snapshot file that was changed, cut short, lengthened or mixed with an
   }
   const swapped = old.with(4, old[5] as Uint8Array).with(5, old[4] as Uint8Array)
   t.match(readSnapshot(Buffer.concat(swapped)), { fault: 'damaged', reason: /in their order/ })
-  t.match(readSnapshot(Buffer.concat(old.toSpliced(4, 1))), { fault: 'damaged' })
+  t.hasStrict(readSnapshot(Buffer.concat(old.toSpliced(4, 1))), { fault: 'damaged' })
 })
 
 t.test('a snapshot file of a later program is told from a damaged one', async t => {
   const bytes = Uint8Array.from(fileOf(filled(3, 20)))
   const view = new DataView(bytes.buffer)
   view.setUint32(8, 4, true)
-  t.match(readSnapshot(bytes), { fault: 'damaged' }, 'a version nobody wrote')
+  t.hasStrict(readSnapshot(bytes), { fault: 'damaged' }, 'a version nobody wrote')
   view.setUint32(12, crc32c(bytes, 0, 12), true)
   t.match(readSnapshot(bytes), { fault: 'newer', reason: /format version 4.*use the kabuki that wrote it, or a later one/ })
 })
@@ -98,10 +98,10 @@ t.test('files of each version before are read', async t => {
   for (const [version, hex] of Object.entries(beginnings)) {
     const reader = new SnapshotReader()
     t.equal(reader.add(Buffer.from(hex, 'hex')), undefined, version)
-    t.same(reader.header, headerOf({}), version)
+    t.strictSame(reader.header, headerOf({}), version)
   }
   for (const of of [{ outgoing: ['m/a', 'm/b'] }, { outgoing: ['m/a', 'm/b'], learnersNext: ['m/b'], returning: ['m/e'] }]) {
-    t.match(readSnapshot(Buffer.concat([...snapshotFile(headerOf(of), new Mvcc())])), { header: headerOf(of) })
+    t.hasStrict(readSnapshot(Buffer.concat([...snapshotFile(headerOf(of), new Mvcc())])), { header: headerOf(of) })
   }
 })
 
@@ -142,17 +142,17 @@ t.test('a snapshot is given in parts, of one file, whatever is written meanwhile
     return member.answer(id) ?? member.failure(id)
   }
   const parts = [part(1, 0)]
-  t.match(parts[0], { index, fileBytes: file.length }, 'at the beginning the newest')
+  t.hasStrict(parts[0], { index, fileBytes: file.length }, 'at the beginning the newest')
   member.write('later')
   t.ok(snapshotTaken(member) > index)
   for (let offset = parts[0].bytes.length; offset < file.length; offset += parts.at(-1).bytes.length) parts.push(part(index, offset))
   t.ok(parts.length > 4 && parts.every(({ bytes }) => bytes.length <= 1 << 20), `${parts.length} parts`)
   t.ok(Buffer.concat(parts.map(({ bytes }) => bytes)).equals(Buffer.from(file)))
-  t.match(part(index - 1, 10), { code: 'no snapshot', definite: true })
+  t.hasStrict(part(index - 1, 10), { code: 'no snapshot', definite: true })
   member.tick(700)
   member.write('later still')
   t.ok(snapshotTaken(member))
-  t.match(part(index, 10), { code: 'no snapshot' }, 'it goes once nobody asks any more')
+  t.hasStrict(part(index, 10), { code: 'no snapshot' }, 'it goes once nobody asks any more')
   t.equal(disk.files.size, 1)
 })
 
@@ -161,7 +161,7 @@ t.test('a follower takes a snapshot part by part, one at a time, and asks again 
   const bench = new Bench([self, ...peers])
   bench.raft(named(index))
   bench.settle()
-  t.same(partsAsked(bench), [{ index, offset: 0 }], 'one part at a time')
+  t.strictSame(partsAsked(bench), [{ index, offset: 0 }], 'one part at a time')
   bench.raft(named(index))
   bench.settle()
   t.equal(partsAsked(bench).length, 1, 'a leader that names it again is not a reason to begin again')
@@ -171,12 +171,12 @@ t.test('a follower takes a snapshot part by part, one at a time, and asks again 
   bench.settle()
   bench.send(peers[0], disk)
   bench.settle()
-  t.match(bench.logs('snapshot installed'), [{ index }])
-  t.match(bench.messages().at(-1), { type: 'appendResponse', to: peers[1], term: 6, index }, 'who leads by then hears of it')
-  t.same([...bench.disk.files.keys()], [...disk.files.keys()])
+  t.hasStrict(bench.logs('snapshot installed'), [{ index }])
+  t.hasStrict(bench.messages().at(-1), { type: 'appendResponse', to: peers[1], term: 6, index }, 'who leads by then hears of it')
+  t.strictSame([...bench.disk.files.keys()], [...disk.files.keys()])
   t.equal(bench.disk.begun.size, 0)
   const next = new Bench([self, ...peers], bench.disk, {}, 2)
-  t.match(next.logs('recovered'), [{ index, term: 6 }], 'and its next life begins with it')
+  t.hasStrict(next.logs('recovered'), [{ index, term: 6 }], 'and its next life begins with it')
 })
 
 // The leader has to name it again: Raft must not be told of a snapshot that was not received.
@@ -191,8 +191,8 @@ t.test('a snapshot that the log has overtaken is not taken for the one that was 
   bench.raft(named(index + 50))
   bench.send(peers[0], disk)
   bench.settle()
-  t.same(bench.logs('snapshot installed'), [])
-  t.same(told(bench, 'snapshotFailed'), [peers[0]], 'its leader names it again')
+  t.strictSame(bench.logs('snapshot installed'), [])
+  t.strictSame(told(bench, 'snapshotFailed'), [peers[0]], 'its leader names it again')
 })
 
 t.test('a snapshot that is gone, damaged, mixed or of another cluster is not installed, and its sender hears of it', async t => {
@@ -219,15 +219,15 @@ t.test('a snapshot that is gone, damaged, mixed or of another cluster is not ins
     bench.send(peers[0], from)
     bench.settle()
     t.match(bench.logs('snapshot not received'), [{ failure: 'damaged', detail: reason }], what)
-    t.same([told(bench, 'snapshotDamaged'), told(bench, 'snapshotFailed')], [[peers[0]], [peers[0]]], what)
-    t.same([bench.disk.files.size, bench.disk.begun.size, bench.logs('snapshot installed').length], [0, 0, 0], what)
+    t.strictSame([told(bench, 'snapshotDamaged'), told(bench, 'snapshotFailed')], [[peers[0]], [peers[0]]], what)
+    t.strictSame([bench.disk.files.size, bench.disk.begun.size, bench.logs('snapshot installed').length], [0, 0, 0], what)
   }
   const bench = new Bench([self, ...peers], undefined, { clusterId: 'd' })
   bench.raft(named(index))
   const from = new BenchDisk()
   from.files.set(name, foreign)
   bench.send(peers[0], from)
-  t.match(bench.logs('snapshot not received'), [{ detail: 'the file is of cluster c' }])
+  t.hasStrict(bench.logs('snapshot not received'), [{ detail: 'the file is of cluster c' }])
   const { member } = withSnapshot(1)
   const before = member.logs('snapshot taken').length
   const newest = member.logs('snapshot taken').at(-1)?.index as number

@@ -18,32 +18,32 @@ const keys = (bench: Bench): string[] => asked(bench, 'range', { key: '\0', end:
 
 t.test('a lease lives for its time from its last renewal, and takes its keys with it in one revision', async t => {
   const bench = alone()
-  t.match(grant(bench, 7, 10), { id: 7, ttlSeconds: 10, revision: 1 })
-  t.match(grant(bench, 7, 10), { code: 'lease exists', definite: true, detail: 'etcdserver: lease already exists' })
+  t.hasStrict(grant(bench, 7, 10), { id: 7, ttlSeconds: 10, revision: 1 })
+  t.hasStrict(grant(bench, 7, 10), { code: 'lease exists', definite: true, detail: 'etcdserver: lease already exists' })
   const chosen = grant(bench, 0, 100)
   t.ok(Number.isSafeInteger(chosen.id) && chosen.id > 0, 'the store chooses an id')
   for (const key of ['b', 'a']) attach(bench, key, 7)
   attach(bench, 'c', chosen.id)
-  t.match(attach(bench, 'd', 99), { code: 'lease not found', detail: 'etcdserver: requested lease not found' })
-  t.match(asked(bench, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 10, remainingTtlSeconds: 10, keys: ['a', 'b'] })
+  t.hasStrict(attach(bench, 'd', 99), { code: 'lease not found', detail: 'etcdserver: requested lease not found' })
+  t.hasStrict(asked(bench, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 10, remainingTtlSeconds: 10, keys: ['a', 'b'] })
   pass(bench, 9_000)
-  t.match(renew(bench, 7), { ttlSeconds: 10 })
+  t.hasStrict(renew(bench, 7), { ttlSeconds: 10 })
   pass(bench, 9_000)
-  t.same(keys(bench), ['a', 'b', 'c'], 'renewed')
-  t.match(asked(bench, 'leases').ids, [7, chosen.id])
+  t.strictSame(keys(bench), ['a', 'b', 'c'], 'renewed')
+  t.hasStrict(asked(bench, 'leases').ids, [7, chosen.id])
   pass(bench, 1_100)
-  t.same(keys(bench), ['c'])
+  t.strictSame(keys(bench), ['c'])
   t.equal(asked(bench, 'revision').revision, 5, 'three puts, and one revision for the end')
-  t.match(renew(bench, 7), { ttlSeconds: 0 })
+  t.hasStrict(renew(bench, 7), { ttlSeconds: 0 })
   t.match(asked(bench, 'lease', { id: 7, keys: true }), { grantedTtlSeconds: 0, remainingTtlSeconds: -1, keys: { length: 0 } })
-  t.match(asked(bench, 'revokeLease', { id: 7 }), { code: 'lease not found' })
-  t.match(asked(bench, 'revokeLease', { id: chosen.id }), { revision: 6 })
-  t.same(keys(bench), [])
+  t.hasStrict(asked(bench, 'revokeLease', { id: 7 }), { code: 'lease not found' })
+  t.hasStrict(asked(bench, 'revokeLease', { id: chosen.id }), { revision: 6 })
+  t.strictSame(keys(bench), [])
 })
 
 t.test('what no lease can be is refused, and a short time is raised', async t => {
   const bench = alone()
-  t.match(grant(bench, 1, 0), { ttlSeconds: 2 }, 'as etcd')
+  t.hasStrict(grant(bench, 1, 0), { ttlSeconds: 2 }, 'as etcd')
   for (const [id, ttlSeconds, code] of [
     [2 ** 53, 10, 'invalid'],
     [-1, 10, 'invalid'],
@@ -51,7 +51,7 @@ t.test('what no lease can be is refused, and a short time is raised', async t =>
     [2, 0.5, 'invalid'],
     [2, 9_000_000_001, 'lease ttl too large']
   ] as const)
-    t.match(grant(bench, id, ttlSeconds), { code, definite: true }, `${id} ${ttlSeconds}`)
+    t.hasStrict(grant(bench, id, ttlSeconds), { code, definite: true }, `${id} ${ttlSeconds}`)
 })
 
 t.test('a renewal that is too late ends the lease before it is told gone', async t => {
@@ -59,7 +59,7 @@ t.test('a renewal that is too late ends the lease before it is told gone', async
   grant(bench, 7, 10)
   bench.nowMs += 10_000 // It did not wake in time: nothing has revoked the lease yet.
   const from = bench.effects.length
-  t.match(renew(bench, 7), { ttlSeconds: 0 })
+  t.hasStrict(renew(bench, 7), { ttlSeconds: 0 })
   t.ok(bench.words(from).indexOf('save') < bench.words(from).findIndex(word => word.startsWith('answer')), 'its end is in the log first')
 })
 
@@ -69,7 +69,7 @@ t.test('a checkpoint is what the next life begins with, and a renewal takes it b
   grant(bench, 2, 100)
   pass(bench, 61_000)
   const from = bench.effects.length
-  t.match(renew(bench, 2), { ttlSeconds: 100 })
+  t.hasStrict(renew(bench, 2), { ttlSeconds: 100 })
   const words = bench.words(from)
   t.ok(words.indexOf('save') >= 0 && words.indexOf('save') < words.findIndex(word => word.startsWith('answer')), words.join())
   const next = alone(bench.disk, undefined, 2)
@@ -79,7 +79,7 @@ t.test('a checkpoint is what the next life begins with, and a renewal takes it b
 })
 
 t.test('a compaction below the first revision is one that was made already', async t => {
-  t.match(asked(alone(), 'compact', { revision: -1 }), { code: 'compacted', definite: true })
+  t.hasStrict(asked(alone(), 'compact', { revision: -1 }), { code: 'compacted', definite: true })
 })
 
 t.test('a lease that nobody renews does not begin anew with every leader', async t => {
@@ -100,17 +100,17 @@ t.test('only a leader that a majority confirmed renews, and none that was depose
   const granted = bench.put('grantLease', { id: 7, ttlSeconds: 10 })
   bench.settle()
   acknowledge(bench)
-  t.match(bench.answer(granted), { id: 7 })
+  t.hasStrict(bench.answer(granted), { id: 7 })
   const [renewal, look] = [bench.put('keepAliveLease', { id: 7 }), bench.put('lease', { id: 7 })]
   bench.settle()
   t.equal(bench.answer(renewal), undefined, 'nobody has confirmed it')
   bench.raft({ type: 'heartbeat', from: peers[1], to: self, term: 99, commit: 0, round: 1 })
   bench.settle()
-  for (const id of [renewal, look]) t.match(bench.failure(id), { code: 'no leader', definite: true })
+  for (const id of [renewal, look]) t.hasStrict(bench.failure(id), { code: 'no leader', definite: true })
   bench.put('keepAliveLease', { id: 7 })
-  t.match(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'renewLease' }, 'passed on from now on')
+  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'renewLease' }, 'passed on from now on')
   const passedOn = bench.put('renewLease', { id: 7 })
-  t.match(bench.failure(passedOn), { code: 'no leader', definite: true }, 'but once')
+  t.hasStrict(bench.failure(passedOn), { code: 'no leader', definite: true }, 'but once')
 })
 
 t.test('over its quota a store raises the alarm and grows no more, until it has room and the alarm is lowered', async t => {
@@ -121,13 +121,13 @@ t.test('over its quota a store raises the alarm and grows no more, until it has 
   while (took.length < 20 && put(`k${took.length}`).succeeded === true) took.push(`k${took.length}`)
   t.equal(took.length, 8, 'of 1,130 bytes each')
   const alarm = { member: self, alarm: 'noSpace' }
-  t.same(asked(bench, 'alarms', { action: 'get' }).alarms, [alarm], 'raised once, by the leader')
+  t.strictSame(asked(bench, 'alarms', { action: 'get' }).alarms, [alarm], 'raised once, by the leader')
   const gone = asked(bench, 'txn', { compares: [], success: [{ type: 'delete', key: 'k', end: 'l' }], failure: [] })
-  t.match(gone, { succeeded: true }, 'deletes pass')
+  t.hasStrict(gone, { succeeded: true }, 'deletes pass')
   asked(bench, 'compact', { revision: gone.revision })
-  t.match(put('a'), { code: 'no space', definite: true }, 'there is room, but the alarm is on')
+  t.hasStrict(put('a'), { code: 'no space', definite: true }, 'there is room, but the alarm is on')
   asked(bench, 'alarms', { action: 'deactivate', ...alarm })
-  t.match(put('a'), { succeeded: true })
+  t.hasStrict(put('a'), { succeeded: true })
   const from = bench.effects.length
   const succeeded = Array.from({ length: 20 }, (_, at) => put(`b${at}`)).filter(answer => answer.succeeded === true).length
   t.ok(succeeded > 0 && succeeded < 8, `${succeeded}`)
@@ -142,19 +142,19 @@ t.test('alarms: of a full store nothing grows, of a corrupt one nothing changes;
   const full = { member: 'control-1/store', alarm: 'noSpace' }
   const corrupt = { member: 'control-2/store', alarm: 'corrupt' }
   const remove = (): any => asked(bench, 'txn', { compares: [], success: [{ type: 'delete', key: 'a' }], failure: [] })
-  t.same(alarm('activate', full).alarms, [full])
-  t.match(attach(bench, 'b', 7), { code: 'no space', detail: 'etcdserver: mvcc: database space exceeded', definite: true })
-  t.match(grant(bench, 8, 10), { code: 'no space' })
-  t.match(remove(), { succeeded: true }, 'what makes room goes on')
-  t.match(asked(bench, 'compact', { revision: 2 }), { revision: 3 })
-  t.same(alarm('activate', corrupt).alarms, [corrupt])
-  t.match(remove(), { code: 'corrupt', detail: 'etcdserver: corrupt cluster' })
-  t.match(asked(bench, 'revokeLease', { id: 7 }), { code: 'corrupt' })
-  t.same(alarm('get').alarms, [full, corrupt])
-  t.same(asked(alone(bench.disk, undefined, 2), 'alarms', { action: 'get' }).alarms, [full, corrupt])
-  t.same(alarm('deactivate', { alarm: 'corrupt' }).alarms, [corrupt])
-  t.same(alarm('deactivate').alarms, [full])
-  t.match(attach(bench, 'b', 7), { succeeded: true })
+  t.strictSame(alarm('activate', full).alarms, [full])
+  t.hasStrict(attach(bench, 'b', 7), { code: 'no space', detail: 'etcdserver: mvcc: database space exceeded', definite: true })
+  t.hasStrict(grant(bench, 8, 10), { code: 'no space' })
+  t.hasStrict(remove(), { succeeded: true }, 'what makes room goes on')
+  t.hasStrict(asked(bench, 'compact', { revision: 2 }), { revision: 3 })
+  t.strictSame(alarm('activate', corrupt).alarms, [corrupt])
+  t.hasStrict(remove(), { code: 'corrupt', detail: 'etcdserver: corrupt cluster' })
+  t.hasStrict(asked(bench, 'revokeLease', { id: 7 }), { code: 'corrupt' })
+  t.strictSame(alarm('get').alarms, [full, corrupt])
+  t.strictSame(asked(alone(bench.disk, undefined, 2), 'alarms', { action: 'get' }).alarms, [full, corrupt])
+  t.strictSame(alarm('deactivate', { alarm: 'corrupt' }).alarms, [corrupt])
+  t.strictSame(alarm('deactivate').alarms, [full])
+  t.hasStrict(attach(bench, 'b', 7), { succeeded: true })
 })
 
 t.test('the leader compares hashes, and raises an alarm that names who differs from the majority', async t => {
@@ -172,10 +172,10 @@ t.test('the leader compares hashes, and raises an alarm that names who differs f
   t.ok(bench.reply(peers[0], 'hash', { hash, revision, compactRevision }), 'it asked the first')
   t.ok(bench.reply(peers[1], 'hash', { hash: hash + 1, revision, compactRevision }), 'and the second')
   bench.settle()
-  t.match(bench.logs('corrupt member'), [{ member: peers[1] }])
+  t.hasStrict(bench.logs('corrupt member'), [{ member: peers[1] }])
   acknowledge(bench)
   const put = bench.write('a')
-  t.match(bench.failure(put), { code: 'corrupt', definite: true })
+  t.hasStrict(bench.failure(put), { code: 'corrupt', definite: true })
 })
 
 t.test('who is corrupt, by the hashes of those that answered', async t => {
@@ -236,5 +236,5 @@ t.test('who is corrupt, by the hashes of those that answered', async t => {
       ['']
     ]
   ]
-  for (const [hashes, members, corrupt] of cases) t.same(corruptOf(new Map(hashes), members), corrupt, JSON.stringify(hashes))
+  for (const [hashes, members, corrupt] of cases) t.strictSame(corruptOf(new Map(hashes), members), corrupt, JSON.stringify(hashes))
 })

@@ -17,27 +17,27 @@ function damaged(): BenchDisk {
 t.test('a member whose log is damaged takes no part until its leader has made it a learner, and only then drops the log', async t => {
   const disk = damaged()
   const bench = new Bench([self, ...peers], disk, {}, 2)
-  t.match(bench.logs('log damaged'), [{}])
+  t.hasStrict(bench.logs('log damaged'), [{}])
   const term = bench.put('currentTerm', undefined)
-  t.same(bench.answer(term), { term: null }, 'it says that it knows nothing')
+  t.strictSame(bench.answer(term), { term: null }, 'it says that it knows nothing')
   bench.raft({ type: 'vote', from: peers[0], to: self, term: 50, campaign: 1, lastIndex: 99, lastTerm: 49 })
   bench.settle()
-  t.same(bench.messages(), [], 'and takes no part')
+  t.strictSame(bench.messages(), [], 'and takes no part')
   const before = disk.segments.length
   t.ok(bench.reply(peers[0], 'rejoin', { index: 39, leaderTerm: 9 }))
-  t.same(disk.segments.length, before, 'the log is kept until a new one is durable')
+  t.strictSame(disk.segments.length, before, 'the log is kept until a new one is durable')
   bench.send(peers[0], snapshotOf(peers, 40, 8, { learners: [self], returning: [self] }))
-  t.match(bench.logs('rejoined'), [{ index: 40, term: 9 }])
-  t.same(disk.segments.length, 1)
+  t.hasStrict(bench.logs('rejoined'), [{ index: 40, term: 9 }])
+  t.strictSame(disk.segments.length, 1)
   t.equal(disk.segments[0]?.sequence, before + 1)
   bench.settle()
   bench.tick(100)
-  t.same(bench.messages(), [], 'a learner does not campaign')
+  t.strictSame(bench.messages(), [], 'a learner does not campaign')
   bench.raft({ type: 'append', from: peers[0], to: self, term: 9, prevIndex: 40, prevTerm: 8, entries: [], commit: 40 })
   bench.settle()
-  t.match(bench.messages(), [{ type: 'appendResponse', index: 40 }])
+  t.hasStrict(bench.messages(), [{ type: 'appendResponse', index: 40 }])
   const after = new Bench([self, ...peers], disk, {}, 3)
-  t.match(after.logs('recovered'), [{ term: 9, index: 40 }], 'its next life knows the term')
+  t.hasStrict(after.logs('recovered'), [{ term: 9, index: 40 }], 'its next life knows the term')
 })
 
 t.test("who leads makes it a learner by the others' majority, and a voter again once it has caught up", async t => {
@@ -47,9 +47,9 @@ t.test("who leads makes it a learner by the others' majority, and a voter again 
   const at = lastOf(bench)
   t.notOk(bench.answer(asked))
   heardFrom(bench, peers[0], at)
-  t.match(bench.answer(asked), { index: at, leaderTerm: 1 }, 'this one and the other are two of three')
+  t.hasStrict(bench.answer(asked), { index: at, leaderTerm: 1 }, 'this one and the other are two of three')
   const list = (): string[] => bench.logs('membership changed').map(({ kind, voters }) => `${kind}: ${voters}`)
-  t.same(list(), [`demote: ${self} ${peers[0]}`])
+  t.strictSame(list(), [`demote: ${self} ${peers[0]}`])
   heardFrom(bench, peers[1], 1) // An acknowledgement of its former life.
   bench.settle()
   t.equal(lastOf(bench), at, 'promotes nobody')
@@ -57,18 +57,18 @@ t.test("who leads makes it a learner by the others' majority, and a voter again 
   bench.settle()
   t.equal(lastOf(bench), at + 1)
   heardFrom(bench, peers[0], at + 1)
-  t.same(list().at(-1), `promote: ${self} ${peers[0]} ${peers[1]}`)
-  t.match(bench.failure(bench.put('rejoin', undefined, fourth)), { code: 'member not found' })
+  t.strictSame(list().at(-1), `promote: ${self} ${peers[0]} ${peers[1]}`)
+  t.hasStrict(bench.failure(bench.put('rejoin', undefined, fourth)), { code: 'member not found' })
 })
 
 // A removed member that lost its log knows founders only, and perhaps none of them leads.
 t.test('who does not lead tells one that lost its past who does, or that it was removed', async t => {
   const bench = new Bench([self, ...peers])
   bench.settle()
-  t.match(bench.failure(bench.put('rejoin', undefined, peers[1])), { code: 'no leader' })
+  t.hasStrict(bench.failure(bench.put('rejoin', undefined, peers[1])), { code: 'no leader' })
   bench.raft({ type: 'heartbeat', from: peers[0], to: self, term: 4, commit: 0, round: 1 })
   bench.settle()
-  t.same(bench.answer(bench.put('rejoin', undefined, peers[1])), { askInstead: peers[0] })
+  t.strictSame(bench.answer(bench.put('rejoin', undefined, peers[1])), { askInstead: peers[0] })
   const lost = new Bench([self, ...peers], damaged(), {}, 2)
   t.ok(lost.reply(peers[0], 'rejoin', { askInstead: fourth }))
   lost.tick(200)
@@ -83,7 +83,7 @@ t.test('a member that is told of its removal stops for good', async t => {
   bench.settle()
   bench.put('removed', { decided: { index: 7, term: 3 } }, peers[0], 'tell')
   t.match(bench.effects.at(-1), { kind: 'exit', reason: /removed from the store/ })
-  t.match(
+  t.hasStrict(
     bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided'),
     peers.map(to => ({ to, body: { index: 7, term: 3 } })),
     'the others may need its vote until they know as much'
@@ -111,7 +111,7 @@ t.test('what a member that is told of its removal knows to be committed, and has
   bench.put('removed', { decided: { index: 2, term: 4 } }, peers[0], 'tell') // In the same batch.
   disk.files.delete('removed')
   const next = new Bench([self, ...peers], disk, {}, 2)
-  t.same([next.logs('log damaged'), next.logs('recovered').length], [[], 1])
+  t.strictSame([next.logs('log damaged'), next.logs('recovered').length], [[], 1])
 })
 
 t.test('a member of one that lost its past stops and says why, unless somebody speaks to it', async t => {
@@ -123,7 +123,7 @@ t.test('a member of one that lost its past stops and says why, unless somebody s
   grown.tick(200)
   t.ok(grown.reply(fourth, 'rejoin', { index: 40, leaderTerm: 4 }))
   grown.send(fourth, snapshotOf([fourth], 40, 4, { learners: [self], returning: [self] }))
-  t.match(grown.logs('rejoined'), [{ index: 40 }])
+  t.hasStrict(grown.logs('rejoined'), [{ index: 40 }])
 })
 
 // All that were removed are told, in turn and again in each later life: the news may have been lost with the leader that decided it.
@@ -139,7 +139,7 @@ t.test('whoever was removed is told again and again, in turn, and one that lost 
   const from = leader.effects.length
   leader.tick(2 * removed.length)
   const told = leader.effects.slice(from).flatMap(effect => (effect.kind === 'tell' && effect.type === 'removed' ? [effect.to] : []))
-  t.same(new Set(told), new Set(removed), 'all of them')
+  t.strictSame(new Set(told), new Set(removed), 'all of them')
   const lost = new Bench([self, ...peers], damaged(), {}, 2)
   lost.put('removed', { decided: { index: 1, term: 1 } }, fourth, 'tell')
   lost.tick(400)

@@ -16,21 +16,21 @@ t.test('a learner is added, promoted when in sync, and removed for ever', async 
   bench.settle()
   t.notOk(bench.answer(add), 'not before it is committed')
   commit(bench)
-  t.same(addresses(bench.answer(add)), [self, ...peers, `${fourth} (learner)`])
+  t.strictSame(addresses(bench.answer(add)), [self, ...peers, `${fourth} (learner)`])
   t.ok(
     bench.messages().some(message => message.type === 'append' && message.to === fourth),
     'it is sent the log'
   )
   const early = bench.put('promoteMember', { address: fourth })
-  t.match(bench.failure(early), { code: 'learner not ready', definite: true })
+  t.hasStrict(bench.failure(early), { code: 'learner not ready', definite: true })
   const second = bench.put('addMember', { address: 'control-4/store', isLearner: true })
-  t.match(bench.failure(second), { code: 'too many learners' })
+  t.hasStrict(bench.failure(second), { code: 'too many learners' })
   heardFrom(bench, fourth, lastOf(bench))
   const promote = bench.put('promoteMember', { address: fourth })
   const again = bench.put('promoteMember', { address: fourth })
-  t.match(bench.failure(again), { code: 'overloaded', detail: 'a change is pending' })
+  t.hasStrict(bench.failure(again), { code: 'overloaded', detail: 'a change is pending' })
   commit(bench)
-  t.same(addresses(bench.answer(promote)), [self, ...peers, fourth])
+  t.strictSame(addresses(bench.answer(promote)), [self, ...peers, fourth])
   const write = bench.write('a')
   bench.settle()
   heardFrom(bench, peers[0], lastOf(bench))
@@ -39,13 +39,13 @@ t.test('a learner is added, promoted when in sync, and removed for ever', async 
   t.ok(bench.answer(write))
   const remove = bench.put('removeMember', { address: fourth })
   commit(bench)
-  t.same(addresses(bench.answer(remove)), [self, ...peers])
-  t.match(bench.failure(bench.put('addMember', { address: fourth, isLearner: false })), {
+  t.strictSame(addresses(bench.answer(remove)), [self, ...peers])
+  t.hasStrict(bench.failure(bench.put('addMember', { address: fourth, isLearner: false })), {
     code: 'member exists',
     detail: 'an address that was removed is never used again'
   })
   bench.raft({ type: 'preVote', from: fourth, to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
-  t.match(bench.effects.at(-1), { kind: 'tell', to: fourth, type: 'removed' }, 'it is told')
+  t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: fourth, type: 'removed' }, 'it is told')
 })
 
 t.test("etcd's strict checks: what could leave too few is refused", async t => {
@@ -56,32 +56,32 @@ t.test("etcd's strict checks: what could leave too few is refused", async t => {
   if (beat?.type !== 'heartbeat') return t.fail('no round')
   bench.raft({ type: 'heartbeatResponse', from: peers[0], to: self, term: beat.term, round: beat.round })
   bench.settle()
-  t.same(
+  t.strictSame(
     bench.answer(list).members,
     [self, ...peers].map(address => ({ address, isLearner: false, isStarted: true }))
   )
-  t.match(bench.failure(bench.put('addMember', { address: self, isLearner: false })), { code: 'member exists' })
-  t.match(bench.failure(bench.put('addMember', { address: 'no address', isLearner: false })), { code: 'invalid' })
-  t.match(bench.failure(bench.put('removeMember', { address: fourth })), { code: 'member not found' })
-  t.match(bench.failure(bench.put('promoteMember', { address: fourth })), { code: 'member not found' })
-  t.match(bench.failure(bench.put('promoteMember', { address: peers[0] })), { code: 'not learner' })
-  t.match(bench.failure(bench.put('transferLeadership', { to: fourth })), { code: 'bad leader transferee' })
+  t.hasStrict(bench.failure(bench.put('addMember', { address: self, isLearner: false })), { code: 'member exists' })
+  t.hasStrict(bench.failure(bench.put('addMember', { address: 'no address', isLearner: false })), { code: 'invalid' })
+  t.hasStrict(bench.failure(bench.put('removeMember', { address: fourth })), { code: 'member not found' })
+  t.hasStrict(bench.failure(bench.put('promoteMember', { address: fourth })), { code: 'member not found' })
+  t.hasStrict(bench.failure(bench.put('promoteMember', { address: peers[0] })), { code: 'not learner' })
+  t.hasStrict(bench.failure(bench.put('transferLeadership', { to: fourth })), { code: 'bad leader transferee' })
   t.strictSame(bench.answer(bench.put('transferLeadership', { to: self })), {})
 
   const half = leading() // The second peer was never heard.
-  t.match(half.failure(half.put('addMember', { address: fourth, isLearner: true })), { code: 'unhealthy' })
-  t.match(half.failure(half.put('addMember', { address: fourth, isLearner: false })), { code: 'not enough started members' })
-  t.match(half.failure(half.put('removeMember', { address: peers[0] })), { code: 'not enough started members' })
+  t.hasStrict(half.failure(half.put('addMember', { address: fourth, isLearner: true })), { code: 'unhealthy' })
+  t.hasStrict(half.failure(half.put('addMember', { address: fourth, isLearner: false })), { code: 'not enough started members' })
+  t.hasStrict(half.failure(half.put('removeMember', { address: peers[0] })), { code: 'not enough started members' })
   const dead = half.put('removeMember', { address: peers[1] })
   half.settle()
   heardFrom(half, peers[0], lastOf(half))
-  t.same(addresses(half.answer(dead)), [self, peers[0]], 'one that is down takes nothing with it')
+  t.strictSame(addresses(half.answer(dead)), [self, peers[0]], 'one that is down takes nothing with it')
 
   const lone = alone()
-  t.match(lone.failure(lone.put('removeMember', { address: self })), { code: 'not enough started members' })
+  t.hasStrict(lone.failure(lone.put('removeMember', { address: self })), { code: 'not enough started members' })
   const grown = lone.put('addMember', { address: fourth, isLearner: false })
   lone.settle()
-  t.same(addresses(lone.answer(grown)), [self, fourth])
+  t.strictSame(addresses(lone.answer(grown)), [self, fourth])
   const write = lone.write('a')
   lone.settle()
   t.notOk(lone.answer(write), 'it needs the other from now on')
@@ -191,29 +191,29 @@ t.test('three members are replaced by three others: they learn, join, and those 
   const wish = { add: [d, e, f], remove: [self, ...peers] }
   const first = bench.put('replaceMembers', wish)
   commit(bench)
-  t.match(bench.answer(first), { step: 'learning', learning: wish.add.map(address => ({ address, has: 0 })) })
+  t.hasStrict(bench.answer(first), { step: 'learning', learning: wish.add.map(address => ({ address, has: 0 })) })
   for (const peer of peers) heardFrom(bench, peer, lastOf(bench))
-  t.same(addresses(bench.answer(first)), [self, ...peers, ...wish.add.map(address => `${address} (learner)`)])
+  t.strictSame(addresses(bench.answer(first)), [self, ...peers, ...wish.add.map(address => `${address} (learner)`)])
   const early = bench.put('replaceMembers', wish)
-  t.match(bench.answer(early), { step: 'learning' }, 'nothing is done that need not be')
+  t.hasStrict(bench.answer(early), { step: 'learning' }, 'nothing is done that need not be')
   const at = lastOf(bench)
   for (const learner of wish.add) heardFrom(bench, learner, at)
   const second = bench.put('replaceMembers', wish)
-  t.match(bench.failure(bench.put('replaceMembers', wish)), { code: 'overloaded', detail: 'a change is pending' })
+  t.hasStrict(bench.failure(bench.put('replaceMembers', wish)), { code: 'overloaded', detail: 'a change is pending' })
   commit(bench)
   t.match(bench.answer(second), { step: 'joint', learning: { length: 0 } })
-  t.same(
+  t.strictSame(
     bench.answer(second).members.map(({ address, isLeaving }: any) => [address, isLeaving === true]),
     [...wish.add.map(address => [address, false]), ...[self, ...peers].map(address => [address, true])],
     'both sides are members'
   )
-  t.match(bench.answer(bench.put('replaceMembers', wish)), { step: 'joint' })
-  t.match(bench.failure(bench.put('removeMember', { address: peers[0] })), { code: 'overloaded', detail: 'a change is pending' })
+  t.hasStrict(bench.answer(bench.put('replaceMembers', wish)), { step: 'joint' })
+  t.hasStrict(bench.failure(bench.put('removeMember', { address: peers[0] })), { code: 'overloaded', detail: 'a change is pending' })
   const displaced = (): string[] =>
     bench.effects.flatMap(effect =>
       effect.kind === 'tell' && effect.type === 'displace' ? [(effect.body as { address: string }).address] : []
     )
-  t.same(displaced(), [], 'who votes until it is left runs until then')
+  t.strictSame(displaced(), [], 'who votes until it is left runs until then')
   const write = bench.write('a')
   commit(bench)
   t.notOk(bench.answer(write), 'those before are not enough')
@@ -235,12 +235,12 @@ t.test('who stays goes on leading, and ends those that were replaced', async t =
   const joined = bench.put('replaceMembers', wish)
   commit(bench)
   const done = bench.put('replaceMembers', wish)
-  t.match([bench.answer(joined), bench.answer(done)], [{ step: 'joint' }, { step: 'joint' }])
+  t.hasStrict([bench.answer(joined), bench.answer(done)], [{ step: 'joint' }, { step: 'joint' }])
   for (const member of [...peers, ...wish.add]) heardFrom(bench, member, lastOf(bench))
   const last = bench.put('replaceMembers', wish)
   t.match(bench.answer(last), { step: 'replaced', learning: { length: 0 } })
-  t.same(addresses(bench.answer(last)), [self, d, e])
-  t.same(
+  t.strictSame(addresses(bench.answer(last)), [self, d, e])
+  t.strictSame(
     bench.logs('membership changed').map(({ kind, voters, outgoing }) => [kind, voters, outgoing]),
     [
       ['joint', [self, ...peers].join(' '), [self, ...peers].join(' ')],
@@ -252,9 +252,9 @@ t.test('who stays goes on leading, and ends those that were replaced', async t =
   const displaced = bench.effects.flatMap(effect =>
     effect.kind === 'tell' && effect.type === 'displace' ? [(effect.body as { address: string }).address] : []
   )
-  t.same(new Set(displaced), new Set(peers))
+  t.strictSame(new Set(displaced), new Set(peers))
   bench.raft({ type: 'preVote', from: peers[0], to: self, term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
-  t.match(bench.effects.at(-1), { kind: 'tell', to: peers[0], type: 'removed' })
+  t.hasStrict(bench.effects.at(-1), { kind: 'tell', to: peers[0], type: 'removed' })
 })
 
 t.test('members outlive a restart, in the log and in a snapshot', async t => {
@@ -270,8 +270,8 @@ t.test('members outlive a restart, in the log and in a snapshot', async t => {
     const next = alone(disk, args, 2)
     const list = next.put('members', undefined)
     next.settle()
-    t.same(addresses(next.answer(list)), [self, `${fourth} (learner)`])
-    t.match(next.answer(next.put('status', undefined)), { isLearner: false })
+    t.strictSame(addresses(next.answer(list)), [self, `${fourth} (learner)`])
+    t.hasStrict(next.answer(next.put('status', undefined)), { isLearner: false })
   }
 })
 
@@ -300,7 +300,7 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
     [self, 'store'],
     [`${machineOf(self)}/etcd`, 'etcd']
   ])
-    t.match(
+    t.hasStrict(
       bench.effects.find(({ kind, type, body }: any) => kind === 'tell' && type === 'place' && body.address === address),
       { to: 'root/cluster', body: { actor, thread: self } },
       `who leads has its members run, and what is beside them in their threads: ${actor}`
@@ -309,46 +309,46 @@ t.test('a leader that was removed answers, says what is committed, and stops; it
   bench.settle()
   const at = lastOf(bench)
   heardFrom(bench, peers[0], at)
-  t.same(addresses(bench.answer(remove)), [...peers])
+  t.strictSame(addresses(bench.answer(remove)), [...peers])
   t.ok(
     bench.messages().some(message => message.type === 'heartbeat' && message.to === peers[0] && message.commit === at),
     'to who can use it'
   )
-  t.match(bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'displace').slice(-2), [
+  t.hasStrict(bench.effects.filter(effect => effect.kind === 'tell' && effect.type === 'displace').slice(-2), [
     { to: 'root/cluster', body: { address: self } },
     { to: 'root/cluster', body: { address: `${machineOf(self)}/etcd` } }
   ])
-  t.match(bench.effects.at(-1), { kind: 'exit' })
+  t.hasStrict(bench.effects.at(-1), { kind: 'exit' })
   const next = new Bench([self, ...peers], disk, {}, 2)
   t.match(next.logs('cannot begin'), [{ reason: /removed from the store/ }])
   t.match(next.effects.at(-1), { kind: 'exit', reason: /removed from the store/ })
   const toldBy = ({ effects }: Bench) => effects.filter(effect => effect.kind === 'tell' && effect.type === 'decided')
   const decided = peers.map(to => ({ to, body: { index: at } }))
   // Of two voters one is removed and dies before it has told the other, which would wait for its vote for ever.
-  t.match(toldBy(next), decided, 'what the life before told may have been lost')
+  t.hasStrict(toldBy(next), decided, 'what the life before told may have been lost')
   for (const text of [JSON.stringify(peers), '{', '{"members":[],"decided":{"index":"1"}}']) {
     disk.files.set('removed', new TextEncoder().encode(text))
-    t.same(toldBy(new Bench([self, ...peers], disk, {}, 4)), [], `nothing is told by ${text}`)
+    t.strictSame(toldBy(new Bench([self, ...peers], disk, {}, 4)), [], `nothing is told by ${text}`)
   }
   disk.files.delete('removed')
   const later = new Bench([self, ...peers], disk, {}, 3)
   later.settle()
-  t.same([later.messages(), later.logs('removed').length], [[], 1], 'its log says so, too')
-  t.match(toldBy(later), decided, 'who may not know, since it may have died before it told, hears what is decided')
+  t.strictSame([later.messages(), later.logs('removed').length], [[], 1], 'its log says so, too')
+  t.hasStrict(toldBy(later), decided, 'who may not know, since it may have died before it told, hears what is decided')
 })
 
 t.test('leadership moves to who is asked for, or the answer is that it did not', async t => {
   const bench = healthy()
   const moved = bench.put('transferLeadership', { to: peers[1] })
   bench.settle()
-  t.match(bench.messages().at(-1), { type: 'timeoutNow', to: peers[1] })
+  t.hasStrict(bench.messages().at(-1), { type: 'timeoutNow', to: peers[1] })
   const write = bench.write('a')
   bench.settle()
-  t.match(bench.failure(write), { code: 'no leader', definite: true }, 'no writes meanwhile')
+  t.hasStrict(bench.failure(write), { code: 'no leader', definite: true }, 'no writes meanwhile')
   const { term } = bench.answer(bench.put('currentTerm', undefined))
   bench.raft({ type: 'heartbeat', from: peers[1], to: self, term: term + 1, commit: 0, round: 1 })
   bench.settle()
-  t.same(bench.answer(moved), {})
+  t.strictSame(bench.answer(moved), {})
 
   const other = healthy()
   const late = other.put('transferLeadership', { to: peers[1] })
@@ -356,5 +356,5 @@ t.test('leadership moves to who is asked for, or the answer is that it did not',
   other.tick(1)
   heardFrom(other, peers[0], lastOf(other))
   other.tick(20)
-  t.match(other.failure(late), { code: 'transfer timeout' })
+  t.hasStrict(other.failure(late), { code: 'transfer timeout' })
 })

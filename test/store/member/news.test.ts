@@ -31,27 +31,27 @@ t.test('what nothing follows leaves when the timer fires, and the timer rests', 
   const { timers, tell, fire } = leader()
   t.ok(tell(news('b', 1)))
   t.ok(tell(news('c', 1)))
-  t.same(timers, [100 + newsDelayMs])
-  t.same(fire(), ['b 1', 'c 1'])
+  t.strictSame(timers, [100 + newsDelayMs])
+  t.strictSame(fire(), ['b 1', 'c 1'])
   t.equal(timers.length, 1)
   t.ok(tell(news('b', 2)))
-  t.same(timers.slice(1), [100 + 2 * newsDelayMs], 'it is set again')
+  t.strictSame(timers.slice(1), [100 + 2 * newsDelayMs], 'it is set again')
 })
 
 t.test('each waits for its time', async t => {
   const { timers, tell, fire } = leader()
   tell(news('b', 1), 100)
   tell(news('c', 1), 102)
-  t.same(fire(), ['b 1'])
-  t.same(timers, [100 + newsDelayMs, 102 + newsDelayMs])
-  t.same(fire(), ['c 1'])
+  t.strictSame(fire(), ['b 1'])
+  t.strictSame(timers, [100 + newsDelayMs, 102 + newsDelayMs])
+  t.strictSame(fire(), ['c 1'])
 })
 
 t.test('a later one takes the place of the one before, and does not wait anew', async t => {
   const { tell, fire } = leader()
   tell(news('b', 1), 100)
   tell(news('b', 2), 102)
-  t.same(fire(), ['b 2'])
+  t.strictSame(fire(), ['b 2'])
 })
 
 t.test('an append or a heartbeat says it, to whom it goes, and is not held', async t => {
@@ -62,9 +62,9 @@ t.test('an append or a heartbeat says it, to whom it goes, and is not held', asy
     t.notOk(tell(said, 101))
     tell(news('b', 2), 102)
     t.equal(timers.length, 1, 'the timer goes on')
-    t.same(fire(), ['c 1'])
+    t.strictSame(fire(), ['c 1'])
     t.notOk(tell(said, 104))
-    t.same(fire(), [], 'nor what waited')
+    t.strictSame(fire(), [], 'nor what waited')
     t.equal(timers.length, 2, 'and then the timer rests')
   }
 })

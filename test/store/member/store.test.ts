@@ -21,18 +21,18 @@ t.test('group commit: the writes of a batch are one entry and one save, and told
   const bench = leading()
   const from = bench.effects.length
   const ids = Array.from({ length: 50 }, (_, at) => bench.write(`k${at}`))
-  t.same(bench.words(from), [], 'nothing happens before the batch is over')
+  t.strictSame(bench.words(from), [], 'nothing happens before the batch is over')
   bench.settle()
-  t.same(bench.words(from), [`append ${peers[0]}`, 'save'], 'the second peer was never heard of: one probe is out')
+  t.strictSame(bench.words(from), [`append ${peers[0]}`, 'save'], 'the second peer was never heard of: one probe is out')
   const told = bench.effects.length
   acknowledge(bench)
   const words = bench.words(told)
-  t.same(
+  t.strictSame(
     words.filter(word => word.startsWith('answer')),
     ids.map(id => `answer ${id}`)
   )
   t.notOk(words.includes('save'), 'a commit index waits for the next save')
-  t.same(
+  t.strictSame(
     ids.map(id => bench.answer(id).revision),
     ids.map((_, at) => at + 2)
   )
@@ -43,7 +43,7 @@ t.test('a member alone answers after its save', async t => {
   const from = bench.effects.length
   const id = bench.write('a')
   bench.settle()
-  t.same(bench.words(from), ['save', `answer ${id}`])
+  t.strictSame(bench.words(from), ['save', `answer ${id}`])
 })
 
 t.test('a transaction whose compares fail is answered with what there was as it was applied, whatever came behind it', async t => {
@@ -60,7 +60,7 @@ t.test('a transaction whose compares fail is answered with what there was as it 
   const [first, second] = [bench.put('txn', creation), bench.put('txn', creation)]
   bench.write('a', 'later')
   bench.settle()
-  t.match(bench.answer(first), { succeeded: true, revision: 2 })
+  t.hasStrict(bench.answer(first), { succeeded: true, revision: 2 })
   const found = { type: 'range', kvs: [{ key: 'a', value, modRevision: 2 }], count: 1 }
   t.match(bench.answer(second), { succeeded: false, revision: 2, results: [found, { type: 'range', kvs: { length: 0 }, count: 0 }] })
 })
@@ -110,17 +110,17 @@ t.test('a follower acknowledges after its save', async t => {
   const entry = { index: 1, term: 1, kind: 'normal', data: new Uint8Array(0) } as const
   bench.raft({ type: 'append', from: peers[0], to: self, term: 1, prevIndex: 0, prevTerm: 0, entries: [entry], commit: 0 })
   bench.settle()
-  t.same(bench.words(from), ['save', `appendResponse ${peers[0]}`])
+  t.strictSame(bench.words(from), ['save', `appendResponse ${peers[0]}`])
   const voted = bench.effects.length
   bench.raft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 1, lastIndex: 1, lastTerm: 1 })
   bench.settle()
-  t.same(bench.words(voted), [], 'it stands by its leader')
+  t.strictSame(bench.words(voted), [], 'it stands by its leader')
   bench.tick(30)
   const free = bench.effects.length
   bench.raft({ type: 'vote', from: peers[1], to: self, term: 2, campaign: 9, lastIndex: 1, lastTerm: 1 })
   bench.settle()
-  t.same(bench.words(free), ['save', `voteResponse ${peers[1]}`])
-  t.match(bench.messages().at(-1), { granted: true, campaign: 9 })
+  t.strictSame(bench.words(free), ['save', `voteResponse ${peers[1]}`])
+  t.hasStrict(bench.messages().at(-1), { granted: true, campaign: 9 })
 })
 
 t.test('the reads of a batch share a round, and are answered once a majority confirmed it', async t => {
@@ -128,7 +128,7 @@ t.test('the reads of a batch share a round, and are answered once a majority con
   const from = bench.effects.length
   const ids = [bench.put('range', range), bench.put('range', { ...range, countOnly: true }), bench.put('revision', undefined)]
   bench.settle()
-  t.same(bench.words(from).sort(), [`heartbeat ${peers[0]}`, `heartbeat ${peers[1]}`])
+  t.strictSame(bench.words(from).sort(), [`heartbeat ${peers[0]}`, `heartbeat ${peers[1]}`])
   const beat = bench.messages().at(-1)
   if (beat?.type !== 'heartbeat') return t.fail('no heartbeat')
   const { term, round } = beat
@@ -140,7 +140,7 @@ t.test('the reads of a batch share a round, and are answered once a majority con
   )
   bench.raft({ type: 'heartbeatResponse', from: peers[1], to: self, term, round })
   bench.settle()
-  t.same(
+  t.strictSame(
     bench.words(from).filter(word => word.startsWith('answer')),
     ids.map(id => `answer ${id}`)
   )
@@ -162,7 +162,7 @@ t.test('a serializable read waits until its life has what the lives before had, 
   t.match(bench.answer(first), { kvs: { length: 0 }, revision: 1 })
   const then = bench.effects.length
   const second = bench.put('range', { ...range, serializable: true })
-  t.same(bench.words(then), [`answer ${second}`])
+  t.strictSame(bench.words(then), [`answer ${second}`])
 })
 
 t.test('what cannot be done is refused, definitely', async t => {
@@ -175,23 +175,23 @@ t.test('what cannot be done is refused, definitely', async t => {
     bench.put('propose', { type: 'txn', compares: [], success: [], failure: [] })
   ]
   bench.settle()
-  for (const id of noLeader) t.match(bench.failure(id), { code: 'no leader', definite: true })
+  for (const id of noLeader) t.hasStrict(bench.failure(id), { code: 'no leader', definite: true })
   const lone = alone(undefined, { txnBytesMax: 100 })
   const large = lone.write('a', 'x'.repeat(200))
-  t.match(lone.failure(large), { code: 'request too large', definite: true, detail: 'etcdserver: request is too large' })
+  t.hasStrict(lone.failure(large), { code: 'request too large', definite: true, detail: 'etcdserver: request is too large' })
   const one = lone.write('a')
   lone.settle()
   t.equal(lone.answer(one).revision, 2)
   const future = lone.put('range', { ...range, revision: 9 })
   lone.settle()
-  t.match(lone.failure(future), { code: 'future revision', definite: true })
+  t.hasStrict(lone.failure(future), { code: 'future revision', definite: true })
   const compacted = lone.put('compact', { revision: 2 })
   lone.settle()
   t.ok(lone.answer(compacted))
   const past = lone.put('range', { ...range, revision: 1 })
   const watch = lone.put('watch', [256, { ...range, startRevision: 1 }], 'root/client', 'open')
   lone.settle()
-  for (const id of [past, watch]) t.match(lone.failure(id), { code: 'compacted' })
+  for (const id of [past, watch]) t.hasStrict(lone.failure(id), { code: 'compacted' })
 })
 
 t.test('a leader that is deposed leaves its writes in doubt', async t => {
@@ -200,11 +200,11 @@ t.test('a leader that is deposed leaves its writes in doubt', async t => {
   bench.settle()
   bench.raft({ type: 'heartbeat', from: peers[1], to: self, term: 99, commit: 0, round: 1 })
   bench.settle()
-  t.match(bench.failure(id), { code: 'leader lost', definite: false })
+  t.hasStrict(bench.failure(id), { code: 'leader lost', definite: false })
   t.equal(bench.put('txn', { compares: [], success: [], failure: [] }), id + 1)
-  t.match(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'and passes on what is asked now')
+  t.hasStrict(bench.effects.at(-1), { kind: 'ask', to: peers[1], type: 'propose' }, 'and passes on what is asked now')
   bench.reply(peers[1], 'propose', { succeeded: true, revision: 5, results: [] })
-  t.same(bench.answer(id + 1), { succeeded: true, revision: 5, results: [], leader: peers[1] }, 'and says who leads')
+  t.strictSame(bench.answer(id + 1), { succeeded: true, revision: 5, results: [], leader: peers[1] }, 'and says who leads')
 })
 
 // Also segments that a snapshot’s mark began, and those after a torn one.
@@ -224,7 +224,7 @@ t.test('a snapshot lets the log before it go, and the next life begins with it',
   const next = alone(disk, args, 2)
   const id = next.put('range', { key: 'a' })
   next.settle()
-  t.match(next.answer(id), { revision: 61, kvs: [{ modRevision: 61, version: 60 }] })
+  t.hasStrict(next.answer(id), { revision: 61, kvs: [{ modRevision: 61, version: 60 }] })
 })
 
 t.test('the larger the state, the longer the log between two snapshots, up to a limit', async t => {
@@ -261,19 +261,19 @@ t.test('a large snapshot is of the state at its beginning, and takes several tur
       bench.settle()
     }
     bench.settle()
-    t.same(bench.logs('snapshot taken'), [])
+    t.strictSame(bench.logs('snapshot taken'), [])
     const id = bench.write('key-0', 'later')
     bench.settle()
     t.ok(bench.answer(id), 'a write is answered meanwhile')
     t.equal(disk.files.size, 0)
     bench.tick(20)
-    t.match(bench.logs('snapshot taken'), [{ index: 10 }])
+    t.hasStrict(bench.logs('snapshot taken'), [{ index: 10 }])
     t.equal(disk.files.size, 1)
     const next = alone(disk, args, 2)
     const read = next.put('range', { key: 'key-', end: 'key0' })
     next.settle()
     const values = (next.answer(read) as { kvs: { value: Uint8Array }[] }).kvs.map(({ value }) => value)
-    t.same(
+    t.strictSame(
       values.map(({ length }) => length),
       [5, ...Array(8).fill(1 << 20)],
       'the next life has both'
@@ -302,12 +302,12 @@ t.test('a snapshot that cannot be kept is told to who sent it, after a while', a
   t.equal(told(), 0)
   bench.tick(40)
   t.equal(told(), 1)
-  t.same(bench.logs('snapshot installed'), [])
+  t.strictSame(bench.logs('snapshot installed'), [])
   disk.full = false
   send()
   bench.settle()
-  t.match(bench.logs('snapshot installed'), [{ index }])
-  t.match(bench.messages().at(-1), { type: 'appendResponse', index })
+  t.hasStrict(bench.logs('snapshot installed'), [{ index }])
+  t.hasStrict(bench.messages().at(-1), { type: 'appendResponse', index })
 })
 
 // Tried again after a second: a leader whose disk refuses must not serialise its whole state every turn.
@@ -332,10 +332,10 @@ t.test('status, and standing on each change of it', async t => {
   const standings = (): unknown[] =>
     bench.effects.flatMap(effect => (effect.kind === 'items' && effect.id === open ? (effect.body as unknown[]) : []))
   bench.settle()
-  t.same(standings(), [{ term: 0, leader: null, isLearner: false }])
+  t.strictSame(standings(), [{ term: 0, leader: null, isLearner: false }])
   bench.raft({ type: 'append', from: peers[0], to: self, term: 3, prevIndex: 0, prevTerm: 0, entries: [], commit: 0 })
   bench.settle()
-  t.same(standings().at(-1), { term: 3, leader: peers[0], isLearner: false })
+  t.strictSame(standings().at(-1), { term: 3, leader: peers[0], isLearner: false })
   const status = bench.answer(bench.put('status', undefined))
   t.match(status, { address: self, leader: peers[0], term: 3, revision: 1, isLearner: false, errors: { length: 0 } })
 })
@@ -365,20 +365,20 @@ t.test('watches are filtered, and told their progress on request and by timer, a
   bench.put('txn', { compares: [], success: [{ type: 'delete', key: 'a' }], failure: [] })
   bench.settle()
   write('b')
-  t.same(batchesOf(bench, puts), ['put b, 3', 'put b, 5'])
-  t.same(batchesOf(bench, deletes), ['delete a, 4'])
-  t.same(batchesOf(bench, narrow), ['put b, 3'], 'it has no credit for the next, and nobody waits for it')
-  t.same(bench.answer(bench.put('requestProgress', { group: 'g' })), { watches: 3 })
+  t.strictSame(batchesOf(bench, puts), ['put b, 3', 'put b, 5'])
+  t.strictSame(batchesOf(bench, deletes), ['delete a, 4'])
+  t.strictSame(batchesOf(bench, narrow), ['put b, 3'], 'it has no credit for the next, and nobody waits for it')
+  t.strictSame(bench.answer(bench.put('requestProgress', { group: 'g' })), { watches: 3 })
   bench.settle()
   t.equal(batchesOf(bench, puts).at(-1), '5')
   t.equal(batchesOf(bench, deletes).at(-1), '5', 'what it does not want is not to come')
   t.equal(batchesOf(bench, narrow).length, 1, 'nothing is told to one that is behind')
   bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 1 })
   bench.settle()
-  t.same(batchesOf(bench, narrow), ['put b, 3', 'put b, 5'], 'first what it had not seen')
+  t.strictSame(batchesOf(bench, narrow), ['put b, 3', 'put b, 5'], 'first what it had not seen')
   bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 2 })
   bench.settle()
-  t.same(batchesOf(bench, narrow).at(-1), '5', 'then the progress')
+  t.strictSame(batchesOf(bench, narrow).at(-1), '5', 'then the progress')
   const before = batchesOf(bench, puts).length
   bench.tick(2 * 2400 + 10)
   t.ok(batchesOf(bench, puts).length > before, 'by timer')
@@ -396,21 +396,21 @@ t.test('a watch that rests gets at once what came meanwhile, in order, and nothi
   const other = watchOf(bench, {})
   bench.settle()
   for (const key of ['a', 'b', 'c']) write(key)
-  t.same(batchesOf(bench, resting), ['put a, 2'], 'the first does not wait')
+  t.strictSame(batchesOf(bench, resting), ['put a, 2'], 'the first does not wait')
   t.equal(batchesOf(bench, other).length, 3, 'nobody else waits')
   bench.tick(2)
   write('d')
   t.equal(batchesOf(bench, resting).length, 1, 'half of the time')
   bench.tick(3)
-  t.same(batchesOf(bench, resting).slice(1), ['put b, put c, put d, 5'])
+  t.strictSame(batchesOf(bench, resting).slice(1), ['put b, put c, put d, 5'])
   t.equal(batchesOf(bench, narrow).length, 1, 'it has no credit')
   write('e')
   bench.tick(5)
-  t.same(batchesOf(bench, resting).slice(2), ['put e, 6'])
+  t.strictSame(batchesOf(bench, resting).slice(2), ['put e, 6'])
   bench.cell.receive({ kind: 'credit', from: 'root/client', to: self, life: 7, id: narrow, type: '', body: undefined, count: 1 })
   bench.settle()
-  t.same(batchesOf(bench, narrow), ['put a, 2', 'put b, put c, put d, put e, 6'])
+  t.strictSame(batchesOf(bench, narrow), ['put a, 2', 'put b, put c, put d, put e, 6'])
   bench.tick(20)
   write('f')
-  t.same(batchesOf(bench, resting).slice(3), ['put f, 7'], 'after a quiet time the next does not wait either')
+  t.strictSame(batchesOf(bench, resting).slice(3), ['put f, 7'], 'after a quiet time the next does not wait either')
 })

@@ -65,6 +65,6 @@ t.test('a notice of death frees a member only if who is at that address does not
 t.test('a member says whether it leads in a term', async t => {
   const bench = alone(undefined, leased)
   const { term } = bench.answer(bench.put('currentTerm', undefined))
-  t.same(bench.answer(bench.put('leads', { term })), { leads: true })
-  t.same(bench.answer(bench.put('leads', { term: term + 1 })), { leads: false })
+  t.strictSame(bench.answer(bench.put('leads', { term })), { leads: true })
+  t.strictSame(bench.answer(bench.put('leads', { term: term + 1 })), { leads: false })
 })

@@ -160,13 +160,17 @@ t.test('revisions, versions and the words of etcd', async t => {
     [compact(4), { message: 'etcdserver: mvcc: required revision has been compacted' }, 6]
   ]
   for (const [command, result, revision] of cases) {
-    t.match(store.apply(command), result, JSON.stringify(command))
+    t.hasStrict(store.apply(command), result, JSON.stringify(command))
     t.equal(store.revision, revision)
   }
-  t.match(store.range({ key: 'a' }), { kvs: [{ createRevision: 5, version: 1 }], count: 1, more: false }, 'a key created again begins anew')
-  t.match(store.range({ key: 'a', revision: 4 }), { count: 0 }, 'deleted at 4')
-  t.match(store.range({ key: 'a', revision: 3 }), { code: 'compacted' })
-  t.match(store.range({ key: 'a', revision: 7 }), { code: 'future' })
+  t.hasStrict(
+    store.range({ key: 'a' }),
+    { kvs: [{ createRevision: 5, version: 1 }], count: 1, more: false },
+    'a key created again begins anew'
+  )
+  t.hasStrict(store.range({ key: 'a', revision: 4 }), { count: 0 }, 'deleted at 4')
+  t.hasStrict(store.range({ key: 'a', revision: 3 }), { code: 'compacted' })
+  t.hasStrict(store.range({ key: 'a', revision: 7 }), { code: 'future' })
 })
 
 t.test('a range of a transaction sees what was done before it, and a failing one leaves nothing', async t => {
@@ -174,11 +178,11 @@ t.test('a range of a transaction sees what was done before it, and a failing one
   store.apply(put('a', 1))
   const txn = (...success: object[]): Command => ({ type: 'txn', compares: [], success: success as never, failure: [] })
   const result = store.apply(txn({ type: 'range', ...all }, put('b', 1), { type: 'range', ...all }, { type: 'range', ...all, revision: 2 }))
-  t.match(result, { results: [{ count: 1 }, {}, { count: 2 }, { count: 1 }] })
+  t.hasStrict(result, { results: [{ count: 1 }, {}, { count: 2 }, { count: 1 }] })
   const before = [...snapshot(store)]
-  t.match(store.apply(txn(put('c', 1), { type: 'range', ...all, revision: 4 })), { code: 'future' })
-  t.match(store.apply(txn(put('c', 1), { type: 'put', key: 'd', value: value(), lease: 1 })), { code: 'leaseNotFound' })
-  t.same([...snapshot(store)], before)
+  t.hasStrict(store.apply(txn(put('c', 1), { type: 'range', ...all, revision: 4 })), { code: 'future' })
+  t.hasStrict(store.apply(txn(put('c', 1), { type: 'put', key: 'd', value: value(), lease: 1 })), { code: 'leaseNotFound' })
+  t.strictSame([...snapshot(store)], before)
 })
 
 t.test('a revoked lease takes its keys in one revision, and only those it still has', async t => {
@@ -186,16 +190,16 @@ t.test('a revoked lease takes its keys in one revision, and only those it still 
   const leased = (key: string, lease: number): Command => ({ type: 'put', key, value: value(), lease })
   for (const id of [1, 2]) store.apply({ type: 'leaseGrant', id, ttlSeconds: 10 })
   for (const command of [leased('c', 1), leased('a', 1), leased('b', 1), leased('d', 1), leased('b', 2), put('d')]) store.apply(command)
-  t.same([...(store.leases.get(1)?.keys ?? [])].sort(), ['a', 'c'])
+  t.strictSame([...(store.leases.get(1)?.keys ?? [])].sort(), ['a', 'c'])
   const revision = store.revision
   store.apply({ type: 'leaseRevoke', id: 1 })
   t.equal(store.revision, revision + 1)
-  t.match(store.range({ ...all, keysOnly: true }), { kvs: [{ key: 'b' }, { key: 'd' }] })
+  t.hasStrict(store.range({ ...all, keysOnly: true }), { kvs: [{ key: 'b' }, { key: 'd' }] })
   store.apply({ type: 'leaseGrant', id: 3, ttlSeconds: 10 })
   store.apply({ type: 'leaseRevoke', id: 3 })
   t.equal(store.revision, revision + 1, 'without keys there is no new revision')
   const restored = restore([...snapshot(store)])
-  t.same([...(restored.leases.get(2)?.keys ?? [])], ['b'], 'a restored lease knows its keys')
+  t.strictSame([...(restored.leases.get(2)?.keys ?? [])], ['b'], 'a restored lease knows its keys')
 })
 
 t.test('a restored store goes on after the last revision, even if nothing of it is left', async t => {
@@ -208,7 +212,7 @@ t.test('a restored store goes on after the last revision, even if nothing of it 
   const restored = restore([...snapshot(store)])
   t.equal(restored.revision, 8)
   restored.apply(put('n'))
-  t.match(restored.range({ key: 'n' }), { kvs: [{ createRevision: 9, modRevision: 9 }] })
+  t.hasStrict(restored.range({ key: 'n' }), { kvs: [{ createRevision: 9, modRevision: 9 }] })
 })
 
 t.test('a snapshot that is cut short or changed is refused; one cut anywhere else is read', async t => {
@@ -222,7 +226,7 @@ t.test('a snapshot that is cut short or changed is refused; one cut anywhere els
   const bytes = Buffer.concat(chunks)
   const pieces = Array.from({ length: Math.ceil(bytes.length / 1000) }, (_, i) => bytes.subarray(i * 1000, i * 1000 + 1000))
   const restored = restore(pieces)
-  t.same(hashOf(restored), hashOf(store))
+  t.strictSame(hashOf(restored), hashOf(store))
   t.ok(Buffer.concat([...snapshot(restored)]).equals(bytes), 'byte for byte')
   for (const cut of [0, 7, 100, bytes.length - 1, bytes.length - 12, (chunks[0] as Uint8Array).length]) {
     t.throws(() => restore([bytes.subarray(0, cut)]), `cut at ${cut}`)
@@ -263,7 +267,7 @@ t.test('what is left after a compaction keeps nothing else of its entry alive', 
   store.apply(put('other'))
   store.apply(put('other'))
   store.apply({ type: 'compact', revision: store.revision })
-  t.same([kept(), store.keyspace.current('small')?.value], [3, value(1, 2, 3)])
+  t.strictSame([kept(), store.keyspace.current('small')?.value], [3, value(1, 2, 3)])
 })
 
 t.test('a key that was deleted and made again keeps what came after the compaction', async t => {
@@ -271,8 +275,8 @@ t.test('a key that was deleted and made again keeps what came after the compacti
   for (const command of [put('a', 1), { type: 'delete', key: 'a' }, put('b', 1), put('a', 2), put('a', 3)] as Command[])
     store.apply(command)
   store.apply({ type: 'compact', revision: 4 })
-  t.match(store.range({ key: 'a', revision: 5 }), { kvs: [{ value: value(2), createRevision: 5, version: 1 }] })
-  t.match(store.range({ key: 'a' }), { kvs: [{ value: value(3), version: 2 }] })
+  t.hasStrict(store.range({ key: 'a', revision: 5 }), { kvs: [{ value: value(2), createRevision: 5, version: 1 }] })
+  t.hasStrict(store.range({ key: 'a' }), { kvs: [{ value: value(3), version: 2 }] })
 })
 
 t.test('the hash at a revision is the same however much came after it', async t => {
@@ -281,7 +285,7 @@ t.test('the hash at a revision is the same however much came after it', async t 
   const then = hashOf(store)
   t.not(hashOf(store, 5).hash, then.hash)
   store.apply({ type: 'delete', key: 'a' })
-  t.same(hashOf(store, then.revision), then)
+  t.strictSame(hashOf(store, then.revision), then)
   t.not(hashOf(store).hash, then.hash)
 })
 
@@ -289,11 +293,11 @@ t.test('keys are bytes, in the order of bytes', async t => {
   const texts = ['a', 'é', '日本', '\uffee', '\u{1F600}', '']
   for (const text of texts) {
     t.equal(textOfKey(keyOfText(text)), text)
-    t.same(bytesOfKey(keyOfText(text)), new TextEncoder().encode(text))
+    t.strictSame(bytesOfKey(keyOfText(text)), new TextEncoder().encode(text))
     t.equal(keyOfBytes(bytesOfKey(keyOfText(text))), keyOfText(text))
   }
   const byBytes = [...texts].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
-  t.same(texts.map(keyOfText).sort().map(textOfKey), byBytes)
+  t.strictSame(texts.map(keyOfText).sort().map(textOfKey), byBytes)
   const long = 'x'.repeat(10_000)
   t.equal(keyOfBytes(bytesOfKey(long)), long)
   const ends: readonly [string, string][] = [
@@ -311,7 +315,7 @@ t.test('keys that share a place among the recent ones are not mixed up', async t
   for (const [at, key] of keys.entries()) writer.add(at, put(key))
   const store = new Mvcc()
   store.applyEntry(writer.take())
-  t.same(
+  t.strictSame(
     store.keyspace.range(all, store.revision).kvs.map(kv => kv.key),
     keys
   )
@@ -335,7 +339,7 @@ t.test('batches of commands: joined, numbered, refused', async t => {
     for (let command = reader.next(); command !== undefined; command = reader.next()) found.push([reader.life, reader.number, command])
     return found
   }
-  t.same(read(joined), [
+  t.strictSame(read(joined), [
     ['one', 2 ** 40, { type: 'put', key: 'a', value: value(1) }],
     ['one', 2 ** 40 + 7, { type: 'compact', revision: 2 ** 50 }],
     ['two', 3, { type: 'leaseGrant', id: 2 ** 53 - 1, ttlSeconds: 128 }]

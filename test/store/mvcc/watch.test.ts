@@ -216,7 +216,7 @@ t.test('a delete at the compacted revision is still seen by a watch from there',
     hub.add({ id: 'w', ...all, startRevision: from })
     return hub.take()
   }
-  t.match(deliveries(3), [
+  t.hasStrict(deliveries(3), [
     {
       events: [
         { type: 'delete', kv: { key: 'a', modRevision: 3 } },
@@ -225,7 +225,7 @@ t.test('a delete at the compacted revision is still seen by a watch from there',
       revision: 4
     }
   ])
-  t.match(deliveries(2), [{ type: 'compacted', ids: ['w'], compactRevision: 3 }])
+  t.hasStrict(deliveries(2), [{ type: 'compacted', ids: ['w'], compactRevision: 3 }])
   t.strictSame(deliveries(5), [])
   store.apply({ type: 'compact', revision: 4 })
   t.equal(store.keyspace.keys, 1, 'and goes with the next compaction')
@@ -237,7 +237,7 @@ t.test('what was not taken before a compaction is not lost by it', async t => {
   hub.add({ id: 'w', ...all, startRevision: 0, prevKv: true })
   for (const command of [put('a', 1), put('a', 2), { type: 'delete', key: 'a' }, put('b'), { type: 'compact', revision: 5 }] as Command[])
     store.apply(command)
-  t.match(hub.take(), [
+  t.hasStrict(hub.take(), [
     { type: 'events', events: [{ kv: { modRevision: 2 } }, { prev: { modRevision: 2 } }, { type: 'delete', prev: { modRevision: 3 } }, {}] }
   ])
 })
@@ -250,7 +250,7 @@ t.test('a transaction is one delivery, however many its events', async t => {
   store.apply(put('a'))
   store.apply({ type: 'txn', compares: [], success: ops as never, failure: [] })
   store.apply(put('z'))
-  t.same(
+  t.strictSame(
     hub.take().map(delivery => delivery.type === 'events' && [delivery.events.length, delivery.revision]),
     [
       [11, 3],
@@ -258,12 +258,12 @@ t.test('a transaction is one delivery, however many its events', async t => {
     ]
   )
   hub.add({ id: 'late', ...all, startRevision: 3 })
-  t.same(
+  t.strictSame(
     hub.take().map(delivery => delivery.type === 'events' && [delivery.events.length, delivery.revision]),
     [[10, 3]]
   )
   t.ok(hub.behind)
-  t.same(
+  t.strictSame(
     hub.take().map(delivery => delivery.type === 'events' && [delivery.events.length, delivery.revision]),
     [[1, 4]]
   )
@@ -279,8 +279,8 @@ t.test('watchers of the same share their events; one without credit keeps nothin
   hub.pause('w7')
   store.apply(put('a', 1))
   const [first, second, third, ...more] = hub.take()
-  t.match([first?.ids.length, second?.ids.length, third?.ids.length].sort(), [1, 1, 99])
-  t.same(more, [])
+  t.hasStrict([first?.ids.length, second?.ids.length, third?.ids.length].sort(), [1, 1, 99])
+  t.strictSame(more, [])
   const events = [first, second, third].map(delivery => (delivery?.type === 'events' ? delivery.events[0]?.kv : undefined))
   t.ok(events[0] === events[1] && events[1] === events[2], 'the same key-value')
   for (let i = 0; i < 5000; i++) store.apply(put('a', i))
@@ -342,17 +342,17 @@ t.test('leases end on the clock of the leader', async t => {
   )
   clock.granted(3, 2, 1000)
   t.equal(clock.nextMs, 3000)
-  t.same(clock.due(2999, 10, 100), [])
+  t.strictSame(clock.due(2999, 10, 100), [])
   t.equal(clock.keepAlive(3, 2999), 2)
-  t.same(clock.due(4998, 10, 100), [], 'renewed')
-  t.same(clock.due(5000, 10, 100), [3])
+  t.strictSame(clock.due(4998, 10, 100), [], 'renewed')
+  t.strictSame(clock.due(5000, 10, 100), [3])
   t.equal(clock.keepAlive(3, 5001), undefined, 'too late')
-  t.same(clock.due(5050, 10, 100), [], 'its revocation is under way')
-  t.same(clock.due(5100, 10, 100), [3], 'but it may have been lost')
+  t.strictSame(clock.due(5050, 10, 100), [], 'its revocation is under way')
+  t.strictSame(clock.due(5100, 10, 100), [3], 'but it may have been lost')
   clock.revoked(3)
   t.equal(clock.remainingMs(2, 5000), 500, 'what the checkpoint left, and the extension')
-  t.same(clock.due(20_000, 1, 100), [2], 'at most so many')
-  t.same(clock.due(20_000, 5, 100), [1])
+  t.strictSame(clock.due(20_000, 1, 100), [2], 'at most so many')
+  t.strictSame(clock.due(20_000, 5, 100), [1])
   t.equal(clock.keepAlive(9, 0), undefined)
   t.equal(clock.keepAlive(1, 20_000), undefined)
 })
@@ -370,18 +370,18 @@ t.test('what is left of a lease that nobody renews is told in good time for the 
   ] as const)
     clock.granted(id, ttlSeconds, 0)
   clock.keepAlive(2, 0)
-  t.same(checkpoints(999), [])
-  t.same(checkpoints(1_000), ['3: 1'], 'no more often than every second')
-  t.same(checkpoints(6_000), ['1: 54'], 'after a tenth of its time')
-  t.same(checkpoints(12_000), ['1: 48'])
+  t.strictSame(checkpoints(999), [])
+  t.strictSame(checkpoints(1_000), ['3: 1'], 'no more often than every second')
+  t.strictSame(checkpoints(6_000), ['1: 54'], 'after a tenth of its time')
+  t.strictSame(checkpoints(12_000), ['1: 48'])
   clock.keepAlive(2, 20_000)
-  t.same(checkpoints(49_999), ['1: 11'], 'who renews after a third of it costs nothing')
-  t.same(checkpoints(50_000), ['2: 30'], 'but it is late after half')
-  t.same(checkpoints(56_000), ['1: 4', '2: 24'], 'and from then on nobody renews it')
-  t.same(checkpoints(299_999), [])
-  t.same(checkpoints(300_000), ['4: 35700'], 'long ones: as etcd')
+  t.strictSame(checkpoints(49_999), ['1: 11'], 'who renews after a third of it costs nothing')
+  t.strictSame(checkpoints(50_000), ['2: 30'], 'but it is late after half')
+  t.strictSame(checkpoints(56_000), ['1: 4', '2: 24'], 'and from then on nobody renews it')
+  t.strictSame(checkpoints(299_999), [])
+  t.strictSame(checkpoints(300_000), ['4: 35700'], 'long ones: as etcd')
   for (const id of [5, 6, 7]) clock.granted(id, 60, 400_000)
-  t.same(
+  t.strictSame(
     [checkpoints(406_000, 2), checkpoints(412_000, 2)],
     [
       ['5: 54', '6: 54'],

@@ -118,7 +118,7 @@ t.test('a batch costs a follower one append, and news of a commit no answer', as
   made.act('a', raft => {
     for (let i = 0; i < 20; i++) raft.propose(new Uint8Array(10))
   })
-  t.same(
+  t.strictSame(
     made.network.map(message => `${message.type} ${message.to}`),
     ['append b', 'append c']
   )
@@ -126,14 +126,14 @@ t.test('a batch costs a follower one append, and news of a commit no answer', as
   made.deliver(0)
   made.deliver(0)
   made.deliver(0)
-  t.same(
+  t.strictSame(
     made.network.map(message => `${message.type} ${message.to}`),
     ['heartbeat b', 'heartbeat c']
   )
   made.deliver(0)
   made.deliver(0)
   t.equal(made.network.length, 0)
-  t.same(
+  t.strictSame(
     made.members.map(member => member.applied),
     [21, 21, 21]
   )

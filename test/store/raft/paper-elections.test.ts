@@ -16,17 +16,17 @@ t.test('5.1: a candidate or leader that sees a larger term is a follower at once
   const leader = new One({ term: 3 }).lead()
   t.ok(leader.raft.isLeader)
   leader.hear(has('b', 9, 0))
-  t.same([leader.raft.status().role, leader.raft.term], ['follower', 9])
+  t.strictSame([leader.raft.status().role, leader.raft.term], ['follower', 9])
   const candidate = new One({ term: 3 })
   candidate.raft.campaign()
   candidate.go().hear(beat(5))
-  t.same([candidate.raft.status().role, candidate.raft.leader], ['follower', 'b'])
+  t.strictSame([candidate.raft.status().role, candidate.raft.leader], ['follower', 'b'])
 })
 
 t.test('5.1: a request of a stale term is rejected', async t => {
   const one = new One({ term: 5, log: '1' })
   one.hear(append(4, [1, 1], [entry(2, 4)]))
-  t.same([one.terms, one.last('appendResponse')?.term], ['1', 5], 'it takes nothing, and tells its term')
+  t.strictSame([one.terms, one.last('appendResponse')?.term], ['1', 5], 'it takes nothing, and tells its term')
   one.hear(vote(4, [9, 4]))
   t.equal(one.said('voteResponse').length, 0)
 })
@@ -40,14 +40,14 @@ t.test('5.2: a server begins as a follower', async t => {
 t.test('5.2: it stays one as long as it hears a leader', async t => {
   const one = new One({ term: 1 })
   for (let i = 0; i < 50; i++) one.hear(beat(1)).tick(10)
-  t.same([one.raft.status().role, one.raft.leader, one.said('preVote').length], ['follower', 'b', 0])
+  t.strictSame([one.raft.status().role, one.raft.leader, one.said('preVote').length], ['follower', 'b', 0])
 })
 
 t.test('5.2: a leader sends heartbeats to all, so that none of them begins an election', async t => {
   const one = new One().lead()
   one.sent.length = 0
   one.tick(5)
-  t.same(
+  t.strictSame(
     one.said('heartbeat').map(({ to }) => to),
     ['b', 'c', 'd', 'e']
   )
@@ -66,8 +66,8 @@ t.test('5.2: to begin one, it increments its term, votes for itself and asks all
   one.go()
   const asked = one.last('preVote') as Of<'preVote'>
   for (const from of ['b', 'c']) one.hear({ type: 'preVoteResponse', from, to: 'a', term: 7, campaign: asked.campaign, granted: true })
-  t.match(one.saved.at(-1)?.hardState, { term: 7, vote: 'a' })
-  t.same(
+  t.hasStrict(one.saved.at(-1)?.hardState, { term: 7, vote: 'a' })
+  t.strictSame(
     one.said('vote').map(({ to, term }) => `${to} ${term}`),
     ['b 7', 'c 7', 'd 7', 'e 7']
   )
@@ -89,7 +89,7 @@ t.test('5.2: it wins with the votes of a majority in one term, and not with fewe
 
 t.test('5.2: a server votes for at most one candidate in a term, first come first served', async t => {
   const one = new One().hear(vote(3, [0, 0], 'b'), vote(3, [0, 0], 'c'), vote(3, [0, 0], 'b'))
-  t.same(
+  t.strictSame(
     one.said('voteResponse').map(({ to, granted }) => `${to} ${granted}`),
     ['b true', 'c false', 'b true']
   )
@@ -127,5 +127,5 @@ t.test('5.2: timeouts are drawn at random, so that votes seldom split', async t 
     for (; raft.status().role === 'follower'; ticks++) raft.tick()
     return ticks
   }
-  t.same([first(0), first(0.5), first(0.99)], [40, 50, 59])
+  t.strictSame([first(0), first(0.5), first(0.99)], [40, 50, 59])
 })

@@ -25,7 +25,7 @@ function decide(one: One, index: number): void {
 t.test('6: a change of members goes through the log, one at a time, so that two majorities share a member', async t => {
   for (let size = 1; size < 10; size++) t.ok(majority(size) + majority(size + 1) > size + 1, `${size} and one more`)
   const one = five({ kind: 'addVoter', member: 'f' })
-  t.same(one.raft.proposeChange({ kind: 'addVoter', member: 'g' }), { accepted: false, reason: 'a change is pending', leader: 'a' })
+  t.strictSame(one.raft.proposeChange({ kind: 'addVoter', member: 'g' }), { accepted: false, reason: 'a change is pending', leader: 'a' })
 })
 
 t.test('6: a new server is brought up to date before it counts', async t => {
@@ -51,9 +51,9 @@ t.test('6: a leader that is not in the new configuration steps down once that is
 
 t.test('6: servers take requests of a leader and of candidates that are not in their configuration', async t => {
   const one = new One().hear(append(3, [0, 0], [entry(1, 3)], 0, 'z'))
-  t.match(one.last('appendResponse'), { to: 'z', index: 1, rejected: false })
+  t.hasStrict(one.last('appendResponse'), { to: 'z', index: 1, rejected: false })
   const voter = new One().hear(vote(3, [0, 0], 'z'))
-  t.match(voter.last('voteResponse'), { to: 'z', granted: true })
+  t.hasStrict(voter.last('voteResponse'), { to: 'z', granted: true })
 })
 
 t.test('6: a removed server does not disturb: no vote within an election timeout of hearing the leader', async t => {
@@ -61,7 +61,7 @@ t.test('6: a removed server does not disturb: no vote within an election timeout
     .hear(beat(1))
     .tick(20)
     .hear(vote(9, [9, 8], 'z'))
-  t.same([one.raft.term, one.said('voteResponse').length], [1, 0])
+  t.strictSame([one.raft.term, one.said('voteResponse').length], [1, 0])
 })
 
 // 6, joint consensus ------------------------------------------------------------------------------------------
@@ -73,7 +73,7 @@ const toOthers = several(...voters.map(voter => ['remove', voter] as const), ['a
 function joint(change = toThree, limits: Partial<RaftLimits> = {}): One {
   const one = new One({}, limits).lead()
   for (const from of ['b', 'c']) one.hear(has(from, 1, 1))
-  t.match(one.raft.proposeChange(change), { accepted: true, index: 2 })
+  t.hasStrict(one.raft.proposeChange(change), { accepted: true, index: 2 })
   one.go()
   for (const from of ['b', 'c']) one.hear(has(from, 1, 2))
   return one
@@ -90,7 +90,7 @@ t.test('6: entries go to all servers of both configurations', async t => {
   const one = joint(several(['remove', 'b'], ['remove', 'c'], ['addVoter', 'f'], ['addLearner', 'g']))
   for (const id of ['d', 'e', 'f', 'g']) one.hear({ type: 'heartbeatResponse', from: id, to: 'a', term: 1, round: 1 })
   const asked = new Set(one.said('append').map(message => message.to))
-  t.same(asked, new Set(['b', 'c', 'd', 'e', 'f', 'g']))
+  t.strictSame(asked, new Set(['b', 'c', 'd', 'e', 'f', 'g']))
 })
 
 t.test('6: agreement on entries needs a majority of both, each by itself', async t => {
@@ -104,7 +104,7 @@ t.test('6: agreement on entries needs a majority of both, each by itself', async
   ]
   for (const [holders, committed] of tables) {
     const one = joint()
-    t.match(one.raft.propose(text.encode('x')), { accepted: true, index: 4 })
+    t.hasStrict(one.raft.propose(text.encode('x')), { accepted: true, index: 4 })
     one.go()
     for (const from of holders.split(' ')) one.hear(has(from, 1, 4))
     t.equal(one.raft.status().commit, committed ? 4 : 2, holders)
@@ -122,7 +122,7 @@ t.test('6: an election needs a majority of both, each by itself', async t => {
   ]
   for (const [granting, wins] of tables) {
     const one = candidate()
-    t.same(new Set(one.said('preVote').map(({ to }) => to)), new Set(['b', 'c', 'd', 'e', 'f', 'g']), 'all are asked')
+    t.strictSame(new Set(one.said('preVote').map(({ to }) => to)), new Set(['b', 'c', 'd', 'e', 'f', 'g']), 'all are asked')
     grant(one, ...granting.split(' '))
     t.equal(one.raft.isLeader, wins, granting)
   }
@@ -135,9 +135,9 @@ t.test('6: a read is confirmed, and a leader stays in office, by a majority of b
   const { round } = one.said('heartbeat').findLast(message => message.round > 0) as Of<'heartbeat'>
   const answer = (from: string): Message => ({ type: 'heartbeatResponse', from, to: 'a', term: 1, round })
   one.hear(...['b', 'c', 'd', 'e'].map(answer))
-  t.same(one.reads, [])
+  t.strictSame(one.reads, [])
   one.hear(answer('g'))
-  t.same(one.reads, [2])
+  t.strictSame(one.reads, [2])
 
   const limits = { heartbeatTicks: 1, electionTicks: 10 }
   for (const [heard, stays] of [
@@ -169,23 +169,23 @@ t.test('6: once the joint configuration is committed, and only then, its leader 
   for (const from of ['b', 'c']) one.hear(has(from, 1, 1))
   one.raft.proposeChange(toThree)
   one.go().hear(has('f', 1, 2), has('g', 1, 2), has('b', 1, 2))
-  t.same(kinds(one), ['joint'], 'two of the five before')
+  t.strictSame(kinds(one), ['joint'], 'two of the five before')
   one.hear(has('c', 1, 2))
-  t.same(kinds(one), ['joint', 'leave'])
-  t.same(one.raft.membership, { voters: ['a', 'f', 'g'], learners: [], removed: [], outgoing: voters })
+  t.strictSame(kinds(one), ['joint', 'leave'])
+  t.strictSame(one.raft.membership, { voters: ['a', 'f', 'g'], learners: [], removed: [], outgoing: voters })
   one.hear(has('b', 1, 3), has('c', 1, 3))
-  t.match(one.raft.membership, { outgoing: voters }, 'both decide that, too')
+  t.hasStrict(one.raft.membership, { outgoing: voters }, 'both decide that, too')
   one.hear(has('g', 1, 3))
-  t.same(one.raft.membership, { voters: ['a', 'f', 'g'], learners: [], removed: ['b', 'c', 'd', 'e'] })
-  t.same(kinds(one), ['joint', 'leave'], 'once')
+  t.strictSame(one.raft.membership, { voters: ['a', 'f', 'g'], learners: [], removed: ['b', 'c', 'd', 'e'] })
+  t.strictSame(kinds(one), ['joint', 'leave'], 'once')
 })
 
 t.test('6: a new leader has the joint configuration left once it has applied all that it began with', async t => {
   const one = candidate()
   grant(one, 'b', 'c', 'f')
-  t.same(kinds(one), ['joint', ''], 'its own entry first')
+  t.strictSame(kinds(one), ['joint', ''], 'its own entry first')
   one.hear(has('b', 2, 3), has('c', 2, 3), has('f', 2, 3))
-  t.same(kinds(one), ['joint', '', 'leave'])
+  t.strictSame(kinds(one), ['joint', '', 'leave'])
 
   // Elected by those before: it holds the change, and does not know that it is committed.
   const data = encodeChange(toThree, '')
@@ -195,18 +195,18 @@ t.test('6: a new leader has the joint configuration left once it has applied all
   other.go()
   grant(other, 'b', 'c')
   t.ok(other.raft.isLeader)
-  t.match(other.raft.proposeChange({ kind: 'addLearner', member: 'h' }), { accepted: false, reason: 'a change is pending' })
+  t.hasStrict(other.raft.proposeChange({ kind: 'addLearner', member: 'h' }), { accepted: false, reason: 'a change is pending' })
   other.hear(has('b', 2, 3), has('c', 2, 3))
-  t.same(kinds(other), ['joint', '', 'leave'])
+  t.strictSame(kinds(other), ['joint', '', 'leave'])
   t.equal(other.raft.status().commit, 3)
 })
 
 t.test('6: no time at which both decide by themselves: nothing else changes while it is joint', async t => {
   const one = joint()
   for (const change of [{ kind: 'addVoter', member: 'x' }, { kind: 'remove', member: 'f' }, toOthers] as const)
-    t.match(one.raft.proposeChange(change), { accepted: false, reason: 'a change is pending' })
-  t.match(one.raft.transferLeadership('b'), { accepted: false, reason: 'is no voter' }, 'who goes is not to lead')
-  t.match(one.raft.transferLeadership('g'), { accepted: true })
+    t.hasStrict(one.raft.proposeChange(change), { accepted: false, reason: 'a change is pending' })
+  t.hasStrict(one.raft.transferLeadership('b'), { accepted: false, reason: 'is no voter' }, 'who goes is not to lead')
+  t.hasStrict(one.raft.transferLeadership('g'), { accepted: true })
 })
 
 t.test(
@@ -223,7 +223,7 @@ t.test(
     for (let i = 0; i < 40; i++) live()
     const told = one.said('timeoutNow').map(({ to }) => to)
     t.ok(told.length > 2 && told.every(to => ['f', 'g', 'h'].includes(to)), `${told}`)
-    t.same(kinds(one), ['joint'], 'in vain: it is not left')
+    t.strictSame(kinds(one), ['joint'], 'in vain: it is not left')
     let taken = 0
     for (let i = 0; i < 16; i++) {
       if (one.raft.propose(text.encode('x')).accepted) taken++
@@ -239,9 +239,9 @@ t.test(
     other.raft.campaign()
     grant(other.go(), 'b', 'c', 'f', 'g')
     other.hear(...['b', 'c', 'f', 'g'].map(from => has(from, 2, 4)))
-    t.match(other.raft.status(), { role: 'follower', commit: 4, membership: { voters: ['f', 'g', 'h'], removed: voters } })
+    t.hasStrict(other.raft.status(), { role: 'follower', commit: 4, membership: { voters: ['f', 'g', 'h'], removed: voters } })
     const news = other.said('heartbeat').filter(({ commit }) => commit === 4)
-    t.same(
+    t.strictSame(
       new Set(news.map(({ to }) => to).filter(to => ['f', 'g', 'h'].includes(to))).size >= 2,
       true,
       'whoever has it hears that it is committed'

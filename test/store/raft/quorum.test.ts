@@ -152,14 +152,14 @@ t.test('what a joint change does: voters go when it is left, learners at once', 
     ]
   } as const
   const joint = changedBy(from, change)
-  t.same(joint, {
+  t.strictSame(joint, {
     voters: ['c', 'd', 'e', 'g'],
     learners: ['h'],
     removed: ['z', 'f'],
     outgoing: ['a', 'b', 'c'],
     learnersNext: ['b']
   })
-  t.same(changedBy(joint, { kind: 'leave' }), { voters: ['c', 'd', 'e', 'g'], learners: ['h', 'b'], removed: ['z', 'f', 'a'] })
+  t.strictSame(changedBy(joint, { kind: 'leave' }), { voters: ['c', 'd', 'e', 'g'], learners: ['h', 'b'], removed: ['z', 'f', 'a'] })
 })
 
 t.test('what does not fit, and the bytes of what does', async t => {

@@ -8,7 +8,7 @@ t.test('reads: many share one heartbeat round, and wait for a quorum', async t =
   const made = led(5)
   made.read('a', ...Array.from({ length: 100 }, (_, context) => context))
   t.equal(made.network.length, 4, 'one heartbeat a follower')
-  t.same(
+  t.strictSame(
     ofType(made.network, 'heartbeat').map(message => message.to),
     ['b', 'c', 'd', 'e']
   )
@@ -56,7 +56,7 @@ t.test('reads: none before the leader committed an entry of its term', async t =
 t.test('reads: a follower asks its leader, and one that knows none refuses', async t => {
   const made = led(3)
   made.read('c', ...Array.from({ length: 50 }, (_, context) => context))
-  t.same(
+  t.strictSame(
     made.network.map(message => message.type),
     ['readIndex']
   )
@@ -91,7 +91,7 @@ t.test('reads: an answer to a former life does not answer this one', async t => 
 t.test('a bounded number of reads waits', async t => {
   const made = led(3, { readsMax: 3 })
   made.isolate('a')
-  t.same(
+  t.strictSame(
     [1, 2, 3, 4].map(context => made.read('a', context)),
     [true, true, true, false]
   )

@@ -13,13 +13,13 @@ const commitOf = (made: Cluster, id: string): number => made.raft(id).status().c
 t.test('without messages from a leader one is elected, and without faults it stays', async t => {
   const made = cluster(3)
   made.pass(defaultLimits.electionTicks + defaultLimits.electionJitterTicks)
-  t.same(made.leaders, ['a'])
+  t.strictSame(made.leaders, ['a'])
   for (let i = 0; i < 300; i++) {
     made.propose('a', `${i}`)
     made.pass(10)
   }
   t.equal(termOf(made, 'a'), 1, 'no election in 30 s of load')
-  t.same(
+  t.strictSame(
     made.members.map(member => member.applied),
     [301, 301, 301]
   )
@@ -29,7 +29,7 @@ t.test('lease: who hears the leader supports nobody else', async t => {
   const made = led(3)
   made.act('c', raft => raft.campaign())
   made.settle()
-  t.same(made.leaders, ['a'])
+  t.strictSame(made.leaders, ['a'])
   for (const to of ['a', 'b'])
     made.network.push(
       { type: 'vote', from: 'c', to, term: 9, campaign: 1, lastIndex: 9, lastTerm: 8 },
@@ -50,7 +50,7 @@ t.test('check-quorum: a leader without a quorum steps down, and the others have 
   t.notOk(made.raft('a').isLeader)
   t.notOk(made.propose('a', 'refused'))
   t.ok(made.lost.has(1), 'a read it could not prove is given back')
-  t.same(made.leaders, ['b'], 'within 0.8 s')
+  t.strictSame(made.leaders, ['b'], 'within 0.8 s')
 })
 
 t.test('a leader that lost some links but no quorum stays', async t => {
@@ -58,7 +58,7 @@ t.test('a leader that lost some links but no quorum stays', async t => {
   made.disconnect('a', 'd')
   made.disconnect('a', 'e')
   made.pass(300)
-  t.same(made.leaders, ['a'])
+  t.strictSame(made.leaders, ['a'])
   t.equal(termOf(made, 'b'), 1)
 })
 
@@ -93,7 +93,7 @@ t.test('figure 8: an entry of an older term is not committed by counting', async
   elect(made, 'e')
   made.pass(20)
   t.equal(made.committed[1]?.term, 2, 'e may still overwrite it')
-  t.same(
+  t.strictSame(
     made.member('c').disk.entries.map(entry => entry.term),
     [1, 2, 4]
   )
@@ -124,7 +124,7 @@ t.test('a hint that is not true disturbs nobody', async t => {
   made.disconnect('a', 'c')
   made.act('c', raft => raft.peerDown('a'))
   made.pass(200)
-  t.same(made.leaders, ['a'])
+  t.strictSame(made.leaders, ['a'])
   made.heal()
   made.pass(30)
   t.equal(termOf(made, 'c'), 1)
@@ -152,23 +152,23 @@ t.test('the contract of save: appends leave before it, votes and acknowledgement
   made.finishSave('b')
   made.network.splice(0, 1) // To c.
   made.deliver(0)
-  t.same([made.member('a').saving?.hardState?.vote, types()], ['a', []], 'no vote is asked for before our own is saved')
+  t.strictSame([made.member('a').saving?.hardState?.vote, types()], ['a', []], 'no vote is asked for before our own is saved')
   made.finishSave('a')
-  t.same(types(), ['vote', 'vote'])
+  t.strictSame(types(), ['vote', 'vote'])
   made.deliver(0)
-  t.same([made.member('b').saving?.hardState?.vote, types()], ['a', ['vote']], 'no vote is given before it is saved')
+  t.strictSame([made.member('b').saving?.hardState?.vote, types()], ['a', ['vote']], 'no vote is given before it is saved')
   made.finishSave('b')
   made.deliver(1)
-  t.same(
+  t.strictSame(
     [made.member('a').saving?.entries.length, types()],
     [1, ['vote', 'append', 'append']],
     'the opening entry leaves while it is saved'
   )
   made.network.shift()
   made.deliver(0)
-  t.same(types(), ['append'], 'b acknowledges nothing yet')
+  t.strictSame(types(), ['append'], 'b acknowledges nothing yet')
   made.finishSave('b')
-  t.same(types(), ['append', 'appendResponse'])
+  t.strictSame(types(), ['append', 'appendResponse'])
   made.deliver(1)
   t.equal(commitOf(made, 'a'), 0, 'b and an unsaved a are no quorum')
   made.finishSave('a')
@@ -188,7 +188,7 @@ t.test('a single member elects itself and commits what it saved', async t => {
   const made = cluster(1)
   made.pass(60)
   t.ok(made.propose('a', 'x'))
-  t.same(
+  t.strictSame(
     made.committed.map(entry => text(entry.data)),
     ['', 'x']
   )
@@ -213,8 +213,8 @@ t.test('a torn save that kept entries but not their term is no ground for a seco
 t.test('what is refused says why', async t => {
   const made = led(3)
   const data = new Uint8Array(1)
-  t.same(made.raft('b').propose(data), { accepted: false, reason: 'not leader', leader: 'a' })
-  t.same(cluster(3).raft('a').readIndex(1), { accepted: false, reason: 'no leader' })
+  t.strictSame(made.raft('b').propose(data), { accepted: false, reason: 'not leader', leader: 'a' })
+  t.strictSame(cluster(3).raft('a').readIndex(1), { accepted: false, reason: 'no leader' })
 })
 
 t.test('strays are dropped', async t => {
@@ -222,19 +222,19 @@ t.test('strays are dropped', async t => {
   const before = made.raft('a').status()
   made.raft('a').step({ type: 'vote', from: 'z', to: 'a', term: 99, campaign: 1, lastIndex: 99, lastTerm: 98 })
   made.raft('a').step({ type: 'heartbeat', from: 'b', to: 'c', term: 99, commit: 0, round: 1 })
-  t.same(made.raft('a').status(), before)
+  t.strictSame(made.raft('a').status(), before)
   t.notOk(made.raft('a').hasReady())
 })
 
 t.test('a vote in a term already known is saved as well', async t => {
   const raft = new Raft({ id: 'b', membership: foundedBy(['a', 'b', 'c']), random: () => 0 })
   raft.step({ type: 'heartbeatResponse', from: 'c', to: 'b', term: 5, round: 1 })
-  t.same(raft.ready().hardState, { term: 5, vote: null, commit: 0 })
+  t.strictSame(raft.ready().hardState, { term: 5, vote: null, commit: 0 })
   raft.saved()
   raft.step({ type: 'vote', from: 'a', to: 'b', term: 5, campaign: 1, lastIndex: 0, lastTerm: 0 })
   const ready = raft.ready()
-  t.same([ready.hardState, ready.mustSync, ready.messagesBeforeSave.length], [{ term: 5, vote: 'a', commit: 0 }, true, 0])
-  t.match(ready.messagesAfterSave, [{ type: 'voteResponse', granted: true }])
+  t.strictSame([ready.hardState, ready.mustSync, ready.messagesBeforeSave.length], [{ term: 5, vote: 'a', commit: 0 }, true, 0])
+  t.hasStrict(ready.messagesAfterSave, [{ type: 'voteResponse', granted: true }])
 })
 
 t.test('what was committed before a restart comes back in pages', async t => {
@@ -248,7 +248,7 @@ t.test('what was committed before a restart comes back in pages', async t => {
     pages.push(ready.committed.length)
     raft.saved()
   }
-  t.same(pages, [30, 30, 30])
+  t.strictSame(pages, [30, 30, 30])
 })
 
 t.test('a member that knows a change to be committed campaigns only once it has applied it', async t => {
@@ -264,7 +264,7 @@ t.test('a member that knows a change to be committed campaigns only once it has 
   for (const entry of ready.committed) if (entry.kind === 'config') raft.applyChange(entry)
   raft.saved()
   raft.campaign()
-  t.same(
+  t.strictSame(
     raft.ready().messagesAfterSave.map(({ to }) => to),
     ['b', 'c', 'd']
   )

@@ -114,25 +114,25 @@ else {
       const theirs = await commit(two, '/registry/a', '2')
       t.equal((await must(one, 'revision')).revision >= theirs, true)
       await one.until(`a watch at ${theirs}`, async () => ((await one.seen('one')).batches.at(-1)?.revision ?? 0) >= theirs)
-      t.same(linesOf(await one.seen('one')), [`put /registry/a 1 @${mine}`])
+      t.strictSame(linesOf(await one.seen('one')), [`put /registry/a 1 @${mine}`])
       t.match((await must(one, 'range', { key: '/registry/', end: '/registry0' })).count, 1)
-      t.match(await one.ask('range', { key: '/two/a' }), { ok: false, error: { code: 'invalid', definite: true } })
+      t.hasStrict(await one.ask('range', { key: '/two/a' }), { ok: false, error: { code: 'invalid', definite: true } })
     })
 
     await t.test('what is larger than etcd takes is refused', async t => {
       for (const bytes of [1.6e6, 4e6]) {
         const large = { type: 'put', key: '/registry/large', value: new Uint8Array(bytes) }
         const outcome = await one.ask('txn', { compares: [], success: [large], failure: [] })
-        t.match(outcome, { ok: false, error: { code: 'request too large', definite: true } }, `${bytes} bytes`)
+        t.hasStrict(outcome, { ok: false, error: { code: 'request too large', definite: true } }, `${bytes} bytes`)
       }
-      t.match(await one.ask('range', { key: '/registry/large' }), { ok: true, value: { count: 0 } })
+      t.hasStrict(await one.ask('range', { key: '/registry/large' }), { ok: true, value: { count: 0 } })
     })
 
     await t.test('what is older than a period is compacted, while two take turns', async t => {
       const first = await commit(one, '/registry/b', '1')
       await one.until('compacted', async () => !(await one.ask('range', { key: '/registry/b', revision: first - 1 })).ok)
-      t.match(await one.ask('range', { key: '/registry/b', revision: first - 1 }), { error: { code: 'compacted' } })
-      t.match(await one.ask('range', { key: '/registry/b' }), { ok: true, value: { count: 1 } })
+      t.hasStrict(await one.ask('range', { key: '/registry/b', revision: first - 1 }), { error: { code: 'compacted' } })
+      t.hasStrict(await one.ask('range', { key: '/registry/b' }), { ok: true, value: { count: 1 } })
     })
   })
 
@@ -169,7 +169,7 @@ else {
         const total = await writing
         await follower.until(total)
         await follower.close()
-        t.same(
+        t.strictSame(
           follower.lines.map(line => Number(line.split(' ')[2])),
           Array.from({ length: total }, (_, at) => at + 1),
           `${what}: ${total} writes, ${follower.opened} watches`
@@ -199,7 +199,7 @@ else {
     })
     await tooOld.until('a verdict', async () => tooOld.runtime.facts.of(address)?.fatal === true)
     t.match(tooOld.runtime.facts.of(address), { ready: false, problem: /it is version 3\.3\.10, and at least 3\.4\.0 is needed/ })
-    t.match(await tooOld.ask('revision'), { error: { code: 'unavailable', definite: true } })
+    t.hasStrict(await tooOld.ask('revision'), { error: { code: 'unavailable', definite: true } })
 
     await denied.until('a verdict', async () => denied.runtime.facts.of(address)?.fatal === true)
     t.match(denied.runtime.facts.of(address), { ready: false, problem: /does not let us (in|read .*): etcdserver: user name is empty/ })
@@ -211,15 +211,15 @@ else {
     const { revision } = await must(both, 'revision')
     used.pause(inUse, true)
     const [type, body] = write(put('/registry/a', '1'))
-    t.match(await both.ask(type, body, attemptMs), { ok: false, error: { definite: false } }, 'nobody knows')
-    t.match(await both.ask(type, body), { ok: false, error: { code: 'unavailable', definite: true } }, 'the other is not asked')
+    t.hasStrict(await both.ask(type, body, attemptMs), { ok: false, error: { definite: false } }, 'nobody knows')
+    t.hasStrict(await both.ask(type, body), { ok: false, error: { code: 'unavailable', definite: true } }, 'the other is not asked')
     used.pause(inUse, false)
     await answers(both)
     t.equal(both.runtime.facts.of(address)?.endpoint, inUse)
     t.ok((await must(both, 'revision')).revision <= revision + 1)
     const untouched = await storageOf(unused.urls)
     await answers(untouched)
-    t.match(await untouched.ask('range', { key: '/registry/a' }), { ok: true, value: { count: 0, revision: 1 } })
+    t.hasStrict(await untouched.ask('range', { key: '/registry/a' }), { ok: true, value: { count: 0, revision: 1 } })
     await untouched.close()
   })
 }

@@ -144,8 +144,8 @@ const watches: readonly StorageCase[] = [
         const [type, body] = write(op)
         await must(storage, type, body)
       }
-      t.same(await eventsOf(storage, 'deletes', 2), [`delete ${key('a')} @${r + 2}`, `delete ${key('b')} @${r + 5}`])
-      t.same(await eventsOf(storage, 'puts', 3), [
+      t.strictSame(await eventsOf(storage, 'deletes', 2), [`delete ${key('a')} @${r + 2}`, `delete ${key('b')} @${r + 5}`])
+      t.strictSame(await eventsOf(storage, 'puts', 3), [
         `put ${key('a')} 1 @${r + 1}`,
         `put ${key('a')} 2 @${r + 3}`,
         `put ${key('b')} 3 @${r + 4}`

@@ -59,7 +59,7 @@ export const script = (name: string, steps: (scope: Scope) => readonly Step[]): 
   async run(t, storage, scope) {
     for (const [[type, body], gives] of steps(scope)) {
       const outcome = legible(await storage.ask(type, body))
-      t.same(projected(outcome, gives), gives, `${type} ${JSON.stringify(legible(body))}`)
+      t.strictSame(projected(outcome, gives), gives, `${type} ${JSON.stringify(legible(body))}`)
     }
   }
 })

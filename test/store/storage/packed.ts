@@ -19,7 +19,7 @@ export const packedCases: readonly StorageCase[] = [
       const success = [last, { type: 'range', key: key('a') }, { type: 'delete', key: key('a'), prevKv: true }]
       const { succeeded, results } = await must(storage, 'txn', { compares, success, failure: [] })
       t.ok(succeeded, 'it is compared as it was')
-      t.same([text(results[1].kvs[0].value), text(results[2].prevs[0].value)], [text(large), text(large)])
+      t.strictSame([text(results[1].kvs[0].value), text(results[2].prevs[0].value)], [text(large), text(large)])
       const past = { key: key('a'), revision: r + 1 }
       t.equal(text((await must(storage, 'range', past)).kvs[0].value), text(large))
       t.equal(text(unpacked((await must(storage, 'range', { ...past, packed: true })).kvs[0].value)), text(large))

@@ -22,8 +22,8 @@ t.test('keys: ours are under the prefix, with and without slashes around it', as
   t.equal(prefix.fromEtcd('/a/pods/b'), '/registry/pods/b')
   t.equal(prefix.fromEtcd('/ab/pods/b'), undefined, 'another that begins alike')
   t.equal(prefix.fromEtcd('compact_rev_key'), undefined)
-  t.same(prefix.rangeToEtcd('\0', '\0'), { key: '/a/', end: '/a0' }, 'every key is every one of ours')
-  t.same(prefix.rangeToEtcd('/registry/', '/registry0'), { key: '/a/', end: '/a0' })
+  t.strictSame(prefix.rangeToEtcd('\0', '\0'), { key: '/a/', end: '/a0' }, 'every key is every one of ours')
+  t.strictSame(prefix.rangeToEtcd('/registry/', '/registry0'), { key: '/a/', end: '/a0' })
   t.equal(prefix.rangeToEtcd('/registry/', '\0'), undefined, 'no end would be more than ours')
   const translation = new Translation(prefix)
   const inTxn = { compares: [], success: [{ type: 'put', key: '/elsewhere', value: new Uint8Array(0) }], failure: [] } as const
@@ -38,7 +38,7 @@ t.test('a watch of all of etcd tells ours, and the revision of what is not', asy
   const response = { header, created: false, canceled: false, compactRevision: 0, cancelReason: '', events }
   const translation = new Translation(new KeyPrefix('/a'))
   t.match(translation.watchBatch(response), { revision: 8, events: { length: 1, 0: { kv: { key: '/registry/pods/b' } } } })
-  t.same(translation.watchBatch({ ...response, events: [] }), { revision: 20, events: [] })
+  t.strictSame(translation.watchBatch({ ...response, events: [] }), { revision: 20, events: [] })
 })
 
 t.test('versions', async t => {
@@ -79,7 +79,7 @@ t.test('failures: what they are called, whether anything may have happened, whet
   for (const [code, detail, sent, called, definite, another] of table) {
     const definiteHere = !sent || code === 'OUT_OF_RANGE' || code === 'INVALID_ARGUMENT'
     const failure = { code, detail, definite: definiteHere }
-    t.match(refusalOf(failure), { code: called, definite }, detail)
+    t.hasStrict(refusalOf(failure), { code: called, definite }, detail)
     t.equal(isOfMember(failure), another, `another member after ${detail}`)
   }
   for (const detail of [

@@ -74,7 +74,7 @@ const ranges: readonly StorageCase[] = [
       const large = new Uint8Array(1 << 20).fill(7)
       for (const value of [every, large, new Uint8Array(0)]) {
         const put = { type: 'put', key: key('a'), value }
-        t.match(await storage.ask('txn', { compares: [], success: [put], failure: [] }), { ok: true })
+        t.hasStrict(await storage.ask('txn', { compares: [], success: [put], failure: [] }), { ok: true })
         const read = await storage.ask('range', { key: key('a') })
         t.ok(read.ok && Buffer.from(read.value.kvs[0].value).equals(value), `${value.length} bytes`)
       }
@@ -208,7 +208,7 @@ const txns: readonly StorageCase[] = [
       }
       await Promise.all([increments(5), increments(5), increments(5), increments(5)])
       const read = await storage.ask('range', { key: counter })
-      t.match(read.ok && read.value.kvs[0], { version: 20, createRevision: revision + 1, modRevision: revision + 20 })
+      t.hasStrict(read.ok && read.value.kvs[0], { version: 20, createRevision: revision + 1, modRevision: revision + 20 })
       t.equal(read.ok && Buffer.from(read.value.kvs[0].value).toString(), '20', `with ${conflicts} conflicts`)
     }
   },

@@ -36,18 +36,18 @@ export const watchCases: readonly StorageCase[] = [
     name: 'from now on, only what comes; puts and deletes, and only of the range',
     async run(t, storage, { key, revision: r }) {
       await reached(storage, key('b1'), await commit(storage, put(key('b1'), 'before')))
-      t.same(await storage.watch('now', { key: key('b'), end: key('c'), startRevision: 0 }), ok)
+      t.strictSame(await storage.watch('now', { key: key('b'), end: key('c'), startRevision: 0 }), ok)
       await commit(storage, put(key('a')))
       await commit(storage, put(key('b1'), 'after'))
       await commit(storage, put(key('c')))
       await commit(storage, del(key('b1')))
       await commit(storage, put(key('b1'), 'again'))
-      t.same(await eventsOf(storage, 'now', 3), [
+      t.strictSame(await eventsOf(storage, 'now', 3), [
         `put ${key('b1')} after @${r + 3}`,
         `delete ${key('b1')} @${r + 5}`,
         `put ${key('b1')} again @${r + 6}`
       ])
-      t.same(disorderOf(await storage.seen('now')), [])
+      t.strictSame(disorderOf(await storage.seen('now')), [])
     }
   },
   {
@@ -56,18 +56,18 @@ export const watchCases: readonly StorageCase[] = [
       await commit(storage, put(key('a'), '1'))
       await commit(storage, put(key('a'), '2'), put(key('b'), '2'))
       await commit(storage, del(key('b')))
-      t.same(await storage.watch('past', { ...all, startRevision: r + 2 }), ok)
-      t.same(await storage.watch('one', { key: key('b'), startRevision: r + 1 }), ok)
+      t.strictSame(await storage.watch('past', { ...all, startRevision: r + 2 }), ok)
+      t.strictSame(await storage.watch('one', { key: key('b'), startRevision: r + 1 }), ok)
       await eventsOf(storage, 'past', 3)
       await commit(storage, put(key('c'), '4'))
-      t.same(await eventsOf(storage, 'past', 4), [
+      t.strictSame(await eventsOf(storage, 'past', 4), [
         `put ${key('a')} 2 @${r + 2}`,
         `put ${key('b')} 2 @${r + 2}`,
         `delete ${key('b')} @${r + 3}`,
         `put ${key('c')} 4 @${r + 4}`
       ])
-      t.same(await eventsOf(storage, 'one', 2), [`put ${key('b')} 2 @${r + 2}`, `delete ${key('b')} @${r + 3}`])
-      t.same(disorderOf(await storage.seen('past')), [])
+      t.strictSame(await eventsOf(storage, 'one', 2), [`put ${key('b')} 2 @${r + 2}`, `delete ${key('b')} @${r + 3}`])
+      t.strictSame(disorderOf(await storage.seen('past')), [])
     }
   },
   {
@@ -80,7 +80,7 @@ export const watchCases: readonly StorageCase[] = [
       await storage.watch('past', { ...all, startRevision: r + 1 })
       for (const name of ['live', 'past']) {
         const lines = await eventsOf(storage, name, 200)
-        t.same(lines, [...names.map(name => `put ${name} v @${r + 1}`), ...names.map(name => `delete ${name} @${r + 2}`)])
+        t.strictSame(lines, [...names.map(name => `put ${name} v @${r + 1}`), ...names.map(name => `delete ${name} @${r + 2}`)])
         for (const at of [r + 1, r + 2]) {
           const having = (await storage.seen(name)).batches.filter(batch => batch.events.some(event => event.kv.modRevision === at))
           t.equal(having.length, 1, `${name}: ${at} is whole`)
@@ -108,7 +108,7 @@ export const watchCases: readonly StorageCase[] = [
         { type: 'put', kv: second, prev: first },
         { type: 'delete', kv: gone, prev: second }
       ]
-      t.same(projected(await events('prev'), expected), expected)
+      t.strictSame(projected(await events('prev'), expected), expected)
       t.notOk((await events('prev'))[0]?.prev, 'nothing was there before the first')
       t.notOk(
         (await events('plain')).some(event => event.prev),
@@ -119,9 +119,9 @@ export const watchCases: readonly StorageCase[] = [
   {
     name: 'from a revision to come: nothing before it',
     async run(t, storage, { key, all, revision: r }) {
-      t.same(await storage.watch('future', { ...all, startRevision: r + 3 }), ok)
+      t.strictSame(await storage.watch('future', { ...all, startRevision: r + 3 }), ok)
       for (const value of ['1', '2', '3', '4']) await commit(storage, put(key('a'), value))
-      t.same(await eventsOf(storage, 'future', 2), [`put ${key('a')} 3 @${r + 3}`, `put ${key('a')} 4 @${r + 4}`])
+      t.strictSame(await eventsOf(storage, 'future', 2), [`put ${key('a')} 3 @${r + 3}`, `put ${key('a')} 4 @${r + 4}`])
     }
   },
   {
@@ -137,11 +137,11 @@ export const watchCases: readonly StorageCase[] = [
       const opened = await storage.watch('gone', { ...all, startRevision: r + 1 })
       if (opened.ok) {
         await storage.until('the end of the watch', async () => (await endOf(storage, 'gone')) !== null)
-        t.match(await endOf(storage, 'gone'), { code: 'compacted' })
-        t.same(linesOf(await storage.seen('gone')), [])
-      } else t.match(opened.error, { code: 'compacted', definite: true })
-      t.same(await storage.watch('there', { ...all, startRevision: r + 2 }), ok)
-      t.same(await eventsOf(storage, 'there', 2), [`put ${key('a')} 2 @${r + 2}`, `put ${key('a')} 3 @${r + 3}`])
+        t.hasStrict(await endOf(storage, 'gone'), { code: 'compacted' })
+        t.strictSame(linesOf(await storage.seen('gone')), [])
+      } else t.hasStrict(opened.error, { code: 'compacted', definite: true })
+      t.strictSame(await storage.watch('there', { ...all, startRevision: r + 2 }), ok)
+      t.strictSame(await eventsOf(storage, 'there', 2), [`put ${key('a')} 2 @${r + 2}`, `put ${key('a')} 3 @${r + 3}`])
       t.equal(await endOf(storage, 'there'), null, 'and it goes on')
     }
   },
@@ -153,7 +153,7 @@ export const watchCases: readonly StorageCase[] = [
       await eventsOf(storage, 'on', 2)
       await must(storage, 'compact', { revision: r + 2 })
       await commit(storage, put(key('a'), '3'))
-      t.same((await eventsOf(storage, 'on', 3)).at(-1), `put ${key('a')} 3 @${r + 3}`)
+      t.strictSame((await eventsOf(storage, 'on', 3)).at(-1), `put ${key('a')} 3 @${r + 3}`)
     }
   },
   {
@@ -171,12 +171,15 @@ export const watchCases: readonly StorageCase[] = [
         await storage.until(`something in ${name}`, async () => linesOf(await storage.seen(name)).length > 0)
         const seen = await storage.seen(name)
         await storage.closeWatch(name)
-        t.same(disorderOf(seen), [])
+        t.strictSame(disorderOf(seen), [])
         lines.push(...linesOf(seen))
         from = (seen.batches.at(-1) as { revision: number }).revision
       }
       await writing
-      t.same(lines, Array.from({ length: count }, (_, at) => ['a', 'b'].map(name => `put ${key(name)} ${at + 1} @${r + 1 + at}`)).flat())
+      t.strictSame(
+        lines,
+        Array.from({ length: count }, (_, at) => ['a', 'b'].map(name => `put ${key(name)} ${at + 1} @${r + 1 + at}`)).flat()
+      )
     }
   },
   {
@@ -190,16 +193,16 @@ export const watchCases: readonly StorageCase[] = [
         await Promise.all(Array.from({ length: 20 }, (_, more) => commit(storage, put(key(String(at + more)), value))))
       }
       t.equal((await eventsOf(storage, 'fast', count)).length, count)
-      t.same(linesOf(await storage.seen('slow')), [])
+      t.strictSame(linesOf(await storage.seen('slow')), [])
       await storage.release('slow')
       const revisions = async (name: string) =>
         (await storage.seen(name)).batches.flatMap(batch => batch.events.map(event => event.kv.modRevision))
       await eventsOf(storage, 'slow', count)
-      t.same(
+      t.strictSame(
         await revisions('slow'),
         Array.from({ length: count }, (_, at) => r + 1 + at)
       )
-      t.same(disorderOf(await storage.seen('slow')), [])
+      t.strictSame(disorderOf(await storage.seen('slow')), [])
     }
   },
   {
@@ -213,7 +216,7 @@ export const watchCases: readonly StorageCase[] = [
         await storage.until(`revision ${revision}`, async () => (await told()) >= revision)
         t.equal(await told(), r + round, 'and not one that is not there')
       }
-      t.same(disorderOf(await storage.seen('every')), [])
+      t.strictSame(disorderOf(await storage.seen('every')), [])
     }
   }
 ]

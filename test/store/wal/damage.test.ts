@@ -147,7 +147,7 @@ t.test('batches of another log in the place of ours are damage', async t => {
   }
   const [ours, theirs] = [log(1, 1), log(2, 1)]
   const swapped = ours.list().map(one => (one.sequence === 2 ? { sequence: 2, bytes: theirs.segments.get(2) as Uint8Array } : one))
-  t.match(recover(swapped, identity), { verdict: 'damaged', sequence: 2, reason: 'the segment does not continue the one before' })
+  t.hasStrict(recover(swapped, identity), { verdict: 'damaged', sequence: 2, reason: 'the segment does not continue the one before' })
   const [one, other] = [log(1, 1 << 20), log(2, 1 << 20)]
   const [, from = 0, to = 0] = one.ends.map(end => end.end)
   for (const end of [to, one.ends.at(-1)?.end ?? 0]) {
@@ -155,7 +155,7 @@ t.test('batches of another log in the place of ours are damage', async t => {
       bytes.set((other.segments.get(1) as Uint8Array).subarray(from, end), from)
       return bytes
     })
-    t.match(recover(mixed, identity), { verdict: 'damaged', offset: from, reason: 'batch 3 does not continue the one before' })
+    t.hasStrict(recover(mixed, identity), { verdict: 'damaged', offset: from, reason: 'batch 3 does not continue the one before' })
   }
 })
 
@@ -175,7 +175,7 @@ t.test('a value that holds a copy of a log is not taken for one', async t => {
     segment.set(disk.segments.get(1)?.subarray(0, start) as Uint8Array)
     segment.set(bytes, offset)
     segment.fill(0, start, 512)
-    t.match(recover([{ sequence: 1, bytes: segment }], identity), { verdict: 'torn', tail: { length: start }, entries: [{ index: 1 }] })
+    t.hasStrict(recover([{ sequence: 1, bytes: segment }], identity), { verdict: 'torn', tail: { length: start }, entries: [{ index: 1 }] })
   }
 })
 
@@ -226,18 +226,18 @@ t.test('a lost, foreign, swapped or emptied segment is damage', async t => {
 
 t.test('segments of another cluster, of another member or of a later program are never taken for damaged ones', async t => {
   const segments = write(5, 24, 90, 1000, 2048).disk.list()
-  t.match(verdictOf(segments, { ...identity, clusterId: 'b' }), { verdict: 'foreign', reason: 'it is of cluster cluster-a, not of b' })
-  t.match(verdictOf(segments, { ...identity, memberId: 'b' }), { verdict: 'foreign', reason: 'it is of member control-0, not of b' })
+  t.hasStrict(verdictOf(segments, { ...identity, clusterId: 'b' }), { verdict: 'foreign', reason: 'it is of cluster cluster-a, not of b' })
+  t.hasStrict(verdictOf(segments, { ...identity, memberId: 'b' }), { verdict: 'foreign', reason: 'it is of member control-0, not of b' })
   const later = segments.map(({ sequence, bytes }) => ({ sequence, bytes: bytes.slice() }))
   const { bytes } = later[2] as WalSegment
   const view = new DataView(bytes.buffer)
   view.setUint32(8, 3, true)
-  t.match(verdictOf(later), { verdict: 'damaged', sequence: 3 }, 'a version nobody wrote')
+  t.hasStrict(verdictOf(later), { verdict: 'damaged', sequence: 3 }, 'a version nobody wrote')
   view.setUint32(184, crc32c(bytes, 0, 184), true)
   t.match(verdictOf(later), { verdict: 'foreign', sequence: 3, reason: /format version 3/ })
   const first = later[0] as WalSegment
   first.bytes[400] = (first.bytes[400] as number) ^ 1
-  t.match(verdictOf(later), { verdict: 'foreign', sequence: 3 }, 'whatever else is wrong')
+  t.hasStrict(verdictOf(later), { verdict: 'foreign', sequence: 3 }, 'whatever else is wrong')
 })
 
 t.test('a log whose records contradict each other is damage, though its checksums are right', async t => {

@@ -9,18 +9,18 @@ t.test('what was saved is recovered, and the writer goes on where the log ends',
     const { disk, writer, states } = write(seed, 40, 300, 3000)
     const recovered = recover(disk.list(), identity)
     if (!isState(recovered, states.at(-1)) || recovered.verdict !== 'clean') return t.fail(`seed ${seed}`, { recovered })
-    t.same(recovered.tail, writer.tail)
+    t.strictSame(recovered.tail, writer.tail)
     if (seed % 10 > 0) continue
     const next = new WalWriter({ ...identity, segmentBytesMax: 3000 }, recovered.tail, recovered)
     const save = { entries: [{ index: 1000, term: 9, kind: 'normal', data: new Uint8Array(5) }] } as const
-    t.same(next.encode(save), writer.encode(save), 'as if it had never stopped')
+    t.strictSame(next.encode(save), writer.encode(save), 'as if it had never stopped')
   }
 })
 
 t.test('an empty log, and one that nobody wrote', async t => {
   t.match(recover([], identity), { verdict: 'clean', entries: { length: 0 }, tail: emptyTail })
-  t.match(recover([{ sequence: 1, bytes: new Uint8Array(4096) }], identity), { verdict: 'clean', tail: emptyTail })
-  t.match(recover([{ sequence: 1, bytes: new Uint8Array(4096).fill(7) }], identity), {
+  t.hasStrict(recover([{ sequence: 1, bytes: new Uint8Array(4096) }], identity), { verdict: 'clean', tail: emptyTail })
+  t.hasStrict(recover([{ sequence: 1, bytes: new Uint8Array(4096).fill(7) }], identity), {
     verdict: 'damaged',
     reason: 'not a segment of a log'
   })
@@ -40,11 +40,15 @@ t.test('segments that a snapshot made needless can go', async t => {
   t.ok(gone.length > 3)
   const kept = disk.list().filter(segment => !gone.includes(segment.sequence))
   const less = recover(kept, identity)
-  t.match(less, { verdict: 'clean', snapshot, hardState: { term: 1, vote: 'b', commit: 0 } }, 'the vote, too, though its segment is gone')
-  t.same(less.verdict !== 'damaged' && less.entries.map(one => one.index), [16, 17, 18, 19, 20])
+  t.hasStrict(
+    less,
+    { verdict: 'clean', snapshot, hardState: { term: 1, vote: 'b', commit: 0 } },
+    'the vote, too, though its segment is gone'
+  )
+  t.strictSame(less.verdict !== 'damaged' && less.entries.map(one => one.index), [16, 17, 18, 19, 20])
   t.match(recover(kept.slice(1), identity), { verdict: 'damaged', reason: /are missing and no snapshot covers them/ })
-  t.same(removableSegments(all.segments, 0), [])
-  t.same(
+  t.strictSame(removableSegments(all.segments, 0), [])
+  t.strictSame(
     removableSegments(all.segments, 1000),
     all.segments.slice(0, -1).map(one => one.sequence),
     'never the last'
@@ -55,7 +59,7 @@ t.test('segments that a snapshot made needless can go', async t => {
   own.save(received.encode({ entries: [entry(1), entry(2)] }))
   own.save(received.encode({ snapshot: { index: 9, term: 4, fileName: 's9' }, hardState: { term: 4, vote: null, commit: 9 } }))
   own.save(received.encode({ entries: [{ ...entry(10), term: 4 }] }))
-  t.match(
+  t.hasStrict(
     recover(own.list(), identity),
     { verdict: 'clean', entries: [{ index: 10 }], snapshot: { index: 9 } },
     'a snapshot of the leader replaces the log'
@@ -76,10 +80,10 @@ t.test('entries may replace some whose segments a later snapshot made needless',
   disk.save(writer.encode({ snapshot, hardState: { term: 2, vote: null, commit: 3 } }))
   const all = recover(disk.list(), identity)
   if (all.verdict === 'damaged') return t.fail(all.reason)
-  t.match(all.segments[1], { sequence: 2, firstIndex: 3 })
-  t.same(removableSegments(all.segments, snapshot.index), [1])
+  t.hasStrict(all.segments[1], { sequence: 2, firstIndex: 3 })
+  t.strictSame(removableSegments(all.segments, snapshot.index), [1])
   const kept = disk.list().filter(({ sequence }) => sequence > 1)
-  t.match(recover(kept, identity), { verdict: 'clean', snapshot, entries: [{ index: 4, term: 2 }] })
+  t.hasStrict(recover(kept, identity), { verdict: 'clean', snapshot, entries: [{ index: 4, term: 2 }] })
 })
 
 t.test('a log whose needless segments go as snapshots are taken is recovered as if they had stayed', async t => {
@@ -110,8 +114,8 @@ t.test('a segment that was begun and never written is where the log goes on', as
   disk.save(writer.encode({ entries: [entry(1)], hardState: { term: 1, vote: 'b', commit: 0 } }))
   disk.segments.set(2, new Uint8Array(4096))
   const recovered = recover(disk.list(), identity)
-  t.match(recovered, { verdict: 'clean', tail: { sequence: 2, length: 0 }, segments: [{ sequence: 1 }] })
+  t.hasStrict(recovered, { verdict: 'clean', tail: { sequence: 2, length: 0 }, segments: [{ sequence: 1 }] })
   if (recovered.verdict === 'damaged') return
   disk.save(new WalWriter(identity, recovered.tail, recovered).encode({ entries: [entry(2)] }))
-  t.match(recover(disk.list(), identity), { verdict: 'clean', entries: [{ index: 1 }, { index: 2 }], hardState: { vote: 'b' } })
+  t.hasStrict(recover(disk.list(), identity), { verdict: 'clean', entries: [{ index: 1 }, { index: 2 }], hardState: { vote: 'b' } })
 })

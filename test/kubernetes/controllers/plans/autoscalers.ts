@@ -153,7 +153,7 @@ t.test('the pace of change', async t => {
   ]
   for (const [what, behavior, current, desired, before, replicas, able, limited] of table) {
     const found = pace(autoscaler(behavior), current, desired, before, nowMs)
-    t.same([found.replicas, found.able.reason, found.limited.reason], [replicas, able, limited], what)
+    t.strictSame([found.replicas, found.able.reason, found.limited.reason], [replicas, able, limited], what)
   }
 })
 

@@ -39,13 +39,13 @@ t.test('what a budget allows', async t => {
     const one = budget(spec)
     const { status } = judgeBudget(one, pods, expectedOf(one, pods.length, scale), nowMs)
     const reason = disruptionsAllowed > 0 ? 'SufficientPods' : 'InsufficientPods'
-    t.match(
+    t.hasStrict(
       status,
       { desiredHealthy, disruptionsAllowed, observedGeneration: 4, conditions: [{ type: 'DisruptionAllowed', reason }] },
       what
     )
   }
-  t.same(
+  t.strictSame(
     [{ maxUnavailable: 1 }, { minAvailable: '1%' }, { minAvailable: 1 }].map(spec => needsScale(budget(spec))),
     [true, true, false]
   )
@@ -54,9 +54,9 @@ t.test('what a budget allows', async t => {
 t.test('evictions that do not show yet', async t => {
   const one = budget({ minAvailable: 1 }, { a: ago(5), b: ago(500), gone: ago(5) })
   const { status, kept, recheckMs } = judgeBudget(one, [ready('a'), ready('b'), ready('c')], { expectedPods: 3, desiredHealthy: 1 }, nowMs)
-  t.match(status, { currentHealthy: 2, disruptionsAllowed: 1, disruptedPods: { a: ago(5) } })
+  t.hasStrict(status, { currentHealthy: 2, disruptionsAllowed: 1, disruptedPods: { a: ago(5) } })
   t.notOk('gone' in (status.disruptedPods ?? {}))
-  t.same([kept.map(({ metadata }) => metadata.name), recheckMs], [['b'], nowMs + 115_000])
+  t.strictSame([kept.map(({ metadata }) => metadata.name), recheckMs], [['b'], nowMs + 115_000])
   const said = (reason: string, extra = {}) => {
     const made = pod('a', extra)
     return {

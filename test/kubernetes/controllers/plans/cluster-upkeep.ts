@@ -54,9 +54,9 @@ t.test('bootstrap tokens', async t => {
   t.equal(content, '')
   const text = `${header}.${Buffer.from('hällo').toString('base64url')}`
   t.equal(signature, createHmac('sha256', '0123456789abcdef').update(text).digest('base64url'), 'as others sign')
-  t.same(signed({ 'jws-kubeconfig-old': 'x', kubeconfig: 'k' }, [], nowMs), { kubeconfig: 'k' }, 'who is gone does not sign')
-  t.same(Object.keys(signed({ kubeconfig: 'k' }, [secret({})], nowMs)), ['kubeconfig', 'jws-kubeconfig-abcdef'])
-  t.same(signed({}, [secret({})], nowMs), {}, 'nothing to sign')
+  t.strictSame(signed({ 'jws-kubeconfig-old': 'x', kubeconfig: 'k' }, [], nowMs), { kubeconfig: 'k' }, 'who is gone does not sign')
+  t.strictSame(Object.keys(signed({ kubeconfig: 'k' }, [secret({})], nowMs)), ['kubeconfig', 'jws-kubeconfig-abcdef'])
+  t.strictSame(signed({}, [secret({})], nowMs), {}, 'nothing to sign')
 })
 
 t.test('certificate requests do not stay for ever', async t => {

@@ -71,9 +71,9 @@ t.test('whether to run now', async t => {
   const clock = (ms: number | undefined): string | undefined => (ms === undefined ? undefined : formatTime(ms).slice(11, 19))
   for (const [what, one, now, start, next, reason] of table) {
     const plan = planCronJob(one, at(`2026-01-01T${now}`))
-    t.same([clock(plan.startMs), clock(plan.nextMs), plan.notes[0]?.reason], [start, next, reason], what)
+    t.strictSame([clock(plan.startMs), clock(plan.nextMs), plan.notes[0]?.reason], [start, next, reason], what)
   }
-  t.match(jobOf(cronJob({ timeZone: 'Asia/Kolkata' }), at('2026-01-01T11:00:00')).metadata, {
+  t.hasStrict(jobOf(cronJob({ timeZone: 'Asia/Kolkata' }), at('2026-01-01T11:00:00')).metadata, {
     name: 'c-29454420',
     annotations: { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T16:30:00+05:30' },
     ownerReferences: [{ kind: 'CronJob' }]

@@ -74,7 +74,7 @@ t.test('nodes that fit', async t => {
     ['without network', {}, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/network-unavailable')), false, true],
     ['on the host network', { hostNetwork: true }, node('a', {}, taint('NoSchedule', 'node.kubernetes.io/network-unavailable')), true, true]
   ]
-  for (const [what, spec, one, shouldRun, mayStay] of table) t.same(fitnessOf(one, set(1, 0, spec)), { shouldRun, mayStay }, what)
+  for (const [what, spec, one, shouldRun, mayStay] of table) t.strictSame(fitnessOf(one, set(1, 0, spec)), { shouldRun, mayStay }, what)
   const made = daemonPod(set(), 'a', 'h')
   t.equal(nodeOf({ ...pod('x', { node: '' }), spec: made.spec }), 'a')
   t.equal(made.metadata.labels?.['controller-revision-hash'], 'h')

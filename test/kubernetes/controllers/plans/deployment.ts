@@ -38,9 +38,13 @@ t.test('percentages: surge rounds up, unavailable down, never both nothing', asy
     [7, '30%', '50%', 3, 3]
   ]
   for (const [replicas, surge, unavailable, maxSurge, maxUnavailable] of table) {
-    t.same(resolveBounds(deployment(replicas, surge, unavailable)), { maxSurge, maxUnavailable }, `${replicas}: ${surge}, ${unavailable}`)
+    t.strictSame(
+      resolveBounds(deployment(replicas, surge, unavailable)),
+      { maxSurge, maxUnavailable },
+      `${replicas}: ${surge}, ${unavailable}`
+    )
   }
-  t.same(resolveBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), { maxSurge: 0, maxUnavailable: 0 })
+  t.strictSame(resolveBounds(deployment(5, 1, 1, { strategy: { type: 'Recreate' } })), { maxSurge: 0, maxUnavailable: 0 })
 })
 
 // The status of an old ReplicaSet from before it was scaled down still counts the pods that are to go. Upstream falls for it.
@@ -76,7 +80,7 @@ t.test('one step of a rolling update', async t => {
     const found: Record<string, number> = {}
     for (const { replicaSet: one, replicas } of planRollingUpdate(wanted, newest, old))
       found[one === newest ? 'new' : `old${old.indexOf(one)}`] = replicas
-    t.same(found, expected, name)
+    t.strictSame(found, expected, name)
   }
 })
 
@@ -127,16 +131,16 @@ t.test('a change of size in the middle of a rollout is shared out', async t => {
   t.ok(isScalingEvent(grown, [newest, old]))
   t.notOk(isScalingEvent(deployment(10, 3, 2), [newest, old]))
   const sizes = new Map(planScale(grown, newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
-  t.same([sizes.get(old), sizes.get(newest)], [11, 7], '3 of the 5 to the larger, 2 to the other')
+  t.strictSame([sizes.get(old), sizes.get(newest)], [11, 7], '3 of the 5 to the larger, 2 to the other')
   const shrunk = new Map(planScale(deployment(5, 3, 2), newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
-  t.same([shrunk.get(old), shrunk.get(newest)], [5, 3])
+  t.strictSame([shrunk.get(old), shrunk.get(newest)], [5, 3])
   const none = new Map(planScale(deployment(0, 3, 2), newest, [old]).map(({ replicaSet: one, replicas }) => [one, replicas]))
-  t.same([none.get(old), none.get(newest)], [0, 0])
+  t.strictSame([none.get(old), none.get(newest)], [0, 0])
   const only = replicaSet(3)
-  t.same(planScale(deployment(6), only, [replicaSet(0)]), [{ replicaSet: only, replicas: 6 }], 'one with pods: it gets all')
+  t.strictSame(planScale(deployment(6), only, [replicaSet(0)]), [{ replicaSet: only, replicas: 6 }], 'one with pods: it gets all')
   const saturated = replicaSet(4, 4, told(4, 5))
   const left = replicaSet(1)
-  t.same(planScale(deployment(4), saturated, [left]), [{ replicaSet: left, replicas: 0 }], 'a new one that has all: the others go')
+  t.strictSame(planScale(deployment(4), saturated, [left]), [{ replicaSet: left, replicas: 0 }], 'a new one that has all: the others go')
 })
 
 t.test('revision annotations, history and its limit', async t => {
@@ -145,15 +149,19 @@ t.test('revision annotations, history and its limit', async t => {
     metadata: { ...deployment(4).metadata, annotations: { note: 'x', 'deployment.kubernetes.io/revision': '9' } }
   }
   const first = newReplicaSetAnnotations(wanted, {}, 1n, false)
-  t.same(first, { note: 'x', 'deployment.kubernetes.io/revision': '1', [desiredAnnotation]: '4', [maxAnnotation]: '5' })
+  t.strictSame(first, { note: 'x', 'deployment.kubernetes.io/revision': '1', [desiredAnnotation]: '4', [maxAnnotation]: '5' })
   const again = newReplicaSetAnnotations(wanted, first, 3n, true)
-  t.match(again, { 'deployment.kubernetes.io/revision': '3', 'deployment.kubernetes.io/revision-history': '1' })
-  t.same(newReplicaSetAnnotations(wanted, again, 2n, true), again, 'revisions never fall')
+  t.hasStrict(again, { 'deployment.kubernetes.io/revision': '3', 'deployment.kubernetes.io/revision-history': '1' })
+  t.strictSame(newReplicaSetAnnotations(wanted, again, 2n, true), again, 'revisions never fall')
   const old = [1, 2, 3].map(revision => replicaSet(0, 0, { revision: String(revision) }))
   const revisionOf = ({ metadata }: ReplicaSet): bigint => BigInt(metadata.annotations?.revision ?? 0)
-  t.same(planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 1 }), old, revisionOf), [old[0], old[1]])
+  t.strictSame(planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 1 }), old, revisionOf), [old[0], old[1]])
   const busy = replicaSet(1, 1, { revision: '0' })
-  t.same(planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 3 }), [...old, busy], revisionOf), [], 'one with pods is never deleted')
+  t.strictSame(
+    planCleanup(deployment(1, 1, 1, { revisionHistoryLimit: 3 }), [...old, busy], revisionOf),
+    [],
+    'one with pods is never deleted'
+  )
 })
 
 t.test('a deployment says how it goes', async t => {
@@ -161,28 +169,28 @@ t.test('a deployment says how it goes', async t => {
   const fresh = deployment(3, 1, 0, bound)
   const newest = replicaSet(3, 0, {}, 'web-1')
   const moving = rolloutStatus(fresh, [newest], newest, nowMs)
-  t.match(moving, { replicas: 3, updatedReplicas: 3, unavailableReplicas: 3, observedGeneration: 1 })
-  t.match(moving.conditions, [
+  t.hasStrict(moving, { replicas: 3, updatedReplicas: 3, unavailableReplicas: 3, observedGeneration: 1 })
+  t.hasStrict(moving.conditions, [
     { type: 'Available', status: 'False', reason: 'MinimumReplicasUnavailable', message: 'Deployment does not have minimum availability.' },
     { type: 'Progressing', status: 'True', reason: 'ReplicaSetUpdated', message: 'ReplicaSet "web-1" is progressing.' }
   ])
   t.notOk('availableReplicas' in moving, 'zero is absent, as Go leaves it out')
   const only = replicaSet(1, 0, {}, 'web-1')
   const { conditions } = rolloutStatus(deployment(1, 1, 0, bound), [only], only, nowMs)
-  t.match(conditions?.[1], { reason: 'ReplicaSetUpdated' }, 'and is not one')
+  t.hasStrict(conditions?.[1], { reason: 'ReplicaSetUpdated' }, 'and is not one')
   const stuck = { ...fresh, status: moving }
   const late = rolloutStatus(stuck, [newest], newest, nowMs + 601_000)
-  t.match(late.conditions?.[1], {
+  t.hasStrict(late.conditions?.[1], {
     status: 'False',
     reason: 'ProgressDeadlineExceeded',
     message: 'ReplicaSet "web-1" has timed out progressing.'
   })
-  t.same(rolloutStatus(stuck, [newest], newest, nowMs + 500_000), moving, 'nothing to say before that')
+  t.strictSame(rolloutStatus(stuck, [newest], newest, nowMs + 500_000), moving, 'nothing to say before that')
   const ready = replicaSet(3, 3, {}, 'web-1')
   const done = rolloutStatus(stuck, [ready], ready, nowMs + 5000)
-  t.match(done.conditions?.at(-1), { reason: 'NewReplicaSetAvailable', message: 'ReplicaSet "web-1" has successfully progressed.' })
+  t.hasStrict(done.conditions?.at(-1), { reason: 'NewReplicaSetAvailable', message: 'ReplicaSet "web-1" has successfully progressed.' })
   const dip = replicaSet(3, 2, {}, 'web-1')
-  t.match(
+  t.hasStrict(
     rolloutStatus({ ...fresh, status: done }, [dip], dip, nowMs + 9_000_000).conditions?.find(({ type }) => type === 'Progressing'),
     {
       reason: 'NewReplicaSetAvailable'
@@ -196,14 +204,14 @@ t.test('a deployment says how it goes', async t => {
       conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'quota' }]
     }
   }
-  t.match(rolloutStatus(fresh, [failing], failing, nowMs).conditions?.at(-1), { type: 'ReplicaFailure', reason: 'FailedCreate' })
-  t.match(pausedCondition(deployment(1, 1, 1, { ...bound, paused: true }), nowMs), {
+  t.hasStrict(rolloutStatus(fresh, [failing], failing, nowMs).conditions?.at(-1), { type: 'ReplicaFailure', reason: 'FailedCreate' })
+  t.hasStrict(pausedCondition(deployment(1, 1, 1, { ...bound, paused: true }), nowMs), {
     status: 'Unknown',
     reason: 'DeploymentPaused',
     message: 'Deployment is paused'
   })
   t.equal(pausedCondition(deployment(1, 1, 1, { paused: true }), nowMs), undefined)
-  t.match(countedStatus(deployment(4, 1, 1), [replicaSet(4, 3)], undefined, nowMs).conditions, [{ type: 'Available', status: 'True' }])
+  t.hasStrict(countedStatus(deployment(4, 1, 1), [replicaSet(4, 3)], undefined, nowMs).conditions, [{ type: 'Available', status: 'True' }])
 })
 
 t.test('templates and their hashes', async t => {

@@ -29,32 +29,32 @@ t.test('endpoints and their conditions', async t => {
   ]
   const [group] = desiredEndpoints(service(), pods, inZone(), 'IPv4')
   const table = Object.fromEntries((group?.endpoints ?? []).map(({ targetRef, conditions }) => [targetRef?.name, conditions]))
-  t.same(table, {
+  t.strictSame(table, {
     ready: { ready: true, serving: true, terminating: false },
     unready: { ready: false, serving: false, terminating: false },
     leaving: { ready: false, serving: true, terminating: true }
   })
-  t.same(group?.ports, [{ name: 'http', port: 8080, protocol: 'TCP' }])
+  t.strictSame(group?.ports, [{ name: 'http', port: 8080, protocol: 'TCP' }])
   const all = desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, inZone(), 'IPv4')[0]?.endpoints
   t.ok(all?.every(({ conditions }) => conditions?.ready === true))
-  t.match(desiredEndpoints(service(), pods, inZone(), 'IPv6')[0]?.endpoints, [{ addresses: ['fd00::1'] }])
+  t.hasStrict(desiredEndpoints(service(), pods, inZone(), 'IPv6')[0]?.endpoints, [{ addresses: ['fd00::1'] }])
   const named = service({ ports: [{ port: 80, targetPort: 'web' }] })
   const container = (port: number) => ({
     ...pod('p', { ready: 1, ip: '127.0.0.9' }),
     spec: { containers: [{ name: 'c', image: 'i', ports: [{ name: 'web', containerPort: port }] }] }
   })
-  t.same(portsOf(named, container(81)), [{ name: '', port: 81, protocol: 'TCP' }])
-  t.same(portsOf(named, pod('p')), [])
+  t.strictSame(portsOf(named, container(81)), [{ name: '', port: 81, protocol: 'TCP' }])
+  t.strictSame(portsOf(named, pod('p')), [])
   t.equal(
     desiredEndpoints(named, [container(81), container(82), pod('p', { ip: '127.0.0.8' })], inZone(), 'IPv4').length,
     3,
     'a group for each set of ports, and one for pods that have no such port'
   )
   const missing = (): undefined => undefined
-  t.same(desiredEndpoints(service(), pods, missing, 'IPv4'), [], 'pods of a node that does not exist')
+  t.strictSame(desiredEndpoints(service(), pods, missing, 'IPv4'), [], 'pods of a node that does not exist')
   t.equal(desiredEndpoints(service({ publishNotReadyAddresses: true }), pods, missing, 'IPv4')[0]?.endpoints.length, 3)
   const { subsets } = endpointSubsets(service(), pods)
-  t.match(subsets, [
+  t.hasStrict(subsets, [
     { addresses: [{ ip: '127.0.0.1' }], notReadyAddresses: [{ ip: '127.0.0.2' }], ports: [{ name: 'http', port: 8080, protocol: 'TCP' }] }
   ])
   t.equal(subsets[0]?.addresses?.length, 1, 'one that is leaving is in neither')
@@ -65,7 +65,7 @@ t.test('endpoints and their conditions', async t => {
     ]
   })
   const mixed = [container(81), { ...pod('q', { ready: 1, ip: '127.0.0.8' }), spec: container(82).spec }]
-  t.same(
+  t.strictSame(
     endpointSubsets(two, mixed).subsets.map(({ ports = [], addresses = [], notReadyAddresses = [] }) => [
       ports.map(({ port }) => port),
       [...addresses, ...notReadyAddresses].map(({ ip }) => ip)
@@ -77,12 +77,12 @@ t.test('endpoints and their conditions', async t => {
     ],
     'ports are together if all of their addresses are the same'
   )
-  t.same(endpointSubsets(service({ ports: [], clusterIP: 'None' }), pods).subsets.length, 1, 'a headless service needs no ports')
+  t.strictSame(endpointSubsets(service({ ports: [], clusterIP: 'None' }), pods).subsets.length, 1, 'a headless service needs no ports')
   const many = Array.from({ length: 1200 }, (_, at) =>
     pod(`p${at}`, { ip: `127.1.${at >> 8}.${at & 255}`, ...(at % 2 ? { ready: 1 } : {}) })
   )
   const cut = endpointSubsets(service(), many)
-  t.same(
+  t.strictSame(
     [cut.truncated, cut.subsets[0]?.addresses?.length, cut.subsets[0]?.notReadyAddresses?.length],
     [true, 600, 400],
     'ready ones first'
@@ -106,7 +106,7 @@ t.test('hints of where traffic had better go', async t => {
   for (const [distribution, at, hints] of table) {
     const close = service(distribution === undefined ? {} : { trafficDistribution: distribution })
     const [group] = desiredEndpoints(close, pods, inZone(at), 'IPv4')
-    t.same(
+    t.strictSame(
       group?.endpoints.map(endpoint => endpoint.hints),
       [hints, undefined],
       `${distribution} in ${at}`
@@ -136,18 +136,18 @@ t.test('slices are filled, corrected and dropped with few writes', async t => {
     plan.update.map(one => [one.metadata.name, one.endpoints.length]),
     plan.remove.map(one => one.metadata.name)
   ]
-  t.same(sizes(planSlices(wanted(some(0, 250)), [], 100)), [[100, 100, 50], [], []])
+  t.strictSame(sizes(planSlices(wanted(some(0, 250)), [], 100)), [[100, 100, 50], [], []])
   const full = slice('full', endpoints(some(0, 100)))
   const half = slice('half', endpoints(some(100, 150)))
-  t.same(sizes(planSlices(wanted(some(0, 150)), [full, half], 100)), [[], [], []], 'nothing to do')
-  t.same(sizes(planSlices(wanted(some(0, 160)), [full, half], 100)), [[], [['half', 60]], []])
-  t.same(
+  t.strictSame(sizes(planSlices(wanted(some(0, 150)), [full, half], 100)), [[], [], []], 'nothing to do')
+  t.strictSame(sizes(planSlices(wanted(some(0, 160)), [full, half], 100)), [[], [['half', 60]], []])
+  t.strictSame(
     sizes(planSlices(wanted(some(5, 155)), [full, half], 100)),
     [[], [['full', 100]], []],
     'the one that is written anyway takes the new ones'
   )
-  t.same(sizes(planSlices(wanted(some(0, 100)), [full, half], 100)), [[], [], ['half']])
-  t.same(sizes(planSlices([], [full], 100)), [[], [['full', 0]], []], 'an empty one stays for a service without endpoints')
+  t.strictSame(sizes(planSlices(wanted(some(0, 100)), [full, half], 100)), [[], [], ['half']])
+  t.strictSame(sizes(planSlices([], [full], 100)), [[], [['full', 0]], []], 'an empty one stays for a service without endpoints')
   const placeholder = { ...slice('none', []), ports: [] }
-  t.same(sizes(planSlices([], [placeholder], 100)), [[], [], []])
+  t.strictSame(sizes(planSlices([], [placeholder], 100)), [[], [], []])
 })

@@ -83,7 +83,7 @@ t.test('sets of indexes', async t => {
   ]
   for (const [text, completions, canonical, count] of table) {
     const set = parseIndexSet(text, completions)
-    t.same([indexSetText(set), indexCount(set)], [canonical, count], `${text} of ${completions}`)
+    t.strictSame([indexSetText(set), indexCount(set)], [canonical, count], `${text} of ${completions}`)
   }
   const united: [string, string, string][] = [
     ['', '', ''],
@@ -105,7 +105,7 @@ t.test('sets of indexes', async t => {
     ['1', 9, 3, [0, 2]]
   ]
   for (const [set, count, completions, want] of missing) {
-    t.same(missingIndexes(parseIndexSet(set, completions), count, completions), want, `${count} not in ${set}`)
+    t.strictSame(missingIndexes(parseIndexSet(set, completions), count, completions), want, `${count} not in ${set}`)
   }
 })
 
@@ -183,22 +183,22 @@ t.test('the pods that a job needs', async t => {
   ]
   for (const [what, one, list, create, remove] of table) {
     const plan = planPods(look(one, pods(list)), undefined, nowMs)
-    t.same([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], what) // biome-ignore format: one thought
+    t.strictSame([plan.create.map(index => index ?? '-').join(' '), plan.remove.map(({ metadata }) => metadata.name).sort().join(' ')], [create, remove], what) // biome-ignore format: one thought
   }
   const waits = planPods(look(job(), pods('')), { failures: 2, lastMs: nowMs - 5_000 }, nowMs)
-  t.same([waits.create.length, waits.afterMs], [0, 15_000], 'after failures it waits')
+  t.strictSame([waits.create.length, waits.afterMs], [0, 15_000], 'after failures it waits')
   const again = planPods(look(indexed({ backoffLimitPerIndex: 3 }), [podOf('f0', { endedAgo: 4 }), ...pods('r1 s2')]), undefined, nowMs)
-  t.same([again.create, again.afterMs], [[], 6_000], 'so does an index')
+  t.strictSame([again.create, again.afterMs], [[], 6_000], 'so does an index')
 })
 
 t.test('back-off', async t => {
   const at = (name: string, endedAgo: number): Pod => podOf(name, { endedAgo })
   t.equal(finishedMs(at('fa', 7)), nowMs - 7_000)
   t.equal(recordAfter(undefined, [], []), undefined)
-  t.same(recordAfter(undefined, [], [at('fa', 7), at('fb', 3)]), { failures: 2, lastMs: nowMs - 3_000 })
-  t.same(recordAfter({ failures: 3, lastMs: 0 }, [], [at('fa', 7)]), { failures: 4, lastMs: nowMs - 7_000 })
+  t.strictSame(recordAfter(undefined, [], [at('fa', 7), at('fb', 3)]), { failures: 2, lastMs: nowMs - 3_000 })
+  t.strictSame(recordAfter({ failures: 3, lastMs: 0 }, [], [at('fa', 7)]), { failures: 4, lastMs: nowMs - 7_000 })
   t.equal(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 7)]), undefined, 'a success begins anew')
-  t.same(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 4)]), { failures: 1, lastMs: nowMs - 4_000 })
+  t.strictSame(recordAfter({ failures: 3, lastMs: 0 }, [at('sa', 5)], [at('fa', 4)]), { failures: 1, lastMs: nowMs - 4_000 })
   for (const [failures, seconds] of [
     [0, 0],
     [1, 10],
@@ -245,7 +245,7 @@ t.test('policies', async t => {
   ]
   for (const [what, rules, traits, action, counts, fails] of table) {
     const verdict = judgeFailure(job({ podFailurePolicy: { rules } } as Partial<JobSpec>), podOf('fa', traits))
-    t.same([verdict.action, verdict.counts, verdict.failsJob], [action, counts, fails], what)
+    t.strictSame([verdict.action, verdict.counts, verdict.failsJob], [action, counts, fails], what)
   }
   const successes: [rule: object, succeeded: string, boolean][] = [
     [{ succeededIndexes: '0-2' }, '0-2', true],
@@ -265,36 +265,43 @@ t.test('pods that are over are noted, released and counted, each once', async t 
   const one = job({}, { succeeded: 1 })
   const seen = look(one, pods('sa fb rc'))
   const noted = notePods(seen, one.status ?? {}, undefined, nowMs)
-  t.same(noted.status.uncountedTerminatedPods, { succeeded: ['uid-sa'], failed: ['uid-fb'] })
-  t.same(noted.release.map(({ metadata }) => metadata.name), ['sa', 'fb']) // biome-ignore format: one thought
+  t.strictSame(noted.status.uncountedTerminatedPods, { succeeded: ['uid-sa'], failed: ['uid-fb'] })
+  t.strictSame(noted.release.map(({ metadata }) => metadata.name), ['sa', 'fb']) // biome-ignore format: one thought
   t.equal(finishJob(noted.status, jobCondition('Complete', '', '', nowMs), nowMs), undefined, 'not before they are counted')
-  t.match(settleNoted(noted.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
-  t.match(settleNoted(noted.status, new Set(['uid-sa'])), { succeeded: 1, failed: 1, uncountedTerminatedPods: { succeeded: ['uid-sa'] } })
-  t.match(settleNoted({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
+  t.hasStrict(settleNoted(noted.status, new Set(['uid-rc'])), { succeeded: 2, failed: 1, uncountedTerminatedPods: {} })
+  t.hasStrict(settleNoted(noted.status, new Set(['uid-sa'])), {
+    succeeded: 1,
+    failed: 1,
+    uncountedTerminatedPods: { succeeded: ['uid-sa'] }
+  })
+  t.hasStrict(settleNoted({ uncountedTerminatedPods: { succeeded: ['uid-sa'] } }, new Set()), { succeeded: 1, failed: 0 })
   const again = lookAtJob({ ...one, status: noted.status }, pods('sa fb rc'))
-  t.same([again.succeeded, again.failed], [2, 1], 'what is noted is not counted again')
+  t.strictSame([again.succeeded, again.failed], [2, 1], 'what is noted is not counted again')
   const failing = notePods(look(one, pods('rc')), {}, jobCondition('FailureTarget', 'R', 'm', nowMs), nowMs)
-  t.match(failing, { end: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
-  t.match(finishJob({ conditions: [] }, failing.end, nowMs), { conditions: [{ type: 'Failed' }] })
+  t.hasStrict(failing, { end: { type: 'Failed', reason: 'R' }, status: { uncountedTerminatedPods: { failed: ['uid-rc'] } } })
+  t.hasStrict(finishJob({ conditions: [] }, failing.end, nowMs), { conditions: [{ type: 'Failed' }] })
   t.equal(finishJob({ terminating: 1 }, failing.end, nowMs), undefined, 'a pod still ends')
   const many = indexed({ completions: 4 }, { completedIndexes: '0' })
-  t.match(notePods(look(many, pods('s0 s1 s2 f3')), many.status ?? {}, undefined, nowMs).status, { completedIndexes: '0-2', succeeded: 3 })
+  t.hasStrict(notePods(look(many, pods('s0 s1 s2 f3')), many.status ?? {}, undefined, nowMs).status, {
+    completedIndexes: '0-2',
+    succeeded: 3
+  })
   t.equal(notePods(look(many, pods('s4')), many.status ?? {}, undefined, nowMs).status.completedIndexes, '0', 'no index of the Job')
   const waits = indexed({ backoffLimitPerIndex: 2 })
-  t.same(notePods(look(waits, pods('f0 r1')), {}, undefined, nowMs).release, [], 'a failed pod stays until its index has another')
+  t.strictSame(notePods(look(waits, pods('f0 r1')), {}, undefined, nowMs).release, [], 'a failed pod stays until its index has another')
   t.equal(notePods(look(waits, pods('f0 r0b')), {}, undefined, nowMs).release.length, 1)
 })
 
 t.test('a new pod', async t => {
   const plain = jobPod(job(), undefined, undefined)
-  t.match(plain.metadata, { generateName: 'j-', finalizers: [trackingFinalizer], ownerReferences: [{ kind: 'Job', controller: true }] })
+  t.hasStrict(plain.metadata, { generateName: 'j-', finalizers: [trackingFinalizer], ownerReferences: [{ kind: 'Job', controller: true }] })
   const third = jobPod(indexed({ backoffLimitPerIndex: 3 }), 2, podOf('f2', { failures: 1 }))
-  t.match(third.metadata, {
+  t.hasStrict(third.metadata, {
     generateName: 'j-2-',
     labels: { 'batch.kubernetes.io/job-completion-index': '2' },
     annotations: { 'batch.kubernetes.io/job-index-failure-count': '2' }
   })
-  t.match(third.spec, { hostname: 'j-2', containers: [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }] })
+  t.hasStrict(third.spec, { hostname: 'j-2', containers: [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }] })
 })
 
 t.test('when a finished job is deleted', async t => {

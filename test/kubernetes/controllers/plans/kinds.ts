@@ -36,7 +36,7 @@ t.test('which resource a reference means', async t => {
   ]
   for (const [apiVersion, name, ...meant] of rows) {
     const found = [kinds.find(apiVersion, name), kinds.findInGroup(apiVersion, name)].map(answerOf)
-    t.same(
+    t.strictSame(
       found.map(one => one && `${one.version}/${one.plural}`),
       [meant[0], meant[1]],
       `${apiVersion} ${name}`
@@ -44,7 +44,7 @@ t.test('which resource a reference means', async t => {
   }
   asked.length = 0
   answerOf(kinds.find('v1', 'Pod'))
-  t.same(asked, [], 'what is known is not asked for again')
+  t.strictSame(asked, [], 'what is known is not asked for again')
 })
 
 t.test('a kind that comes later is found', async t => {

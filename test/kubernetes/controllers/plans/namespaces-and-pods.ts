@@ -22,7 +22,7 @@ t.test('pods that nobody else cleans up', async t => {
   const lost = node({ Ready: 'Unknown' }, [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }])
   const nodeOf = (name: string): Node | undefined => (name === 'lost' ? lost : undefined)
   const doomed = planPodGc(pods, 1, name => name === 'gone', nodeOf).map(({ pod: one, why }) => [one.metadata.name, why])
-  t.same(doomed, [
+  t.strictSame(doomed, [
     ['older', 'terminated'],
     ['old', 'terminated'],
     ['lost', 'orphaned'],
@@ -43,20 +43,20 @@ t.test('what a namespace that is being deleted says', async t => {
     { discoveryFailures: [], deletionFailures: [], remaining: [{ resource: podKind, objects: [pod('a'), held] }] },
     nowMs
   )
-  t.match(
+  t.hasStrict(
     busy.find(({ type }) => type === 'NamespaceContentRemaining'),
     { status: 'True', reason: 'SomeResourcesRemain', message: 'Some resources are remaining: pods. has 2 resource instances' }
   )
-  t.match(
+  t.hasStrict(
     busy.find(({ type }) => type === 'NamespaceFinalizersRemaining'),
     { status: 'True', message: 'Some content in the namespace has finalizers remaining: example.com/hold in 1 resource instances' }
   )
-  t.match(
+  t.hasStrict(
     busy.find(({ type }) => type === 'NamespaceDeletionDiscoveryFailure'),
     { status: 'False', reason: 'ResourcesDiscovered' }
   )
   const empty = namespaceConditions(busy, { discoveryFailures: [], deletionFailures: [], remaining: [] }, nowMs + 5000)
-  t.match(
+  t.hasStrict(
     empty.find(({ type }) => type === 'NamespaceContentRemaining'),
     { status: 'False', reason: 'ContentRemoved', lastTransitionTime: formatTime(nowMs + 5000) }
   )

@@ -15,24 +15,24 @@ import { ago, node, nowMs, pod } from './objects.js'
 
 t.test('what a node says of itself, and what is said of it', async t => {
   const keys = (taints: readonly Taint[]) => taints.map(({ key, effect }) => `${key.replace('node.kubernetes.io/', '')}:${effect}`)
-  t.same(keys(plannedTaints(node({ Ready: 'True' }), false, nowMs)), [])
-  t.same(keys(plannedTaints(node({ Ready: 'False' }), true, nowMs)), ['not-ready:NoSchedule', 'not-ready:NoExecute'])
-  t.same(keys(plannedTaints(node({ Ready: 'Unknown' }), false, nowMs)), ['unreachable:NoSchedule'], 'no token, no eviction')
-  t.same(keys(plannedTaints(node({ Ready: 'True', MemoryPressure: 'True' }, [], true), true, nowMs)), [
+  t.strictSame(keys(plannedTaints(node({ Ready: 'True' }), false, nowMs)), [])
+  t.strictSame(keys(plannedTaints(node({ Ready: 'False' }), true, nowMs)), ['not-ready:NoSchedule', 'not-ready:NoExecute'])
+  t.strictSame(keys(plannedTaints(node({ Ready: 'Unknown' }), false, nowMs)), ['unreachable:NoSchedule'], 'no token, no eviction')
+  t.strictSame(keys(plannedTaints(node({ Ready: 'True', MemoryPressure: 'True' }, [], true), true, nowMs)), [
     'memory-pressure:NoSchedule',
     'unschedulable:NoSchedule'
   ])
   const own: Taint = { key: 'team', effect: 'NoExecute' }
   const before: Taint[] = [own, { key: 'node.kubernetes.io/not-ready', effect: 'NoExecute', timeAdded: ago(5) }]
-  t.same(plannedTaints(node({ Ready: 'True' }, before), true, nowMs), [own], 'recovered: ours go, others stay')
+  t.strictSame(plannedTaints(node({ Ready: 'True' }, before), true, nowMs), [own], 'recovered: ours go, others stay')
   const same = node({ Ready: 'True' }, [own])
   t.equal(plannedTaints(same, true, nowMs), same.spec?.taints)
   const lost = lostConditions(node({ Ready: 'True', DiskPressure: 'False' }), nowMs)
-  t.match(
+  t.hasStrict(
     lost.find(({ type }) => type === 'Ready'),
     { status: 'Unknown', reason: 'NodeStatusUnknown', message: 'Kubelet stopped posting node status.' }
   )
-  t.match(
+  t.hasStrict(
     lost.find(({ type }) => type === 'PIDPressure'),
     { status: 'Unknown', reason: 'NodeStatusNeverUpdated', message: 'Kubelet never posted node status.' }
   )
@@ -52,7 +52,7 @@ t.test('signs of life', async t => {
 })
 
 t.test('zones', async t => {
-  t.same(
+  t.strictSame(
     [
       [0, 3],
       [5, 2],
@@ -64,7 +64,7 @@ t.test('zones', async t => {
   )
   const rate = (state: 'Normal' | 'PartialDisruption' | 'FullDisruption', allFull: boolean, nodes: number) =>
     evictionsPerSecond(state, allFull, nodes, controllerDefaults)
-  t.same(
+  t.strictSame(
     [
       rate('Normal', false, 3),
       rate('PartialDisruption', false, 3),
@@ -111,8 +111,8 @@ t.test('how long a pod may stay on a tainted node', async t => {
   ]
   for (const [name, subject, taints, expected] of table) t.equal(stayMs(subject, taints), expected, name)
   const patient = with_([{ key: 'a', operator: 'Exists', tolerationSeconds: 300 }])
-  t.same(planEviction(patient, [taint('a')], undefined, 1000), { sinceMs: 1000, atMs: 301_000 })
-  t.same(
+  t.strictSame(planEviction(patient, [taint('a')], undefined, 1000), { sinceMs: 1000, atMs: 301_000 })
+  t.strictSame(
     planEviction(patient, [taint('a')], { sinceMs: 1000, atMs: 301_000 }, 200_000),
     { sinceMs: 1000, atMs: 301_000 },
     'no more time for waiting'

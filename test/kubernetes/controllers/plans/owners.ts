@@ -28,20 +28,20 @@ t.test('the graph of owners', async t => {
   const graph = new OwnerGraph()
   const see = (object: ApiObject) => graph.observed(object, resources.configMaps)
   const nothing = { examine: [], orphan: [], misplaced: [] }
-  t.same(see(owned('owner', [{ uid: 'root' }])).examine, ['owner'])
-  t.same(see(owned('child', [{ uid: 'owner', block: true }])), nothing)
-  t.same(see(owned('stray', [{ uid: 'nobody' }])).examine, ['stray'], 'an owner that is not known is looked for')
+  t.strictSame(see(owned('owner', [{ uid: 'root' }])).examine, ['owner'])
+  t.strictSame(see(owned('child', [{ uid: 'owner', block: true }])), nothing)
+  t.strictSame(see(owned('stray', [{ uid: 'nobody' }])).examine, ['stray'], 'an owner that is not known is looked for')
   const deleting = { deletionTimestamp: now, finalizers: ['foregroundDeletion'] }
-  t.same(see(owned('owner', [], deleting)).examine, ['child', 'owner'])
-  t.same(
+  t.strictSame(see(owned('owner', [], deleting)).examine, ['child', 'owner'])
+  t.strictSame(
     graph.blockingDependentsOf('owner').map(({ uid }) => uid),
     ['child']
   )
-  t.same(see(owned('child', [{ uid: 'owner' }])).examine, ['owner'], 'it does not block any more')
-  t.same(graph.blockingDependentsOf('owner'), [])
-  t.same(see(owned('other', [], { deletionTimestamp: now, finalizers: ['orphan'] })).orphan, ['other'])
-  t.same(graph.gone('owner').examine, ['child'])
-  t.same(graph.gone('child'), nothing)
+  t.strictSame(see(owned('child', [{ uid: 'owner' }])).examine, ['owner'], 'it does not block any more')
+  t.strictSame(graph.blockingDependentsOf('owner'), [])
+  t.strictSame(see(owned('other', [], { deletionTimestamp: now, finalizers: ['orphan'] })).orphan, ['other'])
+  t.strictSame(graph.gone('owner').examine, ['child'])
+  t.strictSame(graph.gone('child'), nothing)
   t.equal(graph.gone('unknown').examine.length, 0)
 })
 
@@ -62,23 +62,31 @@ t.test('a reference means an owner by kind, apiVersion, name and namespace, not 
     const late = new OwnerGraph()
     late.observed(owner, resources.configMaps)
     const due = late.observed(child, resources.configMaps)
-    t.same([due.examine, due.misplaced.length], [examined ? ['child'] : [], told ? 1 : 0], `${name}, of an owner that is known`)
-    t.same(late.observed(child, resources.configMaps).examine, [], `${name}: looked at once`)
+    t.strictSame([due.examine, due.misplaced.length], [examined ? ['child'] : [], told ? 1 : 0], `${name}, of an owner that is known`)
+    t.strictSame(late.observed(child, resources.configMaps).examine, [], `${name}: looked at once`)
     const early = new OwnerGraph()
-    t.same(early.observed(child, resources.configMaps).examine, ['child'], `${name}, of an owner that is not known`)
+    t.strictSame(early.observed(child, resources.configMaps).examine, ['child'], `${name}, of an owner that is not known`)
     const recognised = early.observed(owned('owner'), resources.configMaps)
-    t.same([recognised.examine, recognised.misplaced.length], [examined ? ['child'] : [], told ? 1 : 0], `${name}, seen before its owner`)
+    t.strictSame(
+      [recognised.examine, recognised.misplaced.length],
+      [examined ? ['child'] : [], told ? 1 : 0],
+      `${name}, seen before its owner`
+    )
     const asked = new OwnerGraph()
     asked.observed(child, resources.configMaps)
     const found = asked.found(owned('owner'), resources.configMaps, asked.familyOf('owner') as Family)
-    t.same([found.examine, found.misplaced.length], [examined ? ['child'] : [], told ? 1 : 0], `${name}, of an owner that was asked for`)
+    t.strictSame(
+      [found.examine, found.misplaced.length],
+      [examined ? ['child'] : [], told ? 1 : 0],
+      `${name}, of an owner that was asked for`
+    )
   }
   const graph = new OwnerGraph()
   const reference = { apiVersion: 'v1', kind: 'Node', name: 'node', uid: 'node' }
   const ofNode = (name: string): ApiObject => owned('child', [], { ownerReferences: [{ ...reference, name }] })
   graph.observed({ ...owned('node'), metadata: { name: 'node', uid: 'node', deletionTimestamp: now } }, resources.nodes)
-  t.same(graph.observed(ofNode('node'), resources.configMaps).examine, [], 'an owner of no namespace may be named from each')
-  t.same(graph.observed(ofNode('other'), resources.configMaps).examine, ['child'], 'a reference that is changed is looked at again')
+  t.strictSame(graph.observed(ofNode('node'), resources.configMaps).examine, [], 'an owner of no namespace may be named from each')
+  t.strictSame(graph.observed(ofNode('other'), resources.configMaps).examine, ['child'], 'a reference that is changed is looked at again')
 })
 
 t.test('an owner that is tied to nothing is known from when it was found until its end may have been passed over', async t => {
@@ -110,9 +118,9 @@ t.test('an owner that is tied to nothing is known from when it was found until i
     t.equal(early.graph.get('owner') !== undefined, before, `${name}, while it is asked for`)
     const late = graphOf(child)
     late.graph.found(owned('owner'), resources.configMaps, late.family)
-    t.same(late.graph.observed(owned('twin', [{ uid: 'owner' }]), resources.configMaps).examine, [], 'whoever comes later has it')
+    t.strictSame(late.graph.observed(owned('twin', [{ uid: 'owner' }]), resources.configMaps).examine, [], 'whoever comes later has it')
     late.graph.gone('twin', 'twin')
-    t.same(happens(late.graph), examined, `${name}, when it is known`)
+    t.strictSame(happens(late.graph), examined, `${name}, when it is known`)
     t.equal(late.graph.get('owner') !== undefined, after, `${name}, when it is known`)
   }
   const { graph } = graphOf(child)
@@ -126,9 +134,11 @@ t.test('what becomes of an object whose owners are gone', async t => {
   const two = owned('x', [{ uid: 'a' }, { uid: 'b' }])
   t.equal(judge(owned('x'), [], false).action, 'keep')
   t.equal(judge(two, ['solid', 'solid'], false).action, 'keep')
-  t.match(judge(two, ['gone', 'solid'], false), { action: 'release', owners: [{ uid: 'b' }] })
-  t.match(judge(two, ['gone', 'gone'], false), { action: 'delete', propagationPolicy: 'Background' })
-  t.match(judge(two, ['waiting', 'gone'], true), { action: 'delete', propagationPolicy: 'Foreground' })
-  t.match(judge(two, ['waiting', 'gone'], false), { action: 'delete', propagationPolicy: 'Background' })
-  t.match(judge({ ...two, metadata: { ...two.metadata, finalizers: ['orphan'] } }, ['gone', 'gone'], true), { propagationPolicy: 'Orphan' })
+  t.hasStrict(judge(two, ['gone', 'solid'], false), { action: 'release', owners: [{ uid: 'b' }] })
+  t.hasStrict(judge(two, ['gone', 'gone'], false), { action: 'delete', propagationPolicy: 'Background' })
+  t.hasStrict(judge(two, ['waiting', 'gone'], true), { action: 'delete', propagationPolicy: 'Foreground' })
+  t.hasStrict(judge(two, ['waiting', 'gone'], false), { action: 'delete', propagationPolicy: 'Background' })
+  t.hasStrict(judge({ ...two, metadata: { ...two.metadata, finalizers: ['orphan'] } }, ['gone', 'gone'], true), {
+    propagationPolicy: 'Orphan'
+  })
 })

@@ -26,7 +26,7 @@ t.test('the order in which surplus pods go', async t => {
       [first, second],
       [second, first]
     ]) {
-      t.same(
+      t.strictSame(
         planReplicas(replicaSet(1), pods, pods, nowMs).remove.map(({ metadata }) => metadata.name),
         [first.metadata.name],
         name
@@ -34,22 +34,22 @@ t.test('the order in which surplus pods go', async t => {
     }
   }
   const crowd = [pod('a', { ready: 10, node: 'n2' }), pod('b', { ready: 10, node: 'n1' }), pod('c', { ready: 10, node: 'n1' })]
-  t.match(planReplicas(replicaSet(2), crowd, crowd, nowMs).remove, [{ metadata: { name: 'b' } }], 'doubled up on a node first')
+  t.hasStrict(planReplicas(replicaSet(2), crowd, crowd, nowMs).remove, [{ metadata: { name: 'b' } }], 'doubled up on a node first')
 })
 
 t.test('how many pods to create, in which batches', async t => {
-  t.same(planReplicas(replicaSet(5), [pod('a')], [], nowMs), { create: 4, remove: [] })
+  t.strictSame(planReplicas(replicaSet(5), [pod('a')], [], nowMs), { create: 4, remove: [] })
   t.equal(planReplicas(replicaSet(2000), [], [], nowMs).create, 500)
   t.equal(planReplicas(replicaSet(0), [pod('a'), pod('b')], [], nowMs).remove.length, 2)
-  t.same(slowStart(10), [1, 2, 4, 3])
-  t.same(slowStart(0), [])
+  t.strictSame(slowStart(10), [1, 2, 4, 3])
+  t.strictSame(slowStart(0), [])
 })
 
 t.test('a replica set counts its pods', async t => {
   const set = { ...replicaSet(4), status: { replicas: 0 } }
   set.spec = { ...set.spec, minReadySeconds: 30 }
   const pods = [pod('a', { ready: 100 }), pod('b', { ready: 10 }), pod('c'), pod('d', { ready: 100, labels: {} })]
-  t.same(replicaSetStatus(set, pods, undefined, nowMs, now), {
+  t.strictSame(replicaSetStatus(set, pods, undefined, nowMs, now), {
     replicas: 4,
     fullyLabeledReplicas: 3,
     readyReplicas: 3,
@@ -58,7 +58,7 @@ t.test('a replica set counts its pods', async t => {
   })
   t.equal(nextAvailableMs(pods, set.spec.minReadySeconds ?? 0, nowMs), nowMs + 20_000)
   const failed = replicaSetStatus(set, [], { reason: 'FailedCreate', message: 'no' }, nowMs, now)
-  t.match(failed.conditions, [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'no' }])
+  t.hasStrict(failed.conditions, [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message: 'no' }])
   t.notOk('conditions' in replicaSetStatus({ ...set, status: failed }, [], undefined, nowMs, now))
 })
 
@@ -74,8 +74,8 @@ t.test('claims', async t => {
     pod('unrelated', { labels: {} })
   ])
   const names = (pods: readonly Pod[]): (string | undefined)[] => pods.map(({ metadata }) => metadata.name)
-  t.same([names(plan.keep), names(plan.adopt), names(plan.release)], [['kept'], ['orphan'], ['relabelled']])
+  t.strictSame([names(plan.keep), names(plan.adopt), names(plan.release)], [['kept'], ['orphan'], ['relabelled']])
   const going = { ...set, metadata: { ...set.metadata, deletionTimestamp: now } }
   const none = planClaim(going, [pod('relabelled', { ...mine, labels: {} }), pod('orphan')])
-  t.same([none.adopt, none.release], [[], []])
+  t.strictSame([none.adopt, none.release], [[], []])
 })

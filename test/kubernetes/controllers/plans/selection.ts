@@ -18,7 +18,7 @@ t.test('which controllers --controllers asks for', async t => {
   ]
   for (const [wanted, found] of rows) {
     const selection = select(all, wanted === '' ? [] : wanted.split(','))
-    t.same(selection.ok && selection.selected.map(({ name }) => name), found, wanted)
+    t.strictSame(selection.ok && selection.selected.map(({ name }) => name), found, wanted)
   }
   t.match(select(all, ['*', '-nope']), {
     ok: false,

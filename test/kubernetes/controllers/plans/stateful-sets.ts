@@ -140,7 +140,7 @@ t.test('the status of a stateful set', async t => {
     ['0o 1od 2', { ...rolling, replicas: 3, readyReplicas: 3, currentReplicas: 1, updatedReplicas: 1 }],
     ['0 1 2', { currentRevision: 'new', updateRevision: 'new', currentReplicas: 3, updatedReplicas: 3, observedGeneration: 2 }]
   ]
-  for (const [pods, want] of table) t.match(statefulStatus(view(set(3), pods), undefined), want, pods)
+  for (const [pods, want] of table) t.hasStrict(statefulStatus(view(set(3), pods), undefined), want, pods)
 })
 
 const claimTemplate = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' }, spec: {} } as PersistentVolumeClaim
@@ -148,7 +148,7 @@ const claimTemplate = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadat
 t.test('a pod with a name', async t => {
   const one = set(2, { volumeClaimTemplates: [claimTemplate] })
   const made = statefulPod(one, 1, revision('new', 1))
-  t.match(made, {
+  t.hasStrict(made, {
     metadata: {
       name: 'web-1',
       labels: { app: 'web', 'apps.kubernetes.io/pod-index': '1', 'controller-revision-hash': 'new' },
@@ -159,7 +159,7 @@ t.test('a pod with a name', async t => {
   const stored = { ...podsOf('1')[0], ...made } as Pod
   t.equal(conformed(stored, one), stored)
   const renamed = { ...stored, metadata: { ...stored.metadata, labels: {} } }
-  t.match(conformed(renamed, one).metadata.labels, { 'statefulset.kubernetes.io/pod-name': 'web-1' })
+  t.hasStrict(conformed(renamed, one).metadata.labels, { 'statefulset.kubernetes.io/pod-name': 'web-1' })
   for (const [name, ordinal] of [
     ['web-0', 0],
     ['web-12', 12],
@@ -197,12 +197,12 @@ t.test('whose a claim is', async t => {
     const one = set(replicas, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenDeleted, whenScaled } })
     const claim = { ...claimTemplate, metadata: { name: 'data-web-1', ownerReferences: references(before) } }
     const found = claimOwners(claim, one, pod('web-1'))
-    t.same(found, after === undefined ? undefined : references(after), `${whenDeleted} ${whenScaled} ${replicas} ${before}`)
+    t.strictSame(found, after === undefined ? undefined : references(after), `${whenDeleted} ${whenScaled} ${replicas} ${before}`)
     t.equal(isOthers(claim, one, 'web-1'), before.includes('x'))
   }
   const scaled = set(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } })
   const [first] = claimsOf(scaled, 1)
-  t.match(first?.claim.metadata, { name: 'data-web-1', namespace: 'default', labels: { app: 'web' } })
+  t.hasStrict(first?.claim.metadata, { name: 'data-web-1', namespace: 'default', labels: { app: 'web' } })
   t.ok(isStaleClaim({ ...claimTemplate, metadata: { name: 'c', ownerReferences: references('q') } }, scaled, 'web-1'))
 })
 
@@ -217,8 +217,8 @@ t.test('what events say', async t => {
       'create Claim c for Pod web-0 in StatefulSet web failed error: no'
     ]
   ]
-  for (const [deed, reason, message] of table) t.match(tell(set(1), deed), { reason, message })
-  t.same([aggregate([]), aggregate(['a']), aggregate(['a', 'b', 'a'])], [undefined, 'a', '[a, b]'])
+  for (const [deed, reason, message] of table) t.hasStrict(tell(set(1), deed), { reason, message })
+  t.strictSame([aggregate([]), aggregate(['a']), aggregate(['a', 'b', 'a'])], [undefined, 'a', '[a, b]'])
 })
 
 t.test('revisions', async t => {
@@ -230,9 +230,9 @@ t.test('revisions', async t => {
   ]
   for (const [revisions, same, number] of table) {
     const plan = planRevision(template('new'), revisions)
-    t.same([plan.same?.metadata.name, plan.number], [same, number])
+    t.strictSame([plan.same?.metadata.name, plan.number], [same, number])
   }
   const old = ['a', 'b', 'c'].map((name, index) => revision(name, index))
   const surplus = (limit: number) => surplusRevisions(set(1, { revisionHistoryLimit: limit }), old, one => one.metadata.name === 'b')
-  t.same([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', '']) // biome-ignore format: one thought
+  t.strictSame([0, 1, 2, 3, -1].map(limit => surplus(limit).map(({ metadata }) => metadata.name).join('')), ['ac', 'ac', 'a', '', '']) // biome-ignore format: one thought
 })

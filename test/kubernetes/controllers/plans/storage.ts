@@ -97,7 +97,7 @@ t.test('claims', async t => {
   const usual = itsClass('Immediate', 'p', { 'storageclass.kubernetes.io/is-default-class': 'true' })
   const { storageClassName: _none, ...bare } = claim().spec
   const early = planClaim({ ...claim(), spec: bare }, { volumes: new Map(), classes: new Map([['c', usual]]), waitingPods: [] }, new Set())
-  t.same(early, { step: 'class', name: 'c' }, 'made before there was a default class')
+  t.strictSame(early, { step: 'class', name: 'c' }, 'made before there was a default class')
 })
 
 t.test('volumes', async t => {
@@ -170,7 +170,7 @@ t.test('where a pod can have its volumes', async t => {
       const [first] = choice.bind
       return first === undefined ? (choice.provision.length > 0 ? 'provision' : 'ready') : `bind ${first.volume.metadata.name}`
     })
-    t.same(typeof claims === 'string' ? claims : said, want, what)
+    t.strictSame(typeof claims === 'string' ? claims : said, want, what)
   }
   const storage = new Storage()
   storage.claims.set('shop/data', claim())
@@ -181,7 +181,7 @@ t.test('where a pod can have its volumes', async t => {
   const choose = (): unknown => typeof claims !== 'string' && nodes[0] !== undefined && storage.choose(claims, nodes[0].facts)
   t.equal(choose(), none, 'promised to another pod')
   storage.release('somebody')
-  t.match(choose(), { bind: [{}] })
+  t.hasStrict(choose(), { bind: [{}] })
 })
 
 t.test('where a driver attaches a volume', async t => {
@@ -281,7 +281,7 @@ t.test('a volume is made where its driver has room', async t => {
   left('b', '4Gi')
   left('c', '9Gi', { maximumVolumeSize: '1Gi' })
   left('d', '9Gi', { storageClassName: 'other' })
-  t.same(
+  t.strictSame(
     ['a', 'b', 'c', 'd', 'e'].map(zone => room({ zone })),
     [true, false, false, false, false]
   )

@@ -22,7 +22,7 @@ t.test('an ask and what comes of it are told once each, in order, each with its 
   deliver(two, one, { ...message('answer', b, a), stamp: ask.stamp as number })
   deliver(two, two, { ...message('tell', b, 'm2/c', 'done'), stamp: late.stamp as number })
   const messages = messagesIn(stage.readAnew())
-  t.same(messages.map(outline), [
+  t.strictSame(messages.map(outline), [
     'm1/a ask get m2/b',
     'm2/b ask read m2/b:disk',
     'm1/a tell hurry m2/b',
@@ -31,7 +31,7 @@ t.test('an ask and what comes of it are told once each, in order, each with its 
     'm2/b tell done m2/c'
   ])
   const [get, read, hurry] = messages.map(({ id }) => id)
-  t.same(
+  t.strictSame(
     messages.map(({ cause }) => cause),
     [0, get, 0, read, get, 0],
     'who is no request of its receiver is no cause of an answer'
@@ -107,12 +107,12 @@ t.test('who reads on misses nothing and hears nothing twice; who begins later he
     if (n % 400 === 0) told.push(...messagesIn(stage.read(first, false, 7)))
   }
   told.push(...messagesIn(stage.read(first)))
-  t.same(
+  t.strictSame(
     told.map(({ type }) => type),
     Array.from({ length: 2000 }, (_, n) => `n${n}`)
   )
-  t.same(messagesIn(stage.readAnew()), told)
-  t.same(
+  t.strictSame(messagesIn(stage.readAnew()), told)
+  t.strictSame(
     stage.read(first).filter(({ what }) => what !== 'load'),
     []
   )
@@ -156,7 +156,7 @@ t.test('while somebody watches a thread notes what will be read, whole pieces of
   t.equal(numbers.at(-1), numbers.length, 'the first of them, without a hole')
   t.equal(messages.filter(({ text }) => text === 'vote term 2').length, 4)
   t.equal(messages.length + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0), count + 1)
-  t.match(messages.at(-1), { type: 'after', cause: 0, isLost: undefined })
+  t.hasStrict(messages.at(-1), { type: 'after', cause: 0, isLost: undefined })
   t.notOk(
     messages.some(({ isLost }) => isLost),
     'what was handled unseen is not called lost'
@@ -178,7 +178,7 @@ t.test('what a thread handled and did not note is not called lost when it dies',
   stage.laterUs += 2 * graceUs
   records.push(...stage.read(recall, true))
   t.ok(records.some(record => record.what === 'actor' && record.state === 'down'))
-  t.same(
+  t.strictSame(
     messagesIn(records).filter(({ isLost }) => isLost),
     []
   )
@@ -212,13 +212,13 @@ t.test('what a message says is kept while somebody watches', async t => {
     return deliver(one, two, message('tell', a, b, 'greet', { word: 'hello' }))
   }
   say()
-  t.same(
+  t.strictSame(
     messagesIn(stage.read(recall, true)).map(({ text }) => text),
     ['']
   )
   stage.pass(40) // It looks every 16 ms whether somebody does.
   say()
-  t.same(
+  t.strictSame(
     messagesIn(stage.read(recall, true)).map(({ text }) => text),
     ['word hello']
   )
@@ -229,7 +229,7 @@ t.test('what an election says is kept always', async t => {
   const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
   for (const type of ['heartbeat', 'vote', 'voteResponse'])
     deliver(one, two, message('tell', a, b, 'raft', { messages: [{ type, term: 2 }] }))
-  t.same(
+  t.strictSame(
     messagesIn(stage.readAnew()).map(({ text }) => text),
     ['', 'vote term 2', 'voteResponse term 2']
   )
@@ -253,11 +253,11 @@ t.test('a message that reached nobody is told once, as lost', async t => {
   deliver(one, two, message('tell', a, b, 'handled'))
   one.lost(send('cut'))
   send('waits')
-  t.same(lost(), ['handled undefined', 'cut true'])
+  t.strictSame(lost(), ['handled undefined', 'cut true'])
   stage.laterUs += lostAfterUs
-  t.same(lost(), ['waits true'])
+  t.strictSame(lost(), ['waits true'])
   stage.laterUs += 2 * lostAfterUs
-  t.same(lost(), [])
+  t.strictSame(lost(), [])
 })
 
 t.test('what was under way to a thread that was killed is lost soon', async t => {
@@ -265,11 +265,11 @@ t.test('what was under way to a thread that was killed is lost soon', async t =>
   stage.archive.started(2, b, 'puppet', 1)
   send('under way')
   stage.archive.threadEnded(2, 'killed', [b])
-  t.same(lost(), [])
+  t.strictSame(lost(), [])
   stage.laterUs += 2 * graceUs
-  t.same(lost(), ['under way true'])
+  t.strictSame(lost(), ['under way true'])
   stage.laterUs += 2 * lostAfterUs
-  t.same(lost(), [])
+  t.strictSame(lost(), [])
 })
 
 t.test('two threads that speak in the name of one who is dead, with the same stamp', async t => {
@@ -286,7 +286,7 @@ t.test('two threads that speak in the name of one who is dead, with the same sta
   three.handled(first)
   stage.laterUs += 2 * lostAfterUs
   const told = messagesIn(stage.readAnew()).filter(({ from }) => from === 'm9/dead')
-  t.match(told, [{ to: 'm3/d' }, { to: 'm3/c' }])
+  t.hasStrict(told, [{ to: 'm3/d' }, { to: 'm3/c' }])
   t.equal(told.length, 2)
   t.notOk(told.some(({ isLost }) => isLost))
 })
@@ -303,12 +303,12 @@ t.test('who comes late is told every state that still is, however old', async t 
   archive.started(1, b, 'store', 20_000)
   const records = archive.since({ thread: 0, state: 0 }).states
   t.ok(records.length < 9000)
-  t.match(
+  t.hasStrict(
     records.find(({ what }) => what === 'network'),
     { cuts: ['m1>m2'] }
   )
   const last = new Map(records.flatMap(record => (record.what === 'actor' ? [[record.address, record] as const] : [])))
-  t.match(last.get(a), { thread: 'm1/a', state: 'running', facts: { term: 9999 } })
+  t.hasStrict(last.get(a), { thread: 'm1/a', state: 'running', facts: { term: 9999 } })
   t.ok(last.has(b))
   t.notOk(last.has('m1/gone'))
 })
@@ -320,7 +320,7 @@ t.test('a pause of a thread ends for all but those who are paused alone', async 
   archive.threadPaused([a, b], true)
   archive.threadPaused([a, b], false)
   const states = new Map(archive.since({ thread: 0, state: 0 }).states.flatMap(r => (r.what === 'actor' ? [[r.address, r.state]] : [])))
-  t.same(
+  t.strictSame(
     [...states],
     [
       [a, 'paused'],

@@ -53,19 +53,19 @@ test('an ask from one thread to another and its answer are told once each, in or
   await until('the answer is told', () => between(told, b, a).length > 0)
   const played = between(told, 'root/client', a).find(({ type }) => type === 'play')
   const [asked] = between(told, a, b)
-  t.match(between(told, a, b), [{ kind: 'ask', type: 'echo', cause: played?.id }])
-  t.match(between(told, b, a), [{ kind: 'answer', cause: asked?.id }])
+  t.hasStrict(between(told, a, b), [{ kind: 'ask', type: 'echo', cause: played?.id }])
+  t.hasStrict(between(told, b, a), [{ kind: 'answer', cause: asked?.id }])
   const times = [...between(told, a, b), ...between(told, b, a)].flatMap(({ sentUs, atUs }) => [sentUs, atUs])
-  t.same(
+  t.strictSame(
     times,
     [...times].sort((x, y) => x - y)
   )
-  t.same(
+  t.strictSame(
     told.map(({ atUs }) => atUs),
     told.map(({ atUs }) => atUs).sort((x, y) => x - y)
   )
-  t.match(lastOf(told, b), { actor: 'puppet', thread: b, state: 'running' })
-  t.match(
+  t.hasStrict(lastOf(told, b), { actor: 'puppet', thread: b, state: 'running' })
+  t.hasStrict(
     told.find(({ what }) => what === 'clock'),
     { scale: 1 }
   )
@@ -76,7 +76,7 @@ test('what a thread remembered is told after its death', async (t, h, told, unti
   await play(h, b, { do: 'log', text: 'last words' })
   await h.kill({ thread: b })
   await until('its death is told', () => lastOf(told, b)?.state === 'down')
-  t.match(lastOf(told, b), { reason: 'killed' })
+  t.hasStrict(lastOf(told, b), { reason: 'killed' })
   t.ok(told.some(record => record.what === 'note' && record.address === b && JSON.stringify(record.fields).includes('last words')))
   t.equal(between(told, 'root/client', b).length, 1)
 })
@@ -88,11 +88,11 @@ test('a message that a cut lost, a pause, and a clock that goes faster are told'
   await h.runtime.setFaults({ ...noFaults, cut })
   await play(h, a, { do: 'tell', to: b, text: 'does not' })
   await until('it is told as lost', () => between(told, a, b).length === 2)
-  t.same(
+  t.strictSame(
     between(told, a, b).map(({ isLost }) => isLost),
     [undefined, true]
   )
-  t.match(
+  t.hasStrict(
     told.findLast(({ what }) => what === 'network'),
     { cuts: cut }
   )
@@ -101,7 +101,7 @@ test('a message that a cut lost, a pause, and a clock that goes faster are told'
   await h.resume({ thread: b })
   await h.runtime.setClockScale(3)
   await until('it goes on', () => lastOf(told, b)?.state === 'running')
-  t.match(
+  t.hasStrict(
     told.findLast(({ what }) => what === 'clock'),
     { scale: 3 }
   )
@@ -110,7 +110,7 @@ test('a message that a cut lost, a pause, and a clock that goes faster are told'
 test(
   'a cluster that is not traced says so',
   async (t, h) => {
-    t.match(await h.runtime.call(historian, timeoutMs, 'read'), { ok: false, error: { code: 'not traced', definite: true } })
+    t.hasStrict(await h.runtime.call(historian, timeoutMs, 'read'), { ok: false, error: { code: 'not traced', definite: true } })
   },
   {}
 )

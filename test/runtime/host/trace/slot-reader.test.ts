@@ -42,7 +42,7 @@ t.test('of what is written over while it is copied nothing is shown', async t =>
     const { first, last, count, skipped } = readWhile(before, meanwhile)
     const name = `${before} messages, and ${meanwhile} more`
     t.ok(count >= least && count <= most, `${name}: ${count}`)
-    t.same([first, last], [before - count + 1, before], name)
+    t.strictSame([first, last], [before - count + 1, before], name)
     t.equal(skipped, before - count, name)
   }
 })

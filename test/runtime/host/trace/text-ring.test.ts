@@ -16,10 +16,10 @@ t.test('the last texts are read whole, whatever their lengths, also by who has r
     texts.write(n % 3, n * 2 ** 33 + 7, text)
     written.push(text)
     const read = [...texts.copy().since(0)].map(entry => entry.text)
-    if (read.join() !== written.slice(-read.length).join()) t.same(read, written.slice(-read.length))
+    if (read.join() !== written.slice(-read.length).join()) t.strictSame(read, written.slice(-read.length))
     const [entry, ...others] = texts.copy().since(position)
-    if (others.length > 0 || entry?.text !== text) t.same([entry, ...others], [text])
-    if (n === 499) t.same(entry, { kind: n % 3, atUs: n * 2 ** 33 + 7, text })
+    if (others.length > 0 || entry?.text !== text) t.strictSame([entry, ...others], [text])
+    if (n === 499) t.strictSame(entry, { kind: n % 3, atUs: n * 2 ** 33 + 7, text })
     position = texts.head
   }
 })

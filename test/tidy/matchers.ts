@@ -1,0 +1,45 @@
+// Matchers: assertions of tap that pass where they should not.
+//
+// `t.same` takes '1' for 1. `t.match` and `t.hasStrict` look only for what their pattern has: every array meets `[]` in it, and every object
+// meets a pattern that is `{}` as a whole.
+
+import type { Source } from './rules.js'
+import type { Token } from './tokens.js'
+
+const stricter: Readonly<Record<string, string>> = { same: 'strictSame', notSame: 'strictNotSame', has: 'hasStrict' }
+const partial = ['match', 'matchStrict', 'hasStrict']
+const [opening, closing] = [new Set('([{'), new Set(')]}')]
+
+export function strictMatchers(sources: readonly Source[]): string[] {
+  return sources.flatMap(({ path, tokens }) => {
+    const code = tokens.filter(({ kind }) => kind !== 'comment')
+    return code.flatMap(({ kind, text, line }, at) => {
+      if (kind !== 'word' || code[at - 2]?.text !== 't' || !is(code[at - 1], '.') || !is(code[at + 1], '(')) return []
+      if (Object.hasOwn(stricter, text)) return [`${path}:${line} t.${text} takes '1' for 1: write t.${stricter[text]}`]
+      if (!partial.includes(text) || !hasEmpty(patternAt(code, at + 2))) return []
+      return [`${path}:${line} anything meets an empty pattern of t.${text}: use t.strictSame, or { length: 0 } in t.match`]
+    })
+  })
+}
+
+const is = (token: Token | undefined, marks: string): boolean => token?.kind === 'punctuation' && marks.includes(token.text)
+
+/** The second argument, with the comma before it and without what it passes to functions. */
+function patternAt(code: readonly Token[], from: number): readonly Token[] {
+  const pattern: Token[] = []
+  const open: string[] = []
+  for (let at = from, commas = 0; at < code.length && commas < 2; at++) {
+    const token = code[at] as Token
+    const mark = token.kind === 'punctuation' ? token.text : ''
+    if (closing.has(mark) && open.pop() === undefined) break
+    if (opening.has(mark)) open.push(mark)
+    if (mark === ',' && open.length === 0) commas++
+    if (commas === 1 && !open.includes('(')) pattern.push(token)
+  }
+  return pattern
+}
+
+function hasEmpty(pattern: readonly Token[]): boolean {
+  if (pattern.length === 3 && is(pattern[1], '{')) return true
+  return pattern.some((token, at) => is(pattern[at - 1], ':,[') && is(token, '[') && is(pattern[at + 1], ']'))
+}
