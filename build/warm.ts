@@ -67,7 +67,7 @@ async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<voi
 const writerOf = (name: string): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
 const channel = new BroadcastChannel('${channelName}')
 channel.onmessage = () => {
-  const made = path.join(__dirname, cacheName('${name}') + '.' + threadId)
+  const made = path.join(__dirname, '${cacheName(name)}.' + threadId)
   fs.writeFileSync(made + '.part', script.createCachedData())
   fs.renameSync(made + '.part', made)
 }

@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { Script } from 'node:vm'
 import t from 'tap'
+import { cacheName } from '../../build/loader.js'
 import { otherNode, otherReleases } from './other-nodes.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
@@ -114,6 +116,13 @@ t.test('whoever is killed leaves no cluster; many at once', async t => {
   for (let tries = 0; tries < 4_000 && (existsSync(firstDir) || existsSync(secondDir)); tries++)
     await new Promise(resolve => setTimeout(resolve, 50))
   t.notOk(existsSync(firstDir) || existsSync(secondDir), 'both directories are gone')
+})
+
+t.test('it has the code that a cluster runs compiled ahead', async t => {
+  const bundle = path.join(installed, 'dist/bundle')
+  const cold = new Script(readFileSync(path.join(bundle, 'code-apiserver.js'), 'latin1')).createCachedData().length
+  const packed = readFileSync(path.join(bundle, cacheName('apiserver'))).length
+  t.ok(packed > 1.2 * cold, `${packed} bytes; ${cold} where nothing has run`)
 })
 
 t.test('what V8 compiles is kept for the next start, also by another Node than the one that built', async t => {
