@@ -2,7 +2,7 @@
 //
 //     npm run conformance -- PATH/e2e.test [--focus REGEXP]
 //
-// Twelve specs run at a time on one cluster. Those that upstream marks `[Serial]` want a cluster to themselves: they run one by one on a second,
+// Twelve specs run at a time on one cluster. Those that upstream marks `[Serial]` want a cluster to themselves: they run one by one on three more,
 // meanwhile. No spec is tried twice. It exits with 1 if one failed or did not run, and keeps the logs then.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -13,6 +13,7 @@ import { kubectlPath } from '../../build/kubectl-layer.js'
 import { kubectlEnv, portStart, run, TestCluster } from '../e2e/cluster.js'
 
 const together = 12
+const serialClusters = 3
 /** A process of e2e.test takes a second of the processor to start, so it runs several specs in a row. */
 const specsPerProcess = 5
 const processTimeoutMs = 3_600_000
@@ -40,9 +41,16 @@ let hasEnded = false
 const serial = specs.filter(spec => spec.includes('[Serial]'))
 const others = specs.filter(spec => !serial.includes(spec))
 const alone = others.filter(spec => slow.test(spec)).map(spec => [spec])
+const serialBatches = batchesOf(serial, 2)
 await Promise.all([
-  runAll('parallel', portStart, together, [...alone, ...batchesOf(others.filter(spec => !slow.test(spec)))]),
-  runAll('serial', portStart + 50, 1, batchesOf(serial))
+  runAll(0, together, [
+    ...alone,
+    ...batchesOf(
+      others.filter(spec => !slow.test(spec)),
+      specsPerProcess
+    )
+  ]),
+  ...Array.from({ length: serialClusters }, (_, at) => runAll(at + 1, 1, serialBatches))
 ])
 const seconds = Math.round((performance.now() - startedMs) / 1000)
 console.log(`${passed} of ${specs.length} specs passed, in ${Math.floor(seconds / 60)} min ${seconds % 60} s`)
@@ -65,22 +73,22 @@ async function listSpecs(): Promise<readonly string[]> {
 }
 
 /** Neighbours in the list take about as long: each batch gets specs from all over it. */
-function batchesOf(all: readonly string[]): readonly (readonly string[])[] {
-  const count = Math.ceil(all.length / specsPerProcess)
+function batchesOf(all: readonly string[], size: number): (readonly string[])[] {
+  const count = Math.ceil(all.length / size)
   return Array.from({ length: count }, (_, batch) => all.filter((_, at) => at % count === batch))
 }
 
-async function runAll(name: string, port: number, lanes: number, batches: readonly (readonly string[])[]): Promise<void> {
-  if (batches.length === 0) return
-  const cluster = await TestCluster.up({ dataDir: path.join(folder, name), port })
-  const waiting = [...batches]
+/** Starts a cluster, and takes batches from `waiting` until there are none. */
+async function runAll(number: number, lanes: number, waiting: (readonly string[])[]): Promise<void> {
+  if (waiting.length === 0) return
+  const cluster = await TestCluster.up({ dataDir: path.join(folder, `cluster-${number}`), port: portStart + 10 * number })
   const lane = async (): Promise<void> => {
     for (let batch = waiting.shift(); batch !== undefined; batch = waiting.shift()) await runBatch(cluster, batch)
   }
   await Promise.all(Array.from({ length: lanes }, lane))
   if ((await cluster.end()) === 0) return
   hasEnded = true
-  console.log(`the cluster of the ${name} specs ended badly:\n${cluster.output}`)
+  console.log(`cluster ${number} ended badly:\n${cluster.output}`)
 }
 
 async function runBatch({ kubeconfig, dataDir }: TestCluster, batch: readonly string[]): Promise<void> {
