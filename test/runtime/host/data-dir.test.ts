@@ -108,11 +108,12 @@ t.test('a path too long for a socket is replaced by a short one of the same clus
 
 t.test('nothing is left in the temporary directory, and nothing that others put there is in the way', async t => {
   const long = path.join(newDirectory(), 'x'.repeat(100))
-  const before = { ...process.env }
+  const before = process.env.TMPDIR
   const temporary = newDirectory()
   process.env.TMPDIR = temporary
   t.teardown(() => {
-    process.env = before
+    if (before === undefined) delete process.env.TMPDIR
+    else process.env.TMPDIR = before
   })
   const foreseen = controlSocketPath(long)
   if (process.getuid?.() === 0) {

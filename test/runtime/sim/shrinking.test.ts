@@ -20,7 +20,7 @@ t.test('a member that answers reads from its own state once it has been started 
   t.strictSame(await here.runAll<SeedAnswer>(tasks, answer => void answers.push(answer)), [])
   const failing = answers.filter(isFailing).sort((a, b) => a.seed - b.seed)
   t.ok(failing.length > seedsMax / 4, `${failing.length} of ${seedsMax} seeds find it`)
-  const [, result] = failing // The first needs four strikes, however long it is made smaller.
+  const [result] = failing
   if (result === undefined) return
   const broken = result.violations[0]?.guarantee
   t.match(broken, /at least as new as every answer/)

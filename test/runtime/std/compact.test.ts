@@ -18,7 +18,7 @@ t.test('text that repeats itself takes little, and what does not hardly more tha
   t.ok(compacted(noise).length < 100_100)
   const twice = Buffer.concat([noise, noise])
   t.ok(compacted(twice).length < 100_200, 'however far back it was said')
-  t.strictSame(expanded(compacted(twice)), twice)
+  t.equal(Buffer.compare(expanded(compacted(twice)), twice), 0)
 })
 
 t.test('a packed value says whether it is compact, whatever was packed', async t => {

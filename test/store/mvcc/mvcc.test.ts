@@ -340,7 +340,7 @@ t.test('batches of commands: joined, numbered, refused', async t => {
     return found
   }
   t.strictSame(read(joined), [
-    ['one', 2 ** 40, { type: 'put', key: 'a', value: value(1) }],
+    ['one', 2 ** 40, { type: 'put', key: 'a', value: Buffer.of(1) }],
     ['one', 2 ** 40 + 7, { type: 'compact', revision: 2 ** 50 }],
     ['two', 3, { type: 'leaseGrant', id: 2 ** 53 - 1, ttlSeconds: 128 }]
   ])
