@@ -110,7 +110,7 @@ t.test('nobody reads on: the cluster runs, commands end well; what is printed ca
   await until('its first word', async () => one.said() !== '')
   one.process.stdout?.destroy()
   one.process.stderr?.destroy()
-  const kabuki = ['/usr/bin/env', '-u', 'NODE_OPTIONS', process.execPath, command].join(' ')
+  const kabuki = [...node, command].map(word => `'${word}'`).join(' ')
   const sh = (line: string): Promise<Output> =>
     run('/bin/bash', ['-o', 'pipefail', '-c', `kabuki() { ${kabuki} "$@"; }; ${line}`], { dataDir })
   const refused = await until('it runs', async () => {
