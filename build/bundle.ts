@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
-import { type BuildOptions, build, type Metafile } from 'esbuild'
+import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { actorNames as roster } from '../actors/roster.js'
 import { apart, filesApart } from './apart.js'
 import { makeCommand } from './command.js'
@@ -39,6 +39,17 @@ const common = {
 const requireBanner = "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
 const urlBanner = "const __moduleUrl = require('node:url').pathToFileURL(__filename).href;"
 
+const upFile = 'command-up.cjs'
+
+/** No thread starts before `kabuki up` is loaded. So it is one compiled file, as the code of a thread is, and not thirty ES modules. */
+const compiledUp: Plugin = {
+  name: 'up',
+  setup({ onLoad, onResolve }) {
+    onLoad({ filter: /\/bin\/commands\/up\.js$/ }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
+    onResolve({ filter: new RegExp(`^\\./${upFile}$`) }, ({ path }) => ({ path, external: true }))
+  }
+}
+
 /**
  * Writes `dist/bundle/`: the command, the roster and what runs seeds, and for each actor what its worker thread runs: one CommonJS file, since
  * every file, and the loader of ES modules, costs each of seventeen threads anew.
@@ -61,6 +72,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}bin/cluster-seed.js`, out: 'cluster-seed' }
     ],
     outdir,
+    plugins: [...common.plugins, compiledUp],
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }
@@ -78,6 +90,7 @@ export async function bundle(): Promise<void> {
   ]
   const compiled = [
     ...threads.map(([name, actors]) => compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)),
+    compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up.js'", actors: [] }, outdir),
     // Programs that tests start again and again.
     ...['etcd', 'apiserver'].map(name =>
       compile(

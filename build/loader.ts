@@ -13,7 +13,7 @@ const ownMax = 8
 
 /**
  * Tells one build of Node from every other. V8's own check is not enough: it takes the code of another patch release of Node, whose built-in objects lie
- * elsewhere, and crashes (nodejs/node#62781). The loader has this function as text, so it names nothing of this file.
+ * elsewhere, and crashes (nodejs/node#62781). The loader has this function as text, so it names nothing of this file. Threads inherit its result.
  */
 function nodeBuild(stat: typeof statSync): string {
   const bytes = stat(process.execPath, { throwIfNoEntry: false })?.size
@@ -30,7 +30,9 @@ export const loaderOf = (
   name: string
 ): string => `const fs = require('node:fs'), vm = require('node:vm'), path = require('node:path'), v8 = require('node:v8')
 const file = path.join(__dirname, 'code-${name}.js')
-const node = (${nodeBuild.toString()})(fs.statSync)
+const threads = require('node:worker_threads')
+const node = threads.getEnvironmentData('kabuki-node') ?? (${nodeBuild.toString()})(fs.statSync)
+threads.setEnvironmentData('kabuki-node', node)
 const read = name => {
   try { return fs.readFileSync(path.join(__dirname, name)) } catch {}
 }
@@ -39,7 +41,7 @@ const owned = read(own)
 const cachedData = owned ?? read('code-${name}.' + node + '.cache')
 const script = new vm.Script(fs.readFileSync(file, 'latin1'), { filename: file, cachedData })
 const keep = () => {
-  const cache = path.join(__dirname, own), part = cache + '.' + process.pid + '-' + require('node:worker_threads').threadId
+  const cache = path.join(__dirname, own), part = cache + '.' + process.pid + '-' + threads.threadId
   try {
     if (owned === undefined && fs.existsSync(cache)) return
     if (fs.readdirSync(__dirname).filter(name => name.startsWith('code-${name}.own-')).length > ${ownMax}) return

@@ -15,7 +15,7 @@ import { Intake } from './intake.js'
 import { Leftovers } from './leftovers.js'
 import { acceptedBy, closed, opened } from './listening.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
-import { OfferingRequest } from './upgrade-offer.js'
+import { offeringRequest } from './upgrade-offer.js'
 
 export interface ListenerEvents {
   /** By which the cluster knows who has that address. */
@@ -74,7 +74,7 @@ export class HttpListener {
   constructor(options: HttpListenOptions, events: ListenerEvents) {
     this.#options = options
     this.#events = events
-    this.server = options.tls === undefined ? createServer({ IncomingMessage: OfferingRequest }) : secureServer(options.tls)
+    this.server = options.tls === undefined ? createServer({ IncomingMessage: offeringRequest() }) : secureServer(options.tls)
     this.#sockets = acceptedBy(this.server)
     this.#prepare()
     this.#sweep = setInterval(() => {
@@ -226,7 +226,7 @@ function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | un
 
 function secureServer(tls: NonNullable<HttpListenOptions['tls']>): SecureServer {
   const server = createSecureServer({
-    IncomingMessage: OfferingRequest,
+    IncomingMessage: offeringRequest(),
     ALPNProtocols: ['h2', 'http/1.1'],
     handshakeTimeout: handshakeTimeoutMs,
     ...contextOf(tls),

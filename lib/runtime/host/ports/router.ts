@@ -33,7 +33,7 @@ import { isPassword } from './passwords.js'
 import { bind } from './sockets-bind.js'
 import { faultOf, Network, noFinalStatus, refusalOf } from './sockets-network.js'
 import { join } from './streams/forwarding.js'
-import { OfferingRequest, responseOn, switchProtocols } from './upgrade-offer.js'
+import { offeringRequest, responseOn, switchProtocols } from './upgrade-offer.js'
 
 interface RouterEvents {
   routed(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
@@ -115,10 +115,10 @@ class Router {
     this.#contexts = new Map()
     if (table.hosts.length === 0 || isElsewhere) this.close()
     if (table.hosts.length > 0) {
-      await this.#listen(plainPort, () => http.createServer({ IncomingMessage: OfferingRequest }))
+      await this.#listen(plainPort, () => http.createServer({ IncomingMessage: offeringRequest() }))
       if (table.certificates.length > 0)
         await this.#listen(securePort, () =>
-          https.createServer({ IncomingMessage: OfferingRequest, SNICallback: (name, done) => this.#identify(name, done) })
+          https.createServer({ IncomingMessage: offeringRequest(), SNICallback: (name, done) => this.#identify(name, done) })
         )
     }
     const moved = [...this.#listening].flatMap(([from, { at }]) => (at.moved ? [{ from, to: { address: at.address, port: at.port } }] : []))

@@ -7,18 +7,23 @@ import { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
-/** For a server's option `IncomingMessage`. */
-export class OfferingRequest extends IncomingMessage {
-  /** Only declared: Node's constructor sets it before fields of this class would be there. */
-  declare isOffered: boolean
+let offering: typeof IncomingMessage | undefined
 
-  get upgrade(): boolean {
-    return this.isOffered && (this.method === 'CONNECT' || (isTaken(this.headers) && isFree(this.socket)))
-  }
+/** For a server's option `IncomingMessage`. Made when first asked for: a thread that serves nobody does not load `node:http`. */
+export function offeringRequest(): typeof IncomingMessage {
+  offering ??= class OfferingRequest extends IncomingMessage {
+    /** Only declared: Node's constructor sets it before fields of this class would be there. */
+    declare isOffered: boolean
 
-  set upgrade(isOffered: boolean | null) {
-    this.isOffered = isOffered === true
+    get upgrade(): boolean {
+      return this.isOffered && (this.method === 'CONNECT' || (isTaken(this.headers) && isFree(this.socket)))
+    }
+
+    set upgrade(isOffered: boolean | null) {
+      this.isOffered = isOffered === true
+    }
   }
+  return offering
 }
 
 /** HTTP/2 is agreed on by TLS (RFC 9113, 3.1). Passed on, `h2c` would carry further requests past whoever checks them. */
