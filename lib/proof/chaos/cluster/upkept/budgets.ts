@@ -18,9 +18,10 @@ export const budgets: Upkept<PodDisruptionBudget> = {
   missing(budget, { pods }) {
     const { selector, minAvailable } = budget.spec
     const selected = pods.filter(pod => matchesLabels(selectorOf(selector), pod.metadata.labels) && !isBeingDeleted(pod))
-    const healthy = selected.filter(isReady).length
+    // An eviction that was charged and never carried out counts for two minutes, as upstream: longer than a cluster has to recover.
+    const { currentHealthy, disruptionsAllowed, disruptedPods = {} } = budget.status ?? {}
+    const healthy = selected.filter(pod => isReady(pod) && !Object.hasOwn(disruptedPods, pod.metadata.name ?? '')).length
     const allowed = Math.max(0, healthy - Number(minAvailable))
-    const { currentHealthy, disruptionsAllowed } = budget.status ?? {}
     return differing(budget, `${currentHealthy} healthy, ${disruptionsAllowed} to spare`, `${healthy} healthy, ${allowed} to spare`)
   }
 }
