@@ -25,7 +25,9 @@ const commonJs: readonly Library[] = [
 const libraries = [...modules, ...commonJs]
 
 /** Of Node itself. They take some milliseconds each, in threads of which most never need them, or not before the cluster is ready. */
-const lateOfNode: ReadonlySet<string> = new Set(['node:http', 'node:https', 'node:tls', 'node:dgram', 'node:v8', 'node:zlib'])
+const lateOfNode: ReadonlySet<string> = new Set(
+  ['crypto', 'dgram', 'http', 'http2', 'https', 'tls', 'v8', 'zlib'].map(name => `node:${name}`)
+)
 
 /**
  * What the simulated shell could load and never does: SQLite, a JavaScript engine and two compressions that need native code. A command

@@ -3,7 +3,6 @@
 // A session ends after `sessionIdleMs` without a datagram, or when its endpoint refuses; the next datagram asks again.
 
 import * as dgram from 'node:dgram'
-import { isIPv6 } from 'node:net'
 import type { Destination, ListenOptions, SocketAddress } from '../../ports/index.js'
 import type { Hearing } from './sockets-hearing.js'
 import type { Network } from './sockets-network.js'
@@ -118,7 +117,8 @@ export class UdpListener {
   }
 }
 
-export const familyOf = (address: string): 'udp4' | 'udp6' => (isIPv6(address) ? 'udp6' : 'udp4')
+/** Not by `isIPv6`: compiling its pattern costs a thread several milliseconds. */
+export const familyOf = (address: string): 'udp4' | 'udp6' => (address.includes(':') ? 'udp6' : 'udp4')
 
 export const openUdp = (address: string, port: number) =>
   new Promise<{ socket: dgram.Socket; port: number }>((resolve, reject) => {
