@@ -3,7 +3,7 @@
 // That is YAML 1.1 with exceptions: `9:30` and dates are text, `0o400` and `0400` are octal, `y` and `on` are true, keys become text.
 // What aliases unfold to is bounded.
 
-import { Document, visit } from 'yaml'
+import { Document, type Tags, visit } from 'yaml'
 import { nestingMax, setOwn, sizeFault } from '../object/index.js'
 import { yamlError } from './cursor.js'
 import { type AliasNode, type CollectionNode, type ScalarNode, treesOf, type YamlNode } from './parser.js'
@@ -41,7 +41,7 @@ export function* documentsIn(given: string): Generator<ReadYaml> {
 
 /** Plain data as YAML in which every reader, of 1.1 or 1.2, finds the same text, numbers and booleans. */
 export function formatYaml(value: unknown): string {
-  const document = new Document(value, { version: '1.1', merge: false, sortMapEntries: true })
+  const document = new Document(value, { version: '1.1', customTags: withoutMerge, sortMapEntries: true })
   visit(document, {
     Scalar(_key, node) {
       if (typeof node.value !== 'string') return
@@ -55,6 +55,10 @@ export function formatYaml(value: unknown): string {
     .toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY, indentSeq: false })
     .replace(escaped, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
+
+/** With its tag of merges, the library writes the text `<<` without quotes, whatever it is told. */
+const withoutMerge = (tags: Tags): Tags => tags.filter(tag => typeof tag === 'string' || tag.tag !== mergeTag)
+const mergeTag = 'tag:yaml.org,2002:merge'
 
 /** Breaks and marks of which YAML would make something else, even within quotes. */
 const escaped = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g
@@ -168,7 +172,7 @@ function scalarAt({ text, isPlain, tag, line }: ScalarNode): ScalarValue {
 }
 
 const isMergeKey = (key: YamlNode): boolean =>
-  key.type === 'scalar' && key.text === '<<' && ((key.isPlain && key.tag === undefined) || key.tag === 'tag:yaml.org,2002:merge')
+  key.type === 'scalar' && key.text === '<<' && ((key.isPlain && key.tag === undefined) || key.tag === mergeTag)
 
 function jsonOf({ kind, value }: ScalarValue): unknown {
   if (kind === 'float' && !Number.isFinite(value as number)) throw new Error(`json: unsupported value: ${value}`)

@@ -286,9 +286,10 @@ t.test('YAML is what upstream makes of it', async t => {
   for (const [text, message] of badYaml) t.throws(() => parseYaml(text), { message }, text.slice(0, 40))
   t.equal(parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates, 'yaml: unmarshal errors:\n  line 3: key "c" already set in map')
   t.equal(parseYaml('{"a":1,"a":2}').duplicates, 'yaml: unmarshal errors:\n  line 1: key "a" already set in map')
-  const ordinary = fc.string({ unit: 'grapheme' }).filter(text => text !== '__proto__' && text !== '<<')
+  const ordinary = fc.string({ unit: 'grapheme' }).filter(text => text !== '__proto__')
   const words = fc.constantFrom(
     'yes',
+    '<<',
     '9:30',
     '0400',
     '0o400',
