@@ -1,5 +1,6 @@
 // Watches: state, history, bookmarks, selection; across deaths of stores and of apiservers no event is lost or told twice.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
 import { TestCluster, type Watching } from './fixture-cluster.js'
@@ -209,6 +210,18 @@ t.test('a member that holds still is passed over before its clients give up', as
   t.equal(write.status, 504, 'what holds still may make it when it goes on')
   t.equal((await cluster.post(configMaps, configMap('a'))).status, 201, JSON.stringify(write.body))
   await settled(cluster, watching, 1)
+})
+
+t.test('a read waits for a store that stalls for some seconds, as etcd does', async t => {
+  const cluster = await TestCluster.start({ members: 2 })
+  t.teardown(() => cluster.close())
+  await cluster.post(configMaps, configMap('a'))
+  const stores = ['control-0/store', 'control-1/store']
+  for (const store of stores) cluster.host.dispatcher.pause(store)
+  const reads = [cluster.get(`${configMaps}/a`), cluster.get(configMaps)]
+  await sleep(4_000)
+  for (const store of stores) cluster.host.dispatcher.resume(store)
+  for (const { status } of await Promise.all(reads)) t.equal(status, 200)
 })
 
 // A creation is sent once: after a lost answer the object may have been changed (the uid says whose it is), or deleted, and must not come

@@ -22,12 +22,14 @@ const everyKey = { key: '\0', end: '\0' }
 const reopenDelayMs = 10
 const loadDeadlineMs = 10_000
 const watchWindow = 1024
-/** How long a read waits for the cache to reach the store's revision. */
+/** How long a request waits for the cache to reach a revision, as upstream. */
 export const freshTimeoutMs = 3_000
-/** How long it waits for a real etcd to tell that revision, as upstream waits out an election or a slow disk. */
+/** How long a client's read of the newest state waits for the store: etcd's own limit, 5 s and two election timeouts. */
+const storeTimeoutMs = 7_000
+/** How long it waits for a real etcd, as upstream waits out an election or a slow disk. */
 const slowStoreTimeoutMs = 30_000
 
-export const freshTimeoutMsOf = ({ isWaitedFor }: StoreClient): number => (isWaitedFor ? slowStoreTimeoutMs : freshTimeoutMs)
+export const readTimeoutMsOf = ({ isWaitedFor }: StoreClient): number => (isWaitedFor ? slowStoreTimeoutMs : storeTimeoutMs)
 
 export interface Reached {
   readonly revision: number
@@ -90,14 +92,14 @@ export class Feed {
   awaitRevision(revision: number, later: Later<Reached>): void {
     if (this.ready && this.#cache.revision >= revision) return this.#events.answer(later, { revision: this.#cache.revision })
     if (this.#store.restored !== undefined) return this.#events.answer(later, refuse('restored', this.#store.restored.detail))
-    this.#waiting.push({ revision, later, untilMs: this.#events.nowMs + freshTimeoutMs })
+    this.#waiting.push({ revision, later, untilMs: this.#events.nowMs + readTimeoutMsOf(this.#store) })
   }
 
   *#ask(): Flow<void> {
     const asking = this.#fresh
     this.#fresh = []
     const known = this.#cache.revision
-    const outcome = yield* this.#store.revision(this.#events.nowMs + freshTimeoutMsOf(this.#store))
+    const outcome = yield* this.#store.revision(this.#events.nowMs + readTimeoutMsOf(this.#store))
     this.#asking = false
     if (!outcome.ok) this.#notice(outcome.error)
     // The storage notices this first, unless it has started again meanwhile.

@@ -23,7 +23,7 @@ export interface LogChannel {
 export function* logs(serving: Serving, call: Call, channel: LogChannel): Flow<void> {
   const { resource, target } = call
   const options = logOptionsOf(call)
-  yield* awaitRevision(serving, '')
+  yield* awaitRevision(serving, '', call.deadlineMs)
   const entry = call.shelf.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod

@@ -11,8 +11,8 @@ import { awaitRevision } from './revision.js'
 const named = /^(?:https:)?([^:]+)(?::(\d*))?$/
 const addressed = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
 
-export function* proxyNode(serving: Serving, { target }: Call, { url }: Incoming): Flow<Way> {
-  yield* awaitRevision(serving, '')
+export function* proxyNode(serving: Serving, { target, deadlineMs }: Call, { url }: Incoming): Flow<Way> {
+  yield* awaitRevision(serving, '', deadlineMs)
   const [, name = '', port = ''] = named.exec(target.name) ?? []
   if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)
   const kubelet = kubeletOf(serving, name)

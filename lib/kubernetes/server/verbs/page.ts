@@ -47,13 +47,13 @@ export function* readPage(serving: Serving, call: Call, shown: Presentation, opt
     if (version !== '' && version !== '0') throw errors.badRequest('specifying resource version is not allowed when using continue')
     // A token without a revision goes on with what there is now: what `Expired` offered.
     if (revision > 0) return yield* pageAt(reading, revision, start, true)
-    yield* awaitRevision(serving, '')
+    yield* awaitRevision(serving, '', call.deadlineMs)
     yield* prepareAll(reading)
     return fromCache(reading, start, serving.cache.revision)
   }
   const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
   if (exact) return yield* pageAt(reading, parseRevision(version), prefix, false)
-  yield* awaitRevision(serving, version)
+  yield* awaitRevision(serving, version, call.deadlineMs)
   yield* prepareAll(reading)
   return fromCache(reading, prefix, serving.cache.revision)
 }

@@ -28,7 +28,7 @@ interface Place {
 export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<Reply> {
   const { method, url, body } = incoming
   const [, prefix = '', path = '', query = ''] = addressed.exec(url) ?? []
-  yield* awaitRevision(serving, '')
+  yield* awaitRevision(serving, '', call.deadlineMs)
   const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
   // Links of a page without a final slash would lead elsewhere.
   if (path === '' && (method === 'GET' || method === 'HEAD')) return movedTo(`${prefix}/${query}`)
@@ -56,7 +56,7 @@ export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<R
 /** Of a request that asks to go on in another protocol. */
 export function* connectProxy(serving: Serving, call: Call, { url }: Incoming): Flow<Way> {
   const [, , path = '', query = ''] = addressed.exec(url) ?? []
-  yield* awaitRevision(serving, '')
+  yield* awaitRevision(serving, '', call.deadlineMs)
   const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
   return { ...place, path: `${path || '/'}${query}` }
 }

@@ -15,7 +15,7 @@ export { awaitRevision }
 
 export function* get(serving: Serving, call: Call): Flow<Reply> {
   const { resource, target, query } = call
-  yield* awaitRevision(serving, query.get('resourceVersion'))
+  yield* awaitRevision(serving, query.get('resourceVersion'), call.deadlineMs)
   const entry = call.shelf.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw missing(serving, call)
   yield* prepare(serving, resource, [entry])

@@ -3,15 +3,16 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
-import { freshTimeoutMs, freshTimeoutMsOf } from '../cache/feed.js'
+import { freshTimeoutMs, readTimeoutMsOf } from '../cache/feed.js'
 import { failureText } from '../cache/store-client.js'
 import type { Serving } from '../serving.js'
 
 /** Waits until the cache may answer a read of that resource version. */
-export function* awaitRevision(serving: Serving, version: string | undefined): Flow<void> {
+export function* awaitRevision(serving: Serving, version: string | undefined, deadlineMs: number): Flow<void> {
   const { ctx, cache } = serving
   if (version === undefined || version === '') {
-    const fresh = yield* ask(ctx.self, freshTimeoutMsOf(serving.store), 'fresh')
+    const timeoutMs = Math.max(1, Math.min(readTimeoutMsOf(serving.store), deadlineMs - ctx.nowMs))
+    const fresh = yield* ask(ctx.self, timeoutMs, 'fresh')
     if (!fresh.ok && fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
     if (!fresh.ok) throw errors.timeout(`the store does not answer: ${failureText(fresh.error)}`)
     return

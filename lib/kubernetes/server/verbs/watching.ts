@@ -61,12 +61,12 @@ export function* watch(serving: Serving, broadcast: Broadcast, call: Call, chann
   const endsMs = ctx.nowMs + options.timeoutMs
   // Who goes on from a revision only waits for a cache that is filled. What is wrong with the state asked for is told in the stream.
   const needsState = options.initial || options.version === ''
-  if (!needsState) yield* awaitRevision(serving, '0')
+  if (!needsState) yield* awaitRevision(serving, '0', call.deadlineMs)
   checkReadable(serving, selection.prefix)
   channel.begin()
   let audience: Audience | undefined
   try {
-    if (needsState) yield* awaitRevision(serving, options.version)
+    if (needsState) yield* awaitRevision(serving, options.version, call.deadlineMs)
     // Told to send no state, a watch without a revision starts at the most recent.
     const since = options.version === '' || options.version === '0' ? serving.cache.revision : parseRevision(options.version)
     const position = options.initial ? yield* sendState(serving, call, selection, presentation, options, channel) : since
