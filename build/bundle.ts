@@ -31,6 +31,7 @@ const common = {
   metafile: true,
   absWorkingDir: checkout,
   minifySyntax: true,
+  minifyWhitespace: true,
   legalComments: 'none',
   logLevel: 'warning'
 } as const satisfies BuildOptions
@@ -148,7 +149,6 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
     write: false,
     outfile: `${outdir}/code-${name}.js`,
     format: 'cjs',
-    minifyWhitespace: true,
     define: { 'import.meta.url': '__moduleUrl' },
     banner: { js: urlBanner }
   })
