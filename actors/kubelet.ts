@@ -188,15 +188,16 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       shown: 0
     }
     const pace = nodePace(args, runtime.kind === 'simulated')
+    const mirrors = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod).filter(isMirror)
     const registered = (): void => {
       state.registered = true
+      // Not earlier: a manifest's fault is an event, which is told once and lost if the API does not take it yet.
+      new StaticPods({ ctx, client, recorder, mirrors }, args).start()
       show(ctx, state)
     }
     const driven = drivers && { driven: () => drivers.status }
     const agent = new NodeAgent(ctx as ClientContext, client, recorder, { facts, strain, ...pace, registered, ...driven })
     agent.start()
-    const mirrors = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod).filter(isMirror)
-    new StaticPods({ ctx, client, recorder, mirrors }, args).start()
     if (args.tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, args.tls))
     ctx.run(begin(ctx, state, client))
     return state
