@@ -19,15 +19,7 @@ import {
   type ServiceRanges
 } from '../lib/kubernetes/server/index.js'
 import { type Actor, ask, type Flow, machineOf, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
-import {
-  httpPort,
-  localGrpcPort,
-  namedFilesPort,
-  processPort,
-  resourcesPort,
-  secretsPort,
-  socketsPort
-} from '../lib/runtime/ports/index.js'
+import { cryptoPort, httpPort, localGrpcPort, namedFilesPort, processPort, resourcesPort, socketsPort } from '../lib/runtime/ports/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
@@ -86,7 +78,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
   name: 'apiserver',
   guarded: true,
   mailboxMax: 65_536,
-  ports: [httpPort, processPort, resourcesPort, socketsPort, secretsPort, namedFilesPort, localGrpcPort],
+  ports: [httpPort, processPort, resourcesPort, socketsPort, cryptoPort, namedFilesPort, localGrpcPort],
   init(ctx, args) {
     const { stores, supervisor, ranges = rangesDefault, signingKeyPem = args.listen?.tls?.keyPem } = args
     const findStores = supervisor === undefined ? undefined : () => storesPlaced(supervisor as Ref<SupervisorProtocol>)
@@ -133,16 +125,16 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
     watches: (_ctx, { server }) => ({ revision: server.serving.cache.revision, watches: server.broadcast.asked() }),
     seat(ctx, { server }, { id }) {
       const later = ctx.defer()
-      server.serving.gate.announce(id, later)
+      server.serving.flowControl.announce(id, later)
       return later
     },
     turn(ctx, { server }, ticket) {
       const later = ctx.defer()
-      server.serving.turns.announce(ticket, later)
+      server.serving.keyedQueue.announce(ticket, later)
       return later
     },
     reveal: (ctx, { server }, values) =>
-      machineOf(ctx.from) === 'root' ? server.serving.sealer.revealed(values) : refuse('forbidden', 'only the root machine may ask'),
+      machineOf(ctx.from) === 'root' ? server.serving.transformer.revealed(values) : refuse('forbidden', 'only the root machine may ask'),
     join: (ctx, { server }, id) => server.serving.joins.join(id, () => ctx.defer()),
     httpRequest: (_ctx, { server }, request) => server.httpRequest(request),
     httpClosed: (_ctx, { server }, { id }) => server.httpGone(id),

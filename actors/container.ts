@@ -55,6 +55,7 @@ import {
   sleep
 } from '../lib/runtime/actor/index.js'
 import {
+  cryptoPort,
   type GrpcOwner,
   grpcPort,
   type HttpOwner,
@@ -65,7 +66,6 @@ import {
   type ShellOwner,
   type SocketsHearer,
   type SocketsOwner,
-  secretsPort,
   shellPort,
   socketsPort
 } from '../lib/runtime/ports/index.js'
@@ -109,7 +109,7 @@ const resolveTimeoutMs = 2_000 // Below what the shell waits for an answer.
 
 export const container: Actor<Protocol, ContainerArgs, ContainerState> = {
   name: 'container',
-  ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, secretsPort],
+  ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, cryptoPort],
   init(ctx, args) {
     const image = imageOf(args.config.image, args.modules)
     const { config } = args
@@ -129,7 +129,7 @@ export const container: Actor<Protocol, ContainerArgs, ContainerState> = {
         state.usage = allowed(usage, config.limits)
         if (state.usage === undefined) finish(ctx, state, { atMs: ctx.clusterMs, exitCode: 137, reason: 'OOMKilled' })
       },
-      ...containerSecrets(ctx.port(secretsPort), config.pod),
+      ...containerSecrets(ctx.port(cryptoPort), config.pod),
       signal: signal => stopped(ctx, state, signal as SignalName)
     }
     const state: ContainerState = {

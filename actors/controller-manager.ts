@@ -13,10 +13,10 @@ import {
   type ControllerOptions,
   controllerNamed,
   controllersOf,
-  Scout
+  LazyStart
 } from '../lib/kubernetes/controllers/index.js'
 import type { Actor, Context } from '../lib/runtime/actor/index.js'
-import { secretsPort } from '../lib/runtime/ports/index.js'
+import { cryptoPort } from '../lib/runtime/ports/index.js'
 import { controller } from './controller.js'
 import type { Keeper } from './supervisor.js'
 
@@ -36,7 +36,7 @@ export interface ControllerManagerArgs {
 interface ManagerState {
   readonly args: ControllerManagerArgs
   readonly elector: Elector
-  readonly scout: Scout
+  readonly scout: LazyStart
   readonly selected: readonly ControllerDefinition[]
   readonly children: Map<string, ControllerDefinition> // By address; there until its death is told.
   readonly restarts: Map<string, BackOff>
@@ -48,7 +48,7 @@ const restartLimits = { baseMs: 100, maxMs: 30_000 }
 
 export const controllerManager: Actor<ControllerManagerProtocol, ControllerManagerArgs, ManagerState> = {
   name: 'controller-manager',
-  ports: [secretsPort], // Its controllers': they run in its thread, and a thread loads ports for who is started in it.
+  ports: [cryptoPort], // Its controllers': they run in its thread, and a thread loads ports for who is started in it.
   init(ctx, args) {
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-controller-manager' })
     const selection = controllersOf(args.controllers ?? ['*'])
@@ -56,7 +56,7 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     const state: ManagerState = {
       args,
       selected,
-      scout: new Scout(ctx, client, selected, definition => start(ctx, state, definition)),
+      scout: new LazyStart(ctx, client, selected, definition => start(ctx, state, definition)),
       elector: new Elector(ctx, client, {
         ...electionDefaults,
         ...args.election,

@@ -3,7 +3,7 @@
 import type { ApiRef } from '../lib/kubernetes/client/index.js'
 import { type ControllerOptions, ControllerScope, controllerDefaults, controllerNamed } from '../lib/kubernetes/controllers/index.js'
 import type { Actor, Clock, Context, JoinProtocol } from '../lib/runtime/actor/index.js'
-import { secretsPort } from '../lib/runtime/ports/index.js'
+import { cryptoPort } from '../lib/runtime/ports/index.js'
 import { assert } from '../lib/runtime/std/index.js'
 
 export type ControllerProtocol = JoinProtocol
@@ -23,7 +23,7 @@ interface ControllerState {
 
 export const controller: Actor<ControllerProtocol, ControllerArgs, ControllerState, Clock> = {
   name: 'controller',
-  ports: [secretsPort],
+  ports: [cryptoPort],
   init(ctx, { name, apiservers, options, manager }) {
     const definition = controllerNamed(name)
     assert(definition !== undefined, 'no such controller', { name })

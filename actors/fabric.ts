@@ -12,7 +12,7 @@ import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } fro
 import {
   type Destination,
   decisionTimeoutMs,
-  type Fences,
+  type Firewall,
   type Listener,
   prefixOf,
   type RouterProtocol,
@@ -32,7 +32,7 @@ export interface FabricProtocol extends SocketsOwner {
   /** Every listener that should exist, as the kube-proxy that tells it sees it. */
   listeners(told: { readonly listeners: readonly ServiceListener[] }): void
   /** From now on: whom network policies keep apart. */
-  fence(fences: Fences): void
+  fence(fences: Firewall): void
   /** From now on: where requests from outside go, as Ingresses have it. */
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }

@@ -7,30 +7,30 @@ import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import {
   faultCode,
   filterBy,
-  type JudgeProtocol,
-  type JudgeQuestion,
-  Picture,
   type Plugin,
+  type PluginHostProtocol,
+  type PluginQuestion,
   Scheduler,
+  SchedulerInformers,
   scoresBy
 } from '../lib/kubernetes/scheduler/index.js'
 import { type Actor, type Flow, type Refusal, refuse, sleep } from '../lib/runtime/actor/index.js'
 
-export interface JudgeArgs {
+export interface PluginHostArgs {
   readonly apiservers: readonly ApiRef[]
 }
 
-interface JudgeState {
+interface PluginHostState {
   readonly core: Scheduler
-  readonly picture: Picture
+  readonly picture: SchedulerInformers
 }
 
 const lookMs = 20
 const catchUpMs = 2
 
-export const judgeOf = (plugin: Plugin): Actor<JudgeProtocol, JudgeArgs, JudgeState> => {
-  const judged = <R>(judge: (plugin: Plugin, core: Scheduler, question: JudgeQuestion, podOf: Picture['podOf']) => R) =>
-    function* (_ctx: unknown, { core, picture }: JudgeState, question: JudgeQuestion): Flow<R | Refusal> {
+export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHostArgs, PluginHostState> => {
+  const judged = <R>(judge: (plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: SchedulerInformers['podOf']) => R) =>
+    function* (_ctx: unknown, { core, picture }: PluginHostState, question: PluginQuestion): Flow<R | Refusal> {
       while (!picture.hasSeen(question.seen)) yield* sleep('real', catchUpMs)
       try {
         return judge(plugin, core, question, key => picture.podOf(key))
@@ -43,7 +43,7 @@ export const judgeOf = (plugin: Plugin): Actor<JudgeProtocol, JudgeArgs, JudgeSt
     init(ctx, { apiservers }) {
       const client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-scheduler' })
       const core = new Scheduler({ random: ctx.random, profiles: [] })
-      return { core, picture: new Picture(ctx, client, core) }
+      return { core, picture: new SchedulerInformers(ctx, client, core) }
     },
     on: {
       *ready(_ctx, { picture }) {

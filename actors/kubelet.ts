@@ -27,9 +27,9 @@ import {
   containersThread,
   Evictor,
   type ExecResult,
-  HostDrivers,
-  type HostDriversOptions,
   isMirror,
+  KubeletPlugins,
+  type KubeletPluginsOptions,
   KubeletServer,
   kubeletPort,
   type LogOptions,
@@ -38,18 +38,18 @@ import {
   NodeAgent,
   type NodeArgs,
   type NodePace,
+  NodePressure,
   NodeShutdown,
-  NodeStrain,
   nodeFacts,
   nodePace,
   ObjectWatches,
   PodAddresses,
   PodWorkers,
   quickPace,
-  type Scarce,
   Services,
   type ShutdownGrace,
   SimulatedRuntime,
+  type StarvedResource,
   StaticPods,
   type StaticPodsOptions,
   UsageMeter,
@@ -76,8 +76,8 @@ import {
   type HttpOwner,
   httpPort,
   localGrpcPort,
-  manifestsPort,
-  socketsPort
+  socketsPort,
+  textFilesPort
 } from '../lib/runtime/ports/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
@@ -118,7 +118,7 @@ export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner {
   /** What the node and its pods use now. */
   usage(): NodeUsage
   /** Something else on the machine takes what is left of these; of what is not named it takes nothing. */
-  exhaust(what: { readonly resources: readonly Scarce[] }): Record<string, never>
+  exhaust(what: { readonly resources: readonly StarvedResource[] }): Record<string, never>
   /** The machine is about to be turned off: pods end, in that order. True: they have. Asked again until then; without `graces` it stays on after all. */
   shutDown(how: { readonly graces: readonly ShutdownGrace[] | undefined }): boolean
   /** One command, without a terminal, to its end. */
@@ -134,7 +134,7 @@ interface KubeletState {
   readonly evictor: Evictor
   readonly shutdown: NodeShutdown
   readonly containers: Ref<ContainersProtocol>
-  readonly drivers: HostDrivers | undefined
+  readonly drivers: KubeletPlugins | undefined
   watched: boolean // The containers actor is monitored.
   registered: boolean // The Node says Ready.
   synced: boolean // It knows its pods.
@@ -151,7 +151,7 @@ const openTimeoutMs = 5_000
 export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> = {
   name: 'kubelet',
   mailboxMax: 16_384,
-  ports: [socketsPort, grpcHealthPort, httpPort, manifestsPort, localGrpcPort, foldersPort, grpcPort],
+  ports: [socketsPort, grpcHealthPort, httpPort, textFilesPort, localGrpcPort, foldersPort, grpcPort],
   init(ctx, args) {
     const facts = nodeFacts(args, { version: kubeletVersion, ...(args.tls !== undefined && { port: kubeletPort }) })
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
@@ -159,7 +159,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     const drivers = driversOf(ctx, client, args, { changed: () => agent.ails(), pods: () => [...workers.values()].map(one => one.pod) })
     const host = { ...surroundingsOf(ctx, client, args), ...drivers, runtime, facts }
     const { recorder } = host
-    const strain = new NodeStrain()
+    const strain = new NodePressure()
     const workers = new PodWorkers(ctx as ClientContext, host, strain, delayMs => ctx.timer('pods', 'cluster', delayMs))
     const meter = new UsageMeter()
     const usage = function* (): Flow<NodeUsage> {
@@ -283,18 +283,18 @@ function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArg
   }
 }
 
-type Kept = Pick<HostDriversOptions, 'changed' | 'pods'>
+type Kept = Pick<KubeletPluginsOptions, 'changed' | 'pods'>
 
 /** Undefined: it has no directory on the host. */
-function driversOf(ctx: KubeletContext, client: ApiClient, { root, node }: KubeletArgs, its: Kept): HostDrivers | undefined {
+function driversOf(ctx: KubeletContext, client: ApiClient, { root, node }: KubeletArgs, its: Kept): KubeletPlugins | undefined {
   if (root === undefined) return undefined
   const ports = {
     local: ctx.port(localGrpcPort),
-    files: ctx.port(manifestsPort),
+    files: ctx.port(textFilesPort),
     folders: ctx.port(foldersPort),
     server: ctx.port(grpcPort)
   }
-  return new HostDrivers({ ctx: ctx as ClientContext, client, node, root, ...its, ...ports })
+  return new KubeletPlugins({ ctx: ctx as ClientContext, client, node, root, ...its, ...ports })
 }
 
 /** Takes over the containers that are there, then the pods. */

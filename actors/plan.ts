@@ -33,7 +33,7 @@ import type { ClusterShape } from './shape.js'
 import type { StoreArgs } from './store.js'
 import type { ChildSpec, SupervisorProtocol } from './supervisor.js'
 
-export type { Scarce, ShutdownGrace } from '../lib/kubernetes/kubelet/index.js'
+export type { ShutdownGrace, StarvedResource } from '../lib/kubernetes/kubelet/index.js'
 export type { Explanation, ProxyMode } from '../lib/kubernetes/proxy/index.js'
 export type { Plugin as SchedulerPlugin } from '../lib/kubernetes/scheduler/index.js'
 export { serviceAddress } from '../lib/runtime/ports/index.js'

@@ -8,26 +8,26 @@ import { ApiClient, type ApiRef, Elector, isNotFound, Recorder, resources } from
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import { type Condition, setCondition } from '../lib/kubernetes/object/index.js'
 import {
-  type Adviser,
-  adviceOf,
   agreedVictims,
   type BindDecision,
   type Decision,
   deallocate,
   defaultSchedulerName,
   type ElectionSettings,
-  Extender,
-  type JudgeProtocol,
+  type Extender,
+  HttpExtender,
   type NodesQuestion,
-  Picture,
+  type PluginHostProtocol,
   type PodInfo,
-  prepare,
+  preBind,
+  runExtenders,
   Scheduler,
+  SchedulerInformers,
   type SchedulerSettings,
   schedulerSettings,
   type UnschedulableDecision,
   type UserPlugin,
-  UserPluginAdviser,
+  UserPluginExtender,
   type VictimsQuestion
 } from '../lib/kubernetes/scheduler/index.js'
 import { type Actor, type Context, type Flow, machineOf, type Ref } from '../lib/runtime/actor/index.js'
@@ -58,8 +58,8 @@ interface SchedulerState {
   /** By the name of the scheduler that a pod asked for, which its events name. */
   readonly recorders: ReadonlyMap<string, Recorder>
   readonly elector: Elector
-  readonly picture: Picture
-  readonly advisers: readonly Adviser[]
+  readonly picture: SchedulerInformers
+  readonly advisers: readonly Extender[]
   writes: number // In flight.
   readonly questions: (NodesQuestion | VictimsQuestion)[] // For advisers.
   isAsking: boolean
@@ -79,11 +79,11 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
     const { profiles, backOff, election, extenders } = settingsOf(args)
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-scheduler' })
     const advises = (pod: PodInfo): boolean => advisers.some(adviser => adviser.isInterested(pod))
-    const core = new Scheduler({ random: ctx.random, profiles, backOff, advises })
-    const advisers: Adviser[] = [
+    const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders: advises })
+    const advisers: Extender[] = [
       ...(args.plugins ?? []).map(({ name }, at) => {
-        const judge = `${machineOf(ctx.self)}/scheduler-plugin-${at}` as string as Ref<JudgeProtocol>
-        return new UserPluginAdviser(
+        const judge = `${machineOf(ctx.self)}/scheduler-plugin-${at}` as string as Ref<PluginHostProtocol>
+        return new UserPluginExtender(
           name,
           judge,
           core.cluster,
@@ -91,7 +91,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
           pod => core.pluginOf(pod, name)
         )
       }),
-      ...extenders.map(extender => new Extender(extender, { sockets: ctx.port(socketsPort), client }))
+      ...extenders.map(extender => new HttpExtender(extender, { sockets: ctx.port(socketsPort), client }))
     ]
     const state: SchedulerState = {
       scheduler: core,
@@ -107,7 +107,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
         stopped: reason => ctx.stop(`leadership lost: ${reason}`),
         observed: holder => ctx.show({ leader: state.elector.leading, holder })
       }),
-      picture: new Picture(ctx, client, core),
+      picture: new SchedulerInformers(ctx, client, core),
       advisers,
       writes: 0,
       questions: [],
@@ -192,8 +192,8 @@ function* askAdvisers(ctx: SchedulerContext, state: SchedulerState): Flow<void> 
       const { pod } = question
       const decision =
         question.kind === 'whichNode'
-          ? core.advised(question, yield* adviceOf(advisers, pod, question.nodes), ctx.clusterMs)
-          : core.advisedOfVictims(question, yield* agreedVictims(advisers, pod, question.victims.candidates), ctx.clusterMs)
+          ? core.nodesAnswered(question, yield* runExtenders(advisers, pod, question.nodes), ctx.clusterMs)
+          : core.victimsAnswered(question, yield* agreedVictims(advisers, pod, question.victims.candidates), ctx.clusterMs)
       if (decision?.kind === 'whichVictims') questions.unshift(decision)
       else if (decision !== undefined) carryOut(ctx, state, decision)
     }
@@ -229,7 +229,7 @@ function* counted(state: SchedulerState, flow: Flow<void>): Flow<void> {
 
 function* bindPrepared(ctx: SchedulerContext, state: SchedulerState, decision: BindDecision): Flow<void> {
   const { scheduler: core, client } = state
-  const fault = yield* prepare(client, core.cluster, decision, () => ctx.nowMs)
+  const fault = yield* preBind(client, core.cluster, decision, () => ctx.nowMs)
   if (fault === undefined) return write(ctx, state, bind(ctx, state, decision))
   core.bindFailed(decision.pod.uid, ctx.clusterMs)
   yield* tellFailed(ctx, state, decision.pod, fault)

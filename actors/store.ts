@@ -2,7 +2,7 @@
 // one Raft entry for all its writes, one round for all its reads, one sync.
 
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../lib/runtime/actor/index.js'
-import { disk, secretsPort } from '../lib/runtime/ports/index.js'
+import { cryptoPort, disk } from '../lib/runtime/ports/index.js'
 import {
   alarmHandlers,
   askWhetherItLeads,
@@ -135,7 +135,7 @@ const firstElectionRetryMs = 5
 
 export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer> = {
   name: 'store',
-  ports: [disk, secretsPort],
+  ports: [disk, cryptoPort],
   mailboxMax: 100_000,
   init(ctx, args) {
     const state: StoreState = {

@@ -50,7 +50,7 @@ const audience = {
 }
 const conductor = new Conductor(cast, { seed: seedDefault, deeds: [], at: { words: 'became leader' } }, audience)
 while (!isElected) {
-  conductor.turn(0, () => false)
+  conductor.advance(0, () => false)
   conductor.taken()
 }
 const playing = await calls()

@@ -29,9 +29,9 @@ async function encryptionOf(given: Given): Promise<ApiserverSettings['encryption
     if (reloads) throw new Error(`--${flag}-automatic-reload must be set with --${flag}`)
     return undefined
   }
-  const { sealingsOf } = await import('../../lib/kubernetes/server/index.js')
+  const { encryptedResourcesOf } = await import('../../lib/kubernetes/server/index.js')
   const { faulty, plainOf } = await import('./plain.js')
-  const read = sealingsOf(plainOf(flag, file))
+  const read = encryptedResourcesOf(plainOf(flag, file))
   if (!read.ok) throw faulty(flag, file, read.faults)
   return { sealings: read.sealings, ...(reloads && { file: path.resolve(file) }) }
 }

@@ -1,7 +1,7 @@
 // What can be done to a machine or an actor: every fault has its healing, and each is a deed that a cluster accepts.
 
 import t from 'tap'
-import { choicesFor, readDeed } from '../../lib/page/deeds/index.js'
+import { choicesFor, readAction } from '../../lib/page/deeds/index.js'
 
 const manner = { stayDown: false, other: undefined, delayMs: 200 }
 const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: false, isHindered: false }
@@ -27,7 +27,7 @@ t.test('each is a deed, in the manner that was chosen', async t => {
     choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
   )
   for (const { deed, hint } of choices) {
-    t.hasStrict(readDeed(deed), deed)
+    t.hasStrict(readAction(deed), deed)
     t.ok(hint.endsWith('.'), hint)
   }
   t.match(choices.find(({ deed }) => deed.deed === 'kill').hint, /stays down until you start it/)

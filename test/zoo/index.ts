@@ -12,7 +12,7 @@ import { membershipAnimals } from './animals/membership.js'
 import { mvccAnimals } from './animals/mvcc.js'
 import { raftAnimals } from './animals/raft.js'
 import { storeAnimals } from './animals/store.js'
-import { upkeepAnimals } from './animals/upkeep.js'
+import { managedKindAnimals } from './animals/upkeep.js'
 import { watchAnimals } from './animals/watch.js'
 
 export const zoo: readonly Animal[] = [
@@ -27,6 +27,6 @@ export const zoo: readonly Animal[] = [
   ...authAnimals,
   ...apiAnimals,
   ...controllerAnimals,
-  ...upkeepAnimals,
+  ...managedKindAnimals,
   ...actorAnimals
 ]

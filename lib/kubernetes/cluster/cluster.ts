@@ -33,7 +33,7 @@ import { Ground } from './ground.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { NodeFaults } from './node-faults.js'
-import { DeedLog, pageToken } from './page.js'
+import { ActionLog, pageToken } from './page.js'
 import type { Remembered } from './reset.js'
 import { storesOf } from './store-members.js'
 import { readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
@@ -85,7 +85,7 @@ export class Cluster {
   readonly chaos: Chaos
   readonly nodeFaults: NodeFaults
   readonly plan: ClusterPlan
-  readonly deeds = new DeedLog()
+  readonly deeds = new ActionLog()
   /** What `reset` goes back to. */
   remembered: Remembered | undefined
   readonly startedMs = performance.now()

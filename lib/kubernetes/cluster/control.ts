@@ -2,7 +2,7 @@
 
 import { type ControlRequest, scaleMax } from '../../runtime/host/index.js'
 import type { Cluster } from './cluster.js'
-import { type ChaosParams, wreak } from './faults.js'
+import { type ChaosParams, injectFault } from './faults.js'
 import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
 import { remember, reset } from './reset.js'
@@ -28,7 +28,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       if (cluster.isStopping) throw new Error(clusterStops)
       return statusOf(cluster)
     case 'chaos':
-      return { done: await wreak(cluster, params as ChaosParams) }
+      return { done: await injectFault(cluster, params as ChaosParams) }
     case 'page':
       return openPage(cluster)
     case 'deeds':

@@ -32,7 +32,7 @@ const forms: Readonly<Record<ChaosParams['action'], { readonly targetsMax: numbe
 const timerMsMax = 2 ** 31 - 1 // A timer for longer fires at once.
 
 /** What was done, in words. */
-export async function wreak(cluster: Cluster, params: ChaosParams): Promise<string> {
+export async function injectFault(cluster: Cluster, params: ChaosParams): Promise<string> {
   const beganMs = performance.now()
   refuseForm(params)
   const done = await broken(cluster, params)

@@ -3,7 +3,7 @@
 // The kubelet is told again and again: one that starts meanwhile learns of it, too.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ChildSpec, KubeletProtocol, Scarce, ShutdownGrace, SupervisorProtocol } from '../../../actors/plan.js'
+import type { ChildSpec, KubeletProtocol, ShutdownGrace, StarvedResource, SupervisorProtocol } from '../../../actors/plan.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/cli/index.js'
 import type { Chaos, Runtime } from '../../runtime/host/index.js'
@@ -21,7 +21,7 @@ export interface ShutdownHow {
   readonly forMs?: number
 }
 
-export const scarceNames: readonly Scarce[] = ['memory', 'disk', 'pids']
+export const scarceNames: readonly StarvedResource[] = ['memory', 'disk', 'pids']
 
 /** As upstream's documentation has it: 30 s, of which 10 are for critical pods. */
 const gracesDefault: readonly ShutdownGrace[] = [
@@ -37,7 +37,7 @@ const supervisorOf = (machine: string): Ref<SupervisorProtocol> => `root/${machi
 
 export class NodeFaults {
   readonly #options: NodeFaultsOptions
-  readonly #exhausted = new Map<string, Map<Scarce, symbol>>() // By machine, each with the last fault that took it.
+  readonly #exhausted = new Map<string, Map<StarvedResource, symbol>>() // By machine, each with the last fault that took it.
   readonly #leaving = new Set<string>()
   readonly #gone = new Set<string>()
   #timer: NodeJS.Timeout | undefined
@@ -51,7 +51,7 @@ export class NodeFaults {
     const name = scarceNames.find(one => one === resource)
     if (name === undefined) throw new Error(`exhaust what of ${machine}? ${scarceNames.join(', ')}`)
     this.#kubeletOf(machine)
-    const names = this.#exhausted.get(machine) ?? new Map<Scarce, symbol>()
+    const names = this.#exhausted.get(machine) ?? new Map<StarvedResource, symbol>()
     const fault = Symbol()
     this.#exhausted.set(machine, names.set(name, fault))
     await this.#tell(machine)
@@ -121,7 +121,7 @@ export class NodeFaults {
     this.#leaving.clear()
   }
 
-  async #relieveOf(machine: string, name: Scarce): Promise<void> {
+  async #relieveOf(machine: string, name: StarvedResource): Promise<void> {
     const names = this.#exhausted.get(machine)
     if (names?.delete(name) !== true) return
     await this.#tell(machine)

@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nanoid } from 'nanoid'
 import { dashboard, rootSupervisor } from '../../../actors/plan.js'
-import { readDeed, sentenceOf } from '../../page/deeds/index.js'
+import { readAction, sentenceOf } from '../../page/deeds/index.js'
 import type { Pki } from '../../runtime/host/index.js'
 import type { Cluster } from './cluster.js'
 import type { ChaosParams } from './faults.js'
@@ -55,14 +55,14 @@ const nodeSentences: Partial<Record<ChaosParams['action'], (target?: string, oth
 }
 
 /** What was done to a cluster on purpose, by whomever, so that everybody who looks sees it, also if they come later. */
-export class DeedLog {
+export class ActionLog {
   readonly #deeds: { readonly done: Done; readonly beganMs: number }[] = []
   #isAsked = false
 
   /** `beganMs`: by `performance.now()`. */
   add({ runtime }: Cluster, { action, targets, ...how }: ChaosParams, beganMs: number): void {
     const [target, other] = targets
-    const deed = readDeed({ deed: action, target, other, ...how })
+    const deed = readAction({ deed: action, target, other, ...how })
     const text = typeof deed === 'string' ? nodeSentences[action]?.(target, other) : sentenceOf(deed)
     if (text === undefined) return
     const done: Done = { deed: action, text, targets, isHarm: action !== 'heal' && action !== 'resume' }

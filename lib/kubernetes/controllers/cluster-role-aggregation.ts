@@ -13,7 +13,7 @@ export const clusterRoleAggregationController: ControllerDefinition = {
   name: 'clusterrole-aggregation-controller',
   interests: [{ resource: resources.clusterRoles, wants: (role, deleted, updated) => deleted || updated || !isDefault(role) }],
   needs: [],
-  resumes: true,
+  startsOnFailover: true,
   start: scope => new ClusterRoleAggregation(scope)
 }
 

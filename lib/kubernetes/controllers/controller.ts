@@ -37,14 +37,14 @@ export interface ControllerDefinition {
    * How long it may wait after the first object of interest, on the real clock: what tidies up need not compete with a rollout.
    * An object that is deleted, or about to be, does not wait.
    */
-  readonly patienceMs?: number
+  readonly startDelayMs?: number
   /** Ends the patience: whether something is to be done at once, given all objects of its interests. */
-  readonly isPressing?: (objects: Iterable<ApiObject>) => boolean
+  readonly isUrgent?: (objects: Iterable<ApiObject>) => boolean
   /**
    * Started by every manager that follows another: what changed while none ran may have left nothing that `interests` could see, such as a
    * right that was gathered from a role that is gone.
    */
-  readonly resumes?: true
+  readonly startsOnFailover?: true
   readonly start: (scope: ControllerScope) => void
 }
 
@@ -54,7 +54,7 @@ export interface Interest {
   /** What of its metadata is enough to tell. Default: any object. `deleted`: it is gone now; `updated`: it was there, and is another now. */
   readonly wants?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
   /** Only what is there when the manager begins to lead: what comes later comes with something else that the controller wants. */
-  readonly atStart?: true
+  readonly initialListOnly?: true
 }
 
 /** `retry`: once more, after a back-off. `heldUp`: the same, for a reason that a person may have to remove. */

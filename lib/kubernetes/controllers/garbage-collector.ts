@@ -54,8 +54,8 @@ export const garbageCollector: ControllerDefinition = {
     { resource: 'discovered', wants }
   ],
   needs: [],
-  patienceMs: 3_000,
-  isPressing,
+  startDelayMs: 3_000,
+  isUrgent: isPressing,
   start: scope => new GarbageCollector(scope)
 }
 

@@ -91,4 +91,4 @@ export { type ControllerDefinition, ControllerScope, type Interest } from './con
 export { type Discovered, type Discovery, discover, isCollectable } from './discovery.js'
 export { type ControllerOptions, controllerDefaults } from './options.js'
 export { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from './pods/pod-state.js'
-export { Scout } from './scout.js'
+export { LazyStart } from './scout.js'

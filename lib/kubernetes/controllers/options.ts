@@ -1,12 +1,12 @@
 // ControllerOptions: what can be set of the controllers; kube-controller-manager's flags, in milliseconds of the cluster's clock.
 
 import type { Ref } from '../../runtime/actor/index.js'
-import type { Fences, RouterProtocol, RouteTable } from '../../runtime/ports/index.js'
+import type { Firewall, RouterProtocol, RouteTable } from '../../runtime/ports/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
 
 /** What the cluster's network does for controllers. */
 export interface Network {
-  fence(fences: Fences): void
+  fence(fences: Firewall): void
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }
 

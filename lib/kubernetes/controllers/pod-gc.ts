@@ -14,7 +14,7 @@ export const podGcController: ControllerDefinition = {
   name: 'pod-garbage-collector',
   interests: [{ resource: resources.pods }, { resource: resources.nodes, wants: (_, deleted) => deleted }],
   needs: [],
-  patienceMs: 10_000,
+  startDelayMs: 10_000,
   start: scope => new PodGcController(scope)
 }
 

@@ -9,24 +9,24 @@ import type { ApiObject } from '../object/index.js'
 import type { ControllerDefinition, Interest } from './controller.js'
 import { discover, isCollectable, isGone } from './discovery.js'
 
-interface Post {
+interface MetadataWatch {
   readonly informer: Informer<ApiObject>
   readonly watchers: { readonly definition: ControllerDefinition; readonly interest: Interest }[]
 }
 
-const calmMs = 200
-const calmMsMax = 1_000
+const quietMs = 200
+const quietWaitMsMax = 1_000
 const discoverEveryMs = 30_000
 const rediscoverAfterMs = 100 // When a CRD came or changed.
 const crdGroup = 'apiextensions.k8s.io'
-const pressEveryMs = 100
+const urgencyCheckEveryMs = 100
 
-export class Scout {
+export class LazyStart {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #definitions: readonly ControllerDefinition[]
   readonly #needed: (definition: ControllerDefinition) => void
-  readonly #posts = new Map<string, Post>()
+  readonly #posts = new Map<string, MetadataWatch>()
   readonly #found = new Set<ControllerDefinition>()
   readonly #patient = new Map<ControllerDefinition, Running>()
   #discovering: Running | undefined
@@ -47,7 +47,7 @@ export class Scout {
 
   /** `follows`: another manager led before this one. */
   start(follows: boolean): void {
-    if (follows) for (const definition of this.#definitions) if (definition.resumes === true) this.#find(definition)
+    if (follows) for (const definition of this.#definitions) if (definition.startsOnFailover === true) this.#find(definition)
     for (const definition of this.#definitions) {
       for (const interest of definition.interests) {
         if (interest.resource !== 'discovered') this.#watch(interest.resource, definition, interest)
@@ -76,14 +76,14 @@ export class Scout {
   /** Gives up the watches that nobody needs any more; not within a handler of theirs. */
   settled(): void {
     for (const [name, post] of this.#posts) {
-      const isSeen = ({ atStart }: Interest): boolean => atStart === true && post.informer.synced
+      const isSeen = ({ initialListOnly: atStart }: Interest): boolean => atStart === true && post.informer.synced
       if (post.watchers.some(({ definition, interest }) => !this.#found.has(definition) && !isSeen(interest))) continue
       post.informer.stop()
       this.#posts.delete(name)
     }
   }
 
-  #watch(resource: Resource, definition: ControllerDefinition, interest: Interest): Post {
+  #watch(resource: Resource, definition: ControllerDefinition, interest: Interest): MetadataWatch {
     const name = groupResource(resource)
     const known = this.#posts.get(name)
     if (known !== undefined) {
@@ -94,7 +94,7 @@ export class Scout {
     // Most objects of every kind are tied to nothing. So are definitions, but each brings a kind.
     const tiedOnly = interest.resource === 'discovered' && resource.group !== crdGroup
     const informer = new Informer<ApiObject>(this.#ctx, this.#client, { resource, metadataOnly: true, tiedOnly })
-    const post: Post = { informer, watchers: [{ definition, interest }] }
+    const post: MetadataWatch = { informer, watchers: [{ definition, interest }] }
     this.#posts.set(name, post)
     const look = (object: ApiObject, deleted: boolean, updated = false): void => {
       for (const { definition: one, interest: its } of post.watchers) this.#look(one, its, object, deleted, updated)
@@ -124,8 +124,8 @@ export class Scout {
     const isWanted = interest.wants === undefined ? !deleted : interest.wants(object, deleted, updated)
     if (!isWanted) return
     const urgent = deleted || object.metadata.deletionTimestamp !== undefined
-    if (urgent || definition.patienceMs === undefined) this.#find(definition)
-    else if (!this.#patient.has(definition)) this.#patient.set(definition, this.#ctx.run(this.#wait(definition, definition.patienceMs)))
+    if (urgent || definition.startDelayMs === undefined) this.#find(definition)
+    else if (!this.#patient.has(definition)) this.#patient.set(definition, this.#ctx.run(this.#wait(definition, definition.startDelayMs)))
   }
 
   #find(definition: ControllerDefinition): void {
@@ -135,9 +135,9 @@ export class Scout {
   }
 
   *#wait(definition: ControllerDefinition, patienceMs: number): Flow<void> {
-    for (let leftMs = patienceMs; leftMs > 0; leftMs -= pressEveryMs) {
-      yield { step: 'sleep', clock: 'real', delayMs: Math.min(leftMs, pressEveryMs) }
-      if (this.#isWhole && definition.isPressing?.(this.#objects()) === true) break
+    for (let leftMs = patienceMs; leftMs > 0; leftMs -= urgencyCheckEveryMs) {
+      yield { step: 'sleep', clock: 'real', delayMs: Math.min(leftMs, urgencyCheckEveryMs) }
+      if (this.#isWhole && definition.isUrgent?.(this.#objects()) === true) break
     }
     this.#find(definition)
   }
@@ -153,9 +153,9 @@ export class Scout {
   /** Every kind is a watch: they need not compete with the cluster's start, which is over when its nodes do not change any more. */
   *#begin(): Flow<void> {
     const seen = (): string => [...this.#posts.values()].map(({ informer }) => informer.resourceVersion).join()
-    for (let waitedMs = 0; waitedMs < calmMsMax; waitedMs += calmMs) {
+    for (let waitedMs = 0; waitedMs < quietWaitMsMax; waitedMs += quietMs) {
       const before = seen()
-      yield { step: 'sleep', clock: 'real', delayMs: calmMs }
+      yield { step: 'sleep', clock: 'real', delayMs: quietMs }
       if (this.#posts.get(groupResource(resources.nodes))?.informer.store.size !== 0 && seen() === before) break
     }
     yield* this.#discover(0)

@@ -1,14 +1,14 @@
 // ContainerSecrets: what programs ask of the secrets port: a certificate of their own, and whether something is signed.
 
 import { ask, type Ref } from '../../runtime/actor/index.js'
-import type { SecretsProtocol } from '../../runtime/ports/index.js'
+import type { CryptoProtocol } from '../../runtime/ports/index.js'
 import type { Process } from './program.js'
 
 const timeoutMs = 5_000
 const issueTimeoutMs = 60_000 // A long key of RSA takes seconds.
 
 export const containerSecrets = (
-  secrets: Ref<SecretsProtocol>,
+  secrets: Ref<CryptoProtocol>,
   pod: Process['pod']
 ): Pick<Process, 'certificate' | 'examine' | 'issue' | 'isSigned' | 'token'> => ({
   *certificate(hosts = [pod.hostname, 'localhost', '127.0.0.1', ...(pod.ip === '' ? [] : [pod.ip])]) {

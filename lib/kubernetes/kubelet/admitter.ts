@@ -19,7 +19,7 @@ import {
   shortageText
 } from './admission.js'
 import { type NodeFacts, newNode } from './node-status.js'
-import type { NodeStrain } from './node-strain.js'
+import type { NodePressure } from './node-strain.js'
 import { isCritical, preempted } from './preemption.js'
 import type { ResizeRefusal } from './resizing.js'
 
@@ -32,16 +32,16 @@ const admitted: Verdict = {}
 const retryMs = 1_000 // Real: the API may be away.
 const readForMs = 5_000 // Real. Many pods that ask for the same label come together.
 
-export class Admitter {
+export class PodAdmission {
   readonly load = new NodeLoad()
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #name: string
   readonly #own: KnownNode // What the kubelet itself says of it.
-  readonly #strain: NodeStrain
+  readonly #strain: NodePressure
   #read: { readonly node: KnownNode; readonly atMs: number } | undefined
 
-  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, strain: NodeStrain) {
+  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, strain: NodePressure) {
     this.#ctx = ctx
     this.#client = client
     this.#name = facts.name

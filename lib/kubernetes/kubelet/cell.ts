@@ -5,7 +5,7 @@ import { containersOf } from './container-view.js'
 import type { BackOffEntry } from './crash-back-off.js'
 import type { PullBackOff } from './image-pull.js'
 
-export interface Cell {
+export interface ContainerRecord {
   container: Container // As its pod's spec has it.
   readonly init: boolean
   crashBackOff: BackOffEntry | undefined
@@ -13,7 +13,7 @@ export interface Cell {
 }
 
 /** The pod's spec has changed. True: the container has another image, and what held up the one before does not count. */
-export function renewed(cell: Cell, { spec }: Pod): boolean {
+export function renewed(cell: ContainerRecord, { spec }: Pod): boolean {
   const container = (cell.init ? (spec.initContainers ?? []) : spec.containers).find(({ name }) => name === cell.container.name)
   const isOther = container !== undefined && container.image !== cell.container.image
   if (container !== undefined) cell.container = container
@@ -24,14 +24,14 @@ export function renewed(cell: Cell, { spec }: Pod): boolean {
 }
 
 /** For each container of the pod that has none yet: some are added while it runs. */
-export function addCells(cells: Map<string, Cell>, pod: Pod): void {
+export function addRecords(cells: Map<string, ContainerRecord>, pod: Pod): void {
   for (const container of containersOf(pod)) {
     const init = pod.spec.initContainers?.includes(container) === true
-    if (!cells.has(container.name)) cells.set(container.name, newCell(container, init))
+    if (!cells.has(container.name)) cells.set(container.name, newRecord(container, init))
   }
 }
 
-const newCell = (container: Container, init: boolean): Cell => ({
+const newRecord = (container: Container, init: boolean): ContainerRecord => ({
   container,
   init,
   crashBackOff: undefined,

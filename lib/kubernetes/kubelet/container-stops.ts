@@ -4,9 +4,9 @@
 
 import type { Flow, Running } from '../../runtime/actor/index.js'
 import type { Container, Handler, Pod } from '../kinds/index.js'
-import type { Cell } from './cell.js'
+import type { ContainerRecord } from './cell.js'
 import type { ContainerView, PodEnding, PodView } from './container-view.js'
-import { isTurnToEnd, type Stop } from './plan.js'
+import { isNextToEnd, type Stop } from './plan.js'
 import { type PodHost, subjectOf } from './pod-host.js'
 import { graceMs, graceSecondsMin, killingText, runHook } from './termination.js'
 
@@ -39,7 +39,7 @@ export class ContainerStops {
   }
 
   /** `id` is of the run that is to end; `ending` says how the pod does, if it does. */
-  begin({ container, init }: Cell, why: Stop['why'], id: string, ending: PodEnding | undefined): void {
+  begin({ container, init }: ContainerRecord, why: Stop['why'], id: string, ending: PodEnding | undefined): void {
     const { pod } = this.#owner
     this.#host.recorder.event(subjectOf({ pod, container, init }), 'Normal', 'Killing', killingText(container, why))
     const timeoutMs = graceMs(pod, container, why, ending?.graceSeconds)
@@ -57,7 +57,7 @@ export class ContainerStops {
   }
 
   /** Signals those whose turn it is, and kills what outlived its grace. Answers when to look again. */
-  run(cells: Iterable<Cell>, view: PodView, nowMs: number): number {
+  run(cells: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const { container } of cells) {
       const stopping = this.#stopping.get(container.name)
@@ -79,11 +79,11 @@ export class ContainerStops {
   }
 
   #isToSignal({ told, hooked, why }: Stopping, container: Container, view: PodView): boolean {
-    return !told && hooked && (why !== 'pod' || isTurnToEnd(this.#owner.pod, view, container))
+    return !told && hooked && (why !== 'pod' || isNextToEnd(this.#owner.pod, view, container))
   }
 
   *#preStop(
-    { container, init }: Pick<Cell, 'container' | 'init'>,
+    { container, init }: Pick<ContainerRecord, 'container' | 'init'>,
     id: string,
     stopping: Stopping,
     hook: Handler,

@@ -14,7 +14,7 @@ const lookMs = 10_000
 const againMs = 60_000
 const retryMs = 1_000
 
-export class DrivenVolumes {
+export class CsiVolumes {
   readonly #host: PodHost
   readonly #owner: { readonly pod: Pod }
   readonly #published = new Map<string, PublishedVolume>() // By what the pod calls them.

@@ -4,7 +4,7 @@
 import type { Container, Pod } from '../kinds/index.js'
 import { compareQuantities, formatQuantity, fromUnits, type Quantity, quantity, subtractQuantities } from '../object/index.js'
 import { podRequests } from '../usage/index.js'
-import type { Amounts, Scarcity, Shortfall } from './scarcity.js'
+import type { Amounts, Shortfall, Threshold } from './scarcity.js'
 
 export interface PodConsumption {
   readonly pod: Pod
@@ -16,7 +16,7 @@ export interface PodConsumption {
 const zero = quantity('0')
 
 /** The first is the first to go. */
-export function ranked(pods: readonly PodConsumption[], of: Scarcity): readonly PodConsumption[] {
+export function ranked(pods: readonly PodConsumption[], of: Threshold): readonly PodConsumption[] {
   const judged = pods.map(one => {
     const used = fromUnits(one.used[of.name], of.format)
     // Nobody requests processes: upstream ranks them by their number alone.

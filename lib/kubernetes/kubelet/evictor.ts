@@ -8,10 +8,10 @@ import type { ClientContext, NodeUsage, Recorder } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
 import { evictionText, type PodConsumption, ranked } from './eviction-ranking.js'
 import type { NodeFacts } from './node-status.js'
-import { isUntouchable, type NodeStrain } from './node-strain.js'
+import { isUntouchable, type NodePressure } from './node-strain.js'
 import type { PodWorker } from './pod-worker.js'
 import type { ContainerRuntime } from './runtime.js'
-import { type Amounts, capacityOf, nothing, type Scarce, type Shortfall, shortfalls, takenBy } from './scarcity.js'
+import { type Amounts, capacityOf, nothing, type Shortfall, type StarvedResource, shortfalls, takenBy } from './scarcity.js'
 import { limitedVolumes, storageExcess, storedVolumes } from './storage-eviction.js'
 
 export interface EvictorHost {
@@ -19,7 +19,7 @@ export interface EvictorHost {
   readonly recorder: Recorder
   readonly runtime: ContainerRuntime
   readonly facts: NodeFacts
-  readonly strain: NodeStrain
+  readonly strain: NodePressure
   readonly workers: () => readonly PodWorker[]
   readonly usage: () => Flow<NodeUsage>
   /** The node's status has something new to say. */
@@ -53,8 +53,8 @@ export class Evictor {
   }
 
   /** Something else takes what is left of these, as long as they are named; the rest is free again. */
-  *exhaust(names: readonly Scarce[]): Flow<void> {
-    const kept: Record<Scarce, number> = { ...nothing }
+  *exhaust(names: readonly StarvedResource[]): Flow<void> {
+    const kept: Record<StarvedResource, number> = { ...nothing }
     for (const name of names) kept[name] = this.#taken[name]
     this.#taken = kept
     const fresh = names.filter(name => kept[name] === 0)
@@ -140,7 +140,7 @@ export class Evictor {
       const used = { memory, disk, pids: containers.length }
       return [{ pod: worker.pod, used, containers: new Map(own) }]
     })
-    const sum = (name: Scarce): number => pods.reduce((total, { used }) => total + used[name], this.#taken[name])
+    const sum = (name: StarvedResource): number => pods.reduce((total, { used }) => total + used[name], this.#taken[name])
     const used = { memory: now?.memoryBytes ?? 0, disk: sum('disk'), pids: sum('pids') + ownProcesses }
     return { pods, used, bytes }
   }

@@ -1,7 +1,7 @@
 // ManifestUrl: a URL that says which static pods run, asked as upstream's kubelet asks it (pkg/kubelet/config/http.go).
 
 import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
-import type { FetchResponse, Manifest, SentHeaders, SocketsProtocol } from '../../runtime/ports/index.js'
+import type { FetchResponse, SentHeaders, SocketsProtocol, TextFile } from '../../runtime/ports/index.js'
 import { savedText } from '../../runtime/std/index.js'
 import { answerGraceMs, failureText } from './handler-outcome.js'
 import { type ProbeUrl, redirected, redirects, redirectsMax, urlText } from './http-probe.js'
@@ -19,8 +19,8 @@ const secretHeaders = ['authorization', 'cookie', 'www-authenticate']
 const nowhere: ProbeUrl = { scheme: 'http', host: '', port: 80, path: '/' }
 
 /** What it answers now; its `fault` says why that is not known. */
-export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, headers: given }: ManifestUrl): Flow<Manifest> {
-  const failed = (fault: string): Manifest => ({ file, text: '', fault })
+export function* fetchManifest(sockets: Ref<SocketsProtocol>, { url: file, headers: given }: ManifestUrl): Flow<TextFile> {
+  const failed = (fault: string): TextFile => ({ file, text: '', fault })
   const first = redirected(nowhere, file)
   let url = first
   for (let followed = 0; followed < redirectsMax; followed++) {
@@ -55,7 +55,7 @@ function headersOf(lines: readonly string[], without: readonly string[]): SentHe
   return Object.fromEntries([...headers].map(([name, values]) => [name, values.length === 1 ? (values[0] as string) : values]))
 }
 
-function manifestOf(file: string, { status, body }: FetchResponse): Manifest {
+function manifestOf(file: string, { status, body }: FetchResponse): TextFile {
   if (status !== 200) return { file, text: '', fault: `it answers with the status ${status}` }
   if (body.length > bodyBytesMax) return { file, text: '', fault: `it has more than ${bodyBytesMax} bytes` }
   try {

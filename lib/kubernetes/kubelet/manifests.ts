@@ -1,10 +1,10 @@
 // Manifests: the objects in a file of the user's, or in what a URL answers.
 
-import type { Manifest } from '../../runtime/ports/index.js'
+import type { TextFile } from '../../runtime/ports/index.js'
 import { readDocuments } from '../yaml/index.js'
 
 /** A text: why it cannot be read. */
-export function objectsIn({ text, fault }: Manifest): readonly object[] | string {
+export function objectsIn({ text, fault }: TextFile): readonly object[] | string {
   if (fault !== undefined) return fault
   try {
     const documents = readDocuments(text)
@@ -15,5 +15,5 @@ export function objectsIn({ text, fault }: Manifest): readonly object[] | string
 }
 
 /** Of those that can be read. */
-export const objectsInAll = (manifests: readonly Manifest[]): readonly object[] =>
+export const objectsInAll = (manifests: readonly TextFile[]): readonly object[] =>
   manifests.map(objectsIn).flatMap(objects => (typeof objects === 'string' ? [] : objects))

@@ -1,6 +1,6 @@
 // MirrorPod: the pod by which the API shows a static pod (pkg/kubelet/config/common.go). Its hash says whether it is still what its manifest says.
 
-import type { Manifest } from '../../runtime/ports/index.js'
+import type { TextFile } from '../../runtime/ports/index.js'
 import { Sha256 } from '../../runtime/std/index.js'
 import type { Node, Pod } from '../kinds/index.js'
 import { formatMicroTime, writeJson } from '../object/index.js'
@@ -25,7 +25,7 @@ export const hashOf = ({ metadata }: Mirror): string | undefined => metadata.ann
 export const sourceOf = ({ metadata }: Mirror): PodSource => (metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file')
 
 /** A file holds a pod; a URL a pod, a PodList, or nothing. As upstream, only the first document counts. */
-export function mirrorsOf(manifest: Manifest, source: PodSource, node: string): Mirrors {
+export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): Mirrors {
   const objects = objectsIn(manifest)
   if (typeof objects === 'string') return { mirrors: [], fault: objects }
   const [first, ...others] = objects as readonly { readonly kind?: unknown; readonly items?: unknown }[]

@@ -21,7 +21,7 @@ import {
   podRanges,
   withDriven
 } from './node-status.js'
-import type { Ailment, NodeStrain } from './node-strain.js'
+import type { Ailment, NodePressure } from './node-strain.js'
 
 /** By the cluster's clock. */
 export interface NodePace {
@@ -37,7 +37,7 @@ export interface NodePace {
 
 export interface NodeAgentOptions extends NodePace {
   readonly facts: NodeFacts
-  readonly strain: NodeStrain
+  readonly strain: NodePressure
   /** What drivers add to the node's status. */
   readonly driven?: () => DrivenStatus
   /** The Node is there and says Ready. */

@@ -3,7 +3,7 @@
 import { type Flow, type Running, sleep } from '../../runtime/actor/index.js'
 import type { ClientContext, Recorder } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { NodeStrain } from './node-strain.js'
+import type { NodePressure } from './node-strain.js'
 import type { PodWorker } from './pod-worker.js'
 
 /** What pods from that priority on get together, up to the next priority that is named. */
@@ -37,7 +37,7 @@ export interface ShutdownHost {
   readonly ctx: ClientContext
   readonly recorder: Recorder
   readonly node: string
-  readonly strain: NodeStrain
+  readonly strain: NodePressure
   readonly workers: () => readonly PodWorker[]
   /** The node's status has something new to say. */
   readonly ails: () => void

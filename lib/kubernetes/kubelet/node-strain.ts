@@ -8,13 +8,13 @@ import { podQuality } from '../usage/index.js'
 import type { Rejection } from './admission.js'
 import { isMirror } from './mirror-pod.js'
 import { isCritical } from './preemption.js'
-import { type Pressure, scarcities } from './scarcity.js'
+import { type Pressure, thresholds } from './scarcity.js'
 
 export type Ailment = Pressure | 'shutdown'
 
 export const pressureTransitionMs = 300_000
 
-export class NodeStrain {
+export class NodePressure {
   /** It shuts down. */
   isLeaving = false
   readonly #seenAtMs = new Map<Pressure, number>()
@@ -28,7 +28,7 @@ export class NodeStrain {
 
   /** As upstream's order of a node's conditions has it. */
   pressures(nowMs: number): readonly Pressure[] {
-    return scarcities.map(({ pressure }) => pressure).filter(one => nowMs - (this.#seenAtMs.get(one) ?? -Infinity) < pressureTransitionMs)
+    return thresholds.map(({ pressure }) => pressure).filter(one => nowMs - (this.#seenAtMs.get(one) ?? -Infinity) < pressureTransitionMs)
   }
 
   ailments(nowMs: number): readonly Ailment[] {

@@ -118,7 +118,7 @@ function stopAll(pod: Pod, view: PodView, draft: Draft): void {
  * Whether a container of a pod that ends is to be signalled. All are stopped at once, and their preStop hooks run; but a sidecar
  * keeps working until every regular container has ended, and every sidecar that began after it (upstream's terminationOrdering).
  */
-export function isTurnToEnd(pod: Pod, view: PodView, container: Container): boolean {
+export function isNextToEnd(pod: Pod, view: PodView, container: Container): boolean {
   if (!isSidecar(container)) return true
   const inits = pod.spec.initContainers ?? []
   const later = inits.slice(inits.findIndex(({ name }) => name === container.name) + 1).filter(isSidecar)

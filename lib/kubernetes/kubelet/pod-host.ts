@@ -9,8 +9,8 @@ import type { NodeLoad } from './admission.js'
 import { isEphemeral } from './container-view.js'
 import type { BackOffPace } from './crash-back-off.js'
 import type { DevicePlugins } from './drivers/device-plugins.js'
-import type { DeviceDrivers } from './drivers/drivers.js'
-import type { VolumeDrivers } from './drivers/volume-drivers.js'
+import type { DraDrivers } from './drivers/drivers.js'
+import type { CsiDrivers } from './drivers/volume-drivers.js'
 import type { NodeFacts } from './node-status.js'
 import type { ObjectWatches } from './object-watches.js'
 import type { PodAddresses } from './pod-addresses.js'
@@ -32,9 +32,9 @@ export interface PodHost {
   readonly services: Services
   readonly facts: NodeFacts
   /** Absent: devices are simulated. */
-  readonly drivers?: DeviceDrivers | undefined
+  readonly drivers?: DraDrivers | undefined
   /** Absent: no driver can register. */
-  readonly volumeDrivers?: VolumeDrivers | undefined
+  readonly volumeDrivers?: CsiDrivers | undefined
   readonly devicePlugins?: DevicePlugins | undefined
   /** How long containers wait that crash. */
   readonly crashPace: BackOffPace

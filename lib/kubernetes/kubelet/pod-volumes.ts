@@ -7,7 +7,7 @@ import { resources } from '../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../kinds/index.js'
 import { claimNameOf, claimNamesOf, localVolumesPath } from '../volumes/index.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
-import { DrivenVolumes } from './driven-volumes.js'
+import { CsiVolumes } from './driven-volumes.js'
 import { imageFiles } from './image-volume.js'
 import { withAdvice } from './missing-input.js'
 import type { ShownKind, ShownObject } from './object-watches.js'
@@ -52,7 +52,7 @@ export class PodVolumes {
   #renewing: Running | undefined
   #growing: Running | undefined
   readonly #claims = new Map<string, ClaimedVolume>()
-  readonly #driven: DrivenVolumes
+  readonly #driven: CsiVolumes
   readonly #releases = new Map<string, () => void>() // Of what is watched.
   #files: readonly VolumeFiles[] | undefined
   #mended = true
@@ -60,7 +60,7 @@ export class PodVolumes {
   constructor(host: PodHost, owner: PodVolumesOwner) {
     this.#host = host
     this.#owner = owner
-    this.#driven = new DrivenVolumes(host, owner)
+    this.#driven = new CsiVolumes(host, owner)
   }
 
   /** Some are not attached to the node yet. */

@@ -9,7 +9,7 @@ import type { Flow, Running } from '../../runtime/actor/index.js'
 import type { Container, Pod, PodStatus } from '../kinds/index.js'
 import { isBeingDeleted } from '../object/index.js'
 import type { Rejection } from './admission.js'
-import { addCells, type Cell, renewed } from './cell.js'
+import { addRecords, type ContainerRecord, renewed } from './cell.js'
 import { crashBackOffText, startContainer } from './container-start.js'
 import { ContainerStops } from './container-stops.js'
 import { type ContainerView, type Eviction, isFollowed, newContainerView, type PodEnding, type PodView } from './container-view.js'
@@ -37,7 +37,7 @@ export class PodWorker {
   readonly #probes: PodProbes
   readonly #stops: ContainerStops
   readonly #sandbox: PodSandbox
-  readonly #cells = new Map<string, Cell>()
+  readonly #cells = new Map<string, ContainerRecord>()
   readonly #views: Map<string, ContainerView>
   readonly #early = new Map<string, ContainerReport>() // Exits heard of before their start was answered.
   readonly #kept: KeptRuns
@@ -62,7 +62,7 @@ export class PodWorker {
     this.uid = pod.metadata.uid ?? ''
     this.#startedAtMs = host.ctx.clusterMs
     this.#terminal = isTerminal(pod)
-    addCells(this.#cells, pod)
+    addRecords(this.#cells, pod)
     this.#views = recovered(pod, reports, host.ctx.clusterMs)
     this.#writer = new StatusWriter(host, pod, () => this.#status())
     this.#probes = new PodProbes(host, this)
@@ -124,7 +124,7 @@ export class PodWorker {
   update(pod: Pod): void {
     this.#pod = pod
     this.#stale = true
-    addCells(this.#cells, pod)
+    addRecords(this.#cells, pod)
     for (const cell of this.#cells.values()) if (renewed(cell, pod)) this.#set(cell.container.name, { retryAtMs: 0, waiting: undefined })
     this.#sandbox.changed()
     this.#writer.saw(pod)
@@ -169,7 +169,7 @@ export class PodWorker {
     if (view.run.phase === 'running') this.#ended(cell, report.exit)
   }
 
-  #ended(cell: Cell, exit: ContainerExit): void {
+  #ended(cell: ContainerRecord, exit: ContainerExit): void {
     const { name } = cell.container
     const view = this.#views.get(name)
     if (view?.run === undefined) return
@@ -282,7 +282,7 @@ export class PodWorker {
   }
 
   *#startOne(container: Container): Flow<void> {
-    const cell = this.#cells.get(container.name) as Cell
+    const cell = this.#cells.get(container.name) as ContainerRecord
     const view = this.#views.get(container.name) ?? newContainerView
     const { run, restartCount } = view
     const attempt = run === undefined ? restartCount : restartCount + 1
@@ -302,7 +302,7 @@ export class PodWorker {
     if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running') yield* this.#postStart(cell, result.run.id)
   }
 
-  #began(cell: Cell, change: Partial<ContainerView>): void {
+  #began(cell: ContainerRecord, change: Partial<ContainerView>): void {
     const { name } = cell.container
     const { run } = change
     const running = run?.phase === 'running'
@@ -315,7 +315,7 @@ export class PodWorker {
       this.#backOff(cell, run.finishedAtMs ?? this.#nowMs)
   }
 
-  *#postStart({ container, init }: Cell, id: string): Flow<void> {
+  *#postStart({ container, init }: ContainerRecord, id: string): Flow<void> {
     const hook = container.lifecycle?.postStart
     const target = { pod: this.#pod, container, init, id, podIp: this.podIp }
     if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) return
@@ -325,7 +325,7 @@ export class PodWorker {
     this.sync()
   }
 
-  #backOff(cell: Cell, failedAtMs: number): void {
+  #backOff(cell: ContainerRecord, failedAtMs: number): void {
     const { name } = cell.container
     const dueMs = retryAtMs(cell.crashBackOff, failedAtMs, this.#host.crashPace)
     if (dueMs <= this.#nowMs) return this.#set(name, { retryAtMs: dueMs, waiting: undefined })
@@ -341,7 +341,7 @@ export class PodWorker {
     const id = this.#views.get(name)?.run?.id
     if (id === undefined) return
     this.#set(name, { busy: 'stopping', unhealthy: undefined })
-    this.#stops.begin(this.#cells.get(name) as Cell, why, id, this.#ending)
+    this.#stops.begin(this.#cells.get(name) as ContainerRecord, why, id, this.#ending)
   }
 
   #tearDown(): void {

@@ -3,9 +3,9 @@
 import type { Flow } from '../../runtime/actor/index.js'
 import { type ClientContext, WorkQueue } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
-import { Admitter, type Verdict } from './admitter.js'
+import { PodAdmission, type Verdict } from './admitter.js'
 import type { DevicePlugins } from './drivers/device-plugins.js'
-import type { NodeStrain } from './node-strain.js'
+import type { NodePressure } from './node-strain.js'
 import type { PodHost } from './pod-host.js'
 import { PodWorker } from './pod-worker.js'
 import { preemption } from './preemption.js'
@@ -19,7 +19,7 @@ export class PodWorkers {
   readonly #workers = new Map<string, PodWorker>()
   readonly #queue: WorkQueue
   readonly #host: PodHost
-  readonly #admitter: Admitter
+  readonly #admitter: PodAdmission
   readonly #arm: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
 
@@ -27,13 +27,13 @@ export class PodWorkers {
   constructor(
     ctx: ClientContext,
     host: Omit<PodHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
-    strain: NodeStrain,
+    strain: NodePressure,
     arm: (delayMs: number) => void
   ) {
     this.#ctx = ctx
     this.#queue = new WorkQueue(ctx)
     this.#arm = arm
-    this.#admitter = new Admitter(ctx, host.client, host.facts, strain)
+    this.#admitter = new PodAdmission(ctx, host.client, host.facts, strain)
     this.#host = {
       ...host,
       load: this.#admitter.load,

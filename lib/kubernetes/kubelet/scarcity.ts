@@ -6,12 +6,12 @@
 import type { ResourceList } from '../kinds/index.js'
 import { fromUnits, type Quantity, quantity, unitValue } from '../object/index.js'
 
-export type Scarce = 'memory' | 'disk' | 'pids'
-export type Amounts = Readonly<Record<Scarce, number>> // Bytes, and processes.
+export type StarvedResource = 'memory' | 'disk' | 'pids'
+export type Amounts = Readonly<Record<StarvedResource, number>> // Bytes, and processes.
 export type Pressure = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure'
 
-export interface Scarcity {
-  readonly name: Scarce
+export interface Threshold {
+  readonly name: StarvedResource
   /** As messages and containers' requests call it. */
   readonly resource: string
   readonly pressure: Pressure
@@ -24,7 +24,7 @@ export const evictionHard = { 'imagefs.available': '15%', 'memory.available': '1
 const memoryLeastBytes = 100 * 2 ** 20
 
 /** In the order in which upstream sees to them. */
-export const scarcities: readonly Scarcity[] = [
+export const thresholds: readonly Threshold[] = [
   { name: 'memory', resource: 'memory', pressure: 'MemoryPressure', format: 'BinarySI', leastOf: () => memoryLeastBytes },
   {
     name: 'disk',
@@ -47,13 +47,13 @@ export const capacityOf = (capacity: ResourceList): Amounts => ({
 })
 
 export interface Shortfall {
-  readonly of: Scarcity
+  readonly of: Threshold
   readonly least: Quantity
   readonly available: Quantity
 }
 
 export function shortfalls(capacity: Amounts, used: Amounts): readonly Shortfall[] {
-  return scarcities.flatMap(of => {
+  return thresholds.flatMap(of => {
     const least = of.leastOf(capacity[of.name])
     const available = capacity[of.name] - used[of.name]
     return available >= least ? [] : [{ of, least: fromUnits(least, of.format), available: fromUnits(available, of.format) }]
@@ -61,7 +61,7 @@ export function shortfalls(capacity: Amounts, used: Amounts): readonly Shortfall
 }
 
 /** What somebody else has to take for the node to be just short of it. */
-export function takenBy(name: Scarce, capacity: Amounts, used: Amounts): number {
-  const least = scarcities.find(one => one.name === name)?.leastOf(capacity[name]) ?? 0
+export function takenBy(name: StarvedResource, capacity: Amounts, used: Amounts): number {
+  const least = thresholds.find(one => one.name === name)?.leastOf(capacity[name]) ?? 0
   return Math.max(0, capacity[name] - used[name] - least + (name === 'pids' ? 1 : pageBytes))
 }

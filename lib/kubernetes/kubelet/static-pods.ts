@@ -5,7 +5,7 @@
 // source cannot be read, its pods stay as they are. What keeps a pod from running is an event of the node.
 
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
-import { type Manifest, manifestsPort, socketsPort } from '../../runtime/ports/index.js'
+import { socketsPort, type TextFile, textFilesPort } from '../../runtime/ports/index.js'
 import { type ApiClient, type ClientContext, type Recorder, resources } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
 import { fetchManifest, type ManifestUrl } from './manifest-url.js'
@@ -65,7 +65,7 @@ export class StaticPods {
     const { manifests: directory, node } = this.#options
     for (; ; yield* sleep('real', lookMs)) {
       if (directory !== undefined) {
-        const read = yield* ask(ctx.port(manifestsPort), readTimeoutMs, 'read', { directory })
+        const read = yield* ask(ctx.port(textFilesPort), readTimeoutMs, 'read', { directory })
         if (read.ok) this.#read.file = new Map(read.value.map(manifest => [manifest.file, this.#mirrorsOf(manifest, 'file')]))
       }
       const { create, remove } = this.#plan()
@@ -103,7 +103,7 @@ export class StaticPods {
   }
 
   /** A text that was read before is not read again. */
-  #mirrorsOf(manifest: Manifest, source: PodSource): Mirrors & { readonly text: string } {
+  #mirrorsOf(manifest: TextFile, source: PodSource): Mirrors & { readonly text: string } {
     const before = this.#read[source]?.get(manifest.file)
     const isSame = before?.text === manifest.text && manifest.fault === undefined
     const read = isSame ? before : { ...mirrorsOf(manifest, source, this.#options.node), text: manifest.text }

@@ -8,7 +8,7 @@ import type { Rejection } from './plugin.js'
 import type { PodInfo } from './pod-info.js'
 import type { Candidate } from './preemption.js'
 
-export interface Adviser {
+export interface Extender {
   readonly name: string
   isInterested(pod: PodInfo): boolean
   /** Which of these nodes will not do, by name; or why that cannot be said. */
@@ -24,7 +24,7 @@ export interface Adviser {
 }
 
 /** What all advisers say together. */
-export type Advice =
+export type ExtenderResult =
   | { readonly fault: string }
   | {
       readonly rejections: ReadonlyMap<string, Rejection>
@@ -34,7 +34,7 @@ export type Advice =
     }
 
 /** Each adviser is asked of the nodes that those before it left. */
-export function* adviceOf(advisers: readonly Adviser[], pod: PodInfo, nodes: readonly NodeInfo[]): Flow<Advice> {
+export function* runExtenders(advisers: readonly Extender[], pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ExtenderResult> {
   const interested = advisers.filter(adviser => adviser.isInterested(pod))
   const rejections = new Map<string, Rejection>()
   const scores = new Map<string, number>()
@@ -61,7 +61,7 @@ export function* adviceOf(advisers: readonly Adviser[], pod: PodInfo, nodes: rea
 
 /** Those that all advisers agree to; or why that cannot be said. */
 export function* agreedVictims(
-  advisers: readonly Adviser[],
+  advisers: readonly Extender[],
   pod: PodInfo,
   candidates: readonly Candidate[]
 ): Flow<readonly Candidate[] | string> {

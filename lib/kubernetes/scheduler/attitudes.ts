@@ -4,16 +4,16 @@
 import type { NodeInfo } from './node-info.js'
 import type { PodAffinityTerms, PodInfo } from './pod-info.js'
 
-export interface Attitude {
+export interface AffinityGroup {
   readonly terms: PodAffinityTerms
   /** How many such pods each node has. */
   readonly nodes: Map<NodeInfo, number>
 }
 
-export class Attitudes {
-  readonly #byKey = new Map<string, Attitude>()
+export class PodAffinities {
+  readonly #byKey = new Map<string, AffinityGroup>()
 
-  get all(): Iterable<Attitude> {
+  get all(): Iterable<AffinityGroup> {
     return this.#byKey.values()
   }
 

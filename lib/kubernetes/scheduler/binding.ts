@@ -8,7 +8,7 @@ import { bindDevices } from './device-binder.js'
 import { bindVolumes } from './volume-binder.js'
 
 /** Why the pod cannot be bound, in upstream's words; undefined: it can. */
-export function* prepare(
+export function* preBind(
   client: ApiClient,
   { storage, devices }: Cluster,
   { pod, nodeName, volumes, devices: chosen }: BindDecision,

@@ -5,7 +5,7 @@
 // Upstream's cache and snapshot in one: scheduling is synchronous, so there is nothing to take a snapshot of.
 
 import type { Node } from '../kinds/index.js'
-import { Attitudes } from './attitudes.js'
+import { PodAffinities } from './attitudes.js'
 import { Budgets } from './budgets.js'
 import { Devices } from './devices.js'
 import { factsOf, type NodeFacts, NodeInfo, unknownFacts } from './node-info.js'
@@ -25,7 +25,7 @@ const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kube
 
 export class Cluster {
   readonly groups = new PodGroups()
-  readonly attitudes = new Attitudes()
+  readonly attitudes = new PodAffinities()
   readonly workloads = new Workloads()
   readonly storage = new Storage()
   readonly budgets = new Budgets()

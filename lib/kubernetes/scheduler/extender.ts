@@ -4,7 +4,7 @@ import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { type Destination, endpointAt, fetchFault, type SocketsProtocol } from '../../runtime/ports/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { type ApiClient, resources } from '../client/index.js'
-import type { Adviser } from './adviser.js'
+import type { Extender } from './adviser.js'
 import { type ExtenderSettings, extenderUrl } from './extender-fields.js'
 import type { NodeInfo } from './node-info.js'
 import { type Rejection, rejection, scoreMax } from './plugin.js'
@@ -31,22 +31,22 @@ interface MetaVictims {
 type Answered = { readonly value: unknown } | { readonly fault: string }
 
 /** What an extender needs of who asks it. */
-export interface ExtenderWays {
+export interface ExtenderRouting {
   readonly sockets: Ref<SocketsProtocol>
   readonly client: ApiClient
 }
 
-export class Extender implements Adviser {
+export class HttpExtender implements Extender {
   readonly name: string
   readonly isIgnorable: boolean
   readonly #settings: ExtenderSettings
-  readonly #ways: ExtenderWays
-  readonly filter?: NonNullable<Adviser['filter']>
-  readonly score?: NonNullable<Adviser['score']>
-  readonly preempt?: NonNullable<Adviser['preempt']>
-  readonly bind?: NonNullable<Adviser['bind']>
+  readonly #ways: ExtenderRouting
+  readonly filter?: NonNullable<Extender['filter']>
+  readonly score?: NonNullable<Extender['score']>
+  readonly preempt?: NonNullable<Extender['preempt']>
+  readonly bind?: NonNullable<Extender['bind']>
 
-  constructor(settings: ExtenderSettings, ways: ExtenderWays) {
+  constructor(settings: ExtenderSettings, ways: ExtenderRouting) {
     const { verbs } = settings
     this.name = settings.url
     this.isIgnorable = settings.isIgnorable

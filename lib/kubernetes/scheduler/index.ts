@@ -1,7 +1,7 @@
 // scheduler: where pods go. The pure thinking of kube-scheduler: its cache, queue, plugins, decisions.
 
-export { type Adviser, adviceOf, agreedVictims } from './adviser.js'
-export { prepare } from './binding.js'
+export { agreedVictims, type Extender, runExtenders } from './adviser.js'
+export { preBind } from './binding.js'
 export { Cluster, type Placement } from './cluster.js'
 export { type ElectionSettings, type SchedulerSettings, schedulerSettings } from './configuration.js'
 export type {
@@ -14,11 +14,11 @@ export type {
 export { deallocate } from './device-binder.js'
 export { type Diagnosis, fitError, noNodes } from './diagnosis.js'
 export { type Explanation, explain, type PluginVerdict } from './explanation.js'
-export { Extender, type ExtenderWays } from './extender.js'
+export { type ExtenderRouting, HttpExtender } from './extender.js'
 export { filterBy, scoresBy } from './judging.js'
 export { factsOf, type NodeFacts, NodeInfo, portsConflict } from './node-info.js'
 export { compileRequired, matchesRequired } from './node-selector.js'
-export { Picture } from './picture.js'
+export { SchedulerInformers } from './picture.js'
 export type { ClusterEvent, FilterStart, NodeFilter, NodeScorer, Plugin, Rejection } from './plugin.js'
 export { defaultPlugins } from './plugins/index.js'
 export { type HostPort, hostPorts, type PodInfo, podInfo } from './pod-info.js'
@@ -28,12 +28,12 @@ export { type QueuedPod, type QueuePlace, queueLimits, SchedulingQueue } from '.
 export { addResources, noResources, podRequests, type Resources } from './resources.js'
 export { feasibleNodesToFind, nodeRejects, type Schedule, type ScheduleOptions, schedule, scoreNodes } from './schedule.js'
 export { Scheduler, type SchedulerOptions } from './scheduler.js'
-export { type Source, sources } from './sources.js'
+export { type EventHandler, eventHandlers } from './sources.js'
 export { tolerates, toleratesTaint } from './tolerations.js'
 export {
   faultCode,
-  type JudgeProtocol,
-  type JudgeQuestion,
+  type PluginHostProtocol,
+  type PluginQuestion,
   type UserPlugin,
-  UserPluginAdviser
+  UserPluginExtender
 } from './user-plugin.js'

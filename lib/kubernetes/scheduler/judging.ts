@@ -5,10 +5,10 @@ import { type Plugin, type Rejection, scoreMax } from './plugin.js'
 import { type PodInfo, podInfo } from './pod-info.js'
 import { scoreBy, startFilters } from './schedule.js'
 import type { Scheduler } from './scheduler.js'
-import type { JudgeQuestion } from './user-plugin.js'
+import type { PluginQuestion } from './user-plugin.js'
 
 /** Throws what the plugin throws. */
-export function filterBy(plugin: Plugin, core: Scheduler, question: JudgeQuestion, podOf: (key: string) => Pod | undefined) {
+export function filterBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
   return beside(core, question, podOf, pod => {
     const { refused, only, filters } = startFilters(pod, core.cluster, [plugin])
     const rejections: Record<string, Rejection> = {}
@@ -23,7 +23,7 @@ export function filterBy(plugin: Plugin, core: Scheduler, question: JudgeQuestio
 }
 
 /** Throws what the plugin throws. */
-export function scoresBy(plugin: Plugin, core: Scheduler, question: JudgeQuestion, podOf: (key: string) => Pod | undefined) {
+export function scoresBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
   return beside(core, question, podOf, pod => {
     const nodes = question.nodes.flatMap(name => core.cluster.node(name) ?? [])
     const scores: number[] = new Array(nodes.length).fill(0)
@@ -47,7 +47,7 @@ function checked(rejected: Rejection): Rejection {
 /** Pods that are being bound count as being where they will be. */
 function beside<R>(
   core: Scheduler,
-  { pod, assumed }: JudgeQuestion,
+  { pod, assumed }: PluginQuestion,
   podOf: (key: string) => Pod | undefined,
   judge: (pod: PodInfo) => R
 ): R {

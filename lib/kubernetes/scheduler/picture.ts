@@ -6,23 +6,23 @@ import { type ApiClient, type ClientContext, Informer } from '../client/index.js
 import type { Pod } from '../kinds/index.js'
 import type { ApiObject } from '../object/index.js'
 import type { Scheduler } from './scheduler.js'
-import { type Source, sources } from './sources.js'
+import { type EventHandler, eventHandlers } from './sources.js'
 
-export class Picture {
+export class SchedulerInformers {
   readonly #ctx: ClientContext
   readonly #client: ApiClient
   readonly #core: Scheduler
   readonly #informers: Informer<ApiObject>[] = []
   /** The revision of the latest change that was seen, by kind. */
   readonly seen: Record<string, number> = {}
-  #left: readonly Source[] = [] // Nobody has needed them yet.
+  #left: readonly EventHandler[] = [] // Nobody has needed them yet.
 
   constructor(ctx: ClientContext, client: ApiClient, core: Scheduler) {
     this.#ctx = ctx
     this.#client = client
     this.#core = core
-    this.#left = sources.filter(({ neededBy }) => neededBy !== undefined)
-    for (const source of sources) if (!this.#left.includes(source)) this.#follow(source)
+    this.#left = eventHandlers.filter(({ neededBy }) => neededBy !== undefined)
+    for (const source of eventHandlers) if (!this.#left.includes(source)) this.#follow(source)
   }
 
   podOf(key: string): Pod | undefined {
@@ -38,7 +38,7 @@ export class Picture {
     return this.#informers.every(({ synced }) => synced)
   }
 
-  #follow(source: Source): void {
+  #follow(source: EventHandler): void {
     const { resource, metadataOnly } = source
     const informer = new Informer(this.#ctx, this.#client, { resource, ...(metadataOnly && { metadataOnly }) })
     const { kind } = resource

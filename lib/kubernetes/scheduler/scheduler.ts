@@ -6,7 +6,7 @@
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Node, Pod, ResourceClaim } from '../kinds/index.js'
-import type { Advice } from './adviser.js'
+import type { ExtenderResult } from './adviser.js'
 import { Cluster } from './cluster.js'
 import type { BindDecision, Decision, FailedDecision, NodesQuestion, UnschedulableDecision, VictimsQuestion } from './decision.js'
 import { type DeviceChoice, isAllReserved, notThere } from './devices.js'
@@ -26,7 +26,7 @@ export interface SchedulerOptions {
   readonly profiles?: readonly Profile[]
   readonly backOff?: BackOff
   /** Whether somebody outside has a say in where a pod goes; default: nobody. */
-  readonly advises?: (pod: PodInfo) => boolean
+  readonly hasExtenders?: (pod: PodInfo) => boolean
 }
 
 const newsMax = 1_000 // Beyond it, everything may have happened.
@@ -46,7 +46,7 @@ export class Scheduler {
   #news: ClusterEvent[] = [] // Since the first of them was asked.
   #start = 0
 
-  constructor({ random, profiles = [defaultProfile], backOff, advises = () => false }: SchedulerOptions) {
+  constructor({ random, profiles = [defaultProfile], backOff, hasExtenders: advises = () => false }: SchedulerOptions) {
     this.#random = random
     this.#advises = advises
     this.#profiles = new Map(
@@ -89,11 +89,11 @@ export class Scheduler {
   }
 
   /** Undefined: the pod is gone, or somebody else bound it. */
-  advised(question: NodesQuestion, advice: Advice, nowMs: number): Decision | undefined {
+  nodesAnswered(question: NodesQuestion, advice: ExtenderResult, nowMs: number): Decision | undefined {
     return this.#answered(question, this.#judged(question, advice, nowMs), nowMs)
   }
 
-  #judged({ pod, nodes, diagnosis, visited }: NodesQuestion, advice: Advice, nowMs: number): Decision | undefined {
+  #judged({ pod, nodes, diagnosis, visited }: NodesQuestion, advice: ExtenderResult, nowMs: number): Decision | undefined {
     const { cluster } = this
     if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
     if ('fault' in advice) return this.#failed(pod, advice.fault, visited, nowMs)
@@ -122,7 +122,7 @@ export class Scheduler {
   }
 
   /** `victims`: those that the advisers left, or why it cannot be said. */
-  advisedOfVictims(question: VictimsQuestion, victims: readonly Candidate[] | string, nowMs: number): Decision | undefined {
+  victimsAnswered(question: VictimsQuestion, victims: readonly Candidate[] | string, nowMs: number): Decision | undefined {
     const { pod, diagnosis, visited } = question
     if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
     if (typeof victims === 'string') return this.#answered(question, this.#failed(pod, victims, visited, nowMs), nowMs)

@@ -5,7 +5,7 @@ import type { Pod } from '../kinds/index.js'
 import { type ApiObject, objectKey } from '../object/index.js'
 import type { Scheduler } from './scheduler.js'
 
-export interface Source<T extends ApiObject = ApiObject> {
+export interface EventHandler<T extends ApiObject = ApiObject> {
   readonly resource: Resource<T>
   readonly metadataOnly?: true
   /** Few pods need it: it is followed from the first on that does. */
@@ -15,7 +15,7 @@ export interface Source<T extends ApiObject = ApiObject> {
   readonly delete: (core: Scheduler, object: T, nowMs: number) => void
 }
 
-const source = <T extends ApiObject>(one: Source<T>): Source => one as unknown as Source
+const source = <T extends ApiObject>(one: EventHandler<T>): EventHandler => one as unknown as EventHandler
 
 /** A change that may help pods that wait for volumes. */
 const ofStorage = (change: (core: Scheduler, name: string) => unknown) => (core: Scheduler, object: ApiObject, nowMs: number) => {
@@ -34,7 +34,7 @@ const hasDeviceClaims = ({ spec }: Pod): boolean => (spec.resourceClaims?.length
 const hasVolumeClaims = ({ spec }: Pod): boolean =>
   spec.volumes?.some(volume => (volume.persistentVolumeClaim ?? volume.ephemeral) !== undefined) === true
 
-export const sources: readonly Source[] = [
+export const eventHandlers: readonly EventHandler[] = [
   source({
     resource: resources.nodes,
     set: (core, node, nowMs) => core.nodeSet(node, nowMs),

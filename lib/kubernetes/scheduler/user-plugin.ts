@@ -3,7 +3,7 @@
 
 import { ask, type Flow, type Ref, sleep } from '../../runtime/actor/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { Adviser } from './adviser.js'
+import type { Extender } from './adviser.js'
 import type { Cluster } from './cluster.js'
 import type { NodeInfo } from './node-info.js'
 import type { Plugin, Rejection } from './plugin.js'
@@ -18,7 +18,7 @@ export interface UserPlugin {
   readonly weight: number
 }
 
-export interface JudgeQuestion {
+export interface PluginQuestion {
   readonly pod: Pod
   readonly nodes: readonly string[]
   /** Pods that are being bound, by their keys: the API does not tell of their nodes yet. */
@@ -28,11 +28,11 @@ export interface JudgeQuestion {
 }
 
 /** Refused with the plugin's fault. */
-export interface JudgeProtocol {
+export interface PluginHostProtocol {
   /** Answered once it knows the cluster. */
   ready(): void
-  filter(question: JudgeQuestion): Readonly<Record<string, Rejection>>
-  score(question: JudgeQuestion): Readonly<Record<string, number>>
+  filter(question: PluginQuestion): Readonly<Record<string, Rejection>>
+  score(question: PluginQuestion): Readonly<Record<string, number>>
 }
 
 /** Stands for it among the plugins of a profile, which says where it is asked, and what it counts for. It has nothing to say itself. */
@@ -48,10 +48,10 @@ const answerTimeoutMs = 5_000 // As an extender's.
 const readyTimeoutMs = 60_000
 const againMs = 100
 
-export class UserPluginAdviser implements Adviser {
+export class UserPluginExtender implements Extender {
   readonly name: string
   readonly isIgnorable = false
-  readonly #judge: Ref<JudgeProtocol>
+  readonly #judge: Ref<PluginHostProtocol>
   readonly #cluster: Cluster
   readonly #seen: () => Readonly<Record<string, number>>
   /** As the pod's profile has it; undefined: not at all. */
@@ -60,7 +60,7 @@ export class UserPluginAdviser implements Adviser {
 
   constructor(
     name: string,
-    judge: Ref<JudgeProtocol>,
+    judge: Ref<PluginHostProtocol>,
     cluster: Cluster,
     seen: () => Readonly<Record<string, number>>,
     partOf: (pod: PodInfo) => Plugin | undefined

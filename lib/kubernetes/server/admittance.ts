@@ -16,7 +16,7 @@ import { virtualOf } from './virtual.js'
 const connections = ['attach', 'exec', 'proxy', 'log', 'portforward']
 
 /** Undefined: it asks for something else, and may. */
-export function admit(serving: Serving, incoming: Incoming, protobuf: ProtobufForm | undefined): Call | undefined {
+export function callOf(serving: Serving, incoming: Incoming, protobuf: ProtobufForm | undefined): Call | undefined {
   const target = parseTarget(incoming.method, incoming.url)
   authorize(serving, incoming, target)
   if (incoming.tooLarge) throw errors.requestEntityTooLarge(`limit is ${bodyBytesMax}`)
@@ -39,7 +39,7 @@ export function admit(serving: Serving, incoming: Incoming, protobuf: ProtobufFo
   return {
     user: incoming.user as User,
     resource,
-    shelf: serving.cache.shelfOf(resource.stored),
+    cacher: serving.cache.cacherOf(resource.stored),
     handler,
     target: wanted,
     query,

@@ -13,29 +13,29 @@ import { AuditLog } from './audit/audit-log.js'
 import { StoreClient } from './cache/store-client.js'
 import type { WatchCache } from './cache/watch-cache.js'
 import type { Catalogue } from './catalogue.js'
-import { Definitions } from './custom/definitions.js'
+import { CrdRegistry } from './custom/definitions.js'
 import { Metrics } from './documents/metrics.js'
-import { Gate } from './fairness/gate.js'
-import { Identity } from './identity/identity.js'
+import { FlowControl } from './fairness/gate.js'
+import { RequestAuthenticator } from './identity/identity.js'
 import type { ServedSchemas } from './schemas.js'
-import type { Sealer } from './sealing/sealer.js'
+import type { EncryptionTransformer } from './sealing/sealer.js'
 import type { ServerContext, ServerOptions, Serving } from './serving.js'
-import { Turns } from './turns.js'
+import { KeyedQueue } from './turns.js'
 import { virtualsOf } from './virtual.js'
 
 interface Known {
   readonly catalogue: Catalogue
   readonly cache: WatchCache
   readonly schemas: ServedSchemas
-  readonly sealer: Sealer
+  readonly sealer: EncryptionTransformer
 }
 
 export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogue, cache, schemas, sealer }: Known): Serving => ({
   ctx,
   cache,
-  definitions: new Definitions(catalogue),
+  definitions: new CrdRegistry(catalogue),
   store: new StoreClient(options.stores, ctx, options.findStores, sealer),
-  sealer,
+  transformer: sealer,
   settings: options.settings ?? {},
   metrics: new Metrics(),
   schemas: schemas.schemas,
@@ -49,8 +49,8 @@ export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogu
     unwanted: options.disabledAdmissionPlugins ?? [],
     gates: options.gates
   }),
-  gate: new Gate(ctx, cache, catalogue),
-  turns: new Turns(ctx),
+  flowControl: new FlowControl(ctx, cache, catalogue),
+  keyedQueue: new KeyedQueue(ctx),
   joins: new Joins(ctx, later => ctx.answer(later, undefined)),
   ranges: options.ranges,
   gates: options.gates,
@@ -61,6 +61,6 @@ export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogu
   clientCaPem: options.clientCaPem,
   remotes: new Remotes(cache, catalogue, virtualsOf(options.settings ?? {})),
   listedTokens: new Map(options.listedTokens?.map(({ token, user }) => [token, user])),
-  identity: new Identity(ctx, options.settings ?? {}),
+  authenticator: new RequestAuthenticator(ctx, options.settings ?? {}),
   catalogue
 })

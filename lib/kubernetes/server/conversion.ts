@@ -8,7 +8,7 @@ import type { Flow } from '../../runtime/actor/index.js'
 import { apiVersionOf } from '../kinds/index.js'
 import { type ApiObject, cloneJson, errors, readJson, type StatusError, writeJson } from '../object/index.js'
 import type { Entry } from './cache/entry.js'
-import type { Shelf } from './cache/watch-cache.js'
+import type { Cacher } from './cache/watch-cache.js'
 import type { Resource } from './catalogue.js'
 import { callWebhook } from './remote/call.js'
 import { statusFault } from './remote/following.js'
@@ -67,7 +67,7 @@ export function* prepare(serving: Serving, resource: Resource, entries: readonly
 }
 
 /** All that are there, of which others may write more while it waits. */
-export function* prepareShelf(serving: Serving, resource: Resource, shelf: Shelf, prefix: string): Flow<void> {
+export function* prepareCacher(serving: Serving, resource: Resource, shelf: Cacher, prefix: string): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   for (;;) {
     const missing: Entry[] = []

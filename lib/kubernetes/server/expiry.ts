@@ -10,7 +10,7 @@ const deadlineMs = 10_000
 /** One round: deletes what was last written longer ago than its kind lives. */
 export function* expireEvents(serving: Serving): Flow<void> {
   const { ctx, cache, store } = serving
-  for (const shelf of cache.shelves) {
+  for (const shelf of cache.cachers) {
     const { ttlSeconds } = shelf.format.kind
     if (ttlSeconds === undefined) continue
     const beforeMs = ctx.clusterMs - ttlSeconds * 1000

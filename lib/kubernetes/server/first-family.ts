@@ -20,7 +20,7 @@ export function* awaitFamilyFault(serving: Serving): Flow<string | undefined> {
     yield* sleep('real', retryMs)
   }
   const found = <T extends ApiObject>(kind: Kind<T>, path: string): T | undefined => {
-    const shelf = serving.cache.shelfOf(kind as unknown as Kind)
+    const shelf = serving.cache.cacherOf(kind as unknown as Kind)
     return shelf.get(`${shelf.prefix}${path}`)?.object() as T | undefined
   }
   const service = found(serviceKind, 'default/kubernetes')

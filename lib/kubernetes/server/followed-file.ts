@@ -5,7 +5,7 @@ import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { namedFilesPort } from '../../runtime/ports/index.js'
 import { readSettings } from '../yaml/index.js'
 import { authenticationOf } from './identity/configuration.js'
-import { sealingsOf } from './sealing/configuration.js'
+import { encryptedResourcesOf } from './sealing/configuration.js'
 import type { ServerContext, Serving } from './serving.js'
 
 type Use = (value: unknown) => readonly string[]
@@ -14,10 +14,15 @@ const readEveryMs = 5_000
 const readTimeoutMs = 5_000
 
 /** Those that the flags name, and want to be followed. */
-export function followSettings({ ctx, sealer, identity, settings: { encryption, authentication } }: Serving): void {
+export function followSettings({
+  ctx,
+  transformer: sealer,
+  authenticator: identity,
+  settings: { encryption, authentication }
+}: Serving): void {
   const follow = (path: string | undefined, use: Use): void => void (path !== undefined && ctx.run(followFile(ctx, path, use)))
   follow(encryption?.file, value => {
-    const read = sealingsOf(value)
+    const read = encryptedResourcesOf(value)
     if (read.ok) sealer.use(read.sealings)
     return read.ok ? [] : read.faults
   })

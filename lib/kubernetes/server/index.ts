@@ -10,7 +10,7 @@ export { awaitFamilyFault } from './first-family.js'
 export { authenticationOf, type IssuerSettings } from './identity/configuration.js'
 export type { ConfiguredServer } from './remote/configured.js'
 export { bodyBytesMax } from './request/incoming.js'
-export { type Sealings, sealingsOf } from './sealing/configuration.js'
+export { type EncryptedResources, encryptedResourcesOf } from './sealing/configuration.js'
 export { ApiServer, requestTimeoutMs } from './server.js'
 export type {
   ApiserverSettings,

@@ -9,7 +9,7 @@ import { prepare } from './conversion.js'
 import type { Serving } from './serving.js'
 import { bookmark } from './verbs/watching.js'
 
-export class LateWatchers {
+export class ConvertedWatches {
   readonly #serving: Serving
   readonly #broadcast: Broadcast
   readonly #outlet: () => Outlet

@@ -58,11 +58,11 @@ const largeLines = 3
 
 /** Hundreds of large objects may come at once, and all of them would fill the thread: they are read a few at a time. */
 function* answerLarge(serving: Serving, call: Call): Flow<Reply> {
-  const ticket = yield* serving.turns.take(`large bodies ${call.body.length % largeLines}`)
+  const ticket = yield* serving.keyedQueue.take(`large bodies ${call.body.length % largeLines}`)
   try {
     return yield* answer(serving, call)
   } finally {
-    serving.turns.leave(ticket, 0)
+    serving.keyedQueue.leave(ticket, 0)
   }
 }
 

@@ -12,7 +12,7 @@ import { mayBeRelated } from './access/node-authorizer.js'
 import { RoleBootstrap } from './access/role-bootstrap.js'
 import { decided, Undecided } from './access/undecided.js'
 import { repairAddresses } from './address-repair.js'
-import { admit } from './admittance.js'
+import { callOf } from './admittance.js'
 import { Availability } from './aggregation/availability.js'
 import { askRemote, relayRemote } from './aggregation/forwarding.js'
 import { servingOf } from './assembly.js'
@@ -22,16 +22,16 @@ import { Broadcast, type Outlet } from './cache/broadcast.js'
 import { Feed, freshTimeoutMs } from './cache/feed.js'
 import { WatchCache } from './cache/watch-cache.js'
 import { Catalogue, type Resource } from './catalogue.js'
-import { Upkeep } from './custom/upkeep.js'
+import { CrdReconciler } from './custom/upkeep.js'
 import { keepOwnService } from './defaults/own-service.js'
 import { DefaultObjects } from './defaults/upkeep.js'
 import { answerPath } from './documents/paths.js'
 import { expireEvents } from './expiry.js'
-import { Crowded } from './fairness/crowded.js'
-import type { Pass } from './fairness/gate.js'
-import { FlowUpkeep } from './fairness/upkeep.js'
+import { TooManyRequests } from './fairness/crowded.js'
+import type { Seat } from './fairness/gate.js'
+import { FlowControlReconciler } from './fairness/upkeep.js'
 import { followSettings } from './followed-file.js'
-import { LateWatchers } from './late-watchers.js'
+import { ConvertedWatches } from './late-watchers.js'
 import { measured, measuredStay } from './measuring.js'
 import { type Marks, statusRefusal } from './request/heads.js'
 import { type Incoming, incomingOfHttp, incomingOfMessage } from './request/incoming.js'
@@ -42,7 +42,7 @@ import { parseTarget, type RequestTarget } from './request/request.js'
 import { StreamedAnswer } from './request/streamed-answer.js'
 import { served } from './routing.js'
 import { ServedSchemas } from './schemas.js'
-import { Sealer } from './sealing/sealer.js'
+import { EncryptionTransformer } from './sealing/sealer.js'
 import type { Call, Reply, ServerContext, ServerOptions, ServerProtocol, ServerTimer, Serving } from './serving.js'
 import { type FindWay, wayOf } from './subresources.js'
 import { relay } from './verbs/kubelets.js'
@@ -66,7 +66,7 @@ export class ApiServer {
   readonly #ctx: ServerContext
   readonly #running = new Map<number, Running>()
   readonly #outlet: Outlet
-  readonly #late: LateWatchers
+  readonly #late: ConvertedWatches
   readonly #schemas: ServedSchemas
   readonly #roles = new RoleBootstrap()
   readonly #defaults: DefaultObjects
@@ -82,15 +82,15 @@ export class ApiServer {
       catalogue,
       cache,
       schemas: this.#schemas,
-      sealer: new Sealer(ctx, catalogue, options.settings?.encryption?.sealings)
+      sealer: new EncryptionTransformer(ctx, catalogue, options.settings?.encryption?.sealings)
     })
     catalogue.follow(({ removed }) => this.#endWatchesOf(removed))
     this.#defaults = new DefaultObjects(this.serving, this.#send)
-    const upkeep = new Upkeep(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
+    const upkeep = new CrdReconciler(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
     new Availability(this.serving, (path, body) => this.#ownRequest('PATCH', path, body, patchTypes.merge)).start()
     cache.follow(customResourceDefinitionKind as unknown as Kind, shelf => upkeep.follow(shelf))
     const server = this
-    this.#late = new LateWatchers(this.serving, this.broadcast, () => this.#outlet)
+    this.#late = new ConvertedWatches(this.serving, this.broadcast, () => this.#outlet)
     this.#outlet = {
       write: (ids, bytes) => ctx.tell(ctx.port(httpPort), 'write', { ids, bytes }),
       end(ids) {
@@ -116,14 +116,14 @@ export class ApiServer {
       },
       loaded(again) {
         if (again) server.#endWatches()
-        cache.tellFollowers(cache.shelves)
+        cache.tellFollowers(cache.cachers)
       }
     })
   }
 
   start(): void {
     this.feed.start()
-    this.serving.sealer.start(() => this.feed.readAnew())
+    this.serving.transformer.start(() => this.feed.readAnew())
     followSettings(this.serving)
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
   }
@@ -144,7 +144,7 @@ export class ApiServer {
   *bootstrapRoles(): Flow<void> {
     yield* this.#roles.write(this.serving, this.#send)
     yield* this.#defaults.write()
-    new FlowUpkeep(this.serving, this.#send).start()
+    new FlowControlReconciler(this.serving, this.#send).start()
   }
 
   readonly #send: Send = (method, path, object) => this.#ownRequest(method, path, object, patchTypes.apply);
@@ -179,16 +179,16 @@ export class ApiServer {
   }
 
   *#serveHttp(request: HttpRequest): Flow<void> {
-    const { ctx, audit, gate } = this.serving
+    const { ctx, audit, flowControl: gate } = this.serving
     const stream = new StreamedAnswer(ctx, request.id)
     let audited: AuditedRequest | undefined
-    let pass: Pass | undefined
+    let pass: Seat | undefined
     let marks: Marks = {}
     try {
       if (!this.feed.ready && needsRoles(request)) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
       yield* this.#roles.awaited(request.path)
       if (mentionsProtobuf(request.headers)) this.#protobuf ??= yield* loadProtobuf(ctx)
-      const user = yield* this.serving.identity.userBehind(this.serving, request)
+      const user = yield* this.serving.authenticator.userBehind(this.serving, request)
       audited = audit?.receiveHttp(request, user)
       if (audited !== undefined) marks = { 'audit-id': audited.id }
       if (audit !== undefined && !(yield* audit.settled())) {
@@ -200,7 +200,7 @@ export class ApiServer {
       if (pass !== undefined) marks = audited === undefined ? pass.class.headers : { ...marks, ...pass.class.headers }
       yield* this.#answerHttp(request, incoming, stream, marks, () => gate.leave(pass))
     } catch (error) {
-      const isCrowded = error instanceof Crowded
+      const isCrowded = error instanceof TooManyRequests
       const reply = isCrowded ? error.reply : this.#errorReply(error)
       audited?.answers(reply)
       if (stream.hasBegun) stream.abort()
@@ -253,23 +253,23 @@ export class ApiServer {
 
   *request(from: string, request: ApiRequest, leftMs: number): Flow<ApiResponse> {
     const incoming = incomingOfMessage(from, request, Math.min(requestTimeoutMs, leftMs), this.serving.audit)
-    let pass: Pass | undefined
+    let pass: Seat | undefined
     try {
-      pass = yield* this.serving.gate.enter(incoming)
+      pass = yield* this.serving.flowControl.enter(incoming)
       const { reply } = yield* measured(this.serving, incoming, this.#answered(incoming))
       return { status: reply.status, body: reply.body }
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       return { status: error.code, body: this.#errorReply(error).body }
     } finally {
-      this.serving.gate.leave(pass)
+      this.serving.flowControl.leave(pass)
     }
   }
 
   *watch(turn: WatchTurn, from: string, request: ApiRequest): Flow<void | Refusal> {
     const incoming = incomingOfMessage(from, request, requestTimeoutMs, this.serving.audit)
-    const { gate } = this.serving
-    let pass: Pass | undefined
+    const { flowControl: gate } = this.serving
+    let pass: Seat | undefined
     try {
       pass = yield* gate.enter(incoming)
       yield* this.#watched(turn, from, incoming, () => gate.leave(pass))
@@ -324,7 +324,7 @@ export class ApiServer {
       if (incoming.contentType?.startsWith(protobufType) && incoming.body.length > 0 && !isForwarded) {
         this.#protobuf ??= yield* loadProtobuf(this.#ctx)
         incoming = { ...incoming, body: this.#protobuf.jsonOf(incoming.body), contentType: jsonType }
-        call = admit(this.serving, incoming, this.#protobuf)
+        call = callOf(this.serving, incoming, this.#protobuf)
       }
       if (call === undefined) {
         const target = parseTarget(incoming.method, incoming.url)
@@ -348,12 +348,12 @@ export class ApiServer {
   /** A kind, or a kubelet's pod, may have been made a moment ago, through another server: it is looked for once more when all of that is known. */
   *#admitted(incoming: Incoming): Flow<Call | undefined> {
     try {
-      return admit(this.serving, incoming, this.#protobuf)
+      return callOf(this.serving, incoming, this.#protobuf)
     } catch (error) {
       if (error instanceof Undecided) yield* error.ask()
       else if (!(error instanceof StatusError) || (error.code !== 404 && !mayBeRelated(error))) throw error
       else yield* ask(this.#ctx.self, freshTimeoutMs, 'fresh')
-      return yield* decided(() => admit(this.serving, incoming, this.#protobuf))
+      return yield* decided(() => callOf(this.serving, incoming, this.#protobuf))
     }
   }
 

@@ -21,13 +21,13 @@ import type { AuditedRequest } from './audit/audited-request.js'
 import type { AskedWatch } from './cache/broadcast.js'
 import type { Reached } from './cache/feed.js'
 import type { FindStores, StoreClient } from './cache/store-client.js'
-import type { Shelf, WatchCache } from './cache/watch-cache.js'
+import type { Cacher, WatchCache } from './cache/watch-cache.js'
 import type { Catalogue, Resource } from './catalogue.js'
-import type { Definitions } from './custom/definitions.js'
+import type { CrdRegistry } from './custom/definitions.js'
 import type { Metrics } from './documents/metrics.js'
-import type { Gate } from './fairness/gate.js'
+import type { FlowControl } from './fairness/gate.js'
 import type { AuthenticationConfiguration } from './identity/configuration.js'
-import type { Identity } from './identity/identity.js'
+import type { RequestAuthenticator } from './identity/identity.js'
 import type { ProxySettings } from './identity/proxied-user.js'
 import type { TokenWebhookSettings } from './identity/webhook-tokens.js'
 import type { Decoder } from './request/decoding.js'
@@ -36,9 +36,9 @@ import type { Accepted } from './request/negotiation.js'
 import type { ProtobufForm } from './request/protobuf.js'
 import type { Query, ResourceRequest } from './request/request.js'
 import type { EncryptionSettings } from './sealing/configuration.js'
-import type { Sealer } from './sealing/sealer.js'
+import type { EncryptionTransformer } from './sealing/sealer.js'
 import type { Handler } from './subresources.js'
-import type { Ticket, Turns } from './turns.js'
+import type { KeyedQueue, Ticket } from './turns.js'
 
 /** What an apiserver accepts: the API by message, the http port's events, and its own flows' waiting. */
 export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
@@ -126,17 +126,17 @@ export interface Serving {
   readonly catalogue: Catalogue
   readonly cache: WatchCache
   readonly metrics: Metrics
-  readonly definitions: Definitions
+  readonly definitions: CrdRegistry
   readonly store: StoreClient
-  readonly sealer: Sealer
+  readonly transformer: EncryptionTransformer
   readonly settings: ApiserverSettings
   readonly authorizers: readonly Authorizer[]
   readonly audit: AuditLog | undefined
   readonly roles: RoleIndex
   readonly relations: PodRelations
   readonly admission: AdmissionChain
-  readonly gate: Gate
-  readonly turns: Turns
+  readonly flowControl: FlowControl
+  readonly keyedQueue: KeyedQueue
   readonly joins: Joins
   readonly ranges: ServiceRanges
   readonly gates: Gates
@@ -148,7 +148,7 @@ export interface Serving {
   readonly clientCaPem: string | undefined
   readonly remotes: Remotes
   readonly listedTokens: ReadonlyMap<string, User>
-  readonly identity: Identity
+  readonly authenticator: RequestAuthenticator
   readonly schemas: Schemas
   readonly decoders: Decoder
 }
@@ -164,7 +164,7 @@ export interface ServiceRanges {
 export interface Call {
   readonly user: User
   readonly resource: Resource
-  readonly shelf: Shelf
+  readonly cacher: Cacher
   /** Of a subresource. */
   readonly handler: Handler | undefined
   readonly target: ResourceRequest

@@ -25,7 +25,7 @@ interface Line {
   revision: number
 }
 
-export class Turns {
+export class KeyedQueue {
   readonly #ctx: ServerContext
   readonly #lines = new Map<string, Line>() // Kept when nobody waits: the next one has to know what was written.
   #lastId = 0

@@ -5,9 +5,9 @@
 // knows everything but messages: where those are forgotten, a gap says how many there were.
 
 import type {
+  ActionRecord,
   ActorRecord,
   ClockRecord,
-  DeedRecord,
   GapRecord,
   LoadRecord,
   MessageRecord,
@@ -32,7 +32,7 @@ const streamKinds: ReadonlySet<string> = new Set(['open', 'opened', 'items', 'en
 const streamTypes: ReadonlySet<string> = new Set(['httpRequest', 'httpClosed', 'write', 'end', 'abort'])
 
 /** What happened at one moment and has no state. */
-export type EventRecord = NoteRecord | DeedRecord | VerdictRecord | WatchRecord
+export type EventRecord = NoteRecord | ActionRecord | VerdictRecord | WatchRecord
 
 export class Chronicle {
   /** Since when it knows everything, and until when. */

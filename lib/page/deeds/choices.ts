@@ -1,12 +1,12 @@
 // Choices: what can be done to a machine or an actor as it is now, each with a word on what will happen. Every fault has its healing here.
 
-import type { Deed } from './deed.js'
+import type { Action } from './deed.js'
 
 export interface Choice {
   readonly title: string
   /** What will happen. */
   readonly hint: string
-  readonly deed: Deed
+  readonly deed: Action
   readonly isHarm: boolean
 }
 

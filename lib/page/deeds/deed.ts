@@ -1,6 +1,6 @@
 // Deed: what somebody who looks at a cluster may do to it, as plain data: the same for one that plays in a tab and for one that runs.
 
-export type Deed =
+export type Action =
   /** An actor, a thread or a machine. Without `stayDown` its supervisor brings it back. `power`: nobody is told, and what it had not saved is lost. */
   | { readonly deed: 'kill'; readonly target: string; readonly power?: boolean; readonly stayDown?: boolean }
   | { readonly deed: 'pause' | 'resume'; readonly target: string }
@@ -23,7 +23,7 @@ const names = ['kill', 'pause', 'resume', 'cut', 'slow', 'heal', 'apply', 'remov
 const isName = (value: unknown): value is string => typeof value === 'string' && value !== '' && value.length <= nameLengthMax
 
 /** What came from elsewhere as a deed, or why it is none. */
-export function readDeed(value: unknown): Deed | string {
+export function readAction(value: unknown): Action | string {
   if (typeof value !== 'object' || value === null) return 'a deed is an object'
   const { deed, target, other, key, text, delayMs, power, stayDown } = value as Fields
   switch (names.find(name => name === deed)) {
@@ -55,7 +55,7 @@ const between = (target: string, other: string | undefined): string =>
   other === undefined ? `${target} and all others` : `${target} and ${other}`
 
 /** What was done, as a sentence to somebody who did it. */
-export function sentenceOf(deed: Deed): string {
+export function sentenceOf(deed: Action): string {
   switch (deed.deed) {
     case 'kill':
       return deed.power === true ? `You cut the power of ${deed.target}` : `You kill ${deed.target}`

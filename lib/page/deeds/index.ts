@@ -1,4 +1,4 @@
 // deeds: what somebody who looks at a cluster may do to it.
 
 export { type Choice, choicesFor, type Manner, type Subject } from './choices.js'
-export { type Deed, readDeed, sentenceOf, textLengthMax } from './deed.js'
+export { type Action, readAction, sentenceOf, textLengthMax } from './deed.js'

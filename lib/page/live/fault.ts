@@ -1,6 +1,6 @@
 // Fault: a deed as the cluster's control socket takes it: what `kabuki chaos` asks for.
 
-import type { Deed } from '../deeds/index.js'
+import type { Action } from '../deeds/index.js'
 
 export interface Fault {
   readonly action: 'kill' | 'pause' | 'resume' | 'cut' | 'slow' | 'heal'
@@ -11,7 +11,7 @@ export interface Fault {
 }
 
 /** Undefined: it is about objects. */
-export function faultOf(deed: Deed): Fault | undefined {
+export function faultOf(deed: Action): Fault | undefined {
   switch (deed.deed) {
     case 'kill': {
       const { target, power = false, stayDown = false } = deed

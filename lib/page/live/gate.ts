@@ -8,7 +8,7 @@ import type { HttpRequest, HttpResponse } from '../../runtime/ports/index.js'
 
 export type Reply = Omit<HttpResponse, 'id'>
 
-export type Admission =
+export type Access =
   /** Below the token, without its query: `deed`. */
   { readonly path: string; readonly query: string; readonly reply?: never } | { readonly reply: Reply }
 
@@ -39,7 +39,7 @@ export const sentence = (status: number, text: string, more: Readonly<Record<str
   body: encoder.encode(`${text}\n`)
 })
 
-export function admit({ path: asked, headers }: Pick<HttpRequest, 'path' | 'headers'>, token: string): Admission {
+export function accessOf({ path: asked, headers }: Pick<HttpRequest, 'path' | 'headers'>, token: string): Access {
   const [pathname = '', ...queries] = asked.split('?')
   const [, given = '', ...rest] = pathname.split('/')
   if (!isSame(given, token)) return { reply: { status: 401, headers: guards, body: new Uint8Array(0) } }

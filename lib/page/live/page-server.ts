@@ -5,10 +5,10 @@
 import type { ApiClient } from '../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type Running } from '../../runtime/actor/index.js'
 import { type ControlCall, controlPort, type HttpOwner, type HttpRequest, httpPort, resourcesPort } from '../../runtime/ports/index.js'
-import { type Deed, readDeed, sentenceOf } from '../deeds/index.js'
+import { type Action, readAction, sentenceOf } from '../deeds/index.js'
 import { applyText, removeObject } from '../manifests/index.js'
 import { faultOf } from './fault.js'
-import { admit, headsOf, queryValue, type Reply, sentence } from './gate.js'
+import { accessOf, headsOf, queryValue, type Reply, sentence } from './gate.js'
 import { Telling } from './telling.js'
 import type { Witness, WitnessContext } from './witness.js'
 
@@ -70,7 +70,7 @@ export class PageServer {
     const { token } = this.#options
     const [, first = ''] = request.path.split('/')
     const isTicket = (this.#tickets.get(first) ?? 0) > this.#ctx.nowMs
-    const admission = admit(request, isTicket ? first : token)
+    const admission = accessOf(request, isTicket ? first : token)
     if (admission.reply !== undefined) return this.#reply(request.id, admission.reply)
     if (isTicket) {
       this.#tickets.delete(first)
@@ -160,7 +160,7 @@ export class PageServer {
     return answer.ok ? sentence(200, (answer.value as { readonly done: string }).done) : sentence(409, answer.error.detail)
   }
 
-  *#change(deed: Deed): Flow<{ readonly ok: boolean; readonly text: string }> {
+  *#change(deed: Action): Flow<{ readonly ok: boolean; readonly text: string }> {
     const object = deed.deed === 'remove' ? yield* this.#witness.named(deed.key) : undefined
     if (deed.deed === 'remove' && object === undefined) return { ok: false, text: `there is no ${deed.key}` }
     const atUs = this.#witness.clock.nowUs()
@@ -170,9 +170,9 @@ export class PageServer {
   }
 }
 
-function deedIn(body: Uint8Array): Deed | string {
+function deedIn(body: Uint8Array): Action | string {
   try {
-    return readDeed(JSON.parse(decoder.decode(body)))
+    return readAction(JSON.parse(decoder.decode(body)))
   } catch {
     return 'a deed is an object in JSON'
   }

@@ -4,8 +4,8 @@
 // at once that nobody is there, unless it has no power: then there is only silence.
 
 import type { Ref } from '../../runtime/actor/index.js'
-import { type Client, type Fault, heal, inflict, powerLost, rootMachine, type World } from '../../runtime/sim/index.js'
-import type { Deed } from '../deeds/index.js'
+import { type Client, type Fault, heal, inject, powerLost, rootMachine, type World } from '../../runtime/sim/index.js'
+import type { Action } from '../deeds/index.js'
 import type { PlaygroundMachine } from './playground.js'
 
 /** Of a supervisor: what it is asked here. */
@@ -14,7 +14,7 @@ interface SupervisorProtocol {
   release(held: { readonly addresses: readonly string[]; readonly parent?: string }): void
 }
 
-type Harm = Exclude<Deed, { readonly deed: 'apply' | 'remove' }>
+type Harm = Exclude<Action, { readonly deed: 'apply' | 'remove' }>
 type Part = 'machine' | 'thread' | 'actor'
 
 const machineStartMs = 500
@@ -35,7 +35,7 @@ export class Breaker {
   }
 
   /** Why it cannot be done, if it cannot. */
-  refusalOf(deed: Deed): string | undefined {
+  refusalOf(deed: Action): string | undefined {
     if (deed.deed === 'apply' || deed.deed === 'remove') return undefined
     const { target } = deed
     const other = 'other' in deed ? deed.other : undefined
@@ -60,16 +60,16 @@ export class Breaker {
       case 'kill':
         return this.#kill(deed.target, deed.power === true, deed.stayDown === true)
       case 'pause':
-        inflict(this.#world, faultOn('pause', this.#partOf(deed.target) ?? 'actor', deed.target))
+        inject(this.#world, faultOn('pause', this.#partOf(deed.target) ?? 'actor', deed.target))
         return `${deed.target} stands still until you let it go on.`
       case 'resume':
         return this.#resume(deed.target)
       case 'cut':
-        for (const [from, to] of this.#ways(deed)) inflict(this.#world, { fault: 'cut', from, to })
+        for (const [from, to] of this.#ways(deed)) inject(this.#world, { fault: 'cut', from, to })
         return `Nothing gets through between ${deed.target} and ${deed.other ?? 'all others'} until you heal it.`
       case 'slow':
         for (const [from, to] of this.#ways(deed))
-          inflict(this.#world, { fault: 'slow', from, to, factor: this.#factor(from, to, deed.delayMs) })
+          inject(this.#world, { fault: 'slow', from, to, factor: this.#factor(from, to, deed.delayMs) })
         return `What ${deed.target} and ${deed.other ?? 'all others'} tell each other takes ${deed.delayMs} ms longer.`
       case 'heal':
         return this.#heal(deed)
@@ -80,9 +80,9 @@ export class Breaker {
     const part = this.#partOf(target) ?? 'actor'
     const takesTime = part === 'machine' || power
     if (stayDown || takesTime) this.#supervise('hold', target)
-    if (part === 'machine') inflict(this.#world, { fault: 'crashMachine', machine: target, power })
+    if (part === 'machine') inject(this.#world, { fault: 'crashMachine', machine: target, power })
     else if (power) this.#world.killThread(target, powerLost)
-    else inflict(this.#world, faultOn('crash', part, target))
+    else inject(this.#world, faultOn('crash', part, target))
     if (part === 'machine' && !power) this.#world.restartMachine(target)
     const death = {}
     if (takesTime || this.#starts.has(target)) this.#starts.set(target, death)
@@ -98,7 +98,7 @@ export class Breaker {
   /** With all that is in it. */
   #start(target: string): void {
     if (!this.#starts.delete(target)) return
-    if (this.#isMachine(target)) inflict(this.#world, { fault: 'restartMachine', machine: target })
+    if (this.#isMachine(target)) inject(this.#world, { fault: 'restartMachine', machine: target })
     for (const thread of this.#starts.keys()) if (machineIn(thread) === target) this.#starts.delete(thread)
     this.#world.notices.powered(target)
     this.#supervise('release', target)
@@ -110,18 +110,18 @@ export class Breaker {
     for (const name of [...this.#starts.keys()])
       if (name === machineIn(target) || name === target || machineIn(name) === target) this.#start(name)
     this.#supervise('release', target)
-    inflict(this.#world, faultOn('resume', part, target))
+    inject(this.#world, faultOn('resume', part, target))
     for (const address of [...this.#heldControllers].filter(isMeant)) this.#supervise('release', address)
     for (const address of [...this.#world.addresses()])
-      if (this.#isController(address) && isMeant(address)) inflict(this.#world, faultOn('resume', 'actor', address))
+      if (this.#isController(address) && isMeant(address)) inject(this.#world, faultOn('resume', 'actor', address))
     return `${target} goes on.`
   }
 
   #heal({ target, other }: { readonly target?: string; readonly other?: string }): string {
     if (target !== undefined) {
       for (const [from, to] of this.#ways({ target, ...(other === undefined ? {} : { other }) })) {
-        inflict(this.#world, { fault: 'heal', from, to })
-        inflict(this.#world, { fault: 'slow', from, to, factor: 1 })
+        inject(this.#world, { fault: 'heal', from, to })
+        inject(this.#world, { fault: 'slow', from, to, factor: 1 })
       }
       return `${target} and ${other ?? 'all others'} reach each other again.`
     }

@@ -1,15 +1,15 @@
 // Conductor: has a playground play at a pace, frame by frame, and tells of it in batches.
 //
 // Guarantee: no more than `untakenMax` batches of bounded length are under way: whoever listens slowly has a slower cluster, and no flood.
-// It knows no clock: who calls `turn` says how much time has passed, and when it has taken long enough.
+// It knows no clock: who calls `advance` says how much time has passed, and when it has taken long enough.
 
 import type { Pending } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import { type Deed, sentenceOf } from '../deeds/index.js'
+import { type Action, sentenceOf } from '../deeds/index.js'
 import type { Answer } from '../manifests/index.js'
 import type { Cue } from './cue.js'
 import { Pacing } from './pacing.js'
-import { type PlannedDeed, Playground, type PlaygroundCast } from './playground.js'
+import { type PlannedAction, Playground, type PlaygroundCast } from './playground.js'
 
 export interface Audience {
   /** What happened, and what time it is now. */
@@ -17,14 +17,14 @@ export interface Audience {
   paced(speed: number): void
   told(text: string): void
   /** All that was done, and all that is to come by itself. It is first told when the moment is there that was asked for. */
-  did(deeds: readonly PlannedDeed[]): void
+  did(deeds: readonly PlannedAction[]): void
   answered(id: number, answer: Answer): void
 }
 
 /** What is played: a seed, what is done, and up to where at once; without the last it begins with its opening. */
 export interface Piece {
   readonly seed: number
-  readonly deeds: readonly PlannedDeed[]
+  readonly deeds: readonly PlannedAction[]
   readonly at?: Cue
 }
 
@@ -36,7 +36,7 @@ interface Question {
 /** To be done when the moment is there. */
 interface Wish {
   readonly id: number
-  readonly deed: Deed
+  readonly deed: Action
 }
 
 const batchMax = 10_000
@@ -105,7 +105,7 @@ export class Conductor {
     this.#audience.did(deeds)
   }
 
-  perform(id: number, deed: Deed): void {
+  perform(id: number, deed: Action): void {
     if (this.#goal !== undefined) return void this.#wishes.push({ id, deed })
     const { length } = this.#playground.deeds
     const pending = this.#playground.perform(deed)
@@ -119,7 +119,7 @@ export class Conductor {
   }
 
   /** So much time has passed; it plays until that is made up for, or until it is late. */
-  turn(passedMs: number, isLate: () => boolean): void {
+  advance(passedMs: number, isLate: () => boolean): void {
     if (this.#untaken >= untakenMax) return
     const isCatchingUp = this.#goal !== undefined
     if (this.#goal !== undefined) this.#catchUp(this.#goal, isLate)
@@ -179,7 +179,7 @@ export class Conductor {
     this.#records = []
   }
 
-  #newPlayground(seed: number, script: readonly PlannedDeed[]): Playground {
+  #newPlayground(seed: number, script: readonly PlannedAction[]): Playground {
     return new Playground({
       cast: this.#cast,
       seed,

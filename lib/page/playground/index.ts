@@ -5,8 +5,8 @@ export { type Audience, Conductor, type Piece } from './conductor.js'
 export type { Cue } from './cue.js'
 export { linkText, type PlaygroundLink, readLink, type SimLink, type SimOptions, seedDefault } from './link.js'
 export {
-  type DoneDeed,
-  type PlannedDeed,
+  type DoneAction,
+  type PlannedAction,
   Playground,
   type PlaygroundCast,
   type PlaygroundChild,

@@ -5,9 +5,9 @@
 //
 // Times are milliseconds of virtual time, or words of what happens then (`at=status+409`, see `cue.ts`): what the page writes are times. Whoever opens it sees the same; a damaged link, or one of a later kabuki, is refused with a sentence.
 
-import { type Deed, readDeed } from '../deeds/index.js'
+import { type Action, readAction } from '../deeds/index.js'
 import type { Cue } from './cue.js'
-import type { PlannedDeed } from './playground.js'
+import type { PlannedAction } from './playground.js'
 
 interface Shown {
   /** How much time before it the diagrams show. */
@@ -17,7 +17,7 @@ interface Shown {
 
 export interface PlaygroundLink extends Shown {
   readonly seed: number
-  readonly deeds: readonly PlannedDeed[]
+  readonly deeds: readonly PlannedAction[]
   /** The moment that is looked at; absent: from the beginning. */
   readonly at?: Cue
 }
@@ -80,7 +80,7 @@ function simParts({ sim: { workload, seed, options } }: SimLink): string[] {
   return [`sim=${workload}:${seed}`, ...given]
 }
 
-function deedText({ deed, ...cue }: PlannedDeed): string {
+function deedText({ deed, ...cue }: PlannedAction): string {
   const parts: (string | number | undefined)[] = [deed.deed]
   if ('target' in deed) parts.push(deed.target)
   if (deed.deed === 'slow') parts.push(deed.delayMs)
@@ -191,7 +191,7 @@ function timeOf(text: string): number {
 /** Words begin with a letter. */
 const cueOf = (text: string): Cue => (/^[a-z]/i.test(text) ? { words: unescaped(text) } : { atUs: timeOf(text) })
 
-function deedsOf(text: string): readonly PlannedDeed[] {
+function deedsOf(text: string): readonly PlannedAction[] {
   if (text === '') return []
   const deeds = text.split(',').map(plannedOf)
   if (deeds.length > deedsMax) damaged(`it has more than ${deedsMax} deeds`)
@@ -200,17 +200,17 @@ function deedsOf(text: string): readonly PlannedDeed[] {
   return deeds
 }
 
-function plannedOf(text: string): PlannedDeed {
+function plannedOf(text: string): PlannedAction {
   const [time = '', name = '', ...parts] = text.split(':')
   if (name === '') damaged('its deeds have a time and a name')
   const cue = cueOf(time)
-  const deed = readDeed(fieldsOfDeed(name, parts.map(unescaped)))
+  const deed = readAction(fieldsOfDeed(name, parts.map(unescaped)))
   return { ...cue, deed: typeof deed === 'string' ? damaged(deed) : deed }
 }
 
 function fieldsOfDeed(deed: string, parts: readonly string[]): Partial<Record<string, unknown>> {
   const [target, second, third] = parts
-  switch (deed as Deed['deed']) {
+  switch (deed as Action['deed']) {
     case 'kill':
       return { deed, target, power: parts.includes('power', 1), stayDown: parts.includes('down', 1) }
     case 'pause':

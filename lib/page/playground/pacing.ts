@@ -3,7 +3,7 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import type { Deed } from '../deeds/index.js'
+import type { Action } from '../deeds/index.js'
 
 /** Between two store members being up and one of them leading lie four milliseconds. */
 const firstElection = 0.001
@@ -65,7 +65,7 @@ export class Pacing {
   }
 
   /** Whoever takes the store's leader away sees who comes after it. */
-  did(atUs: number, deed: Deed): void {
+  did(atUs: number, deed: Action): void {
     if (this.speed === 0 || this.speed > slowMax || this.#leader === '') return
     if (deed.deed !== 'kill' || (deed.target !== this.#leader && deed.target !== machineOf(this.#leader))) return
     this.#before = this.#isOpening ? usual : (this.#next?.speed ?? this.speed)

@@ -8,7 +8,7 @@ import type { AnyActor, Flow } from '../../runtime/actor/index.js'
 import { type Client, httpPortOf, type Pending, type PortMaker, resourcesPortOf, SimulatedSockets, World } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { ObjectTeller } from '../chronicle/index.js'
-import { type Deed, sentenceOf } from '../deeds/index.js'
+import { type Action, sentenceOf } from '../deeds/index.js'
 import { type Answer, applyText, removeObject } from '../manifests/index.js'
 import { Breaker } from './breaker.js'
 import { type Cue, Prompter } from './cue.js'
@@ -37,19 +37,19 @@ export interface PlaygroundChild {
 export const playgroundShape = { runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 4_000 } as const
 
 /** What was done, and when: at the end of that microsecond. */
-export interface DoneDeed {
+export interface DoneAction {
   readonly atUs: number
-  readonly deed: Deed
+  readonly deed: Action
 }
 
 /** What is to be done, and when. */
-export type PlannedDeed = Cue & { readonly deed: Deed }
+export type PlannedAction = Cue & { readonly deed: Action }
 
 export interface PlaygroundOptions {
   readonly cast: PlaygroundCast
   readonly seed: number
   /** In the order of time: words are listened for once what stands before them is done. */
-  readonly script?: readonly PlannedDeed[]
+  readonly script?: readonly PlannedAction[]
   readonly record: (record: TraceRecord) => void
   /** Something of the script came to nothing. */
   readonly refused?: (what: string, reason: string) => void
@@ -61,19 +61,19 @@ const handover = { wireCopy: (body: unknown): unknown => body, wireCopyShare: 0,
 const answerTimeoutMs = 10_000
 const patienceUs = 60_000_000 // So long words are listened for.
 const deedsMax = 1000 // All of them are kept, to be played again.
-const harms: readonly Deed['deed'][] = ['kill', 'pause', 'cut', 'slow']
+const harms: readonly Action['deed'][] = ['kill', 'pause', 'cut', 'slow']
 
 export class Playground {
   readonly seed: number
   /** So far, but for those that came to nothing. */
-  readonly deeds: DoneDeed[] = []
+  readonly deeds: DoneAction[] = []
   readonly #options: PlaygroundOptions
   readonly #world: World
   readonly #client: Client
   readonly #breaker: Breaker
   readonly #objects: ObjectTeller
   readonly #apiservers: readonly ApiRef[]
-  #script: readonly PlannedDeed[]
+  #script: readonly PlannedAction[]
   #prompter: Prompter | undefined
   #isPerforming = false
 
@@ -109,7 +109,7 @@ export class Playground {
   }
 
   /** Deeds that are to come by themselves. */
-  get script(): readonly PlannedDeed[] {
+  get script(): readonly PlannedAction[] {
     return this.#script
   }
 
@@ -158,13 +158,13 @@ export class Playground {
   }
 
   /** Does it now; the rest of the script does not happen. What came of it may take a while, in which time has to go on. */
-  perform(deed: Deed): Pending<Answer> {
+  perform(deed: Action): Pending<Answer> {
     this.#script = []
     this.#prompter = undefined
     return this.#do(deed)
   }
 
-  #do(deed: Deed): Pending<Answer> {
+  #do(deed: Action): Pending<Answer> {
     const atUs = this.nowUs
     const reason =
       this.deeds.length < deedsMax
@@ -172,7 +172,7 @@ export class Playground {
         : `After ${deedsMax} deeds nothing more can be done here: go back, or begin anew.`
     if (reason !== undefined) return { done: true, value: { ok: false, text: reason } }
     this.deeds.push({ atUs, deed })
-    const targets = ['target', 'other', 'key'].flatMap(name => (name in deed ? [String(deed[name as keyof Deed] ?? '')] : []))
+    const targets = ['target', 'other', 'key'].flatMap(name => (name in deed ? [String(deed[name as keyof Action] ?? '')] : []))
     const record = {
       what: 'deed',
       atUs,

@@ -2,8 +2,8 @@
 
 import { healthOf } from '../../kubernetes/health/index.js'
 import type {
+  ActionRecord,
   ActorRecord,
-  DeedRecord,
   NoteRecord,
   ObjectRecord,
   TracedObject,
@@ -15,7 +15,7 @@ import { hasLeft, saysItLeads } from './leaders.js'
 import { machineOf } from './naming.js'
 
 export type Happening =
-  | DeedRecord
+  | ActionRecord
   | VerdictRecord
   | NoteRecord
   | {

@@ -37,7 +37,7 @@ export { Objects } from './objects.js'
 export { agoUs, type Change, conditionsOf, historyOf, isWhole, statedOf, traitsOf } from './portrait.js'
 export { healthOf, problemsAt, quorum, troubleOf } from './problems.js'
 export { makerOf } from './revisions.js'
-export { type Account, accountOf, type Candidate, type Cell, lastScheduled, type PluginRow, type Scheduled } from './scheduling.js'
+export { type Account, accountOf, type Candidate, lastScheduled, type PluginResult, type PluginRow, type Scheduled } from './scheduling.js'
 export type { Sentence } from './sentences.js'
 export { isClients } from './short-names.js'
 export {

@@ -1,6 +1,6 @@
 // Narrator: goes through what happened and remembers what a sentence needs: who led, who died when, what is not as it was asked for.
 
-import type { DeedRecord, NoteRecord } from '../../runtime/trace/index.js'
+import type { ActionRecord, NoteRecord } from '../../runtime/trace/index.js'
 import { cutsSentence, partsOf } from './cuts.js'
 import type { ActorHappening, Happening } from './happenings.js'
 import { hasLeft } from './leaders.js'
@@ -37,7 +37,7 @@ export class Narrator {
   readonly #lost = new Map<string, Fate>() // What befell the leader whose successor is awaited.
   readonly #trouble = new Set<string>()
   #missedUs = Number.NEGATIVE_INFINITY // When a member first missed a leader of the store whom nothing befell.
-  #deeds: DeedRecord[] = [] // Of this moment.
+  #deeds: ActionRecord[] = [] // Of this moment.
   #cuts: readonly string[] = []
   #troubleUs = 0
   #consequences = 0
@@ -101,7 +101,7 @@ export class Narrator {
 
   // What somebody did ------------------------------------------------------------------------------------
 
-  #deed(deed: DeedRecord): void {
+  #deed(deed: ActionRecord): void {
     if (this.#deeds.some(({ atUs }) => deed.atUs - atUs > togetherUs)) this.#deeds = []
     this.#deeds.push(deed)
     if (isWay(deed)) return // The network tells of all of them together.
@@ -115,7 +115,7 @@ export class Narrator {
   }
 
   /** `the power of control-1, whose store leads, is cut` */
-  #withLeader({ deed, text, targets }: DeedRecord): string {
+  #withLeader({ deed, text, targets }: ActionRecord): string {
     const [target = ''] = targets
     const leader = [...this.#leaders].find(
       ([component, address]) =>
@@ -334,10 +334,10 @@ const partOf = (address: string): string => address.slice(address.indexOf('/') +
 export const covers = (target: string, address: string): boolean => target === address || target === machineOf(address)
 
 /** `You cut worker-1 off from all others`, `You heal everything` */
-export const isOfNetwork = ({ deed }: DeedRecord): boolean => /^(cut|slow|heal)$/.test(deed)
+export const isOfNetwork = ({ deed }: ActionRecord): boolean => /^(cut|slow|heal)$/.test(deed)
 
 /** One way of the network of many. */
-const isWay = ({ deed }: DeedRecord): boolean => deed === 'cutWay' || deed === 'healWay'
+const isWay = ({ deed }: ActionRecord): boolean => deed === 'cutWay' || deed === 'healWay'
 
 /** `control-0/store` is `control-0's store`. */
 function inWords(text: string, targets: readonly string[]): string {

@@ -4,7 +4,7 @@
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
 import type { ApiObject } from '../../kubernetes/object/index.js'
-import { defaultSchedulerName, type Explanation, explain, podInfo, Scheduler, sources } from '../../kubernetes/scheduler/index.js'
+import { defaultSchedulerName, type Explanation, eventHandlers, explain, podInfo, Scheduler } from '../../kubernetes/scheduler/index.js'
 import type { ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { counted, listed } from './naming.js'
@@ -16,10 +16,10 @@ export interface PluginRow {
   readonly decides: boolean
   /** What it asks, in words. */
   readonly asks: string
-  readonly cells: readonly Cell[]
+  readonly cells: readonly PluginResult[]
 }
 
-export interface Cell {
+export interface PluginResult {
   /** Undefined: it cannot turn anybody away. */
   readonly passes: boolean | undefined
   readonly reasons: readonly string[]
@@ -123,7 +123,7 @@ function explained(pod: TracedObject, stored: readonly ObjectRecord[]): { readon
 
 /** As its informers would. */
 const tell = (scheduler: Scheduler, object: TracedObject): void =>
-  sources.find(({ resource }) => resource.kind === object.kind)?.set(scheduler, object as unknown as ApiObject, 0)
+  eventHandlers.find(({ resource }) => resource.kind === object.kind)?.set(scheduler, object as unknown as ApiObject, 0)
 
 // Waiting ---------------------------------------------------------------------------------------------
 

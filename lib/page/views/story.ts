@@ -2,7 +2,7 @@
 //
 // It hears each record once, and keeps only what one would tell of: a long story costs what happens in it, not what is known.
 
-import type { DeedRecord, TraceRecord } from '../../runtime/trace/index.js'
+import type { ActionRecord, TraceRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { type Happening, happeningsOf } from './happenings.js'
 import { covers, isOfNetwork, Narrator, type WellFrom } from './narrator.js'
@@ -144,7 +144,7 @@ function isExplained(happenings: readonly Happening[], place: number): boolean {
   return false
 }
 
-function comesOf(happening: Happening, deed: DeedRecord): boolean {
+function comesOf(happening: Happening, deed: ActionRecord): boolean {
   const { targets } = deed
   if (happening.what === 'network') return isOfNetwork(deed)
   return (happening.what === 'died' || happening.what === 'paused') && targets.some(target => covers(target, happening.address))

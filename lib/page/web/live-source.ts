@@ -4,7 +4,7 @@
 // few to one server, and a cluster that nobody looks at tells less.
 
 import { TraceError } from '../../runtime/trace/index.js'
-import type { Deed } from '../deeds/index.js'
+import type { Action } from '../deeds/index.js'
 import { StreamReader, type Whole } from '../stream/index.js'
 import type { Source, SourceListener } from './source.js'
 
@@ -40,7 +40,7 @@ export class LiveSource implements Source {
     this.#ending.abort()
   }
 
-  readonly perform = async (deed: Deed): Promise<string> => {
+  readonly perform = async (deed: Action): Promise<string> => {
     const answer = await fetch('deed', { method: 'POST', body: JSON.stringify(deed) }).catch(() => {
       throw new Error('The cluster does not answer: whether that was done will show.')
     })

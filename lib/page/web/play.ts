@@ -5,7 +5,7 @@
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import { Chronicle } from '../chronicle/index.js'
-import type { Deed } from '../deeds/index.js'
+import type { Action } from '../deeds/index.js'
 import { haltedAt, problemsAt, Story, sentenceBeside } from '../views/index.js'
 import type { Source } from './source.js'
 
@@ -166,7 +166,7 @@ export class Play {
   }
 
   /** Of a moment of the past that is ours, it goes on from there; else from now. */
-  async perform(deed: Deed): Promise<void> {
+  async perform(deed: Action): Promise<void> {
     const { source } = this
     const { pace } = source
     if (source.perform === undefined) return

@@ -1,7 +1,7 @@
 // Source: where the page has its records from: a cluster that plays in the tab, one that runs, or a file. The views do not know which.
 
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import type { Deed } from '../deeds/index.js'
+import type { Action } from '../deeds/index.js'
 
 export interface Source {
   readonly kind: 'playground' | 'live' | 'file'
@@ -11,7 +11,7 @@ export interface Source {
   /** Nobody looks any more: it ends what it keeps running. */
   stop?(): void
   /** Does it now, and answers what came of it in a sentence. Rejects with a reason. Absent: nothing can be done to a file. */
-  readonly perform?: (deed: Deed) => Promise<string>
+  readonly perform?: (deed: Action) => Promise<string>
   /** Absent: time goes by itself. */
   readonly pace?: Pace
   /** The view that its address names, and how much time the diagrams show there. */

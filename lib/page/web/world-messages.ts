@@ -1,13 +1,13 @@
 // World messages: what the page and the worker in which a cluster plays tell each other.
 
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import type { Deed } from '../deeds/index.js'
-import type { Answer, Piece, PlannedDeed, SimLink } from '../playground/index.js'
+import type { Action } from '../deeds/index.js'
+import type { Answer, Piece, PlannedAction, SimLink } from '../playground/index.js'
 
 export type ToWorld =
   | { readonly type: 'play'; readonly piece: Piece }
   | { readonly type: 'setSpeed'; readonly speed: number }
-  | { readonly type: 'perform'; readonly id: number; readonly deed: Deed }
+  | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
   /** What is told from then on belongs to that turn of events. */
   | { readonly type: 'goOnFrom'; readonly us: number; readonly turn: number }
   /** A batch was taken in. */
@@ -17,7 +17,7 @@ export type FromWorld =
   | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly turn: number }
   | { readonly type: 'paced'; readonly speed: number }
   | { readonly type: 'told'; readonly text: string }
-  | { readonly type: 'did'; readonly deeds: readonly PlannedDeed[] }
+  | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
   | { readonly type: 'answered'; readonly id: number; readonly answer: Answer }
   /** It cannot go on. */
   | { readonly type: 'failed'; readonly reason: string }

@@ -1,8 +1,8 @@
 // World source: a cluster that plays in the tab, as the link in its address says: a playground, or a run of `kabuki sim`.
 
 import { type Case, commandOf } from '../../proof/chaos/index.js'
-import type { Deed } from '../deeds/index.js'
-import { type Answer, linkText, type PlannedDeed, type PlaygroundLink, readLink, type SimLink } from '../playground/index.js'
+import type { Action } from '../deeds/index.js'
+import { type Answer, linkText, type PlannedAction, type PlaygroundLink, readLink, type SimLink } from '../playground/index.js'
 import type { Pace, Source, SourceListener } from './source.js'
 import type { Started } from './start.js'
 import type { FromWorld, ToSim, ToWorld } from './world-messages.js'
@@ -26,7 +26,7 @@ class WorldSource implements Source, Pace {
   readonly #worker = worldStarted() ?? workerOf('world.js')
   readonly #answers = new Map<number, (answer: Answer) => void>()
   #listener: SourceListener | undefined
-  #deeds: readonly PlannedDeed[]
+  #deeds: readonly PlannedAction[]
   #isOpening: boolean
   #isThere: boolean // At the moment that the link names: until then the address stays as it is.
   #isAwaited = false // Nothing was told but that the run plays.
@@ -55,7 +55,7 @@ class WorldSource implements Source, Pace {
     listener.told('The run plays up to the moment of this link…')
   }
 
-  readonly perform = (deed: Deed): Promise<string> => {
+  readonly perform = (deed: Action): Promise<string> => {
     const id = ++this.#idLast
     this.#isOpening = false
     this.#send({ type: 'perform', id, deed })

@@ -29,7 +29,7 @@ async function begin(piece: Piece): Promise<void> {
 function play(own: Conductor, lastMs: number): void {
   const nowMs = performance.now()
   try {
-    own.turn(Math.min(passedMsMax, nowMs - lastMs), () => performance.now() - nowMs > turnMsMax)
+    own.advance(Math.min(passedMsMax, nowMs - lastMs), () => performance.now() - nowMs > turnMsMax)
   } catch (error) {
     return fail(error)
   }

@@ -1,7 +1,7 @@
 // Run: what a run is told beside its seed, and what came of it, as plain data that crosses threads.
 
 import type { AnyActor } from '../../runtime/actor/index.js'
-import type { Handover, LogRecord, Onlooker, Strike } from '../../runtime/sim/index.js'
+import type { Handover, Injection, LogRecord, Onlooker } from '../../runtime/sim/index.js'
 import type { ApiHistory, AuthHistory, History, LeaseHistory } from '../check/index.js'
 
 /** What may be chosen of a run. All but the length only take away: whatever is left is as it was in the whole run. */
@@ -39,7 +39,7 @@ export interface RunResult {
   readonly troubles: readonly string[]
   readonly inflicted: Readonly<Record<string, number>>
   /** What befell it; empty of a run in which nothing is wrong. */
-  readonly strikes: readonly Strike[]
+  readonly strikes: readonly Injection[]
   readonly clients: number
   readonly watchers: number
   readonly operations: number
@@ -81,7 +81,7 @@ export interface StoreCast extends Handover {
 
 export const isFailing = ({ violations, unknown }: RunResult): boolean => violations.length > 0 || unknown !== undefined
 
-export function kindsOf(strikes: readonly Strike[]): Record<string, number> {
+export function kindsOf(strikes: readonly Injection[]): Record<string, number> {
   const counts: Record<string, number> = {}
   for (const { kind } of strikes) counts[kind] = (counts[kind] ?? 0) + 1
   return counts

@@ -2,7 +2,7 @@
 
 import type { Failure, Outcome, Step } from './contract.js'
 import type { Effect, Envelope } from './envelope.js'
-import type { Consumer, Intake } from './intake.js'
+import type { Consumer, Inflows } from './intake.js'
 import type { Run, Wait, Waits } from './waits.js'
 
 export class Asks {
@@ -10,10 +10,10 @@ export class Asks {
   idLast = 0
   readonly #asker: Consumer
   readonly #waits: Waits
-  readonly #intake: Intake
+  readonly #intake: Inflows
   readonly #waiting = new Map<number, Wait>()
 
-  constructor(asker: Consumer, waits: Waits, intake: Intake) {
+  constructor(asker: Consumer, waits: Waits, intake: Inflows) {
     this.#asker = asker
     this.#waits = waits
     this.#intake = intake

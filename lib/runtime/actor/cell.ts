@@ -13,7 +13,7 @@ import { Draft } from './draft.js'
 import type { AnyActor, Effect, Envelope, Facts } from './envelope.js'
 import { isFlow } from './flow.js'
 import { type FlowOwner, Flows } from './flows.js'
-import { type Consumer, Intake } from './intake.js'
+import { type Consumer, Inflows } from './intake.js'
 import { Outlets } from './outlets.js'
 import { type RequestName, Served, type Service } from './served.js'
 import type { SinkOwner, SinkState } from './stream.js'
@@ -32,7 +32,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   readonly #ctx: unknown
   readonly #waits: Waits
   readonly #asks: Asks
-  readonly #intake: Intake
+  readonly #intake: Inflows
   readonly #served = new Served()
   readonly #outlets: Outlets
   readonly #flows: Flows
@@ -45,7 +45,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.life = life
     this.clocks = clocks
     this.#waits = new Waits(clocks)
-    this.#intake = new Intake(this, this.#waits)
+    this.#intake = new Inflows(this, this.#waits)
     this.#asks = new Asks(this, this.#waits, this.#intake)
     this.#outlets = new Outlets(this, this.#served, this.#waits)
     this.#flows = new Flows(this, this.#waits, this.#asks, this.#intake, this.#outlets)

@@ -5,7 +5,7 @@
 import type { Asks } from './asks.js'
 import type { Step } from './contract.js'
 import type { Envelope } from './envelope.js'
-import type { Intake } from './intake.js'
+import type { Inflows } from './intake.js'
 import type { Outlets } from './outlets.js'
 import type { SinkState } from './stream.js'
 import type { Run, Waits } from './waits.js'
@@ -21,10 +21,10 @@ export class Flows {
   readonly #owner: FlowOwner
   readonly #waits: Waits
   readonly #asks: Asks
-  readonly #intake: Intake
+  readonly #intake: Inflows
   readonly #outlets: Outlets
 
-  constructor(owner: FlowOwner, waits: Waits, asks: Asks, intake: Intake, outlets: Outlets) {
+  constructor(owner: FlowOwner, waits: Waits, asks: Asks, intake: Inflows, outlets: Outlets) {
     this.#owner = owner
     this.#waits = waits
     this.#asks = asks

@@ -20,7 +20,7 @@ interface Inflow {
   reader: Wait | undefined
 }
 
-export class Intake {
+export class Inflows {
   readonly #consumer: Consumer
   readonly #waits: Waits
   readonly #inflows = new Map<number, Inflow>()

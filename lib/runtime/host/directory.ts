@@ -4,7 +4,7 @@
 // Both sides are plain asynchronous calls: by comlink between a worker and the main thread, directly within it.
 
 import type { ActorMetrics, Counters, Facts } from '../actor/index.js'
-import type { Fences } from '../ports/index.js'
+import type { Firewall } from '../ports/index.js'
 import type { Progress, Recollection } from './trace/archive.js'
 import type { LinkSide } from './wire.js'
 
@@ -24,7 +24,7 @@ export interface Directory {
   /** Why that thread ended, once it has, and which actors died with it. */
   epitaph(thread: number): Promise<Epitaph>
   /** Sets who may talk to whom, for all threads. */
-  fence(fences: Fences): Promise<void>
+  fence(fences: Firewall): Promise<void>
   /** What is remembered of what happened, beyond what the asker has read; rejects if there is no trace. */
   recollect(progress: Progress): Promise<Recollection>
 }
@@ -55,7 +55,7 @@ export interface ThreadControl {
   down(address: string, reason: string): Promise<void>
   inspect(): Promise<ThreadReport>
   setFaults(faults: NetworkFaults): Promise<void>
-  setFences(fences: Fences): Promise<void>
+  setFences(fences: Firewall): Promise<void>
   /** Parks the thread if its pause flag is set: a busy thread sees the flag itself, an idle one needs the call. */
   hold(): Promise<void>
   /** Resolves when everything that fell due by a change of the cluster clock has run. */

@@ -9,7 +9,7 @@ export const awakeMs = 0.05
 /** A wait that was as short as this, with the waking in it, might have been awake. */
 const shortMs = 2 * awakeMs
 
-export class Patience {
+export class SpinWait {
   readonly #nowMs: () => number
   #sinceMs = Number.NEGATIVE_INFINITY // When there was nothing to do any more.
   #wasShort = false

@@ -1,7 +1,7 @@
 // Port services: what a real port may use of the thread it lives in, and how its kind is loaded.
 
 import type { PortFactory } from '../actor/index.js'
-import type { Fences } from '../ports/index.js'
+import type { Firewall } from '../ports/index.js'
 import type { AddressTable } from './address-table.js'
 import type { ClusterClock } from './clock.js'
 import type { Directory, NetworkFaults } from './directory.js'
@@ -13,7 +13,7 @@ export interface PortServices {
   readonly faults: NetworkFaults
   /** Calls back whenever `faults` changed, until the function returned is called. */
   onFaults(changed: () => void): () => void
-  readonly fences: Fences
+  readonly fences: Firewall
   readonly clock: ClusterClock
   readonly addresses: AddressTable
   readonly directory: Pick<Directory, 'fence' | 'recollect'>

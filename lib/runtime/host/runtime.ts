@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { nanoid } from 'nanoid'
 import type { Answer, AskName, Body, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
 import { ask, ownerOf } from '../actor/index.js'
-import { type Fences, noFences } from '../ports/index.js'
+import { type Firewall, noFirewall } from '../ports/index.js'
 import { AddressTable, addressTableBytes } from './address-table.js'
 import { clientAddress, performing } from './client.js'
 import { ClusterClock, clockBytes, machineMs } from './clock.js'
@@ -76,7 +76,7 @@ export class Runtime implements Directory {
   readonly #log: LogFile
   readonly #watchdog: Watchdog
   faults: NetworkFaults = noFaults // To read; `setFaults` tells them to every thread.
-  #fences: Fences = noFences
+  #fences: Firewall = noFirewall
   readonly #seed: number
   #ordinalLast = 0
   #stopping = false
@@ -265,7 +265,7 @@ export class Runtime implements Directory {
     await this.#everyThread(handle => handle.remote.setFaults(faults))
   }
 
-  async fence(fences: Fences): Promise<void> {
+  async fence(fences: Firewall): Promise<void> {
     this.#fences = fences
     await this.#everyThread(handle => handle.remote.setFences(fences))
   }
@@ -337,7 +337,7 @@ export class Runtime implements Directory {
     this.where.add(handle)
     this.#watchdog.watch(name, handle.control)
     if (this.faults !== noFaults) void handle.remote.setFaults(this.faults).catch(() => undefined)
-    if (this.#fences !== noFences) void handle.remote.setFences(this.#fences).catch(() => undefined)
+    if (this.#fences !== noFirewall) void handle.remote.setFences(this.#fences).catch(() => undefined)
     return handle
   }
 

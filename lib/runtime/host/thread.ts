@@ -6,7 +6,7 @@
 import { dirname } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
 import { Dispatcher, downNotice, type Envelope, type Facts, type PortFactory, type Shell, type SpawnEffect } from '../actor/index.js'
-import { type Fences, noFences } from '../ports/index.js'
+import { type Firewall, noFirewall } from '../ports/index.js'
 import { type Random, seededRandom } from '../std/index.js'
 import type { AddressTable } from './address-table.js'
 import { Alarm } from './alarm.js'
@@ -26,7 +26,7 @@ import { Early } from './early.js'
 import type { Journal } from './journal.js'
 import { Journals } from './journals.js'
 import { Network, type NetworkEvents } from './network.js'
-import { Patience } from './patience.js'
+import { SpinWait } from './patience.js'
 import type { PortServices } from './port-services.js'
 import type { ThreadOptions } from './thread-options.js'
 import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
@@ -50,7 +50,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   readonly #journals: Journals
   readonly #portFactories = new Map<string, PortFactory>()
   readonly #unsent = new Unsent()
-  readonly #patience = new Patience()
+  readonly #patience = new SpinWait()
   readonly #alarm: Alarm
   readonly #looks: Float64Array
   readonly #isWaiting = (): boolean => this.#network.waiting
@@ -162,7 +162,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.#network.faults
   }
 
-  fences: Fences = noFences
+  fences: Firewall = noFirewall
 
   get directory(): Directory {
     return this.#options.directory
@@ -243,8 +243,8 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     for (const changed of this.#faultListeners) changed()
   }
 
-  async setFences(fences: Fences): Promise<void> {
-    this.fences = Object.keys(fences.pods).length === 0 ? noFences : fences // Without any, dialling costs nothing.
+  async setFences(fences: Firewall): Promise<void> {
+    this.fences = Object.keys(fences.pods).length === 0 ? noFirewall : fences // Without any, dialling costs nothing.
   }
 
   onFaults(changed: () => void): () => void {

@@ -7,22 +7,22 @@ import { isFour, isInRange, parseIp, parseIpRange } from '../std/index.js'
 import { isNodeAddress } from './node-address.js'
 import type { SocketAddress, Transport } from './sockets.js'
 
-export interface Fences {
-  readonly gates: readonly Gate[]
+export interface Firewall {
+  readonly gates: readonly FirewallRule[]
   /** By address. */
-  readonly pods: Readonly<Record<string, Fence>>
+  readonly pods: Readonly<Record<string, Isolation>>
   /** Where services lead, by `TCP 127.9.0.10:80`: whoever may reach none of these may not begin. */
   readonly services: Readonly<Record<string, readonly SocketAddress[]>>
 }
 
 /** The gates that stand open, by their place in `gates`; absent: nobody is kept out that way. */
-export interface Fence {
+export interface Isolation {
   readonly into?: readonly number[]
   readonly out?: readonly number[]
 }
 
 /** Absent: all of them. */
-export interface Gate {
+export interface FirewallRule {
   readonly peers?: readonly string[] // Addresses.
   readonly blocks?: readonly AddressBlock[]
   readonly ports?: readonly PortSpan[]
@@ -39,12 +39,12 @@ export interface PortSpan {
   readonly last: number
 }
 
-export const noFences: Fences = { gates: [], pods: {}, services: {} }
+export const noFirewall: Firewall = { gates: [], pods: {}, services: {} }
 
 /** Only pods are kept in: what has another address is a node, or a client from outside, unless a fence names its block. */
-export function isKeptOut(fences: Fences, transport: Transport, from: string | undefined, to: SocketAddress): boolean {
+export function isKeptOut(fences: Firewall, transport: Transport, from: string | undefined, to: SocketAddress): boolean {
   const { pods, services } = fences
-  if (pods === noFences.pods) return false
+  if (pods === noFirewall.pods) return false
   const behind = services[`${transport} ${to.address}:${to.port}`]
   if (behind !== undefined)
     return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...fences, services: {} }, transport, from, endpoint))
@@ -55,7 +55,7 @@ export function isKeptOut(fences: Fences, transport: Transport, from: string | u
   return !leads(fences, out, transport, to.address, to.port) || !leads(fences, into, transport, from ?? '', to.port)
 }
 
-function leads({ gates }: Fences, open: readonly number[] | undefined, transport: Transport, peer: string, port: number): boolean {
+function leads({ gates }: Firewall, open: readonly number[] | undefined, transport: Transport, peer: string, port: number): boolean {
   if (open === undefined) return true
   return open.some(place => {
     const { peers, blocks, ports } = gates[place] ?? {}

@@ -40,7 +40,16 @@ export {
   dnsTtlSeconds,
   reverseNameOf
 } from './dns.js'
-export { type AddressBlock, contains, type Fence, type Fences, type Gate, isKeptOut, noFences, type PortSpan } from './fences.js'
+export {
+  type AddressBlock,
+  contains,
+  type Firewall,
+  type FirewallRule,
+  type Isolation,
+  isKeptOut,
+  noFirewall,
+  type PortSpan
+} from './fences.js'
 export { fetchFault } from './fetch-fault.js'
 export { type FoldersProtocol, foldersPort } from './folders.js'
 export {
@@ -94,7 +103,7 @@ export {
   localGrpcPort,
   localMessagesMax
 } from './local-grpc.js'
-export { type Manifest, type ManifestsProtocol, manifestBytesMax, manifestsMax, manifestsPort } from './manifests.js'
+export { type TextFile, type TextFilesProtocol, textFileBytesMax, textFilesMax, textFilesPort } from './manifests.js'
 export {
   type ModuleMount,
   type ModuleOwner,
@@ -116,9 +125,9 @@ export {
   cookieOf,
   corsHeaders,
   isForCanary,
-  type Manners,
   type OwnAnswer,
-  ownAnswer
+  ownAnswer,
+  type RouteOptions
 } from './route-manners.js'
 export {
   askedOf,
@@ -137,6 +146,8 @@ export {
   type CertificateOrder,
   type CertificateSubject,
   type Cipher,
+  type CryptoProtocol,
+  cryptoPort,
   type ExaminedCertificate,
   hashesMax,
   type IssuedCertificate,
@@ -144,10 +155,8 @@ export {
   type PublicKey,
   type SealOrder,
   type SealPiece,
-  type SecretsProtocol,
   type SignedOrder,
   type SubjectPart,
-  secretsPort,
   tokenLength,
   tokenLetters
 } from './secrets.js'

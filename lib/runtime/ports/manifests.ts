@@ -2,19 +2,19 @@
 
 import type { PortKind } from '../actor/index.js'
 
-export const manifestsPort: PortKind<ManifestsProtocol> = { name: 'manifests' }
+export const textFilesPort: PortKind<TextFilesProtocol> = { name: 'manifests' }
 
-export interface ManifestsProtocol {
+export interface TextFilesProtocol {
   /** What its files hold now, without those of directories in it; hidden files are none. A file may stand in its place. Refused with `not found`. */
-  read(from: { readonly directory: string }): readonly Manifest[]
+  read(from: { readonly directory: string }): readonly TextFile[]
 }
 
-export interface Manifest {
+export interface TextFile {
   readonly file: string
   readonly text: string
   /** Why it cannot be read; its text is empty then. */
   readonly fault?: string
 }
 
-export const manifestsMax = 256
-export const manifestBytesMax = 1 << 20
+export const textFilesMax = 256
+export const textFileBytesMax = 1 << 20

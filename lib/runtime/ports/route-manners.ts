@@ -3,7 +3,7 @@
 import { contains } from './fences.js'
 import type { Destination } from './sockets.js'
 
-export interface Manners {
+export interface RouteOptions {
   /** Sent elsewhere, all of them. */
   readonly redirect?: { readonly location: string; readonly status: number }
   /** Whoever asks for `/` is sent to that path. */
@@ -63,7 +63,7 @@ export interface OwnAnswer {
 const textOf = (value: string | readonly string[] | undefined): string => (typeof value === 'string' ? value : (value?.join(', ') ?? ''))
 
 /** What is said instead of passing the request on, in the order in which nginx comes to it. `knows`: whether a password fits its hash. */
-export function ownAnswer(manners: Manners, asked: Asked, knows: (password: string, hash: string) => boolean): OwnAnswer | undefined {
+export function ownAnswer(manners: RouteOptions, asked: Asked, knows: (password: string, hash: string) => boolean): OwnAnswer | undefined {
   const { redirect, appRoot, cors, allowed, denied, login, bodyBytesMax = 0 } = manners
   const { headers, client } = asked
   if (redirect !== undefined) return { status: redirect.status, headers: { location: redirect.location } }

@@ -3,7 +3,7 @@
 // The owner gives it a table; the port chooses, pipes the bytes, also those of WebSockets, and sees to TLS. Nothing waits for the owner.
 
 import type { PortKind } from '../actor/index.js'
-import type { Manners } from './route-manners.js'
+import type { RouteOptions } from './route-manners.js'
 import type { Destination, SocketAddress } from './sockets.js'
 
 export const routerPort: PortKind<RouterProtocol> = { name: 'router' }
@@ -32,7 +32,7 @@ export interface RoutedPath {
   readonly isPattern?: true
   readonly endpoints: readonly Destination[]
   readonly rewrite?: string // What is asked for instead of the path; `$1` is what its first group has matched.
-  readonly manners?: Manners
+  readonly manners?: RouteOptions
 }
 
 export interface RoutedCertificate {

@@ -5,9 +5,9 @@
 
 import type { PortKind } from '../actor/index.js'
 
-export const secretsPort: PortKind<SecretsProtocol> = { name: 'secrets' }
+export const cryptoPort: PortKind<CryptoProtocol> = { name: 'secrets' }
 
-export interface SecretsProtocol {
+export interface CryptoProtocol {
   /** Refused `overloaded` while `hashesMax` are being made. */
   hash(secret: { readonly password: string }): string
   /** False, too, of a hash that is none. Refused `overloaded` as `hash`. */

@@ -7,7 +7,7 @@
 // are cut off from each other is refused, and an open one broken. A slow link does not slow bytes down.
 
 import type { PortKind } from '../actor/index.js'
-import type { Fences } from './fences.js'
+import type { Firewall } from './fences.js'
 import type { HeaderFields, SentHeaders } from './header-fields.js'
 
 export const socketsPort: PortKind<SocketsProtocol> = { name: 'sockets' }
@@ -74,7 +74,7 @@ export interface SocketsProtocol {
   /** Notes that these addresses are the cluster's, and on which machine: cuts between machines act on them, and what nobody serves is refused. */
   place(place: RangePlace): void
   /** From now on, all who dial in this cluster keep to these. */
-  fence(fences: Fences): void
+  fence(fences: Firewall): void
   /** Opens and closes a TCP connection. Refused with `ECONNREFUSED`, `ETIMEDOUT`, ... */
   dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
   /**

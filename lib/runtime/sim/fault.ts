@@ -43,7 +43,7 @@ export type Fault =
 export type FaultName = Fault['fault']
 
 /** Does that to the world, now. Machine `root` and links to it are exempt: asking for it is an error. */
-export function inflict(world: World, fault: Fault): void {
+export function inject(world: World, fault: Fault): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', fault.fault, { ...fault })
   world.observation?.inflicted(fault)
   strike(world, fault)

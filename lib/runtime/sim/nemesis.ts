@@ -6,8 +6,8 @@
 
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
 import { type Loss, losses } from './disk.js'
-import { type Fault, heal, inflict } from './fault.js'
-import { chosen, StrikeLog } from './strike.js'
+import { type Fault, heal, inject } from './fault.js'
+import { chosen, InjectionLog } from './strike.js'
 import { rootMachine, type World } from './world.js'
 
 /** Kinds of trouble. Each but `corrupt` and `loseFiles` ends by itself after a while. */
@@ -63,7 +63,7 @@ export interface NemesisOptions {
   /** Whose disks may decay or lose files. A minority, or acknowledged writes are lost and rightly so. */
   readonly corruptible?: readonly string[]
   /** Numbers the strikes, and says which are inflicted. */
-  readonly log?: StrikeLog
+  readonly log?: InjectionLog
 }
 
 /** What may break, and what ends it. */
@@ -79,7 +79,7 @@ const onShare = 0.5 // Of kinds in a run.
 export class Nemesis {
   readonly on: readonly Trouble[]
   readonly everyMs: number
-  readonly log: StrikeLog
+  readonly log: InjectionLog
   readonly #world: World
   readonly #options: NemesisOptions
   readonly #random: Random
@@ -89,7 +89,7 @@ export class Nemesis {
   constructor(world: World, options: NemesisOptions) {
     this.#world = world
     this.#options = options
-    this.log = options.log ?? new StrikeLog()
+    this.log = options.log ?? new InjectionLog()
     const random = seededRandom(options.seed)
     this.#random = random
     this.#strandRandom = seededRandom(forkSeed(random))
@@ -136,7 +136,7 @@ export class Nemesis {
     ])
     const faults: readonly Fault[] =
       chance < 0.3 ? [{ fault: 'pauseMachine', machine }] : chance < 0.6 ? cuts : [{ fault: 'crashMachine', machine, power: chance < 0.8 }]
-    for (const fault of faults) inflict(this.#world, fault)
+    for (const fault of faults) inject(this.#world, fault)
     log.add({ number, atMs: this.#world.nowMs, kind: 'strand', faults, lastsMs: Number.POSITIVE_INFINITY })
     return true
   }
@@ -161,9 +161,9 @@ export class Nemesis {
     const { faults, ends } = this.#draw(kind, random)
     if (faults.length === 0) return
     log.add({ number, atMs: world.nowMs, kind, faults, lastsMs: ends.length === 0 ? Number.POSITIVE_INFINITY : lastsMs })
-    for (const fault of faults) inflict(world, fault)
+    for (const fault of faults) inject(world, fault)
     world.at(world.nowMs + lastsMs, () => {
-      if (this.#active) for (const end of ends) inflict(world, end)
+      if (this.#active) for (const end of ends) inject(world, end)
     })
   }
 

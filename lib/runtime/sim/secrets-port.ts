@@ -2,12 +2,12 @@
 // no processor, and say nothing of how hard a password is to guess.
 
 import { type Actor, type Flow, refuse, sleep } from '../actor/index.js'
-import { type SecretsProtocol, tokenLength, tokenLetters } from '../ports/index.js'
+import { type CryptoProtocol, tokenLength, tokenLetters } from '../ports/index.js'
 import { Sha256 } from '../std/index.js'
 
 const hashMs = 5
 
-export function secretsPortOf(): Actor<SecretsProtocol, void, null> {
+export function secretsPortOf(): Actor<CryptoProtocol, void, null> {
   return {
     name: 'secrets',
     init: () => null,

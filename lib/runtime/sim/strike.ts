@@ -7,7 +7,7 @@
 import { forkSeed, type Random } from '../std/index.js'
 import type { Fault } from './fault.js'
 
-export interface Strike {
+export interface Injection {
   readonly number: number
   readonly atMs: number
   readonly kind: string
@@ -16,8 +16,8 @@ export interface Strike {
   readonly lastsMs: number
 }
 
-export class StrikeLog {
-  readonly inflicted: Strike[] = []
+export class InjectionLog {
+  readonly inflicted: Injection[] = []
   readonly #only: ReadonlySet<number> | undefined
   #last = 0
 
@@ -35,7 +35,7 @@ export class StrikeLog {
     return this.#only?.has(number) ?? true
   }
 
-  add(strike: Strike): void {
+  add(strike: Injection): void {
     this.inflicted.push(strike)
   }
 }

@@ -6,9 +6,9 @@ export { TraceError, TraceReader, traceLine, traceVersion } from './file.js'
 export { messagesText } from './messages-line.js'
 export { isOfElection, type RaftWords, raftText, readRaftText } from './raft-text.js'
 export type {
+  ActionRecord,
   ActorRecord,
   ClockRecord,
-  DeedRecord,
   GapRecord,
   LoadRecord,
   MessageRecord,

@@ -12,7 +12,7 @@ export type TraceRecord =
   | NetworkRecord
   | ClockRecord
   | LoadRecord
-  | DeedRecord
+  | ActionRecord
   | VerdictRecord
   | WatchRecord
   | GapRecord
@@ -122,7 +122,7 @@ export interface LoadRecord {
 }
 
 /** What somebody did to the cluster on purpose. */
-export interface DeedRecord {
+export interface ActionRecord {
   readonly what: 'deed'
   readonly atUs: number
   /** `kill`, `cut`, `apply`; in runs of the simulator the fault, such as `crashActor`, and `cutWay` of one of many ways. */

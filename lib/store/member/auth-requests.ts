@@ -6,7 +6,7 @@
 // right before, and does not tell it (server/etcdserver/v3_server.go, Authenticate).
 
 import { ask, type Flow, type Refusal, refuse } from '../../runtime/actor/index.js'
-import { secretsPort } from '../../runtime/ports/index.js'
+import { cryptoPort } from '../../runtime/ports/index.js'
 import { type AuthChange, type AuthFailureCode, authLimits, type Caller, rootName } from '../auth/index.js'
 import { failed } from '../mvcc/index.js'
 import type {
@@ -68,7 +68,7 @@ function* hashed(ctx: MemberTurn, request: StoreAuthChange & StoreAsked): Flow<u
   const { leftMs } = ctx
   if (request.type !== 'addUser' && request.type !== 'changePassword') return refuse('invalid', `${request.type} has no password`)
   const { type, name, password = '', caller } = request
-  const made = yield* ask(ctx.port(secretsPort), leftMs, 'hash', { password })
+  const made = yield* ask(ctx.port(cryptoPort), leftMs, 'hash', { password })
   if (!made.ok) return passedOn(made)
   return passedOn(
     yield* ask(ctx.self, leftMs, 'changeAuth', { change: { type, name, hash: made.value }, ...(caller === undefined ? {} : { caller }) })
@@ -87,10 +87,10 @@ function* logIn(ctx: MemberTurn, state: HasReplica, { name, password }: StoreCre
     if (misfit !== undefined || hash === undefined) return noLogin(misfit, auth.user(name) !== undefined)
     if (password.length > authLimits.passwordLengthMax) return failure('authFailed') // No user has one.
     const { revision: authRevision } = auth
-    const compared = yield* ask(ctx.port(secretsPort), untilMs - ctx.nowMs, 'matches', { password, hash })
+    const compared = yield* ask(ctx.port(cryptoPort), untilMs - ctx.nowMs, 'matches', { password, hash })
     if (!compared.ok) return passedOn(compared) as Refusal
     if (!compared.value) return failure('authFailed')
-    const token = yield* ask(ctx.port(secretsPort), untilMs - ctx.nowMs, 'token')
+    const token = yield* ask(ctx.port(cryptoPort), untilMs - ctx.nowMs, 'token')
     if (!token.ok) return passedOn(token) as Refusal
     const change: AuthChange = { type: 'authenticate', user: name, token: token.value, authRevision }
     const given = yield* ask(ctx.self, untilMs - ctx.nowMs, 'changeAuth', { change })

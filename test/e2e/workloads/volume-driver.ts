@@ -3,7 +3,7 @@
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { driverCodec, driverMethods } from '../../../lib/kubernetes/kubelet/drivers/messages.js'
-import { volumeCodec, volumeMethods } from '../../../lib/kubernetes/kubelet/drivers/volume-messages.js'
+import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/drivers/volume-messages.js'
 import { HostServer } from './host-server.js'
 
 interface Asked {
@@ -61,7 +61,7 @@ export class VolumeDriver {
         return {}
       }
     }
-    this.#server.serve<Asked>(volumeCodec, volumeMethods, answers, (name, asked) => {
+    this.#server.serve<Asked>(csiCodec, csiMethods, answers, (name, asked) => {
       if (asked.volumeId !== undefined && name !== 'NodeGetVolumeStats') this.calls.push({ name, asked })
     })
     await this.#server.start(join(root, 'plugins_registry', `${this.name}.sock`))

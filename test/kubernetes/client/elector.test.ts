@@ -2,7 +2,7 @@ import t from 'tap'
 import { ApiClient, type ApiRef, Elector, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Lease } from '../../../lib/kubernetes/kinds/index.js'
 import type { Actor } from '../../../lib/runtime/actor/index.js'
-import { inflict, World } from '../../../lib/runtime/sim/index.js'
+import { inject, World } from '../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
 import { fakeApiserver, History } from './fake-api.js'
 
@@ -135,19 +135,18 @@ t.test('never two leaders, whatever dies, restarts or holds still', async t => {
     const { world, addresses, leaders } = election(seed, 3)
     const { random } = world
     // Clocks that run a little apart; ones that run half as fast again would break what a Lease can promise.
-    for (const address of addresses)
-      inflict(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
+    for (const address of addresses) inject(world, { fault: 'drift', machine: address.split('/')[0] as string, rate: 0.95 + random() / 10 })
     for (let ms = 1000; ms < 300_000; ms += 2000 + integerBelow(random, 8000)) {
       const victim = (random() < 0.3 ? apiservers : addresses)[integerBelow(random, 2)] as string
       const lastsMs = integerBelow(random, 30_000)
       const kind = integerBelow(random, 3)
       world.at(ms, () => {
         if (kind === 0) world.killThread(victim)
-        else if (kind === 1) inflict(world, { fault: 'pauseThread', thread: victim })
+        else if (kind === 1) inject(world, { fault: 'pauseThread', thread: victim })
         else world.stop(victim, 'test')
       })
       world.at(ms + lastsMs, () => {
-        if (kind === 1) inflict(world, { fault: 'resumeThread', thread: victim })
+        if (kind === 1) inject(world, { fault: 'resumeThread', thread: victim })
         else world.restart(() => true)
       })
     }

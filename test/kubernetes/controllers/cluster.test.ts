@@ -1,7 +1,7 @@
 import t from 'tap'
 import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Instance } from '../../../lib/kubernetes/controllers/cloud/cloud-node.js'
-import { fencesOf } from '../../../lib/kubernetes/controllers/network-policy/fences.js'
+import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/fences.js'
 import type { ClusterRole, Deployment, Event, Node, Pod, PolicyRule, Service } from '../../../lib/kubernetes/kinds/index.js'
 import { providedAddress, uninitializedTaint } from '../../../lib/kubernetes/names/index.js'
 import type { Actor, Ref } from '../../../lib/runtime/actor/index.js'
@@ -200,7 +200,7 @@ t.test('a manager notices what changed while none ran, also where nothing is lef
   const told = fences.length
   world.restart(() => true)
   cluster.until('nobody keeps the rights, and no fence stands', () => gathered() === 0 && fences.length > told)
-  t.strictSame(fences.at(-1), fencesOf({ policies: [], pods: [], namespaces: [], services: [], slices: [] }))
+  t.strictSame(fences.at(-1), planNetworkPolicies({ policies: [], pods: [], namespaces: [], services: [], slices: [] }))
 })
 
 t.test('load balancers that are asked for at once: each has its own address, of each of its families', async t => {

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { routesOf } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { freeAddress } from '../../../lib/kubernetes/controllers/load-balancer/load-balancer.js'
-import { fencesOf } from '../../../lib/kubernetes/controllers/network-policy/fences.js'
+import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/fences.js'
 import { askedOf, isKeptOut, routeOf } from '../../../lib/runtime/ports/index.js'
 
 const pod = (namespace: string, name: string, podIP: string, port = 80) => ({
@@ -84,7 +84,7 @@ const cases: [name: string, specs: object[], ways: string][] = [
 t.test('what network policies come to', t => {
   for (const [name, specs, ways] of cases) {
     const policies = specs.map(spec => ({ metadata: { namespace: 'shop', name: 'p' }, spec }))
-    const fences = fencesOf({ policies, pods, namespaces, services, slices })
+    const fences = planNetworkPolicies({ policies, pods, namespaces, services, slices })
     const found = ways.split(' ').map(way => {
       const [, from, to, port] = /^!?(\w+)>(\w+):(\d+)$/.exec(way)
       const isOut = isKeptOut(fences, 'TCP', addresses[from], { address: addresses[to], port: Number(port) })

@@ -5,16 +5,16 @@ import type { CSINode, PersistentVolumeClaim } from '../../../lib/kubernetes/kin
 import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/drivers/cdi.js'
 import { DevicePool } from '../../../lib/kubernetes/kubelet/drivers/device-pool.js'
 import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/drivers/messages.js'
-import { volumeCodec, volumeMethods } from '../../../lib/kubernetes/kubelet/drivers/volume-messages.js'
+import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/drivers/volume-messages.js'
 import { type Actor, type AnyActor, type Refusal, refuse } from '../../../lib/runtime/actor/index.js'
-import type { FoldersProtocol, LocalGrpcProtocol, Manifest, ManifestsProtocol } from '../../../lib/runtime/ports/index.js'
+import type { FoldersProtocol, LocalGrpcProtocol, TextFile, TextFilesProtocol } from '../../../lib/runtime/ports/index.js'
 import { Cluster, kubeletAddress } from './cluster.js'
 import { simulatedPorts } from './ports.js'
 
 const driver = 'fpga.example.com'
 const socket = '/root/plugins_registry/fpga.sock'
 const devices = [{ name: 'zero', containerEdits: { env: ['CARD=0'] } }]
-const card: Manifest = { file: 'a', text: JSON.stringify({ kind: 'example.com/fpga', devices }) }
+const card: TextFile = { file: 'a', text: JSON.stringify({ kind: 'example.com/fpga', devices }) }
 
 /** A driver, and the files that it writes. */
 class Driver {
@@ -24,7 +24,7 @@ class Driver {
   service = 'v1.DRAPlugin'
   error = ''
   readonly calls: string[] = []
-  readonly files: Manifest[] = []
+  readonly files: TextFile[] = []
 
   answer(method: string, message: Uint8Array): Uint8Array {
     const called = Object.values(driverMethods).find(one => methodOf(one, this.service).path === method)
@@ -57,7 +57,7 @@ function clusterWith(own: Driver): Cluster {
       call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : own.answer(method, message))
     }
   }
-  const files: Actor<ManifestsProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => own.files } }
+  const files: Actor<TextFilesProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => own.files } }
   const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, manifests: () => files as AnyActor }
   return new Cluster({ ports, args: { root: '/root' } })
 }
@@ -181,15 +181,15 @@ class VolumeDriver {
     if (name === 'GetInfo')
       return driverCodec.encode('PluginInfo', { type: 'CSIPlugin', name: 'd.io', endpoint: '/d.sock', supportedVersions: ['1.5.0'] })
     if (name === 'NotifyRegistrationStatus') return new Uint8Array()
-    const called = Object.values(volumeMethods).find(method => method.path === path)
+    const called = Object.values(csiMethods).find(method => method.path === path)
     if (called === undefined) throw new Error(path)
-    const asked = volumeCodec.decode<{ readonly volumeId?: string; readonly targetPath?: string }>(called.request, message)
+    const asked = csiCodec.decode<{ readonly volumeId?: string; readonly targetPath?: string }>(called.request, message)
     const { volumeId } = asked
     if (volumeId !== undefined) this.calls.push(name)
     if (name === 'NodePublishVolume') this.published = asked
     if (volumeId !== undefined && this.error !== '') return refuse('rpc', this.error)
     const answers = { NodeGetInfo: { nodeId: 'me' }, NodeGetCapabilities: { capabilities: [{ rpc: { type: 1 } }, { rpc: { type: 3 } }] } }
-    return volumeCodec.encode(called.answer, answers[name as keyof typeof answers] ?? {})
+    return csiCodec.encode(called.answer, answers[name as keyof typeof answers] ?? {})
   }
 
   cluster(): Cluster {

@@ -4,7 +4,7 @@ import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
 import {
   healthOutcome,
-  isTurnToEnd,
+  isNextToEnd,
   newContainerView,
   probeHeaders,
   redirected,
@@ -238,7 +238,7 @@ t.test('whose turn it is to end', async t => {
     const all = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].filter(({ name }) => containers.has(name))
     const view = { containers, podIp: undefined, startedAtMs: undefined, ending: undefined }
     t.strictSame(
-      all.filter(one => isTurnToEnd(pod, view, one)).map(({ name }) => name),
+      all.filter(one => isNextToEnd(pod, view, one)).map(({ name }) => name),
       [turn],
       running
     )

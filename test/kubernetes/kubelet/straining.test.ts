@@ -4,8 +4,8 @@ import t from 'tap'
 import type { Node, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { evictionText, type PodConsumption, ranked } from '../../../lib/kubernetes/kubelet/eviction-ranking.js'
 import { type ShutdownGrace, shutdownGroups } from '../../../lib/kubernetes/kubelet/node-shutdown.js'
-import { NodeStrain } from '../../../lib/kubernetes/kubelet/node-strain.js'
-import { type Pressure, scarcities, shortfalls } from '../../../lib/kubernetes/kubelet/scarcity.js'
+import { NodePressure } from '../../../lib/kubernetes/kubelet/node-strain.js'
+import { type Pressure, shortfalls, thresholds } from '../../../lib/kubernetes/kubelet/scarcity.js'
 import { Cluster, kubeletAddress } from './cluster.js'
 
 const gibi = 2 ** 30
@@ -38,7 +38,7 @@ t.test('who goes first', t => {
   const idle = consumption(podOf('idle', { priority: -1 }), 0, 1, 5)
   const all = [modest, dear, idle, greedy, greedier]
   const order = (name: string): string[] => {
-    const of = scarcities.find(one => one.name === name)
+    const of = thresholds.find(one => one.name === name)
     return of === undefined ? [] : ranked(all, of).map(({ pod }) => pod.metadata.name ?? '')
   }
   t.strictSame(order('memory'), ['greedier', 'greedy', 'dear', 'idle', 'modest'])
@@ -84,7 +84,7 @@ t.test('whom a strained node turns away', t => {
     [['DiskPressure'], podOf('critical', { priority: 2_000_000_000 }), undefined]
   ]
   for (const [pressures, pod, message] of rows) {
-    const strain = new NodeStrain()
+    const strain = new NodePressure()
     strain.saw(pressures, 1_000)
     t.equal(strain.refusal(pod, 2_000)?.message, message, `${pressures} ${pod.metadata.name}`)
     t.equal(strain.refusal(pod, 302_000), undefined, 'it is over after five minutes')

@@ -133,12 +133,12 @@ t.test('what happens while advisers think is not lost', async t => {
     ['nothing', {}, 'unschedulable'],
     ['a label', { luck: 'once' }, 'backOff']
   ] as const) {
-    const core = new Scheduler({ random: seededRandom(1), advises: () => true })
+    const core = new Scheduler({ random: seededRandom(1), hasExtenders: () => true })
     core.nodeSet(node('a'), 0)
     core.podSet(pod('p'), 0)
     const question = core.next(0) as NodesQuestion
     core.nodeSet(node('a', { labels }), 0)
-    t.equal(core.advised(question, advised, 0)?.kind, 'unschedulable')
+    t.equal(core.nodesAnswered(question, advised, 0)?.kind, 'unschedulable')
     t.equal(core.queue.get('uid-p')?.place, place, what)
   }
 })

@@ -4,7 +4,7 @@ import t from 'tap'
 import type { FlowSchema, PriorityLevelConfiguration } from '../../../lib/kubernetes/kinds/index.js'
 import type { Attributes } from '../../../lib/kubernetes/server/access/authorizer.js'
 import { flowSchemas, priorityLevels } from '../../../lib/kubernetes/server/defaults/flow-control.js'
-import { handOf } from '../../../lib/kubernetes/server/fairness/hands.js'
+import { shuffleShard } from '../../../lib/kubernetes/server/fairness/hands.js'
 import { type Entrant, Level } from '../../../lib/kubernetes/server/fairness/level.js'
 import { RetryAfter } from '../../../lib/kubernetes/server/fairness/retry-after.js'
 import { inOrder, matches } from '../../../lib/kubernetes/server/fairness/schemas.js'
@@ -120,8 +120,8 @@ t.test('who is served next', async t => {
     const level = new Level(clock, 1)
     t.strictSame([level.arrive(entrant('a')), level.arrive(entrant('b'))], [true, false])
   })
-  const hand = handOf('a', 128, 6)
-  t.strictSame([new Set(hand).size, handOf('a', 128, 6)], [6, hand])
+  const hand = shuffleShard('a', 128, 6)
+  t.strictSame([new Set(hand).size, shuffleShard('a', 128, 6)], [6, hand])
   t.ok(hand.every(index => index >= 0 && index < 128))
 })
 
@@ -183,7 +183,7 @@ t.test('requests wait and are refused by what the objects say', async t => {
   }
   const configurations = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
   await cluster.post(configurations, { metadata: { name: 'slow' }, webhooks: [webhook] })
-  const gate = cluster.servers[0]?.serving.gate
+  const gate = cluster.servers[0]?.serving.flowControl
   const create = (name: string) =>
     cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name } }, 'control-0/controller-manager')
   const first = create('first')

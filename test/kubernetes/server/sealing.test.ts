@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import type { ApiServer } from '../../../lib/kubernetes/server/index.js'
-import { type Sealings, sealingsOf } from '../../../lib/kubernetes/server/index.js'
-import { sealingsFor } from '../../../lib/kubernetes/server/sealing/configuration.js'
+import { type EncryptedResources, encryptedResourcesOf } from '../../../lib/kubernetes/server/index.js'
+import { providersFor } from '../../../lib/kubernetes/server/sealing/configuration.js'
 import { localGrpc } from '../../../lib/runtime/host/ports/local-grpc.js'
 import { TestCluster } from './fixture-cluster.js'
 import { KeyPlugin } from './fixture-key-service.js'
@@ -12,8 +12,8 @@ const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfig
 const one = { name: 'one', secret: btoa('0123456789abcdef0123456789abcdef') }
 const two = { name: 'two', secret: btoa('fedcba9876543210fedcba9876543210') }
 
-function read(resources: readonly object[]): Sealings {
-  const found = sealingsOf({ ...head, resources })
+function read(resources: readonly object[]): EncryptedResources {
+  const found = encryptedResourcesOf({ ...head, resources })
   if (!found.ok) throw new Error(found.faults.join('\n'))
   return found.sealings
 }
@@ -58,7 +58,7 @@ t.test('a configuration that is wrong says where', async t => {
       /is masked by/
     ]
   ] as const) {
-    const found = sealingsOf(value)
+    const found = encryptedResourcesOf(value)
     const faults = found.ok ? [] : found.faults
     t.ok(
       faults.some(text => fault.test(text)),
@@ -81,7 +81,7 @@ t.test('the closest entry decides', async t => {
     ['apps', 'deployments', 'k8s:enc:aescbc:v1:apps:'],
     ['shop.example', 'carts', '']
   ] as const)
-    t.equal(sealingsFor(sealings, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
+    t.equal(providersFor(sealings, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
 })
 
 // What a kube-apiserver 1.34 wrote with the key `one`: Secret, ConfigMap and ServiceAccount `a` in `default`.
@@ -151,7 +151,7 @@ t.test('keys change, and without its key an object is not lost', async t => {
   const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
   t.teardown(() => cluster.close())
   const { body } = await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
-  const use = (resources: readonly object[]): void => cluster.servers[0]?.serving.sealer.use(read(resources))
+  const use = (resources: readonly object[]): void => cluster.servers[0]?.serving.transformer.use(read(resources))
   delete body.metadata.resourceVersion
   const key = '/registry/secrets/default/a'
   const readAnew = async (): Promise<void> => {
@@ -169,7 +169,7 @@ t.test('keys change, and without its key an object is not lost', async t => {
   await readAnew()
   const reveal = (): Promise<readonly (Uint8Array | null)[]> =>
     new Promise(resolve => {
-      const { ctx, sealer } = (cluster.servers[0] as ApiServer).serving
+      const { ctx, transformer: sealer } = (cluster.servers[0] as ApiServer).serving
       const value = Buffer.from(stored(cluster, key), 'latin1')
       ctx.run(
         (function* () {

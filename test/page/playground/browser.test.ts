@@ -55,7 +55,7 @@ t.test('what is built for browsers tells the same as its sources', async t => {
   }
   const conductor = new Conductor(cast, piece, audience)
   while (!isThere) {
-    conductor.turn(0, () => false)
+    conductor.advance(0, () => false)
     conductor.taken()
   }
   const built = await playBuilt(piece, textOf)

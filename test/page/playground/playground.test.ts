@@ -235,7 +235,7 @@ function newShow(piece) {
   }
   show.conductor = new Conductor(cast, piece, audience)
   show.until = (is, turnsMax = 20_000) => {
-    for (let turns = 0; turns < turnsMax && !is(); turns++) show.conductor.turn(16, () => false)
+    for (let turns = 0; turns < turnsMax && !is(); turns++) show.conductor.advance(16, () => false)
     return is()
   }
   return show
@@ -306,7 +306,7 @@ t.test('who stops in the opening goes on with it; who chooses a pace keeps it', 
 t.test('the moment that a link names is reached, also if nothing happens right before it', async t => {
   for (const atMs of [1_000, 1_020, 1_045, 1_061, 1_080]) {
     const show = newShow({ seed: 7, deeds: [], at: { atUs: atMs * 1000 } })
-    for (let turns = 0; turns < 100; turns++) show.conductor.turn(16, () => true) // One step at a time.
+    for (let turns = 0; turns < 100; turns++) show.conductor.advance(16, () => true) // One step at a time.
     t.equal(show.chronicle.untilUs, atMs * 1000)
   }
 })
@@ -315,11 +315,11 @@ t.test('a page that takes nothing in has a cluster that waits', async t => {
   const batches = []
   const silent = { batch: records => batches.push(records), paced() {}, told() {}, did() {}, answered() {} }
   const conductor = new Conductor(cast, { seed: 7, deeds: [], at: { atUs: 20 * second } }, silent)
-  for (let turns = 0; turns < 100; turns++) conductor.turn(16, () => true)
+  for (let turns = 0; turns < 100; turns++) conductor.advance(16, () => true)
   t.equal(batches.length, 2)
   const { nowUs } = conductor
   t.ok(nowUs < second)
   conductor.taken()
-  conductor.turn(16, () => true)
+  conductor.advance(16, () => true)
   t.ok(conductor.nowUs > nowUs)
 })

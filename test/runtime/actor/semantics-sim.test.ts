@@ -1,6 +1,6 @@
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../lib/runtime/actor/index.js'
-import { inflict, World } from '../../../lib/runtime/sim/index.js'
+import { inject, World } from '../../../lib/runtime/sim/index.js'
 import { type Act, cast, jarPort, type PuppetArgs, type PuppetProtocol, type PuppetRef } from './cast.js'
 import type { Harness, Line, Target } from './harness.js'
 import { semantics } from './semantics.js'
@@ -40,29 +40,29 @@ class SimHarness implements Harness {
   }
 
   async kill(target: Target): Promise<void> {
-    if ('actor' in target) inflict(this.#world, { fault: 'crashActor', ...target })
-    else if ('thread' in target) inflict(this.#world, { fault: 'crashThread', ...target })
-    else inflict(this.#world, { fault: 'crashMachine', ...target, power: false })
+    if ('actor' in target) inject(this.#world, { fault: 'crashActor', ...target })
+    else if ('thread' in target) inject(this.#world, { fault: 'crashThread', ...target })
+    else inject(this.#world, { fault: 'crashMachine', ...target, power: false })
   }
 
   async cutPower(machine: string): Promise<void> {
-    inflict(this.#world, { fault: 'crashMachine', machine, power: true })
+    inject(this.#world, { fault: 'crashMachine', machine, power: true })
   }
 
   async restorePower(machine: string): Promise<void> {
-    inflict(this.#world, { fault: 'restartMachine', machine })
+    inject(this.#world, { fault: 'restartMachine', machine })
   }
 
   async pause(target: Target): Promise<void> {
-    if ('actor' in target) inflict(this.#world, { fault: 'pauseActor', ...target })
-    else if ('thread' in target) inflict(this.#world, { fault: 'pauseThread', ...target })
-    else inflict(this.#world, { fault: 'pauseMachine', ...target })
+    if ('actor' in target) inject(this.#world, { fault: 'pauseActor', ...target })
+    else if ('thread' in target) inject(this.#world, { fault: 'pauseThread', ...target })
+    else inject(this.#world, { fault: 'pauseMachine', ...target })
   }
 
   async resume(target: Target): Promise<void> {
-    if ('actor' in target) inflict(this.#world, { fault: 'resumeActor', ...target })
-    else if ('thread' in target) inflict(this.#world, { fault: 'resumeThread', ...target })
-    else inflict(this.#world, { fault: 'resumeMachine', ...target })
+    if ('actor' in target) inject(this.#world, { fault: 'resumeActor', ...target })
+    else if ('thread' in target) inject(this.#world, { fault: 'resumeThread', ...target })
+    else inject(this.#world, { fault: 'resumeMachine', ...target })
   }
 
   lines(): readonly Line[] {
@@ -88,15 +88,15 @@ class SimHarness implements Harness {
   }
 
   async lose(from: string, to: string, share: number): Promise<void> {
-    inflict(this.#world, { fault: 'lose', from, to, share })
+    inject(this.#world, { fault: 'lose', from, to, share })
   }
 
   async fillDisk(machine: string, full: boolean): Promise<void> {
-    inflict(this.#world, { fault: 'fullDisk', machine, full })
+    inject(this.#world, { fault: 'fullDisk', machine, full })
   }
 
   async slowDisk(machine: string, ms: number): Promise<void> {
-    inflict(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 }) // A sync takes at least half of 200 µs times that.
+    inject(this.#world, { fault: 'slowDisk', machine, factor: ms * 10 }) // A sync takes at least half of 200 µs times that.
   }
 
   async close(): Promise<void> {}

@@ -14,8 +14,8 @@ import { type Actor, ask, type Context, type Flow, type Ref } from '../../../lib
 import { ensurePki, type Pki, writeKubeconfig } from '../../../lib/runtime/host/pki/index.js'
 import { http } from '../../../lib/runtime/host/ports/http.js'
 import { onceDrained } from '../../../lib/runtime/host/ports/http-exchange.js'
-import { Intake } from '../../../lib/runtime/host/ports/intake.js'
-import { Leftovers } from '../../../lib/runtime/host/ports/leftovers.js'
+import { BodyQueue } from '../../../lib/runtime/host/ports/intake.js'
+import { IdleGc } from '../../../lib/runtime/host/ports/leftovers.js'
 import { bufferedBytesMax, type HttpOwner, type HttpRequest, httpPort } from '../../../lib/runtime/ports/index.js'
 import { TestHost } from '../../kubernetes/server/fixture-host.js'
 
@@ -215,7 +215,7 @@ t.test('large bodies wait for those before them, but not for ever', async t => {
   const came: string[] = []
   const guest = (name: string) => ({ goOn: () => void came.push(name) })
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(guest) as [ReturnType<typeof guest>, ...ReturnType<typeof guest>[]]
-  const intake = new Intake(10, 10)
+  const intake = new BodyQueue(10, 10)
   t.ok(intake.enter(a, 100), 'alone, whatever it has')
   for (const [one, bytes] of [
     [b, 6],
@@ -231,7 +231,7 @@ t.test('large bodies wait for those before them, but not for ever', async t => {
 
 t.test('what large bodies leave is collected once, when no more come', async t => {
   let collected = 0
-  const leftovers = new Leftovers(() => void collected++)
+  const leftovers = new IdleGc(() => void collected++)
   const megabytes = [0, 40, 0, 0, 5, 0, 0, 20, 20, 0]
   const after = megabytes.map(size => {
     if (size > 0) leftovers.add(size << 20)
@@ -242,7 +242,7 @@ t.test('what large bodies leave is collected once, when no more come', async t =
 
   // And V8 then still takes the code that it compiled before.
   const cachedData = new Script('1 + 1').createCachedData()
-  const real = new Leftovers()
+  const real = new IdleGc()
   real.add(1 << 30)
   real.look()
   real.look()

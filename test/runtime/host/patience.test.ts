@@ -1,7 +1,7 @@
 import { MessageChannel } from 'node:worker_threads'
 import t from 'tap'
 import type { Envelope } from '../../../lib/runtime/actor/index.js'
-import { awakeMs, Patience } from '../../../lib/runtime/host/patience.js'
+import { awakeMs, SpinWait } from '../../../lib/runtime/host/patience.js'
 import { Link, linkStateBytes } from '../../../lib/runtime/host/wire.js'
 
 /**
@@ -10,7 +10,7 @@ import { Link, linkStateBytes } from '../../../lib/runtime/host/wire.js'
  */
 function waits(...messagesAfterUs: readonly number[]): number[] {
   let nowUs = 0
-  const patience = new Patience(() => nowUs / 1000)
+  const patience = new SpinWait(() => nowUs / 1000)
   return messagesAfterUs.map(afterUs => {
     const restsUs = nowUs
     patience.rest(() => {
@@ -35,7 +35,7 @@ t.test('a thread waits awake after a short wait, until a message is there or for
 
 t.test('a message that came while it rests, and turns without any, change nothing', async t => {
   let nowMs = 0
-  const patience = new Patience(() => nowMs)
+  const patience = new SpinWait(() => nowMs)
   patience.came()
   let looked = 0
   const look = (): boolean => {

@@ -2,7 +2,7 @@
 
 import * as http from 'node:http'
 import t from 'tap'
-import { mannersOf, notDone } from '../../../lib/kubernetes/controllers/ingress/manners.js'
+import { routeOptionsOf, unsupportedAnnotations } from '../../../lib/kubernetes/controllers/ingress/manners.js'
 import { routesOf } from '../../../lib/kubernetes/controllers/ingress/routes.js'
 import { claimAddresses } from '../../../lib/runtime/host/addresses.js'
 import { isPassword } from '../../../lib/runtime/host/ports/passwords.js'
@@ -155,9 +155,9 @@ t.test('requests by the annotations of their Ingress', { skip }, async t => {
 t.test('annotations that the router does not do are named', t => {
   const given = { affinity: 'ip', 'backend-protocol': 'GRPC', 'auth-url': 'http://x', 'enable-cors': 'true', 'limit-rps': '5' }
   t.strictSame(
-    notDone(ingress('a', 'b', given)),
+    unsupportedAnnotations(ingress('a', 'b', given)),
     ['affinity', 'backend-protocol', 'auth-url', 'limit-rps'].map(name => prefix + name)
   )
-  t.equal(mannersOf(ingress('a', 'b', {}), new Map()), undefined)
+  t.equal(routeOptionsOf(ingress('a', 'b', {}), new Map()), undefined)
   t.end()
 })

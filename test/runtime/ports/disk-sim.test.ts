@@ -2,7 +2,7 @@ import t from 'tap'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import type { DiskProtocol } from '../../../lib/runtime/ports/index.js'
 import { Disk, diskDefaults } from '../../../lib/runtime/sim/disk.js'
-import { inflict, World } from '../../../lib/runtime/sim/index.js'
+import { inject, World } from '../../../lib/runtime/sim/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 import { type DiskHarness, diskConformance } from './disk-conformance.js'
 import { type KeeperProtocol, keeper } from './keeper.js'
@@ -32,13 +32,13 @@ class SimDisk implements DiskHarness {
   async crash(power: boolean): Promise<void> {
     const world = this.#world
     if (world.lives(address))
-      inflict(world, power ? { fault: 'crashMachine', machine: 'm', power } : { fault: 'crashActor', actor: address })
-    inflict(world, power ? { fault: 'restartMachine', machine: 'm' } : { fault: 'restartActor', actor: address })
+      inject(world, power ? { fault: 'crashMachine', machine: 'm', power } : { fault: 'crashActor', actor: address })
+    inject(world, power ? { fault: 'restartMachine', machine: 'm' } : { fault: 'restartActor', actor: address })
     this.#up()
   }
 
   async fill(full: boolean): Promise<void> {
-    inflict(this.#world, { fault: 'fullDisk', machine: 'm', full })
+    inject(this.#world, { fault: 'fullDisk', machine: 'm', full })
   }
 
   async close(): Promise<void> {}

@@ -19,7 +19,7 @@ import { ClusterClock, clockBytes } from '../../../lib/runtime/host/clock.js'
 import { type NetworkFaults, noFaults } from '../../../lib/runtime/host/directory.js'
 import { Journal, syncedBytes } from '../../../lib/runtime/host/journal.js'
 import type { PortLoader, PortServices } from '../../../lib/runtime/host/port-services.js'
-import { type Fences, noFences } from '../../../lib/runtime/ports/index.js'
+import { type Firewall, noFirewall } from '../../../lib/runtime/ports/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
 
 type Untyped = Record<string, (body: unknown) => unknown>
@@ -33,7 +33,7 @@ export class PortHarness implements Shell, PortServices {
   readonly addresses: AddressTable
   readonly clock: ClusterClock
   faults: NetworkFaults = noFaults
-  fences: Fences = noFences
+  fences: Firewall = noFirewall
   readonly dataDir = dataDir
   readonly #kind: string
   readonly #owner: string
@@ -107,7 +107,7 @@ export class PortHarness implements Shell, PortServices {
   }
 
   readonly directory = {
-    fence: async (fences: Fences) => {
+    fence: async (fences: Firewall) => {
       this.fences = fences
     },
     recollect: () => Promise.reject(new Error('no trace'))

@@ -5,22 +5,22 @@ import t from 'tap'
 import { type Actor, ask, type Flow, type Outcome, type Ref } from '../../../lib/runtime/actor/index.js'
 import { makeAuthority } from '../../../lib/runtime/host/pki/certificates.js'
 import { secrets } from '../../../lib/runtime/host/ports/secrets.js'
-import { hashesMax, type IssuedCertificate, type PublicKey, type SecretsProtocol, secretsPort } from '../../../lib/runtime/ports/index.js'
+import { type CryptoProtocol, cryptoPort, hashesMax, type IssuedCertificate, type PublicKey } from '../../../lib/runtime/ports/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { PortHarness } from './port-harness.js'
 
-type Ask = <T>(type: keyof SecretsProtocol, body?: object) => Promise<Outcome<T>>
+type Ask = <T>(type: keyof CryptoProtocol, body?: object) => Promise<Outcome<T>>
 
 interface Owner {
-  pass(what: { readonly type: keyof SecretsProtocol; readonly body?: object }): Outcome<unknown>
+  pass(what: { readonly type: keyof CryptoProtocol; readonly body?: object }): Outcome<unknown>
 }
 const owner: Actor<Owner, undefined, null> = {
   name: 'owner',
-  ports: [secretsPort],
+  ports: [cryptoPort],
   init: () => null,
   on: {
     *pass(ctx, _state, { type, body }): Flow<Outcome<unknown>> {
-      return yield* ask(ctx.port(secretsPort), 10_000, type as 'hash', body as never)
+      return yield* ask(ctx.port(cryptoPort), 10_000, type as 'hash', body as never)
     }
   }
 }
@@ -29,7 +29,7 @@ function simulated(seed: number): Ask {
   const world = new World({ seed })
   const address = 'control-0/owner' as string as Ref<Owner>
   world.start(address, owner, undefined)
-  return async <T>(type: keyof SecretsProtocol, body?: object) => {
+  return async <T>(type: keyof CryptoProtocol, body?: object) => {
     const answer = world.client.call(address, 20_000, 'pass', { type, ...(body === undefined ? {} : { body }) })
     if (!answer.ok) throw new Error(answer.error.detail)
     return answer.value as Outcome<T>
@@ -45,7 +45,7 @@ for (const [name, askPort] of [
   ['simulated', simulated(1)]
 ] as const) {
   t.test(`${name}: a hash knows its password and no other, is never the same twice, and says nothing of it`, async t => {
-    const make = async <T>(type: keyof SecretsProtocol, body?: object): Promise<T> => {
+    const make = async <T>(type: keyof CryptoProtocol, body?: object): Promise<T> => {
       const outcome = await askPort<T>(type, body)
       if (!outcome.ok) throw new Error(outcome.error.detail)
       return outcome.value

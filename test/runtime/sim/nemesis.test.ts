@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
-import { Nemesis, type Strike, StrikeLog, World } from '../../../lib/runtime/sim/index.js'
+import { type Injection, InjectionLog, Nemesis, World } from '../../../lib/runtime/sim/index.js'
 import { type LedgerProtocol, ledger } from './ledger.js'
 
 const machines = ['m1', 'm2', 'm3']
@@ -18,7 +18,7 @@ function raged(
     lastsMsMax: 2000,
     machines: () => machines,
     kindsMin: 4,
-    log: new StrikeLog(only)
+    log: new InjectionLog(only)
   })
   nemesis.rage(10_000)
   const left = nemesis.heal(behind)
@@ -28,7 +28,7 @@ function raged(
 const answers = (world: World, machine: string): boolean => world.client.call(`${machine}/ledger` as Ref<LedgerProtocol>, 2000, 'read').ok
 
 /** When, what and for how long; targets may differ where one is gone that was there. */
-const outside = ({ number, atMs, kind, lastsMs }: Strike): unknown => ({ number, atMs, kind, lastsMs })
+const outside = ({ number, atMs, kind, lastsMs }: Injection): unknown => ({ number, atMs, kind, lastsMs })
 
 t.test('leaving out strikes changes no other, and a choice of all is the whole run', async t => {
   for (let seed = 0; seed < 10; seed++) {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { ask, type Flow, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
-import { detectionUs, heal, inflict, Nemesis, Volume, World } from '../../../lib/runtime/sim/index.js'
+import { detectionUs, heal, inject, Nemesis, Volume, World } from '../../../lib/runtime/sim/index.js'
 import { cast, type PuppetRef } from '../actor/cast.js'
 import { type LedgerProtocol, ledger } from './ledger.js'
 
@@ -110,9 +110,9 @@ t.test('clocks differ between machines, never run back, and timers keep to them'
   let shown = { real: 0, wall: 0 }
   for (let step = 0; step < 200; step++) {
     world.run(world.nowMs + 7)
-    if (step % 10 === 0) inflict(world, { fault: 'drift', machine: 'm1', rate: step % 20 === 0 ? 0.5 : 2 })
-    if (step % 10 === 3) inflict(world, { fault: 'jump', machine: 'm1', byMs: 5 })
-    if (step % 10 === 5) inflict(world, { fault: 'skew', machine: 'm1', byMs: step % 20 === 5 ? 500 : -500 })
+    if (step % 10 === 0) inject(world, { fault: 'drift', machine: 'm1', rate: step % 20 === 0 ? 0.5 : 2 })
+    if (step % 10 === 3) inject(world, { fault: 'jump', machine: 'm1', byMs: 5 })
+    if (step % 10 === 5) inject(world, { fault: 'skew', machine: 'm1', byMs: step % 20 === 5 ? 500 : -500 })
     if (step === 100) world.scaleCluster(60)
     const now = { real: real.at(world.timeline.nowUs), wall: wall.at(world.timeline.nowUs) }
     if (now.real < shown.real || now.wall < shown.wall) t.fail(`step ${step}: ${JSON.stringify({ now, shown })}`)
@@ -122,7 +122,7 @@ t.test('clocks differ between machines, never run back, and timers keep to them'
   world.onLog(({ event, atUs }) => void (event === 'fired' && fired.push(atUs)))
   heal(world)
   world.scaleCluster(1)
-  inflict(world, { fault: 'drift', machine: 'm1', rate: 2 })
+  inject(world, { fault: 'drift', machine: 'm1', rate: 2 })
   const startUs = world.timeline.nowUs
   world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'real', delayMs: 1000 }])
   world.client.call('m2/a' as PuppetRef, 1000, 'play', [{ do: 'timer', name: 'a', clock: 'real', delayMs: 1000 }])
@@ -143,8 +143,8 @@ t.test('a death behind a cut is told when the cut heals, or after its detection'
     world.onLog(({ event, atUs }) => void (event === 'down' && down.push(atUs)))
     world.client.call('m1/a' as PuppetRef, 1000, 'play', [{ do: 'monitor', actor: 'm2/b' }])
     world.run(world.nowMs + 100)
-    inflict(world, { fault: 'cut', from: 'm2', to: 'm1' })
-    inflict(world, { fault: 'crashMachine', machine: 'm2', power: false })
+    inject(world, { fault: 'cut', from: 'm2', to: 'm1' })
+    inject(world, { fault: 'crashMachine', machine: 'm2', power: false })
     const diedUs = world.timeline.nowUs
     world.run(world.nowMs + 5000)
     t.strictSame(down, [], 'nobody can know')
@@ -162,7 +162,7 @@ t.test('a cut is one way, loses messages, and leaves supervision waiting', async
   world.start('m1/a', puppet)
   world.start('m2/b', puppet)
   world.run(100)
-  inflict(world, { fault: 'cut', from: 'm1', to: 'm2' })
+  inject(world, { fault: 'cut', from: 'm1', to: 'm2' })
   const notes: unknown[] = []
   world.onLog(({ event, fields }) => void (event === 'note' && notes.push(fields.text)))
   const play = (who: string, to: string): unknown =>
@@ -173,11 +173,11 @@ t.test('a cut is one way, loses messages, and leaves supervision waiting', async
   world.run(world.nowMs + 1000)
   t.strictSame(notes, ['m2/b to m1/a'])
   t.ok(world.lives('m2/b'), 'the stop has not arrived')
-  inflict(world, { fault: 'heal', from: 'm1', to: 'm2' })
+  inject(world, { fault: 'heal', from: 'm1', to: 'm2' })
   world.run(world.nowMs + 1000)
   t.notOk(world.lives('m2/b'), 'now it has')
   t.equal(world.count('network: cut off'), 1)
-  t.throws(() => inflict(world, { fault: 'crashMachine', machine: 'root', power: false }), /exempt/)
+  t.throws(() => inject(world, { fault: 'crashMachine', machine: 'root', power: false }), /exempt/)
 })
 
 t.test('loss, duplication and reordering are what they are called', async t => {
@@ -187,7 +187,7 @@ t.test('loss, duplication and reordering are what they are called', async t => {
     world.start('m1/a', puppet)
     world.start('m2/b', puppet)
     world.run(100)
-    inflict(world, { fault, from: '*', to: '*', share: 0.1 })
+    inject(world, { fault, from: '*', to: '*', share: 0.1 })
     const notes: number[] = []
     world.onLog(({ event, fields }) => void (event === 'note' && notes.push(Number(fields.text))))
     for (let i = 0; i < count; i += 100) {
@@ -276,15 +276,15 @@ t.test('a spawn on a machine that is down, and a thread killed before it began, 
   const spawn = (): unknown => world.client.call(parent, 1000, 'play', [{ do: 'spawn', name: 'm1/x', actor: 'puppet', thread: 'm1/x' }])
   const ran = (): number => world.count('started')
   spawn()
-  inflict(world, { fault: 'crashThread', thread: 'm1/x' })
+  inject(world, { fault: 'crashThread', thread: 'm1/x' })
   world.run(world.nowMs + 100)
   t.hasStrict(told, [{ actor: 'm1/x', reason: 'killed' }])
-  inflict(world, { fault: 'crashMachine', machine: 'm1', power: true })
+  inject(world, { fault: 'crashMachine', machine: 'm1', power: true })
   spawn()
   world.run(world.nowMs + 100)
   t.hasStrict(told[1], { actor: 'm1/x', reason: 'machine down' })
   t.equal(ran(), 1, 'only the parent')
-  inflict(world, { fault: 'restartMachine', machine: 'm1' })
+  inject(world, { fault: 'restartMachine', machine: 'm1' })
   spawn()
   world.run(world.nowMs + 100)
   t.equal(ran(), 2)

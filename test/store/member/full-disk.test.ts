@@ -3,7 +3,7 @@
 import t from 'tap'
 import { store } from '../../../actors/store.js'
 import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
-import { inflict, World } from '../../../lib/runtime/sim/index.js'
+import { inject, World } from '../../../lib/runtime/sim/index.js'
 import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
 import type { Message } from '../../../lib/store/raft/index.js'
 import { acknowledge, alone, Bench, BenchDisk, leading, peers, self } from './bench.js'
@@ -261,7 +261,7 @@ t.test('where the disks of all but the leader are full, writes are refused for i
       const answer = world.client.call(one, 2_000, 'alarms', { action: 'get' })
       return answer.ok ? answer.value.alarms.map(({ member, alarm }) => `${member} ${alarm}`).sort() : answer.error
     }
-    const fill = (member: string, full: boolean): void => inflict(world, { fault: 'fullDisk', machine: machineOf(member), full })
+    const fill = (member: string, full: boolean): void => inject(world, { fault: 'fullDisk', machine: machineOf(member), full })
     fill(one, true)
     for (let at = 0; at < 100; at++) if (!put(`a${at}`).ok) return t.fail(`seed ${seed}: one full disk of three stops writes`)
     t.strictSame(alarms(), [`${one} noSpace`], `seed ${seed}`)
@@ -297,7 +297,7 @@ t.test('where all disks are full, a new leader still learns what is committed, a
       })
     const [first] = members as [Ref<StoreMemberProtocol>]
     t.ok(put(first, 'a').ok)
-    for (const member of members) inflict(world, { fault: 'fullDisk', machine: machineOf(member), full: true })
+    for (const member of members) inject(world, { fault: 'fullDisk', machine: machineOf(member), full: true })
     let taken = 0
     while (taken < 200 && put(first, `k${taken}`).ok) taken++
     t.ok(taken > 0 && taken < 200, `${taken} writes found room`)
@@ -306,7 +306,7 @@ t.test('where all disks are full, a new leader still learns what is committed, a
       const status = world.client.call(member, 1_000, 'status')
       return status.ok && status.value.leader === member
     })
-    inflict(world, { fault: 'crashActor', actor: leader as string })
+    inject(world, { fault: 'crashActor', actor: leader as string })
     world.run(world.nowMs + 3_000)
     for (const member of members) {
       if (member === leader) continue

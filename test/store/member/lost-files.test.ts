@@ -3,7 +3,7 @@
 import t from 'tap'
 import { store } from '../../../actors/store.js'
 import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
-import { inflict, World } from '../../../lib/runtime/sim/index.js'
+import { inject, World } from '../../../lib/runtime/sim/index.js'
 import { type StoppedDisk, type StoreMemberProtocol, stateOfStopped } from '../../../lib/store/member/index.js'
 
 const keys = 12
@@ -25,12 +25,12 @@ class Store {
       this.world.client.call(this.members[0] as Ref<StoreMemberProtocol>, 1_000, 'txn', { compares: [], success, failure: [] })
     }
     this.world.run(this.world.nowMs + 1_000)
-    for (const member of this.members) inflict(this.world, { fault: 'crashMachine', machine: machineOf(member), power: false })
+    for (const member of this.members) inject(this.world, { fault: 'crashMachine', machine: machineOf(member), power: false })
     this.events.length = 0
   }
 
   startAgain(): void {
-    for (const member of this.members) inflict(this.world, { fault: 'restartMachine', machine: machineOf(member) })
+    for (const member of this.members) inject(this.world, { fault: 'restartMachine', machine: machineOf(member) })
     this.world.run(this.world.nowMs + 5_000)
   }
 
@@ -69,7 +69,7 @@ for (const [size, lost] of [
       const what = `${loss}, ${hasSnapshots ? 'with' : 'without'} snapshots`
       const one = new Store(size, seed, hasSnapshots ? 5 : 1_000)
       const victims = one.members.slice(0, lost)
-      for (const actor of victims) inflict(one.world, { fault: 'loseFiles', machine: machineOf(actor), actor, loss })
+      for (const actor of victims) inject(one.world, { fault: 'loseFiles', machine: machineOf(actor), actor, loss })
       const saved = one.saved()
       t.equal(saved.loss === undefined, isHealed, `${what}: a backup is whole only with a majority`)
       if (lost < size) t.equal(saved.content?.mvcc.revision, keys + 1, 'what a whole member has can be saved')

@@ -2,7 +2,7 @@
 
 import type { Animal } from '../animal.js'
 
-export const upkeepAnimals: readonly Animal[] = [
+export const managedKindAnimals: readonly Animal[] = [
   {
     name: 'a budget forgets evictions that it does not see yet',
     modelledOn:

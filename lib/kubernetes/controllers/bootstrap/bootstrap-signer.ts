@@ -15,7 +15,7 @@ export const bootstrapSigner: ControllerDefinition = {
   name: 'bootstrap-signer-controller',
   interests: [{ resource: resources.secrets, wants: isBootstrapToken }],
   needs: [],
-  resumes: true,
+  startsOnFailover: true,
   start: scope => new BootstrapSigner(scope)
 }
 

@@ -12,7 +12,7 @@ export const certificateCleaner: ControllerDefinition = {
   name: 'certificatesigningrequest-cleaner-controller',
   interests: [{ resource: resources.certificateSigningRequests }],
   needs: [],
-  patienceMs: 10_000,
+  startDelayMs: 10_000,
   start(scope) {
     const requests = scope.keep({
       resource: resources.certificateSigningRequests,

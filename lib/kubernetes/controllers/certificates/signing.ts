@@ -1,7 +1,7 @@
 // Certificate signing controller: makes the certificates of approved requests, by the cluster's authority, for the signers that are Kubernetes' own.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { secretsPort } from '../../../runtime/ports/index.js'
+import { cryptoPort } from '../../../runtime/ports/index.js'
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { type Condition, formatTime, isBeingDeleted } from '../../object/index.js'
@@ -35,7 +35,7 @@ class CertificateSigningController {
     if (fault !== undefined) return yield* this.#tell(request, { conditions: [...conditionsOf(request), this.#failed(fault)] })
     const { ctx } = this.#scope
     const { request: text, usages = [], expirationSeconds = secondsMax } = request.spec
-    const made = yield* ask(ctx.port(secretsPort), timeoutMs, 'certify', {
+    const made = yield* ask(ctx.port(cryptoPort), timeoutMs, 'certify', {
       authority,
       requestPem: atob(text),
       usages,

@@ -17,7 +17,7 @@ export const nodeDevicesController: ControllerDefinition = {
   interests: [
     { resource: resources.nodes, wants: ({ metadata }) => metadata.annotations?.[annotation] !== undefined },
     // The annotation may have gone while nobody looked.
-    { resource: resources.resourceSlices, atStart: true, wants: ({ metadata }) => metadata.labels?.[ownLabel] !== undefined }
+    { resource: resources.resourceSlices, initialListOnly: true, wants: ({ metadata }) => metadata.labels?.[ownLabel] !== undefined }
   ],
   needs: [],
   start: scope => new NodeDevicesController(scope)

@@ -31,7 +31,7 @@ export const endpointMirrorController: ControllerDefinition = {
   name: 'endpointslicemirroring-controller',
   interests: [{ resource: resources.endpoints, wants: (endpoints, deleted) => !deleted && isMirrored(endpoints) }],
   needs: [],
-  resumes: true,
+  startsOnFailover: true,
   start: scope => new EndpointMirror(scope)
 }
 

@@ -8,14 +8,14 @@ import { resources } from '../../client/index.js'
 import type { Ingress } from '../../kinds/index.js'
 import { semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { notDone } from './manners.js'
+import { unsupportedAnnotations } from './manners.js'
 import { byKey, isServed, routesOf } from './routes.js'
 
 export const ingressController: ControllerDefinition = {
   name: 'ingress-controller',
   interests: [{ resource: resources.ingresses }],
   needs: [],
-  resumes: true,
+  startsOnFailover: true,
   start: scope => new IngressController(scope)
 }
 
@@ -75,7 +75,7 @@ class IngressController {
     for (const ingress of served) {
       for (const { from, to } of answer.value.moved)
         this.#tellOnce(ingress, 'Normal', 'PortMoved', movedText(`Port ${from}`, from, false, to))
-      for (const name of notDone(ingress))
+      for (const name of unsupportedAnnotations(ingress))
         this.#tellOnce(ingress, 'Warning', 'AnnotationNotSupported', `kabuki's router does not do what the annotation ${name} says`)
       if (!(yield* this.#locate(ingress, address))) isDone = false
     }

@@ -1,6 +1,6 @@
 // Manners: what annotations for ingress-nginx ask of the router, with ingress-nginx's defaults. Pure.
 
-import type { Canary, Manners, SocketAddress } from '../../../runtime/ports/index.js'
+import type { Canary, RouteOptions, SocketAddress } from '../../../runtime/ports/index.js'
 import type { Ingress, Secret } from '../../kinds/index.js'
 
 const prefix = 'nginx.ingress.kubernetes.io/'
@@ -44,18 +44,18 @@ const done: Readonly<Record<string, IsDone>> = {
 }
 
 /** Annotations that say what this router does not do. */
-export const notDone = (ingress: Ingress): readonly string[] =>
+export const unsupportedAnnotations = (ingress: Ingress): readonly string[] =>
   Object.entries(annotationsOf(ingress))
     .filter(([name, value]) => done[name]?.(value) !== true)
     .map(([name]) => `${prefix}${name}`)
 
 export const isCanary = (ingress: Ingress): boolean => annotationsOf(ingress).canary === 'true'
 
-export function mannersOf(ingress: Ingress, secrets: ReadonlyMap<string, Secret>): Manners | undefined {
+export function routeOptionsOf(ingress: Ingress, secrets: ReadonlyMap<string, Secret>): RouteOptions | undefined {
   const say = annotationsOf(ingress)
   const ranges = (name: string): readonly string[] | undefined => say[name]?.split(',').flatMap(one => rangeOf(one.trim()))
   const seconds = Number(say['proxy-read-timeout'])
-  const given: Partial<Record<keyof Manners, unknown>> = {
+  const given: Partial<Record<keyof RouteOptions, unknown>> = {
     redirect: redirectOf(say),
     appRoot: say['app-root'],
     cors: say['enable-cors'] === 'true' ? corsOf(say) : undefined,
@@ -70,13 +70,13 @@ export function mannersOf(ingress: Ingress, secrets: ReadonlyMap<string, Secret>
     isTls: say['backend-protocol']?.toUpperCase() === 'HTTPS' ? true : undefined
   }
   const known = Object.entries(given).filter(([, value]) => value !== undefined)
-  return known.length === 0 ? undefined : (Object.fromEntries(known) as Manners)
+  return known.length === 0 ? undefined : (Object.fromEntries(known) as RouteOptions)
 }
 
 const rangeOf = (text: string): string | readonly [] =>
   text === '' ? [] : text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`
 
-function redirectOf(say: Annotations): Manners['redirect'] {
+function redirectOf(say: Annotations): RouteOptions['redirect'] {
   for (const [kind, usual] of [
     ['temporal', 302],
     ['permanent', 301]
@@ -88,7 +88,7 @@ function redirectOf(say: Annotations): Manners['redirect'] {
   return undefined
 }
 
-const corsOf = (say: Annotations): Manners['cors'] => ({
+const corsOf = (say: Annotations): RouteOptions['cors'] => ({
   origins: (say['cors-allow-origin'] ?? '*').split(',').map(origin => origin.trim()),
   methods: say['cors-allow-methods'] ?? 'GET, PUT, POST, DELETE, PATCH, OPTIONS',
   headers:
@@ -100,7 +100,7 @@ const corsOf = (say: Annotations): Manners['cors'] => ({
 })
 
 /** In a Secret: a file of htpasswd as `auth`, or with `auth-map` a name and its hash each. */
-function loginOf(say: Annotations, namespace: string, secrets: ReadonlyMap<string, Secret>): Manners['login'] {
+function loginOf(say: Annotations, namespace: string, secrets: ReadonlyMap<string, Secret>): RouteOptions['login'] {
   const name = say['auth-secret'] ?? ''
   const data = secrets.get(name.includes('/') ? name : `${namespace}/${name}`)?.data ?? {}
   const lines =
@@ -114,7 +114,7 @@ function loginOf(say: Annotations, namespace: string, secrets: ReadonlyMap<strin
   return { realm: say['auth-realm'] ?? 'Authentication Required', hashes: Object.fromEntries(hashes) }
 }
 
-const cookieOf = (say: Annotations): Manners['cookie'] => ({
+const cookieOf = (say: Annotations): RouteOptions['cookie'] => ({
   name: say['session-cookie-name'] ?? 'INGRESSCOOKIE',
   ...(say['session-cookie-path'] !== undefined && { path: say['session-cookie-path'] }),
   ...(say['session-cookie-max-age'] !== undefined && { maxAgeSeconds: Number(say['session-cookie-max-age']) })

@@ -6,15 +6,15 @@ import {
   type Canary,
   type Destination,
   endpointAt,
-  type Manners,
   type RoutedCertificate,
   type RoutedHost,
-  type RoutedPath
+  type RoutedPath,
+  type RouteOptions
 } from '../../../runtime/ports/index.js'
 import type { EndpointSlice, Ingress, IngressClass, Secret, Service } from '../../kinds/index.js'
 import { objectKey } from '../../object/index.js'
 import { serviceNameLabel } from '../endpoints/endpoint-plan.js'
-import { type Annotations, annotationsOf, canaryOf, isCanary, mannersOf } from './manners.js'
+import { type Annotations, annotationsOf, canaryOf, isCanary, routeOptionsOf } from './manners.js'
 
 export interface IngressWorld {
   readonly ingresses: Iterable<Ingress>
@@ -63,7 +63,7 @@ export function routesOf(world: IngressWorld): {
     certificates.push(...own)
     const isSecure = (host: string): boolean =>
       say['force-ssl-redirect'] === 'true' || (own.some(one => one.host === host) && say['ssl-redirect'] !== 'false')
-    const settings = pathSettings(say, mannersOf(ingress, world.secrets))
+    const settings = pathSettings(say, routeOptionsOf(ingress, world.secrets))
     for (const { host = '', http } of spec.rules ?? []) {
       const paths = (http?.paths ?? []).map(({ path = '/', pathType, backend }) => {
         const isExact = pathType === 'Exact'
@@ -79,7 +79,7 @@ export function routesOf(world: IngressWorld): {
 }
 
 /** What the annotations of an Ingress say of each of its paths. */
-function pathSettings(say: Annotations, manners: Manners | undefined) {
+function pathSettings(say: Annotations, manners: RouteOptions | undefined) {
   const rewrite = say['rewrite-target']
   // As ingress-nginx: paths are regular expressions as soon as something asks for it, but for those that are Exact.
   const hasPatterns = rewrite?.includes('$') === true || say['use-regex'] === 'true'

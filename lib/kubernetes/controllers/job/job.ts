@@ -28,7 +28,7 @@ import { jobPod } from './job-pod.js'
 export const jobController: ControllerDefinition = {
   name: 'job-controller',
   // A pod with the finalizer cannot go without it, even if its Job is long gone.
-  interests: [{ resource: resources.jobs }, { resource: resources.pods, wants: pod => hasFinalizer(pod as Pod), atStart: true }],
+  interests: [{ resource: resources.jobs }, { resource: resources.pods, wants: pod => hasFinalizer(pod as Pod), initialListOnly: true }],
   needs: [],
   start: scope => new JobController(scope)
 }

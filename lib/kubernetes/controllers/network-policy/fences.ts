@@ -3,7 +3,7 @@
 // As upstream's: a pod that some policy selects for a direction is closed that way, but for what any of those policies lets through.
 // Ports by name are those of the pods behind them.
 
-import type { AddressBlock, Fence, Fences, Gate, PortSpan, SocketAddress, Transport } from '../../../runtime/ports/index.js'
+import type { AddressBlock, Firewall, FirewallRule, Isolation, PortSpan, SocketAddress, Transport } from '../../../runtime/ports/index.js'
 import type { EndpointSlice, Namespace, NetworkPolicy, Pod, Service } from '../../kinds/index.js'
 import { matchesLabels, selectorOf } from '../../object/index.js'
 import { serviceNameLabel } from '../endpoints/endpoint-plan.js'
@@ -24,11 +24,11 @@ type Peers = NonNullable<Rule['from']>
 const transportOf = (protocol = 'TCP'): Transport | undefined => (protocol === 'TCP' || protocol === 'UDP' ? protocol : undefined)
 const addressOf = ({ status }: Pod): string => status?.podIP ?? ''
 
-export function fencesOf(world: PolicyWorld): Fences {
+export function planNetworkPolicies(world: PolicyWorld): Firewall {
   // Who shares the network of its node cannot be told from it.
   const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
   const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
-  const gates: Gate[] = []
+  const gates: FirewallRule[] = []
   const fences: Record<string, { into?: number[]; out?: number[] }> = {}
   for (const { metadata, spec } of world.policies) {
     const selector = selectorOf(spec.podSelector)
@@ -50,7 +50,7 @@ export function fencesOf(world: PolicyWorld): Fences {
     if (types.includes('Ingress')) close('into', spec.ingress ?? [])
     if (types.includes('Egress')) close('out', spec.egress ?? [])
   }
-  return { gates, pods: fences satisfies Record<string, Fence>, services: servicesOf(world) }
+  return { gates, pods: fences satisfies Record<string, Isolation>, services: servicesOf(world) }
 }
 
 interface PeerGroup {
@@ -89,11 +89,11 @@ function gatesOf(
   { isAll, pods, blocks }: PeerGroup,
   targets: readonly Pod[],
   isInto: boolean
-): { readonly gate: Gate; readonly of?: readonly Pod[] }[] {
+): { readonly gate: FirewallRule; readonly of?: readonly Pod[] }[] {
   const peers = isAll ? {} : { peers: pods.map(addressOf), blocks }
   if (ports === undefined || ports.length === 0) return [{ gate: peers }]
   const spans = ports.flatMap(spanOf)
-  const gates: { gate: Gate; of?: readonly Pod[] }[] = spans.length === 0 ? [] : [{ gate: { ...peers, ports: spans } }]
+  const gates: { gate: FirewallRule; of?: readonly Pod[] }[] = spans.length === 0 ? [] : [{ gate: { ...peers, ports: spans } }]
   for (const { port, protocol } of ports.filter(one => typeof one.port === 'string')) {
     for (const target of targets) {
       const named = target.spec.containers

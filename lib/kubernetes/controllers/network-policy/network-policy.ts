@@ -5,13 +5,13 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { fencesOf } from './fences.js'
+import { planNetworkPolicies } from './fences.js'
 
 export const networkPolicyController: ControllerDefinition = {
   name: 'networkpolicy-controller',
   interests: [{ resource: resources.networkPolicies }],
   needs: [],
-  resumes: true,
+  startsOnFailover: true,
   start: scope => new NetworkPolicyController(scope)
 }
 
@@ -46,7 +46,7 @@ class NetworkPolicyController {
   *#tell(): Flow<Reconciled> {
     const { fabric } = this.#scope.options
     if (fabric === undefined) return 'done'
-    const fences = fencesOf({
+    const fences = planNetworkPolicies({
       policies: this.#policies.store.values(),
       pods: this.#pods.store.values(),
       namespaces: this.#namespaces.store.values(),

@@ -11,7 +11,7 @@ export const ephemeralVolumeController: ControllerDefinition = {
   name: 'ephemeral-volume-controller',
   interests: [{ resource: resources.pods }], // What its volumes are, metadata does not say.
   needs: [],
-  patienceMs: 2_000,
+  startDelayMs: 2_000,
   start: scope => new EphemeralVolumeController(scope)
 }
 

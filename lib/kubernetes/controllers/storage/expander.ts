@@ -13,8 +13,8 @@ export const volumeExpander: ControllerDefinition = {
   name: 'expand-controller',
   interests: [{ resource: resources.persistentVolumeClaims, wants: (_claim, deleted, updated) => updated && !deleted }],
   needs: [],
-  resumes: true,
-  patienceMs: 1_000, // Claims change when they are bound; that one grows is rare.
+  startsOnFailover: true,
+  startDelayMs: 1_000, // Claims change when they are bound; that one grows is rare.
   start: scope => new VolumeExpander(scope)
 }
 

@@ -4,7 +4,7 @@
 // Guarantee: a device is one pod's at a time, also for the kubelet's next life: what was given stands in a file.
 
 import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../runtime/actor/index.js'
-import type { FoldersProtocol, GrpcCall, GrpcProtocol, LocalGrpcProtocol, ManifestsProtocol } from '../../../runtime/ports/index.js'
+import type { FoldersProtocol, GrpcCall, GrpcProtocol, LocalGrpcProtocol, TextFilesProtocol } from '../../../runtime/ports/index.js'
 import { frameHeaderBytes, grpcCodes, writeFrameHeader } from '../../../runtime/ports/index.js'
 import type { ClientContext } from '../../client/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
@@ -28,7 +28,7 @@ export interface DevicePluginsOptions {
   readonly local: Ref<LocalGrpcProtocol>
   readonly server: Ref<GrpcProtocol>
   readonly folders: Ref<FoldersProtocol>
-  readonly files: Ref<ManifestsProtocol>
+  readonly files: Ref<TextFilesProtocol>
   readonly root: string
   /** The node's status has something new to say. */
   readonly changed: () => void

@@ -9,7 +9,7 @@ const idsAnnotation = 'csi.volume.kubernetes.io/nodeid'
 const triesMax = 8
 const countMax = 2 ** 31 - 1
 
-export class DriverEntry {
+export class CsiNodeEntry {
   readonly #client: ApiClient
   readonly #node: string
 

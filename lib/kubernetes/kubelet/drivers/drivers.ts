@@ -4,7 +4,7 @@
 // Guarantee: a pod's containers start only when every driver of its claims has prepared them, and its claims are given back when it has ended.
 
 import { ask, type Flow, type Ref, type Running, sleep } from '../../../runtime/actor/index.js'
-import type { LocalGrpcProtocol, ManifestsProtocol } from '../../../runtime/ports/index.js'
+import type { LocalGrpcProtocol, TextFilesProtocol } from '../../../runtime/ports/index.js'
 import { type ApiClient, type ClientContext, resources } from '../../client/index.js'
 import { claimOf, isReservedFor } from '../../devices/index.js'
 import type { Pod, ResourceClaim } from '../../kinds/index.js'
@@ -14,11 +14,11 @@ import { type ClaimAnswers, type ClaimName, driverCodec, driverMethods, driverSe
 import { PluginCalls, type PluginMethod } from './plugin-calls.js'
 import type { Plugin, PluginHandler } from './plugin-registry.js'
 
-export interface DriversOptions {
+export interface DraDriversOptions {
   readonly ctx: ClientContext
   readonly client: ApiClient
   readonly local: Ref<LocalGrpcProtocol>
-  readonly files: Ref<ManifestsProtocol>
+  readonly files: Ref<TextFilesProtocol>
   readonly node: string
   /** Where its `plugins_registry` is. */
   readonly root: string
@@ -35,15 +35,15 @@ const readTimeoutMs = 10_000
 const wipeMs = 30_000 // Then the devices of a driver that has gone are taken back.
 const simulatedDevices = 'kabuki.dev/devices'
 
-export class DeviceDrivers implements PluginHandler {
+export class DraDrivers implements PluginHandler {
   readonly type = 'DRAPlugin'
-  readonly #options: DriversOptions
+  readonly #options: DraDriversOptions
   readonly #calls: PluginCalls
   readonly #endpoints = new Map<string, { readonly socket: string; readonly service: string }>() // By driver: the latest that registered.
   readonly #wipes = new Map<string, Running>() // By driver that has gone.
   readonly #prepared = new Map<string, Prepared>() // By the claim's uid.
 
-  constructor(options: DriversOptions) {
+  constructor(options: DraDriversOptions) {
     this.#options = options
     this.#calls = new PluginCalls(options.local, driverCodec)
   }

@@ -6,30 +6,30 @@ import type { GrpcCall } from '../../../runtime/ports/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { DrivenStatus } from '../node-status.js'
 import { DevicePlugins, type DevicePluginsOptions } from './device-plugins.js'
-import { DeviceDrivers, type DriversOptions } from './drivers.js'
+import { DraDrivers, type DraDriversOptions } from './drivers.js'
 import { PluginRegistry } from './plugin-registry.js'
 import { PodResources } from './pod-resources.js'
-import { VolumeDrivers, type VolumeDriversOptions } from './volume-drivers.js'
+import { CsiDrivers, type CsiDriversOptions } from './volume-drivers.js'
 
 const retryMs = 5_000
 
-export interface HostDriversOptions extends DriversOptions, VolumeDriversOptions, DevicePluginsOptions {
+export interface KubeletPluginsOptions extends DraDriversOptions, CsiDriversOptions, DevicePluginsOptions {
   /** Those of the node. */
   readonly pods: () => readonly Pod[]
 }
 
-export class HostDrivers {
-  readonly drivers: DeviceDrivers
-  readonly volumeDrivers: VolumeDrivers
+export class KubeletPlugins {
+  readonly drivers: DraDrivers
+  readonly volumeDrivers: CsiDrivers
   readonly devicePlugins: DevicePlugins
-  readonly #options: HostDriversOptions
+  readonly #options: KubeletPluginsOptions
   readonly #resources: PodResources
   #holding: ReadonlySet<string> = new Set() // Pods that had volumes when it began.
 
-  constructor(options: HostDriversOptions) {
+  constructor(options: KubeletPluginsOptions) {
     this.#options = options
-    this.drivers = new DeviceDrivers(options)
-    this.volumeDrivers = new VolumeDrivers(options)
+    this.drivers = new DraDrivers(options)
+    this.volumeDrivers = new CsiDrivers(options)
     this.devicePlugins = new DevicePlugins(options)
     this.#resources = new PodResources({ ...options, devices: this.devicePlugins, claims: this.drivers })
   }

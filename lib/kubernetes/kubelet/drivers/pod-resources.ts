@@ -15,7 +15,7 @@ import type { ClientContext } from '../../client/index.js'
 import { claimOf } from '../../devices/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import type { DevicePlugins } from './device-plugins.js'
-import type { DeviceDrivers } from './drivers.js'
+import type { DraDrivers } from './drivers.js'
 import { type Messages, part, parts, text } from './wire-fields.js'
 
 interface ContainerDevices {
@@ -30,7 +30,7 @@ interface PodResourcesOptions {
   readonly root: string
   readonly pods: () => readonly Pod[]
   readonly devices: Pick<DevicePlugins, 'of' | 'allocatable'>
-  readonly claims: Pick<DeviceDrivers, 'devicesOf'>
+  readonly claims: Pick<DraDrivers, 'devicesOf'>
 }
 
 const messages: Messages = {

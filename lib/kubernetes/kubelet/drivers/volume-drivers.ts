@@ -11,22 +11,22 @@ import type { CSIDriver, SecretReference } from '../../kinds/index.js'
 import { attachmentName, hexHash, isAttached, uniqueVolumeName } from '../../volumes/index.js'
 import { base64Bytes } from '../environment.js'
 import { requestToken } from '../pod-inputs.js'
-import { DriverEntry } from './driver-entry.js'
+import { CsiNodeEntry } from './driver-entry.js'
 import { PluginCalls, type PluginMethod } from './plugin-calls.js'
 import type { Plugin, PluginHandler } from './plugin-registry.js'
 import {
   abilities,
+  csiCodec,
+  csiMethods,
   type Entries,
   entriesOf,
   type NodeAbilities,
   type NodeInfo,
-  type VolumeStats,
-  volumeCodec,
-  volumeMethods
+  type VolumeStats
 } from './volume-messages.js'
 import { capabilityOf, isGivenToGroup, modeFault, orderOf, podFacts, type VolumeOrder, type WantedVolume } from './volume-order.js'
 
-export interface VolumeDriversOptions {
+export interface CsiDriversOptions {
   readonly ctx: ClientContext
   readonly client: ApiClient
   readonly local: Ref<LocalGrpcProtocol>
@@ -69,20 +69,20 @@ const decoder = new TextDecoder()
 /** Stops what cannot go on; its message is upstream's. */
 class Fault extends Error {}
 
-export class VolumeDrivers implements PluginHandler {
+export class CsiDrivers implements PluginHandler {
   readonly type = 'CSIPlugin'
-  readonly #options: VolumeDriversOptions
+  readonly #options: CsiDriversOptions
   readonly #calls: PluginCalls
-  readonly #entry: DriverEntry
+  readonly #entry: CsiNodeEntry
   readonly #endpoints = new Map<string, string>() // By driver.
   readonly #busy = new Set<string>() // Volumes, by their handle.
   readonly #staged = new Set<string>() // Where, in this life.
   #held: readonly Held[] | undefined // Undefined: the file was not read yet.
 
-  constructor(options: VolumeDriversOptions) {
+  constructor(options: CsiDriversOptions) {
     this.#options = options
-    this.#calls = new PluginCalls(options.local, volumeCodec)
-    this.#entry = new DriverEntry(options.client, options.node)
+    this.#calls = new PluginCalls(options.local, csiCodec)
+    this.#entry = new CsiNodeEntry(options.client, options.node)
   }
 
   // Drivers ------------------------------------------------------------------------------------------------
@@ -90,7 +90,7 @@ export class VolumeDrivers implements PluginHandler {
   *register({ name, endpoint }: Plugin, versions: readonly string[]): Flow<string> {
     if (!versions.some(version => /^v?[01]\./.test(version)))
       return `${plugin}: RegisterPlugin for CSI driver "${name}" failed. None of the versions specified [${versions.join(' ')}] are supported.`
-    const info = yield* this.#calls.ask<NodeInfo>(endpoint, volumeMethods.info, {}, callTimeoutMs)
+    const info = yield* this.#calls.ask<NodeInfo>(endpoint, csiMethods.info, {}, callTimeoutMs)
     if (!info.ok) return info.error.detail
     const fault = yield* this.#entry.install(name, info.value)
     if (fault === '') this.#endpoints.set(name, endpoint)
@@ -137,7 +137,7 @@ export class VolumeDrivers implements PluginHandler {
       const volumeCapability = capabilityOf(order, yield* this.#abilities(order.driver), undefined)
       const secrets = yield* this.#secret(secret, 'NodeExpandSecretRef')
       const where = { volumeId: order.handle, volumePath: held.target, stagingTargetPath: held.staging }
-      yield* this.#ask(order.driver, volumeMethods.expand, { ...where, capacityRange: { requiredBytes }, volumeCapability, secrets })
+      yield* this.#ask(order.driver, csiMethods.expand, { ...where, capacityRange: { requiredBytes }, volumeCapability, secrets })
       return undefined
     } catch (error) {
       if (!(error instanceof Fault)) throw error
@@ -152,7 +152,7 @@ export class VolumeDrivers implements PluginHandler {
       const endpoint = this.#endpoints.get(driver)
       if (of !== pod || target === '' || endpoint === undefined) continue
       const asked = { volumeId: handle, volumePath: target, stagingTargetPath: staging }
-      const answer = yield* this.#calls.ask<VolumeStats>(endpoint, volumeMethods.stats, asked, statsTimeoutMs)
+      const answer = yield* this.#calls.ask<VolumeStats>(endpoint, csiMethods.stats, asked, statsTimeoutMs)
       if (answer.ok && answer.value.usage.length > 0) found.set(volume, answer.value)
     }
     return found
@@ -202,7 +202,7 @@ export class VolumeDrivers implements PluginHandler {
       yield* this.#note(held)
       yield* this.#makeFolder(parentOf(held.target))
       const all = { ...request, secrets, volumeContext: entriesOf(attributes), readonly: order.isReadOnly }
-      yield* this.#ask(order.driver, volumeMethods.publish, { ...all, stagingTargetPath: staging, targetPath: held.target })
+      yield* this.#ask(order.driver, csiMethods.publish, { ...all, stagingTargetPath: staging, targetPath: held.target })
       if (!order.isBlock) yield* this.#makeFolder(held.target) // Drivers may leave that to whoever runs the containers.
       const isPublishedAgain = its?.spec.requiresRepublish === true
       const canGrow = order.isPersistent && can.has(abilities.expand)
@@ -219,7 +219,7 @@ export class VolumeDrivers implements PluginHandler {
     yield* this.#note({ ...held, target: '' })
     yield* this.#makeFolder(held.staging)
     const all = { ...request, secrets, volumeContext: entriesOf(order.attributes), stagingTargetPath: held.staging }
-    yield* this.#ask(order.driver, volumeMethods.stage, all)
+    yield* this.#ask(order.driver, csiMethods.stage, all)
     this.#staged.add(held.staging)
   }
 
@@ -227,14 +227,14 @@ export class VolumeDrivers implements PluginHandler {
   *#giveBack(one: Held): Flow<string | undefined> {
     try {
       if (one.target !== '') {
-        yield* this.#ask(one.driver, volumeMethods.unpublish, { volumeId: one.handle, targetPath: one.target })
+        yield* this.#ask(one.driver, csiMethods.unpublish, { volumeId: one.handle, targetPath: one.target })
         yield* this.#removeFolders(one.target, one.target.startsWith(this.#devices) ? 2 : 5) // Up to the pod's own.
       }
       const isShared = (yield* this.#known()).some(other => other !== one && other.staging === one.staging)
       if (one.staging !== '' && !isShared) {
         yield* this.#note({ ...one, target: '' })
         this.#staged.delete(one.staging)
-        yield* this.#ask(one.driver, volumeMethods.unstage, { volumeId: one.handle, stagingTargetPath: one.staging })
+        yield* this.#ask(one.driver, csiMethods.unstage, { volumeId: one.handle, stagingTargetPath: one.staging })
         yield* this.#removeFolders(one.staging, 2)
       }
       yield* this.#keep((yield* this.#known()).filter(other => !isSame(other, one)))
@@ -263,7 +263,7 @@ export class VolumeDrivers implements PluginHandler {
   }
 
   *#abilities(driver: string): Flow<ReadonlySet<number>> {
-    const { capabilities } = yield* this.#ask<NodeAbilities>(driver, volumeMethods.abilities, {})
+    const { capabilities } = yield* this.#ask<NodeAbilities>(driver, csiMethods.abilities, {})
     return new Set(capabilities.map(({ rpc }) => rpc?.type ?? 0))
   }
 

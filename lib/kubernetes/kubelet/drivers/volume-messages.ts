@@ -75,10 +75,10 @@ const messages: Messages = {
   Expanded: [size(1, 'capacityBytes')]
 }
 
-export const volumeCodec = new Codec({ messages }, { isKey: () => false })
+export const csiCodec = new Codec({ messages }, { isKey: () => false })
 
 const method = (name: string, request: string, answer = 'Nothing') => ({ path: `/csi.v1.Node/Node${name}`, request, answer })
-export const volumeMethods = {
+export const csiMethods = {
   info: method('GetInfo', 'Nothing', 'Info'),
   abilities: method('GetCapabilities', 'Nothing', 'Abilities'),
   stage: method('StageVolume', 'Stage'),

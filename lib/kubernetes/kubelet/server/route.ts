@@ -3,7 +3,7 @@
 import type { Context, Flow, Ref } from '../../../runtime/actor/index.js'
 import type { HttpProtocol, HttpRequest } from '../../../runtime/ports/index.js'
 import type { NodeUsage } from '../../client/index.js'
-import type { VolumeDrivers } from '../drivers/volume-drivers.js'
+import type { CsiDrivers } from '../drivers/volume-drivers.js'
 import type { NodeFacts } from '../node-status.js'
 import type { PodWorkers } from '../pod-workers.js'
 import type { ContainerRuntime } from '../runtime.js'
@@ -15,7 +15,7 @@ export interface KubeletSurroundings {
   readonly workers: PodWorkers
   readonly runtime: ContainerRuntime
   readonly facts: NodeFacts
-  readonly volumeDrivers?: VolumeDrivers | undefined
+  readonly volumeDrivers?: CsiDrivers | undefined
   usage(): Flow<NodeUsage>
 }
 

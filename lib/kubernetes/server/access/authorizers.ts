@@ -5,7 +5,7 @@ import { mastersGroup } from './authentication.js'
 import type { BuiltInAuthorizer } from './authorization-configuration.js'
 import { type Authorizer, allowed, noOpinion } from './authorizer.js'
 import { nodeAuthorizer } from './node-authorizer.js'
-import { roleAuthorizer } from './role-authorizer.js'
+import { rbacAuthorizer } from './role-authorizer.js'
 import { WebhookAuthorizer, type WebhookAuthorizerSettings } from './webhook-authorizer.js'
 
 /** As upstream's privileged group: it may do everything, whatever the others say. */
@@ -28,7 +28,7 @@ const alwaysDeny: Authorizer = { name: 'AlwaysDeny', decide: () => ({ decision: 
 
 const builtIn: Readonly<Record<BuiltInAuthorizer, Authorizer>> = {
   Node: nodeAuthorizer,
-  RBAC: roleAuthorizer,
+  RBAC: rbacAuthorizer,
   AlwaysAllow: alwaysAllow,
   AlwaysDeny: alwaysDeny
 }
@@ -45,5 +45,5 @@ export function authorizersOf(ctx: ServerContext, { allowsAll = false, settings 
   const chosen = settings?.authorizers
   if (chosen !== undefined)
     return [masters, ...chosen.map(one => (one.type === 'Webhook' ? new WebhookAuthorizer(ctx, one) : builtIn[one.type]))]
-  return [masters, nodeAuthorizer, roleAuthorizer, ...(allowsAll ? [alwaysAllow] : [])]
+  return [masters, nodeAuthorizer, rbacAuthorizer, ...(allowsAll ? [alwaysAllow] : [])]
 }

@@ -5,7 +5,7 @@
 
 import { type PersistentVolume, type Pod, persistentVolumeKind, podKind } from '../../kinds/index.js'
 import type { Entry } from '../cache/entry.js'
-import type { Shelf, WatchCache } from '../cache/watch-cache.js'
+import type { Cacher, WatchCache } from '../cache/watch-cache.js'
 import { prefixOf } from '../catalogue.js'
 
 export type Related = 'secrets' | 'configmaps' | 'serviceaccounts' | 'claims'
@@ -34,7 +34,7 @@ export class PodRelations {
 
   /** Whether a driver needs that Secret for a volume that a pod on that node claims. */
   #unlocks(node: string, namespace: string, name: string): boolean {
-    const shelf = this.#cache.shelfOf(persistentVolumeKind) as Shelf | undefined
+    const shelf = this.#cache.cacherOf(persistentVolumeKind) as Cacher | undefined
     let isFound = false
     shelf?.visit(shelf.prefix, '', entry => {
       const { csi, claimRef } = (entry.object() as PersistentVolume).spec
@@ -54,7 +54,7 @@ export class PodRelations {
   }
 
   #catchUp(): void {
-    const shelf = this.#cache.shelfOf(podKind) as Shelf | undefined
+    const shelf = this.#cache.cacherOf(podKind) as Cacher | undefined
     if (shelf === undefined || shelf.lastRevision === this.#known) return
     const events = this.#known === undefined ? undefined : shelf.eventsSince(this.#known)
     if (events === undefined) {

@@ -91,7 +91,7 @@ export const reviewSelf = ({ ctx }: Serving, user: User, review: ApiObject): obj
 export function* reviewToken(serving: Serving, _user: User, review: TokenReview): Flow<object> {
   const { token = '', audiences = [] } = review.spec ?? {}
   if (token === '') throw errors.badRequest('token is required for TokenReview in authentication')
-  const holder = yield* serving.identity.userOfToken(serving, token, audiences.length === 0 ? serving.issuers : audiences)
+  const holder = yield* serving.authenticator.userOfToken(serving, token, audiences.length === 0 ? serving.issuers : audiences)
   if (holder === undefined) return { ...review, status: { user: {}, error: 'invalid bearer token' } }
   return { ...review, status: { authenticated: true, user: userInfoOf(holder), audiences: holder.audiences } }
 }

@@ -2,7 +2,7 @@
 
 import { type Authorizer, noOpinion } from './authorizer.js'
 
-export const roleAuthorizer: Authorizer = {
+export const rbacAuthorizer: Authorizer = {
   name: 'RBAC',
   decide(user, attributes, { roles }) {
     const verdict = roles.decide(user, attributes)

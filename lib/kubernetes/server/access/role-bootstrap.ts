@@ -65,7 +65,7 @@ function* reconcile({ ctx, cache }: Serving, send: Send, all: readonly Default[]
       const { resource, object, correct } = one
       const { name = '', namespace = '' } = object.metadata
       const existing = cache
-        .shelfOf(resource.stored)
+        .cacherOf(resource.stored)
         .get(keyOf(resource, namespace, name))
         ?.object()
       const correction = existing === undefined ? undefined : correct(existing as never, object as never)

@@ -19,7 +19,7 @@ import {
   type Subject
 } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import type { Shelf, WatchCache } from '../cache/watch-cache.js'
+import type { Cacher, WatchCache } from '../cache/watch-cache.js'
 import { serviceAccount, type User } from './authentication.js'
 import { type Attributes, allowed, type Verdict } from './authorizer.js'
 import { defaultPolicy } from './default-policy.js'
@@ -84,7 +84,7 @@ export class RoleIndex {
 
   /** False: its history is not known. */
   #follow(kind: Kind): boolean {
-    const shelf = this.#cache.shelfOf(kind) as Shelf | undefined // None once the kind is no longer served.
+    const shelf = this.#cache.cacherOf(kind) as Cacher | undefined // None once the kind is no longer served.
     const known = this.#known.get(kind)
     const events = known === undefined ? undefined : shelf?.eventsSince(known)
     if (shelf === undefined || events === undefined) return false
@@ -97,7 +97,7 @@ export class RoleIndex {
   #readAll(): void {
     for (const map of [this.#roles, this.#bindings, this.#scopes, this.#holders]) map.clear()
     const shelves = followed.flatMap(kind => {
-      const shelf = this.#cache.shelfOf(kind) as Shelf | undefined
+      const shelf = this.#cache.cacherOf(kind) as Cacher | undefined
       return shelf === undefined ? [] : [{ kind, shelf }]
     })
     const isSettled =

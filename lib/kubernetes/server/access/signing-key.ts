@@ -4,7 +4,7 @@
 // A client shows the same token with each request: a signature that was found good is remembered, and nothing else of the token is.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { type PublicKey, secretsPort } from '../../../runtime/ports/index.js'
+import { cryptoPort, type PublicKey } from '../../../runtime/ports/index.js'
 import type { ServerContext } from '../serving.js'
 
 const timeoutMs = 5_000
@@ -24,14 +24,14 @@ export class SigningKey {
   /** Undefined: the key cannot be used. */
   *publicKey(): Flow<PublicKey | undefined> {
     if (this.#public !== undefined) return this.#public
-    const answer = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'publicKey', { keyPem: this.#keyPem })
+    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'publicKey', { keyPem: this.#keyPem })
     if (answer.ok) this.#public = answer.value
     return this.#public
   }
 
   /** The text, a dot, and its signature. */
   *signed(text: string): Flow<string | undefined> {
-    const answer = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'sign', { keyPem: this.#keyPem, text })
+    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'sign', { keyPem: this.#keyPem, text })
     return answer.ok ? `${text}.${answer.value}` : undefined
   }
 
@@ -39,7 +39,7 @@ export class SigningKey {
     if (this.#known.has(token)) return true
     const at = token.lastIndexOf('.')
     const order = { keyPem: this.#keyPem, text: token.slice(0, at), signature: token.slice(at + 1) }
-    const answer = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'isSigned', order)
+    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSigned', order)
     if (!answer.ok || !answer.value) return false
     if (this.#known.size >= knownMax) this.#known.clear()
     this.#known.add(token)

@@ -144,7 +144,7 @@ function headOf(entry: Entry): Head {
 
 function entryOf({ catalogue, cache }: Serving, plural: string, namespace: string, name: string): Entry | undefined {
   const resource = catalogue.get('', 'v1', plural)
-  return resource && cache.shelfOf(resource.stored).get(keyOf(resource, namespace, name))
+  return resource && cache.cacherOf(resource.stored).get(keyOf(resource, namespace, name))
 }
 
 export const objectOf = (serving: Serving, plural: string, namespace: string, name: string): ApiObject | undefined =>

@@ -39,7 +39,7 @@ export function readyRanges(serving: Serving): readonly Cidr[] {
 }
 
 export const isAddressTaken = ({ cache }: Serving, address: string): boolean =>
-  cache.shelfOf(ipAddressKind).get(addressPrefix + address) !== undefined
+  cache.cacherOf(ipAddressKind).get(addressPrefix + address) !== undefined
 
 export const serviceReference = ({ metadata: { namespace = '', name = '' } }: Service): IPAddress['spec'] => ({
   parentRef: { resource: 'services', namespace, name }
@@ -58,5 +58,5 @@ export function encodedAddress({ ctx, cache }: Serving, key: string, service: Se
     },
     spec: serviceReference(service)
   }
-  return cache.shelfOf(ipAddressKind).format.encode(address)
+  return cache.cacherOf(ipAddressKind).format.encode(address)
 }

@@ -7,7 +7,7 @@ import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../catalogue.js'
 import type { Serving } from '../serving.js'
 import { tidyMetadata } from './metadata.js'
-import type { Admission, Handled, Operation, Plugin, Rider } from './plugin.js'
+import type { Admission, Handled, Operation, Plugin, TxnPart } from './plugin.js'
 
 interface Handlers {
   readonly admit: readonly Plugin[]
@@ -52,7 +52,7 @@ export class AdmissionChain {
       admit: found.filter(({ admit }) => admit !== undefined),
       allocate: found.filter(({ allocate }) => allocate !== undefined),
       validate: found.filter(({ validate }) => validate !== undefined),
-      ride: found.filter(({ ride }) => ride !== undefined)
+      ride: found.filter(({ txnPart: ride }) => ride !== undefined)
     }
   }
 }
@@ -119,22 +119,22 @@ export function* admitWhole(serving: Serving, admission: Admission): Flow<void> 
 }
 
 /** What goes along with the write of an object, and the object as it is to be written. */
-export interface Ride {
+export interface TxnParts {
   readonly object: ApiObject | undefined
-  readonly riders: readonly Rider[]
+  readonly riders: readonly TxnPart[]
 }
 
-const nobody: readonly Rider[] = []
+const nobody: readonly TxnPart[] = []
 
-export function* ride(serving: Serving, admission: Admission): Flow<Ride> {
+export function* collectTxnParts(serving: Serving, admission: Admission): Flow<TxnParts> {
   const plugins = handlersOf(serving, admission).ride
   if (plugins.length === 0) return { object: admission.object, riders: nobody }
-  const riders: Rider[] = []
+  const riders: TxnPart[] = []
   let { object } = admission
   let isWhole = false
   try {
     for (const plugin of plugins) {
-      const asked = plugin.ride?.(serving, object === admission.object ? admission : { ...admission, object })
+      const asked = plugin.txnPart?.(serving, object === admission.object ? admission : { ...admission, object })
       const rider = asked !== undefined && 'next' in asked ? yield* asked : asked
       if (rider === undefined) continue
       riders.push(rider)

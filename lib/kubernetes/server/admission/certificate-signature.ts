@@ -1,7 +1,7 @@
 // CertificateSignature: a certificate request must be signed by its own key. Upstream checks that as it validates; here it takes a port.
 
 import { ask } from '../../../runtime/actor/index.js'
-import { secretsPort } from '../../../runtime/ports/index.js'
+import { cryptoPort } from '../../../runtime/ports/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { errors, field } from '../../object/index.js'
 import type { Plugin } from './plugin.js'
@@ -14,7 +14,7 @@ export const certificateSignature: Plugin = {
   *validate({ ctx }, { call, object }) {
     const { metadata, spec } = object as CertificateSigningRequest
     const request = spec.request ?? ''
-    const forged = yield* ask(ctx.port(secretsPort), timeoutMs, 'isForged', { requestPem: atob(request) })
+    const forged = yield* ask(ctx.port(cryptoPort), timeoutMs, 'isForged', { requestPem: atob(request) })
     if (!forged.ok) throw errors.internalError(`the signature of the request cannot be checked: ${forged.error.detail}`)
     if (!forged.value) return
     const fault = field.invalid('spec.request', request, 'x509: the request is not signed by its own key')

@@ -9,7 +9,7 @@ import type { Serving } from '../serving.js'
 
 /** Undefined: there is none. The cache may be a moment behind whoever made the object, so what it misses is looked for once more. */
 export function* findEntry(serving: Serving, kind: Kind, name: string, namespace?: string): Flow<Entry | undefined> {
-  const shelf = serving.cache.shelfOf(kind)
+  const shelf = serving.cache.cacherOf(kind)
   const key = `${shelf.prefix}${namespace === undefined ? '' : `${namespace}/`}${name}`
   const entry = shelf.get(key)
   if (entry !== undefined) return entry
@@ -19,7 +19,7 @@ export function* findEntry(serving: Serving, kind: Kind, name: string, namespace
 
 /** All objects of a kind, or those of one namespace. */
 export function entriesOf({ cache }: Serving, kind: Kind, namespace?: string): readonly Entry[] {
-  const shelf = cache.shelfOf(kind)
+  const shelf = cache.cacherOf(kind)
   if (shelf.size === 0) return none
   const found: Entry[] = []
   shelf.visit(namespace === undefined ? shelf.prefix : `${shelf.prefix}${namespace}/`, '', entry => void found.push(entry))

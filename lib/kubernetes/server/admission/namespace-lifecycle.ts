@@ -8,7 +8,7 @@ import { errors, type StatusError } from '../../object/index.js'
 import type { Entry } from '../cache/entry.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
-import type { Admission, Plugin, Rider } from './plugin.js'
+import type { Admission, Plugin, TxnPart } from './plugin.js'
 import { refusedName } from './refusal.js'
 
 const immortal = ['default', 'kube-system', 'kube-public']
@@ -26,7 +26,7 @@ export const namespaceLifecycle: Plugin = {
     if (entry === undefined) return awaited(serving, admission)
     check(admission, entry)
   },
-  ride(serving, admission) {
+  txnPart(serving, admission) {
     if (admission.operation === 'DELETE') return undefined
     const entry = entryOf(serving, admission)
     return entry === undefined ? awaitedRider(serving, admission) : riderOf(admission, entry)
@@ -34,7 +34,7 @@ export const namespaceLifecycle: Plugin = {
 }
 
 const entryOf = ({ cache }: Serving, { call }: Admission): Entry | undefined => {
-  const shelf = cache.shelfOf(kind)
+  const shelf = cache.cacherOf(kind)
   return shelf.get(shelf.prefix + call.target.namespace)
 }
 
@@ -50,11 +50,11 @@ function* awaited(serving: Serving, admission: Admission): Flow<void> {
   check(admission, yield* awaitEntry(serving, admission))
 }
 
-function* awaitedRider(serving: Serving, admission: Admission): Flow<Rider> {
+function* awaitedRider(serving: Serving, admission: Admission): Flow<TxnPart> {
   return riderOf(admission, yield* awaitEntry(serving, admission))
 }
 
-function riderOf(admission: Admission, entry: Entry): Rider {
+function riderOf(admission: Admission, entry: Entry): TxnPart {
   check(admission, entry)
   return { compares: [{ key: entry.key, target: 'mod', result: 'equal', operand: entry.revision }], ops: none, keys: none }
 }

@@ -8,7 +8,7 @@ import { type Service, serviceKind } from '../../kinds/index.js'
 import type { Entry } from '../cache/entry.js'
 import type { Serving } from '../serving.js'
 import { entriesOf } from './lookup.js'
-import type { Rider } from './plugin.js'
+import type { TxnPart } from './plugin.js'
 
 /** Not `servicenodeports`, which a kube-apiserver on the same etcd reads as its own. */
 const key = '/registry/ranges/nodeports-taken'
@@ -33,8 +33,8 @@ export function takenPorts(serving: Serving): ReadonlySet<number> {
 }
 
 /** Those who take ports take turns, since of several at once only one could succeed. */
-export function* portsRider(serving: Serving, ports: readonly number[]): Flow<Rider> {
-  const { turns, cache } = serving
+export function* portsTxnPart(serving: Serving, ports: readonly number[]): Flow<TxnPart> {
+  const { keyedQueue: turns, cache } = serving
   const ticket = yield* turns.take('node ports')
   const taken = takenPorts(serving)
   // If one was taken since it was picked, no revision will do, and the next attempt picks anew.

@@ -43,7 +43,7 @@ export interface Plugin {
   /** Refuses, after the object was found valid. It changes nothing. */
   validate?(serving: Serving, admission: Admission): Flow<void> | void
   /** What goes along with the write; asked anew at each attempt. Of an object that goes away `object` is undefined. */
-  ride?(serving: Serving, admission: Admission): Flow<Rider | undefined> | Rider | undefined
+  txnPart?(serving: Serving, admission: Admission): Flow<TxnPart | undefined> | TxnPart | undefined
 }
 
 export interface Handled {
@@ -59,7 +59,7 @@ export interface Handled {
 }
 
 /** What a plugin adds to the transaction that writes an object. */
-export interface Rider {
+export interface TxnPart {
   readonly compares: readonly StoreCompare[]
   readonly ops: readonly StoreOp[]
   /** Keys it is told of if the transaction is refused. */

@@ -19,7 +19,7 @@ import type { Entry } from '../cache/entry.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
 import { entriesOf } from './lookup.js'
-import type { Admission, Plugin, Rider } from './plugin.js'
+import type { Admission, Plugin, TxnPart } from './plugin.js'
 import { admittedName } from './refusal.js'
 
 export const resourceQuota: Plugin = {
@@ -29,7 +29,7 @@ export const resourceQuota: Plugin = {
     { operations: ['UPDATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumeclaims/status', 'services'] },
     { operations: ['UPDATE'], group: '', resources: ['pods', 'pods/resize', 'pods/status'] }
   ],
-  ride(serving, admission) {
+  txnPart(serving, admission) {
     const { resource, target } = admission.call
     // What is given back is upstream's controller's to notice.
     if (serving.settings.isPlain === true && !isDemand(admission)) return undefined
@@ -42,11 +42,11 @@ function* tried(serving: Serving, admission: Admission): Flow<undefined> {
   yield* plan(serving, admission)
 }
 
-function* counted(serving: Serving, admission: Admission): Flow<Rider | undefined> {
+function* counted(serving: Serving, admission: Admission): Flow<TxnPart | undefined> {
   if (!takesAny(serving, admission)) return undefined
-  const { turns } = serving
+  const { keyedQueue: turns } = serving
   const ticket = yield* turns.take(`quotas of ${admission.call.target.namespace}`)
-  let rider: Rider | undefined
+  let rider: TxnPart | undefined
   try {
     const changes = yield* plan(serving, admission)
     if (changes.length === 0) return undefined
@@ -90,7 +90,7 @@ const takesAny = (serving: Serving, admission: Admission): boolean =>
   isNewPod(admission) || quotasOf(serving, admission).some(entry => deltaOf(entry.object() as ResourceQuota, admission).size > 0)
 
 function changesOf(serving: Serving, admission: Admission): readonly Change[] {
-  const { format } = serving.cache.shelfOf(resourceQuotaKind)
+  const { format } = serving.cache.cacherOf(resourceQuotaKind)
   return quotasOf(serving, admission).flatMap(entry => {
     const quota = entry.object() as ResourceQuota
     const delta = deltaOf(quota, admission)

@@ -63,7 +63,7 @@ function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
 }
 
 function* find(serving: Serving, namespace: string, name: string): Flow<Entry | undefined> {
-  const shelf = serving.cache.shelfOf(serviceAccountKind)
+  const shelf = serving.cache.cacherOf(serviceAccountKind)
   const key = `${shelf.prefix}${namespace}/${name}`
   let entry = shelf.get(key)
   if (entry === undefined) {

@@ -13,14 +13,14 @@ import { freshTimeoutMs } from '../cache/feed.js'
 import type { Serving } from '../serving.js'
 import { addressPrefix, encodedAddress, familiesOf, familyOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'
-import { portsOf, portsRider, takenPorts } from './node-ports.js'
-import type { Admission, Plugin, Rider } from './plugin.js'
+import { portsOf, portsTxnPart, takenPorts } from './node-ports.js'
+import type { Admission, Plugin, TxnPart } from './plugin.js'
 
 export const serviceAllocation: Plugin = {
   name: 'ServiceAllocation',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['services'] }],
   allocate: (serving, { object, old }) => allocated(serving, object as Service, old as Service | undefined),
-  ride: changes
+  txnPart: changes
 }
 
 const guesses = 64
@@ -48,13 +48,13 @@ function* allocated(serving: Serving, asked: Service, old: Service | undefined):
 }
 
 /** If the transaction finds something taken, the next attempt picks anew or refuses. */
-function* changes(serving: Serving, { object, old, dryRun }: Admission): Flow<Rider> {
+function* changes(serving: Serving, { object, old, dryRun }: Admission): Flow<TxnPart> {
   const service = object as Service | undefined
   const [before, after] = [keysOf(old as Service | undefined), keysOf(service)]
   const keys = [...after].filter(key => !before.has(key))
   const had = portsOf(old as Service | undefined)
   const ports = [...portsOf(service)].filter(port => !had.has(port))
-  const ofPorts = ports.length === 0 || dryRun ? undefined : yield* portsRider(serving, ports)
+  const ofPorts = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(serving, ports)
   return {
     keys: [],
     compares: [...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const), ...(ofPorts?.compares ?? [])],

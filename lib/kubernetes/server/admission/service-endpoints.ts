@@ -9,9 +9,9 @@ import type { Plugin } from './plugin.js'
 export const serviceEndpoints: Plugin = {
   name: 'ServiceEndpoints',
   handles: [{ operations: ['DELETE'], group: '', resources: ['services'] }],
-  ride({ catalogue, cache, ctx }, { call: { target }, old }) {
+  txnPart({ catalogue, cache, ctx }, { call: { target }, old }) {
     const resource = catalogue.of(endpointsKind)
-    const shelf = cache.shelfOf(endpointsKind)
+    const shelf = cache.cacherOf(endpointsKind)
     const key = keyOf(resource, target.namespace, old?.metadata.name ?? '')
     const entry = shelf.get(key)
     const decision = entry && decideDeletion(resource, {}, entry.object(), entry.revision, ctx.clusterMs)

@@ -126,7 +126,7 @@ export class Availability {
   /** False: somebody else wrote it meanwhile, or the store does not answer. */
   *#write({ name }: Pick<Remote, 'name'>, condition: Condition): Flow<boolean> {
     const { cache, ctx } = this.#serving
-    const shelf = cache.shelfOf(apiServiceKind)
+    const shelf = cache.cacherOf(apiServiceKind)
     const service = shelf.get(shelf.prefix + name)?.object() as (ApiService & ApiObject) | undefined
     if (service === undefined) return true
     const { metadata, status } = service

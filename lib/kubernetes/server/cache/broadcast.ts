@@ -9,7 +9,7 @@ import { concat, type EventType } from '../request/events.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Entry } from './entry.js'
 import { isSelected, type Selection } from './selection.js'
-import type { CacheEvent, Shelf } from './watch-cache.js'
+import type { CacheEvent, Cacher } from './watch-cache.js'
 
 export interface Outlet {
   /** The same bytes to every HTTP stream. */
@@ -32,7 +32,7 @@ export type Listener = { readonly id: number } | { readonly sink: Sink<Uint8Arra
 
 export class Audience {
   readonly key: string
-  readonly shelf: Shelf
+  readonly shelf: Cacher
   readonly selection: Selection
   readonly presentation: Presentation
   /** Never changed in place: a write under way holds it. */
@@ -42,7 +42,7 @@ export class Audience {
   /** Everybody was let go. */
   isOver = false
 
-  constructor(key: string, shelf: Shelf, selection: Selection, presentation: Presentation) {
+  constructor(key: string, shelf: Cacher, selection: Selection, presentation: Presentation) {
     this.key = key
     this.shelf = shelf
     this.selection = selection
@@ -117,9 +117,9 @@ export interface AskedWatch {
 export class Broadcast {
   /** Those that have been told everything so far. */
   readonly watches = new Map<Listener, AskedWatch>()
-  readonly #audiences = new Map<Shelf, Map<string, Audience>>()
+  readonly #audiences = new Map<Cacher, Map<string, Audience>>()
   /** Of a shelf: audiences of one node's pods or one object's events, found without asking all the others. */
-  readonly #indexed = new Map<Shelf, Map<string, Set<Audience>>>()
+  readonly #indexed = new Map<Cacher, Map<string, Set<Audience>>>()
 
   get size(): number {
     let size = 0
@@ -132,7 +132,7 @@ export class Broadcast {
     return [...this.watches].map(([listener, asked]) => ('sink' in listener ? { ...asked, stream: listener.sink.id } : asked))
   }
 
-  join(shelf: Shelf, selection: Selection, presentation: Presentation, listener: Listener, bookmarks: boolean): Audience {
+  join(shelf: Cacher, selection: Selection, presentation: Presentation, listener: Listener, bookmarks: boolean): Audience {
     const key = `${presentation.key}\n${selection.key}`
     const audiences = this.#audiences.get(shelf) ?? new Map<string, Audience>()
     this.#audiences.set(shelf, audiences)
@@ -173,7 +173,7 @@ export class Broadcast {
     return [...this.#audiences.values()].flatMap(audiences => [...audiences.values()])
   }
 
-  publish(shelf: Shelf, events: readonly CacheEvent[], outlet: Outlet): void {
+  publish(shelf: Cacher, events: readonly CacheEvent[], outlet: Outlet): void {
     const written = new Written()
     for (const audience of this.#concerned(shelf, events)) {
       if (audience.presentation.resource.convert?.webhook !== undefined) {
@@ -187,7 +187,7 @@ export class Broadcast {
     }
   }
 
-  #concerned(shelf: Shelf, events: readonly CacheEvent[]): Iterable<Audience> {
+  #concerned(shelf: Cacher, events: readonly CacheEvent[]): Iterable<Audience> {
     const indexed = this.#indexed.get(shelf)
     if (indexed === undefined) return []
     const found = new Set(indexed.get(unindexed))
@@ -204,7 +204,7 @@ export class Broadcast {
     return found
   }
 
-  #index(shelf: Shelf, key: string): Set<Audience> {
+  #index(shelf: Cacher, key: string): Set<Audience> {
     const indexed = this.#indexed.get(shelf) ?? new Map<string, Set<Audience>>()
     this.#indexed.set(shelf, indexed)
     const set = indexed.get(key) ?? new Set<Audience>()

@@ -11,7 +11,7 @@ import { type Failure, type Flow, type Later, open, refuse, sleep } from '../../
 import { restoredText } from '../../../store/storage/index.js'
 import { registryRoot } from '../catalogue.js'
 import type { StoreClient } from './store-client.js'
-import { type CacheEvent, prefixEnd, type Shelf, type WatchCache } from './watch-cache.js'
+import { type CacheEvent, type Cacher, prefixEnd, type WatchCache } from './watch-cache.js'
 
 const historyRevisions = 1024 // Loaded at the start; 4096 cost 200 ms more.
 const objects = { key: registryRoot, end: prefixEnd(registryRoot) }
@@ -41,7 +41,7 @@ export interface FeedEvents {
   answer(later: Later<Reached>, outcome: Reached | ReturnType<typeof refuse>): void
   log(event: string, fields?: Readonly<Record<string, unknown>>): void
   /** Once for all that one turn brought, in order. */
-  changed(changes: ReadonlyMap<Shelf, readonly CacheEvent[]>): void
+  changed(changes: ReadonlyMap<Cacher, readonly CacheEvent[]>): void
   /** The cache was filled. `again`: what it had seen is not told of what it missed, so watches end. */
   loaded(again: boolean): void
 }
@@ -199,7 +199,7 @@ export class Feed {
   }
 
   #apply(batches: readonly Parameters<WatchCache['apply']>[0][]): void {
-    const changes = new Map<Shelf, CacheEvent[]>()
+    const changes = new Map<Cacher, CacheEvent[]>()
     for (const batch of batches) {
       this.#cache.apply(batch, (shelf, event) => {
         const events = changes.get(shelf)

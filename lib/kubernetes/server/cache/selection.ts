@@ -14,7 +14,7 @@ import {
 import type { Presentation } from '../request/presentation.js'
 import type { Call } from '../serving.js'
 import type { Entry } from './entry.js'
-import type { Shelf } from './watch-cache.js'
+import type { Cacher } from './watch-cache.js'
 
 export interface Selection {
   /** Keys of all that may be selected start with it. */
@@ -68,7 +68,7 @@ export function isSelected({ labels, fields }: Selection, presentation: Presenta
 const readBytesMax = 512 << 10
 
 /** Reads what they are selected by, of all that may be, and lets others have their turn: 50,000 new objects take a second. */
-export function* readSelectables(shelf: Shelf, selection: Selection, presentation: Presentation): Flow<void> {
+export function* readSelectables(shelf: Cacher, selection: Selection, presentation: Presentation): Flow<void> {
   const { labels, fields, prefix } = selection
   if (labels === undefined && fields === undefined) return
   if (presentation.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
@@ -85,7 +85,7 @@ export function* readSelectables(shelf: Shelf, selection: Selection, presentatio
 
 /** Those selected, in order, from a key on; until `visit` returns false. */
 export function visitSelected(
-  shelf: Shelf,
+  shelf: Cacher,
   selection: Selection,
   presentation: Presentation,
   from: string,

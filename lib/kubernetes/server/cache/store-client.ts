@@ -22,7 +22,7 @@ import type {
   StoreWatchBatch
 } from '../../../store/storage/index.js'
 import { errors } from '../../object/index.js'
-import { faultText, type Sealer } from '../sealing/sealer.js'
+import { type EncryptionTransformer, faultText } from '../sealing/sealer.js'
 
 /** Failures that say something of the request; any member would answer the same. */
 const final = new Set([
@@ -59,7 +59,7 @@ export interface TxnOutcome {
 export class StoreClient {
   readonly #around: Surroundings
   readonly #find: FindStores | undefined
-  readonly #sealer: Sealer | undefined
+  readonly #sealer: EncryptionTransformer | undefined
   #stores: readonly StoreRef[]
   /** Set for good once the store has lost revisions that it had told. */
   restored: Failure | undefined
@@ -67,7 +67,7 @@ export class StoreClient {
   #isFinding = false
   readonly #avoided = new Map<StoreRef, number>() // Until when.
 
-  constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, sealer?: Sealer) {
+  constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, sealer?: EncryptionTransformer) {
     this.#sealer = sealer
     this.#stores = stores
     this.#around = around
@@ -122,7 +122,7 @@ export class StoreClient {
 
   *#opened(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
     const sealer = this.#sealer
-    const opened = sealer === undefined ? kvs : yield* sealer.opened(kvs)
+    const opened = sealer === undefined ? kvs : yield* sealer.decrypted(kvs)
     if (sealer === undefined || opened.length === kvs.length) return opened
     const { key = '' } = kvs.find(one => sealer.faultOf(one.key) !== undefined) ?? {}
     const why = sealer.faultOf(key) ?? ''
@@ -139,7 +139,7 @@ export class StoreClient {
     for (let { key } = range; ; ) {
       const page = yield* this.#range({ key, end: range.end, revision, limit: pageKeys, packed: true }, deadlineMs)
       if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
-      const readable = this.#sealer === undefined ? page.value.kvs : yield* this.#sealer.opened(page.value.kvs)
+      const readable = this.#sealer === undefined ? page.value.kvs : yield* this.#sealer.decrypted(page.value.kvs)
       for (const kv of readable) kvs.push(kv)
       const last = page.value.kvs.at(-1)
       if (!page.value.more || last === undefined) return kvs
@@ -156,7 +156,7 @@ export class StoreClient {
     const sealer = this.#sealer
     if (sealer === undefined) return told
     const kvs = told.flatMap(({ events }) => events.flatMap(({ type, kv }) => (type === 'put' ? [kv] : [])))
-    const opened = yield* sealer.opened(kvs)
+    const opened = yield* sealer.decrypted(kvs)
     for (const { events } of told) for (const { type, kv } of events) if (type === 'delete') sealer.forget(kv.key)
     if (opened === kvs) return told
     const byKv = new Map(opened.map(kv => [`${kv.modRevision} ${kv.key}`, kv]))
@@ -174,7 +174,7 @@ export class StoreClient {
    */
   *txn(txn: StoreTxn, deadlineMs: number, repeatable: boolean): Flow<TxnOutcome> {
     let uncertain = false
-    const success = this.#sealer === undefined ? txn.success : yield* this.#sealer.sealed(txn.success)
+    const success = this.#sealer === undefined ? txn.success : yield* this.#sealer.encrypted(txn.success)
     if (typeof success === 'string') throw errors.internalError(success)
     const { compares, failure } = txn
     const sealed: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true }

@@ -29,7 +29,7 @@ export interface CacheEvent {
 }
 
 /** The objects under one prefix of the store. */
-export class Shelf {
+export class Cacher {
   readonly prefix: string
   readonly format: EntryFormat
   /** Nothing here has changed since this revision: the newest change, or as of when it was filled, for who knows what was deleted before. */
@@ -150,9 +150,9 @@ export class WatchCache {
   revision = 0
   /** Keys under `/registry/ranges/`: addresses and ports that are taken. */
   readonly taken = new Set<string>()
-  readonly #byName = new Map<string, Shelf>()
+  readonly #byName = new Map<string, Cacher>()
   readonly #unclaimed = new Map<string, StoredObject>()
-  readonly #followers = new Map<string, ((shelf: Shelf) => void)[]>()
+  readonly #followers = new Map<string, ((shelf: Cacher) => void)[]>()
 
   constructor(catalogue: Catalogue) {
     this.#claim(catalogue.all)
@@ -163,23 +163,23 @@ export class WatchCache {
     })
   }
 
-  get shelves(): Iterable<Shelf> {
+  get cachers(): Iterable<Cacher> {
     return this.#byName.values()
   }
 
-  shelfOf(kind: Kind): Shelf {
-    return this.#byName.get(kind.storedUnder) as Shelf
+  cacherOf(kind: Kind): Cacher {
+    return this.#byName.get(kind.storedUnder) as Cacher
   }
 
   /**
    * Whenever objects of that kind have changed, and once they are known: for what the server itself makes of them. It is told after those who
    * watch, and may change the catalogue.
    */
-  follow(kind: Kind, follower: (shelf: Shelf) => void): void {
+  follow(kind: Kind, follower: (shelf: Cacher) => void): void {
     this.#followers.set(kind.storedUnder, [...(this.#followers.get(kind.storedUnder) ?? []), follower])
   }
 
-  tellFollowers(changed: Iterable<Shelf>): void {
+  tellFollowers(changed: Iterable<Cacher>): void {
     if (this.#followers.size === 0) return
     for (const shelf of [...changed]) for (const follower of this.#followers.get(shelf.format.kind.storedUnder) ?? []) follower(shelf)
   }
@@ -188,7 +188,7 @@ export class WatchCache {
     for (const { stored } of resources) {
       const known = this.#byName.get(stored.storedUnder)
       if (known?.format.kind === stored) continue
-      const shelf = new Shelf(stored)
+      const shelf = new Cacher(stored)
       shelf.reset(this.revision)
       // Another version of the kind, or another schema: who watched it begins anew, from a state that is read anew.
       if (known !== undefined) shelf.load(known.stored)
@@ -207,7 +207,7 @@ export class WatchCache {
   }
 
   reset(kvs: readonly StoreKeyValue[], revision: number): void {
-    for (const shelf of this.shelves) shelf.reset(revision)
+    for (const shelf of this.cachers) shelf.reset(revision)
     this.taken.clear()
     this.#unclaimed.clear()
     for (const kv of kvs) {
@@ -222,7 +222,7 @@ export class WatchCache {
   }
 
   /** Events this cache has already seen are passed over: a stream may be opened again from an earlier revision. */
-  apply(batch: StoreWatchBatch, changed: (shelf: Shelf, event: CacheEvent) => void): void {
+  apply(batch: StoreWatchBatch, changed: (shelf: Cacher, event: CacheEvent) => void): void {
     const known = this.revision
     for (const stored of batch.events) {
       if (stored.kv.modRevision <= known) continue
@@ -248,7 +248,7 @@ export class WatchCache {
     if (key.startsWith(registryRoot)) this.#unclaimed.set(key, { key, value: new Uint8Array(value), modRevision })
   }
 
-  #shelfOfKey(key: string): Shelf | undefined {
+  #shelfOfKey(key: string): Cacher | undefined {
     if (!key.startsWith(registryRoot)) return undefined
     const start = registryRoot.length
     const one = key.indexOf('/', start)

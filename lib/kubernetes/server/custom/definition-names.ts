@@ -15,7 +15,7 @@ const none: readonly never[] = []
 export const definitionNames: Plugin = {
   name: 'DefinitionNames',
   handles: [{ operations: ['UPDATE'], group: 'apiextensions.k8s.io', resources: ['customresourcedefinitions'] }],
-  *ride(serving, { object, call }) {
+  *txnPart(serving, { object, call }) {
     if (object === undefined) return undefined
     // Whatever was written before this was asked for counts.
     yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')

@@ -6,7 +6,7 @@
 import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed, type Kind, servedVersions } from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
 import type { Entry } from '../cache/entry.js'
-import type { Shelf } from '../cache/watch-cache.js'
+import type { Cacher } from '../cache/watch-cache.js'
 import type { Catalogue } from '../catalogue.js'
 import { outlineOf } from './outline.js'
 
@@ -38,7 +38,7 @@ interface Known extends Definition {
   readonly source: { entry: Entry }
 }
 
-export class Definitions {
+export class CrdRegistry {
   readonly #catalogue: Catalogue
   readonly #known = new Map<string, Known>() // By name.
   readonly #ofKind = new Map<string, string>() // Names of definitions, by `group/plural`.
@@ -61,7 +61,7 @@ export class Definitions {
   }
 
   /** Whenever one has changed. */
-  follow(shelf: Shelf): void {
+  follow(shelf: Cacher): void {
     const present = new Set<string>()
     const added: Kind[] = []
     const removed: Kind[] = []

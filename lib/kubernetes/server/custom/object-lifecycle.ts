@@ -15,7 +15,7 @@ export const objectLifecycle: Plugin = {
     const name = object === undefined ? '' : admittedName(object)
     throw errors.forbidden(resource.groupResource, name, 'create not allowed while custom resource definition is terminating')
   },
-  ride({ definitions }, { call: { resource } }) {
+  txnPart({ definitions }, { call: { resource } }) {
     const definition = definitions.of(resource.kind)
     if (definition === undefined) return undefined
     const { key, revision: operand } = definition

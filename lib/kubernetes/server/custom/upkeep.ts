@@ -13,7 +13,7 @@ import {
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
 import { freshTimeoutMs } from '../cache/feed.js'
-import type { Shelf } from '../cache/watch-cache.js'
+import type { Cacher } from '../cache/watch-cache.js'
 import type { Serving } from '../serving.js'
 import { judged } from './definition-names.js'
 import type { Definition } from './definitions.js'
@@ -28,7 +28,7 @@ const waitMaxMs = 1000 // For objects that somebody holds.
 /** A definition may be deleted while it is being named. */
 const task = (uid: string, goes: boolean): string => `${goes ? 'empty' : 'name'} ${uid}`
 
-export class Upkeep {
+export class CrdReconciler {
   readonly #serving: Serving
   readonly #send: Send
   readonly #busy = new Set<string>()
@@ -39,7 +39,7 @@ export class Upkeep {
   }
 
   /** Whenever definitions have changed. */
-  follow(shelf: Shelf): void {
+  follow(shelf: Cacher): void {
     this.#serving.definitions.follow(shelf)
     for (const definition of this.#serving.definitions.all) {
       const { isTerminating, holdsObjects, isContested } = definition
@@ -102,7 +102,7 @@ export class Upkeep {
   #placesOf(kind: Kind): string[] {
     const { cache, catalogue } = this.#serving
     const { stored } = catalogue.of(kind)
-    const shelf = cache.shelfOf(stored)
+    const shelf = cache.cacherOf(stored)
     const namespaces = new Set<string>()
     shelf.visit(shelf.prefix, '', ({ key }) => {
       namespaces.add(kind.namespaced ? (key.slice(shelf.prefix.length).split('/', 1)[0] as string) : '')
@@ -119,7 +119,7 @@ export class Upkeep {
   }
 
   #read(name: string): CustomResourceDefinition | undefined {
-    const shelf = this.#serving.cache.shelfOf(customResourceDefinitionKind as unknown as Kind)
+    const shelf = this.#serving.cache.cacherOf(customResourceDefinitionKind as unknown as Kind)
     return shelf.get(shelf.prefix + name)?.object() as CustomResourceDefinition | undefined
   }
 

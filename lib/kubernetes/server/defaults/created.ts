@@ -33,7 +33,7 @@ export function* createAll({ ctx, cache, store }: Serving, all: readonly Default
     const counted = resource.kind.generationChanged === undefined ? {} : { generation: 1 }
     const metadata = { ...object.metadata, uid: makeUid(ctx), ...counted, creationTimestamp }
     compares.push({ key, target: 'create', result: 'equal', operand: 0 })
-    success.push({ type: 'put', key, value: cache.shelfOf(resource.stored).format.encode(resource.withZeros({ ...object, metadata })) })
+    success.push({ type: 'put', key, value: cache.cacherOf(resource.stored).format.encode(resource.withZeros({ ...object, metadata })) })
   }
   const { outcome } = yield* store.txn({ compares, success, failure: [] }, ctx.nowMs + writeTimeoutMs, false)
   return outcome.ok && outcome.value.succeeded

@@ -68,7 +68,7 @@ export class DefaultObjects {
 
   /** False: the store does not answer. */
   *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
-    const shelf = this.#serving.cache.shelfOf(stored)
+    const shelf = this.#serving.cache.cacherOf(stored)
     if (shelf.get(`${shelf.prefix}${object.metadata.name}`) !== undefined) return true
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
@@ -107,7 +107,7 @@ export class DefaultObjects {
     const { cache, ctx } = this.#serving
     if (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) return false
     const wanted = this.#served(true)
-    const shelf = cache.shelfOf(apiServiceKind)
+    const shelf = cache.cacherOf(apiServiceKind)
     const gone: string[] = []
     const known = new Set<string>()
     shelf.visit(shelf.prefix, '', entry => {

@@ -74,7 +74,7 @@ export function* answerSlis(serving: Serving, hasBegun: boolean): Flow<Reply> {
 }
 
 function* checksOf(serving: Serving, probe: Probe, hasBegun: boolean): Flow<readonly Check[]> {
-  const services = yield* serving.sealer.health()
+  const services = yield* serving.transformer.health()
   const isStarted = hasBegun || probe === 'livez'
   const whyNot = (name: string): string => {
     if (name === 'kms-providers') return services?.join(', ') ?? ''

@@ -172,7 +172,7 @@ const gauge = (name: string, help: string, samples: readonly Sample[]): Family =
 
 /** The document. */
 export function* answerMetrics(serving: Serving): Flow<Reply> {
-  const { ctx, gate, metrics } = serving
+  const { ctx, flowControl: gate, metrics } = serving
   const families = [
     ...metrics.families(ctx.nowMs),
     ...gate.families(),
@@ -195,7 +195,7 @@ function auditOf({ audit }: Serving): Family[] {
 }
 
 function objectsOf({ cache }: Serving): Family[] {
-  const shelves = [...cache.shelves].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
+  const shelves = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
   const named = shelves.map(({ group, resource, size }) => ({
     labels: { resource: group === '' ? resource : `${resource}.${group}` },
     value: size

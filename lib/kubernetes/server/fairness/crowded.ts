@@ -5,7 +5,7 @@ import type { Reply } from '../serving.js'
 
 const encoder = new TextEncoder()
 
-export class Crowded extends StatusError {
+export class TooManyRequests extends StatusError {
   /** Over HTTP. Components get the Status. */
   readonly reply: Reply
 

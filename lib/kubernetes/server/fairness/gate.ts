@@ -20,7 +20,7 @@ import type { Incoming } from '../request/incoming.js'
 import { parseTarget, type RequestTarget } from '../request/request.js'
 import type { ServerContext } from '../serving.js'
 import { Counts, flowFamilies, type Refused } from './counts.js'
-import { Crowded } from './crowded.js'
+import { TooManyRequests } from './crowded.js'
 import { type Entrant, Level, type Queuing } from './level.js'
 import { configured, isOf } from './levels.js'
 import { RetryAfter } from './retry-after.js'
@@ -60,13 +60,13 @@ interface OpenLevel {
 }
 
 /** Of one request; whoever has it must `leave`. */
-export interface Pass extends Entrant {
+export interface Seat extends Entrant {
   readonly id: number
   readonly class: Class
   later?: Later<void>
 }
 
-export class Gate {
+export class FlowControl {
   readonly #ctx: ServerContext
   readonly #cache: WatchCache
   readonly #catalogue: Catalogue
@@ -75,7 +75,7 @@ export class Gate {
   #levels = new Map<string, OpenLevel>()
   readonly #classes = new Map<string, Class>()
   readonly #names = new WeakMap<User, string>() // With their groups.
-  readonly #waiting = new Map<number, Pass>()
+  readonly #waiting = new Map<number, Seat>()
   #borrowedMs = Number.NEGATIVE_INFINITY
   #lastId = 0
 
@@ -89,8 +89,8 @@ export class Gate {
       })
   }
 
-  /** Once there are seats for it; undefined: it is not counted. Throws `Crowded`, if there are none and too many wait, or if it would take too long. */
-  *enter(incoming: Incoming): Flow<Pass | undefined> {
+  /** Once there are seats for it; undefined: it is not counted. Throws `TooManyRequests`, if there are none and too many wait, or if it would take too long. */
+  *enter(incoming: Incoming): Flow<Seat | undefined> {
     const pass = this.#arrive(incoming)
     if (pass?.state !== 'waiting') return pass
     this.#waiting.set(pass.id, pass)
@@ -109,7 +109,7 @@ export class Gate {
     }
   }
 
-  #arrive({ user, method, url }: Incoming): Pass | undefined {
+  #arrive({ user, method, url }: Incoming): Seat | undefined {
     const target = parseTarget(method, url)
     if (user === undefined || isLong(target)) return undefined
     if (this.#isStale) this.#configure()
@@ -118,7 +118,7 @@ export class Gate {
     const { level, schema } = found
     const seats = level.share.isExempt ? 1 : widthOf({ cache: this.#cache, catalogue: this.#catalogue }, target, level.widthMax)
     const flow = level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
-    const pass: Pass = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
+    const pass: Seat = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
     found.counts.served++
     if (level.seats.arrive(pass) && pass.state === 'served') return pass
     this.#borrow()
@@ -149,18 +149,18 @@ export class Gate {
   }
 
   /** As often as one likes. */
-  leave(pass: Pass | undefined): void {
+  leave(pass: Seat | undefined): void {
     if (pass !== undefined) this.#call(pass.class.level.seats.leave(pass))
   }
 
   #call(served: readonly Entrant[]): void {
-    for (const { later } of served as readonly Pass[]) if (later !== undefined) this.#ctx.answer(later, undefined)
+    for (const { later } of served as readonly Seat[]) if (later !== undefined) this.#ctx.answer(later, undefined)
   }
 
-  #refusal({ level, headers, counts }: Class, why: Refused): Crowded {
+  #refusal({ level, headers, counts }: Class, why: Refused): TooManyRequests {
     counts.served--
     counts.refuse(why)
-    return new Crowded(headers, level.retryAfter.refuse(this.#ctx.nowMs))
+    return new TooManyRequests(headers, level.retryAfter.refuse(this.#ctx.nowMs))
   }
 
   #classOf(user: User, attributes: Attributes): Class {

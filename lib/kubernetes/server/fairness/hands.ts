@@ -6,7 +6,7 @@ const encoder = new TextEncoder()
 const hashBytes = 8
 
 /** `size` different ones of that many queues, always the same for a flow. */
-export function handOf(flow: string, queues: number, size: number): readonly number[] {
+export function shuffleShard(flow: string, queues: number, size: number): readonly number[] {
   let entropy = 0n
   for (const byte of new Sha256().add(encoder.encode(flow)).digest().subarray(0, hashBytes)) entropy = (entropy << 8n) | BigInt(byte)
   const left = Array.from({ length: queues }, (_, index) => index)

@@ -3,7 +3,7 @@
 // Guarantee: no request waits while there are seats for it and nobody waits longer; flows that wait get seats in equal measure, by the time for which
 // they keep them. While nobody waits, a request costs a comparison and a sum: it is given no queue.
 
-import { handOf } from './hands.js'
+import { shuffleShard } from './hands.js'
 
 /** A request at its level. */
 export interface Entrant {
@@ -180,7 +180,7 @@ export class Level {
     let hand = this.#hands.get(flow)
     if (hand === undefined) {
       if (this.#hands.size >= handsMax) this.#hands.clear()
-      hand = handOf(flow, queues, handSize)
+      hand = shuffleShard(flow, queues, handSize)
       this.#hands.set(flow, hand)
     }
     let best = hand[0] as number

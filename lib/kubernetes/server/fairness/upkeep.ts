@@ -26,7 +26,7 @@ const restoreMs = 60_000
 const autoUpdate = 'apf.kubernetes.io/autoupdate-spec'
 const kinds = [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly [Kind, Kind]
 
-export class FlowUpkeep {
+export class FlowControlReconciler {
   readonly #serving: Serving
   readonly #send: Send
   #isStale = false

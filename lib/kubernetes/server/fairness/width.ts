@@ -17,7 +17,7 @@ export function widthOf(
   const isList = resource.verb === 'list' || (resource.verb === 'watch' && query.get('sendInitialEvents') === 'true')
   const served = isList ? catalogue.get(resource.group, resource.version, resource.resource) : undefined
   if (served === undefined) return 1
-  const { size, bytes } = cache.shelfOf(served.stored)
+  const { size, bytes } = cache.cacherOf(served.stored)
   if (bytes <= seatBytes) return 1
   const limit = Number(query.get('limit') ?? 0)
   const read = limit > 0 && limit < size ? (bytes * limit) / size : bytes

@@ -4,7 +4,7 @@ import { bootstrapTokens } from '../access/bootstrap-tokens.js'
 import { accountTokens } from '../access/tokens.js'
 import type { ApiserverSettings, ServerContext } from '../serving.js'
 import { holderFor, type TokenAuthenticator } from './authenticator.js'
-import { issuedTokens } from './issued-tokens.js'
+import { oidcAuthenticator } from './issued-tokens.js'
 import { webhookTokens } from './webhook-tokens.js'
 
 /** `--token-auth-file` */
@@ -18,7 +18,7 @@ const listedTokens: TokenAuthenticator = {
 
 type Make = (ctx: ServerContext, settings: ApiserverSettings) => TokenAuthenticator | undefined
 
-const all: readonly Make[] = [() => listedTokens, () => accountTokens, bootstrapTokens, issuedTokens, webhookTokens]
+const all: readonly Make[] = [() => listedTokens, () => accountTokens, bootstrapTokens, oidcAuthenticator, webhookTokens]
 
 export const authenticatorsOf = (ctx: ServerContext, settings: ApiserverSettings): readonly TokenAuthenticator[] =>
   all.flatMap(make => make(ctx, settings) ?? [])

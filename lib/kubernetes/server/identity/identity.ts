@@ -8,10 +8,10 @@ import type { ApiserverSettings, ServerContext, Serving } from '../serving.js'
 import type { Holder, TokenAuthenticator } from './authenticator.js'
 import { authenticatorsOf } from './authenticators.js'
 import type { Anonymity, AuthenticationConfiguration } from './configuration.js'
-import { IssuedTokens } from './issued-tokens.js'
+import { OidcAuthenticator } from './issued-tokens.js'
 import { type ProxySettings, proxiedUser } from './proxied-user.js'
 
-export class Identity {
+export class RequestAuthenticator {
   readonly #authenticators: readonly TokenAuthenticator[]
   readonly #proxies: ProxySettings | undefined
   readonly #anonymity: Anonymity | undefined
@@ -24,7 +24,7 @@ export class Identity {
 
   /** What the file says by now; as upstream, of anonymous users it is heard once. */
   use({ issuers }: AuthenticationConfiguration): void {
-    for (const one of this.#authenticators) if (one instanceof IssuedTokens) one.use(issuers)
+    for (const one of this.#authenticators) if (one instanceof OidcAuthenticator) one.use(issuers)
   }
 
   /** Undefined: what it shows is not good. */

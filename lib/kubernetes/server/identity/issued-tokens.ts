@@ -12,10 +12,10 @@ import { Issuer } from './issuer.js'
 const leewaySeconds = 60 // Of a token that is not good yet, as upstream's library has it.
 const tokenLengthMax = 65_536
 
-export const issuedTokens = (ctx: ServerContext, { authentication }: ApiserverSettings): IssuedTokens | undefined =>
-  authentication === undefined ? undefined : new IssuedTokens(ctx, authentication.issuers)
+export const oidcAuthenticator = (ctx: ServerContext, { authentication }: ApiserverSettings): OidcAuthenticator | undefined =>
+  authentication === undefined ? undefined : new OidcAuthenticator(ctx, authentication.issuers)
 
-export class IssuedTokens implements TokenAuthenticator {
+export class OidcAuthenticator implements TokenAuthenticator {
   readonly name = 'issued'
   readonly #ctx: ServerContext
   #issuers: ReadonlyMap<string, { readonly settings: IssuerSettings; readonly issuer: Issuer }> = new Map()

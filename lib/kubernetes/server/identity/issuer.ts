@@ -3,7 +3,7 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { ask, sleep } from '../../../runtime/actor/index.js'
-import { secretsPort } from '../../../runtime/ports/index.js'
+import { cryptoPort } from '../../../runtime/ports/index.js'
 import { getConfigured } from '../remote/configured.js'
 import { parseUrl } from '../remote/url.js'
 import type { ServerContext } from '../serving.js'
@@ -54,7 +54,7 @@ export class Issuer {
   *#isSigned({ text, signature, algorithm, keyId }: TokenParts): Flow<boolean> {
     for (const jwk of this.#keys) {
       if (keyId !== undefined && jwk.kid !== keyId) continue
-      const answer = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'isSignedBy', { jwk, algorithm, text, signature })
+      const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSignedBy', { jwk, algorithm, text, signature })
       if (answer.ok && answer.value) return true
     }
     return false

@@ -18,7 +18,7 @@ interface ServiceName {
 /** As the cache has it; undefined: there is none. */
 export function coreObject<T extends ApiObject>(serving: Serving, plural: string, namespace: string, name: string): T | undefined {
   const resource = serving.catalogue.get('', 'v1', plural)
-  const shelf = resource && serving.cache.shelfOf(resource.stored)
+  const shelf = resource && serving.cache.cacherOf(resource.stored)
   return resource && (shelf?.get(keyOf(resource, namespace, name))?.object() as T | undefined)
 }
 
@@ -60,7 +60,7 @@ export function placesOfService(serving: Serving, { namespace, name, port }: Ser
 
 /** Whoever writes slices by hand has no Endpoints. */
 function slicesOf({ cache }: Serving, namespace: string, name: string): readonly EndpointSlice[] {
-  const shelf = cache.shelfOf(endpointSliceKind)
+  const shelf = cache.cacherOf(endpointSliceKind)
   const found: EndpointSlice[] = []
   shelf.visit(`${shelf.prefix}${namespace}/`, '', entry => {
     if (entry.selectable.labels?.['kubernetes.io/service-name'] === name) found.push(entry.object() as EndpointSlice)

@@ -6,49 +6,51 @@
 
 import type { Cipher } from '../../../runtime/ports/index.js'
 import { Fields } from '../../object/index.js'
-import type { KeyServiceSettings } from './key-service.js'
+import type { KmsSettings } from './key-service.js'
 
 /** One key of a provider, or none: `identity` stores objects as they are. */
-export interface Sealing {
+export interface Provider {
   /** What a value begins with that was written so; '' for `identity`. */
   readonly prefix: string
   readonly cipher?: Cipher
   readonly secret?: string
   /** Who keeps the key, if it does not stand in the file. */
-  readonly service?: KeyServiceSettings
+  readonly service?: KmsSettings
 }
 
-export interface SealedResource {
+export interface EncryptedResource {
   /** `secrets`, `deployments.apps`, `*.apps`, `*.`, `*.*` */
   readonly name: string
-  readonly sealings: readonly Sealing[]
+  readonly sealings: readonly Provider[]
 }
 
-export type Sealings = readonly SealedResource[]
+export type EncryptedResources = readonly EncryptedResource[]
 
 export interface EncryptionSettings {
-  readonly sealings: Sealings
+  readonly sealings: EncryptedResources
   /** Its path; absent: it is not read again. */
   readonly file?: string
 }
 
-export type ReadSealings = { readonly ok: true; readonly sealings: Sealings } | { readonly ok: false; readonly faults: readonly string[] }
+export type ReadEncryption =
+  | { readonly ok: true; readonly sealings: EncryptedResources }
+  | { readonly ok: false; readonly faults: readonly string[] }
 
 /** Those whose keys stand in the file. */
 type KeyedCipher = Exclude<Cipher, 'seedgcm'>
 
-export const sealedHead = 'k8s:enc:'
+export const encryptedHead = 'k8s:enc:'
 const ciphers: Readonly<Record<KeyedCipher, readonly number[]>> = { aescbc: [16, 24, 32], aesgcm: [16, 24, 32], secretbox: [32] }
 const providerNames = ['aesgcm', 'aescbc', 'secretbox', 'identity', 'kms']
 /** They are stored without an API of their own, or twice. */
 const unnamed = ['apiserveripinfo', 'serviceipallocations', 'servicenodeportallocations']
 
 /** `value`: the file as plain data. */
-export function sealingsOf(value: unknown): ReadSealings {
+export function encryptedResourcesOf(value: unknown): ReadEncryption {
   const fields = new Fields(value)
   if (fields.raw('apiVersion') !== 'apiserver.config.k8s.io/v1') fields.fault('apiVersion', 'must be apiserver.config.k8s.io/v1')
   if (fields.raw('kind') !== 'EncryptionConfiguration') fields.fault('kind', 'must be EncryptionConfiguration')
-  const sealings = new Map<string, Sealing[]>()
+  const sealings = new Map<string, Provider[]>()
   const given = fields.maps('resources')
   const services: string[] = []
   if (given.length === 0) fields.fault('resources', 'there must be at least one')
@@ -74,7 +76,7 @@ export function sealingsOf(value: unknown): ReadSealings {
   return fields.faults.length === 0 ? { ok: true, sealings: found } : { ok: false, faults: fields.faults }
 }
 
-function providerOf(fields: Fields): Sealing[] {
+function providerOf(fields: Fields): Provider[] {
   const named = providerNames.filter(name => fields.raw(name) !== undefined)
   fields.end()
   const [name = ''] = named
@@ -87,7 +89,7 @@ function providerOf(fields: Fields): Sealing[] {
 
 const serviceTimeoutMs = 3_000
 
-function serviceOf(fields: Fields): Sealing[] {
+function serviceOf(fields: Fields): Provider[] {
   const apiVersion = fields.text('apiVersion') || 'v1' // As upstream, whose default that is.
   const name = fields.text('name')
   const endpoint = fields.text('endpoint')
@@ -101,10 +103,10 @@ function serviceOf(fields: Fields): Sealing[] {
   if (timeoutMs <= 0) fields.fault('timeout', 'should be a positive value')
   fields.end()
   const service = { name, socket: (socket ?? '').replace(/^\/@/, '@'), timeoutMs }
-  return [{ prefix: `${sealedHead}kms:v2:${name}:`, service }]
+  return [{ prefix: `${encryptedHead}kms:v2:${name}:`, service }]
 }
 
-function keysOf(fields: Fields, cipher: KeyedCipher): Sealing[] {
+function keysOf(fields: Fields, cipher: KeyedCipher): Provider[] {
   const keys = fields.maps('keys')
   const lengths = ciphers[cipher]
   if (keys.length === 0) fields.fault('keys', 'there must be at least one')
@@ -118,7 +120,7 @@ function keysOf(fields: Fields, cipher: KeyedCipher): Sealing[] {
     else if (bytes === undefined) key.fault('secret', 'must be in base64')
     else if (!lengths.includes(bytes)) key.fault('secret', `has ${bytes} bytes, and must have ${lengths.join(', ')}`)
     key.end()
-    return { prefix: `${sealedHead}${cipher}:v1:${name}:`, cipher, secret }
+    return { prefix: `${encryptedHead}${cipher}:v1:${name}:`, cipher, secret }
   })
 }
 
@@ -159,10 +161,10 @@ function maskedBy(name: string, earlier: ReadonlyMap<string, unknown>): string |
 }
 
 /** Of resources that no entry names. */
-export const unsealed: readonly Sealing[] = [{ prefix: '' }]
+export const unencrypted: readonly Provider[] = [{ prefix: '' }]
 
 /** Of a resource, those of its own, of its group, or of all. The first one writes. */
-export function sealingsFor(all: Sealings, group: string, resource: string): readonly Sealing[] {
-  const of = (name: string): readonly Sealing[] | undefined => all.find(one => one.name === name)?.sealings
-  return of(group === '' ? resource : `${resource}.${group}`) ?? of(`*.${group}`) ?? of('*.*') ?? unsealed
+export function providersFor(all: EncryptedResources, group: string, resource: string): readonly Provider[] {
+  const of = (name: string): readonly Provider[] | undefined => all.find(one => one.name === name)?.sealings
+  return of(group === '' ? resource : `${resource}.${group}`) ?? of(`*.${group}`) ?? of('*.*') ?? unencrypted
 }

@@ -5,7 +5,7 @@
 // refused from then on: who changes the key in the plugin knows when the old one writes no more.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type Cipher, localGrpcPort, secretsPort } from '../../../runtime/ports/index.js'
+import { type Cipher, cryptoPort, localGrpcPort } from '../../../runtime/ports/index.js'
 import { Sha256 } from '../../../runtime/std/index.js'
 import { formatTime } from '../../object/index.js'
 import type { ServerContext } from '../serving.js'
@@ -22,7 +22,7 @@ import {
 } from './envelope.js'
 
 /** As the file names it. */
-export interface KeyServiceSettings {
+export interface KmsSettings {
   readonly name: string
   /** The file of its Unix socket, or `@name`. */
   readonly socket: string
@@ -47,11 +47,11 @@ const versions = ['v2', 'v2beta1']
 const noAnswer = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
 const isAway = /code = (?:Unavailable|DeadlineExceeded) /
 
-export type KeyServiceContext = Pick<ServerContext, 'port' | 'nowMs' | 'clusterMs' | 'random' | 'log'>
+export type KmsContext = Pick<ServerContext, 'port' | 'nowMs' | 'clusterMs' | 'random' | 'log'>
 
-export class KeyService {
-  readonly settings: KeyServiceSettings
-  readonly #ctx: KeyServiceContext
+export class KmsPlugin {
+  readonly settings: KmsSettings
+  readonly #ctx: KmsContext
   #writing: WritingKey | undefined
   #writesUntilMs = 0
   #version = ''
@@ -64,7 +64,7 @@ export class KeyService {
   #isMissed = false
   #isClosed = false
 
-  constructor(ctx: KeyServiceContext, settings: KeyServiceSettings) {
+  constructor(ctx: KmsContext, settings: KmsSettings) {
     this.#ctx = ctx
     this.settings = settings
   }
@@ -141,7 +141,7 @@ export class KeyService {
   }
 
   *#made(): Flow<WritingKey | string> {
-    const key = yield* ask(this.#ctx.port(secretsPort), this.settings.timeoutMs, 'key')
+    const key = yield* ask(this.#ctx.port(cryptoPort), this.settings.timeoutMs, 'key')
     if (!key.ok) return key.error.detail
     const plaintext = Uint8Array.from(atob(key.value), one => one.charCodeAt(0))
     const encrypted = yield* this.#call<EncryptedKey>('Encrypt', { plaintext, uid: makeUid(this.#ctx) })

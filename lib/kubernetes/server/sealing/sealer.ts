@@ -4,24 +4,24 @@
 // Guarantee: what cannot be decrypted is never taken for missing. It is refused by name wherever it is asked for, and stays as it is stored.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type Cipher, secretsPort } from '../../../runtime/ports/index.js'
+import { type Cipher, cryptoPort } from '../../../runtime/ports/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import { type Catalogue, registryRoot } from '../catalogue.js'
 import type { ServerContext } from '../serving.js'
-import { type Sealing, type Sealings, sealedHead, sealingsFor, unsealed } from './configuration.js'
+import { type EncryptedResources, encryptedHead, type Provider, providersFor, unencrypted } from './configuration.js'
 import { envelopeOf, envelopes, seedType } from './envelope.js'
-import { dataKeyOf, KeyService, type KeyServiceContext } from './key-service.js'
+import { dataKeyOf, type KmsContext, KmsPlugin } from './key-service.js'
 
 const timeoutMs = 10_000
 const retryMs = 10
-const headLength = sealedHead.length
+const headLength = encryptedHead.length
 const decoder = new TextDecoder('latin1')
 const encoder = new TextEncoder()
 /** Longer than any prefix that a key of a sensible name has. */
 const prefixLengthMax = 512
 
 type Stored = Pick<StoreKeyValue, 'key' | 'value'>
-type SealerContext = KeyServiceContext & Pick<ServerContext, 'run'>
+type TransformerContext = KmsContext & Pick<ServerContext, 'run'>
 
 /** A value, and what opens it. */
 interface Locked<T extends Stored> {
@@ -31,20 +31,20 @@ interface Locked<T extends Stored> {
   readonly secret: string
 }
 
-export class Sealer {
-  readonly #ctx: SealerContext
+export class EncryptionTransformer {
+  readonly #ctx: TransformerContext
   readonly #catalogue: Catalogue
-  #sealings: Sealings
+  #sealings: EncryptedResources
   /** By key, why an object cannot be read. */
   readonly #faults = new Map<string, string>()
   /** By name, those that keep keys. */
-  #services: ReadonlyMap<string, KeyService> = new Map()
+  #services: ReadonlyMap<string, KmsPlugin> = new Map()
   #readAnew: (() => void) | undefined
   /** By key, how an object was last seen sealed, where it is to be: the prefix, and of a service the key. */
   readonly #seen = new Map<string, string>()
   #places: { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> } | undefined
 
-  constructor(ctx: SealerContext, catalogue: Catalogue, sealings: Sealings = []) {
+  constructor(ctx: TransformerContext, catalogue: Catalogue, sealings: EncryptedResources = []) {
     this.#ctx = ctx
     this.#catalogue = catalogue
     this.#sealings = sealings
@@ -56,7 +56,7 @@ export class Sealer {
     this.use(this.#sealings)
   }
 
-  use(sealings: Sealings): void {
+  use(sealings: EncryptedResources): void {
     this.#sealings = sealings
     const before = this.#services
     const wanted = sealings.flatMap(one => one.sealings.flatMap(({ service }) => service ?? []))
@@ -64,7 +64,7 @@ export class Sealer {
       wanted.map(settings => {
         const known = before.get(settings.name)
         const isSame = known?.settings.socket === settings.socket && known.settings.timeoutMs === settings.timeoutMs
-        return [settings.name, isSame ? known : new KeyService(this.#ctx, settings)]
+        return [settings.name, isSame ? known : new KmsPlugin(this.#ctx, settings)]
       })
     )
     const now = new Set(this.#services.values())
@@ -109,7 +109,7 @@ export class Sealer {
   }
 
   /** What is to be written, encrypted where that is wanted. A text says why it cannot be. */
-  *sealed(ops: readonly StoreOp[]): Flow<readonly StoreOp[] | string> {
+  *encrypted(ops: readonly StoreOp[]): Flow<readonly StoreOp[] | string> {
     if (this.#sealings.length === 0) return ops
     const made: StoreOp[] = []
     for (const op of ops) {
@@ -125,12 +125,12 @@ export class Sealer {
     return made
   }
 
-  *#seal(sealing: Sealing, key: string, bytes: Uint8Array): Flow<Uint8Array | string> {
+  *#seal(sealing: Provider, key: string, bytes: Uint8Array): Flow<Uint8Array | string> {
     const service = this.#serviceOf(sealing)
     const writing = yield* service?.writing() ?? none()
     if (typeof writing === 'string') return writing
     const { cipher = 'seedgcm', secret = writing?.secret ?? '' } = sealing
-    const sealed = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'seal', { cipher, secret, pieces: [{ bytes, context: key }] })
+    const sealed = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'seal', { cipher, secret, pieces: [{ bytes, context: key }] })
     if (!sealed.ok) return `it cannot be encrypted: ${sealed.error.detail}`
     const encryptedData = sealed.value[0] as Uint8Array
     if (writing === undefined) return encryptedData
@@ -139,23 +139,23 @@ export class Sealer {
     return envelopes.encode('Envelope', envelope)
   }
 
-  #serviceOf(sealing: Sealing | undefined): KeyService | undefined {
+  #serviceOf(sealing: Provider | undefined): KmsPlugin | undefined {
     return sealing?.service && this.#services.get(sealing.service.name)
   }
 
   /** Those that can be read, as they are. The others are known from now on by `faultOf`. */
-  *opened<T extends Stored>(kvs: readonly T[]): Flow<readonly T[]> {
-    if (this.#sealings.length === 0 && !kvs.some(({ value }) => isSealed(value))) {
+  *decrypted<T extends Stored>(kvs: readonly T[]): Flow<readonly T[]> {
+    if (this.#sealings.length === 0 && !kvs.some(({ value }) => isEncrypted(value))) {
       if (this.#faults.size > 0) for (const { key } of kvs) this.#faults.delete(key)
       return kvs
     }
     const values = new Map<T, Uint8Array>()
-    const left = new Map<Sealing, T[]>() // By the key that is to open them.
+    const left = new Map<Provider, T[]>() // By the key that is to open them.
     for (const kv of kvs) {
-      const text = isSealed(kv.value) ? decoder.decode(kv.value.subarray(0, prefixLengthMax)) : ''
+      const text = isEncrypted(kv.value) ? decoder.decode(kv.value.subarray(0, prefixLengthMax)) : ''
       const sealings = this.#sealingsOf(kv.key)
       const own = sealings.filter(({ prefix }) => prefix !== '' && text.startsWith(prefix))
-      if (sealings !== unsealed) this.#seen.set(kv.key, own[0]?.prefix ?? '')
+      if (sealings !== unencrypted) this.#seen.set(kv.key, own[0]?.prefix ?? '')
       if (text === '') values.set(kv, kv.value)
       else if (own[0] === undefined) this.#faults.set(kv.key, unknownFault(sealings, text))
       for (const sealing of own) left.set(sealing, [...(left.get(sealing) ?? []), kv])
@@ -174,9 +174,9 @@ export class Sealer {
 
   /** Values as they were, whatever has become of their objects since; null: nobody can read it any more. */
   *revealed(kvs: readonly Stored[]): Flow<readonly (Uint8Array | null)[]> {
-    const reader = new Sealer(this.#ctx, this.#catalogue, this.#sealings) // What it finds out is of the past.
+    const reader = new EncryptionTransformer(this.#ctx, this.#catalogue, this.#sealings) // What it finds out is of the past.
     reader.#services = this.#services
-    const found = yield* reader.opened(kvs.map((kv, index) => ({ ...kv, index })))
+    const found = yield* reader.decrypted(kvs.map((kv, index) => ({ ...kv, index })))
     const values = new Map(found.map(({ index, value }) => [index, value]))
     return kvs.map((_, index) => values.get(index) ?? null)
   }
@@ -187,7 +187,7 @@ export class Sealer {
     this.#faults.delete(key)
   }
 
-  *#open<T extends Stored>(sealing: Sealing, kvs: readonly T[], values: Map<T, Uint8Array>): Flow<void> {
+  *#open<T extends Stored>(sealing: Provider, kvs: readonly T[], values: Map<T, Uint8Array>): Flow<void> {
     const { cipher, secret = '', prefix } = sealing
     const service = this.#serviceOf(sealing)
     let locked: Locked<T>[] = []
@@ -204,7 +204,7 @@ export class Sealer {
   }
 
   /** What a service has to open first: it is asked once for each key that is not known. */
-  *#unwrapped<T extends Stored>(service: KeyService, prefix: string, kvs: readonly T[]): Flow<Locked<T>[]> {
+  *#unwrapped<T extends Stored>(service: KmsPlugin, prefix: string, kvs: readonly T[]): Flow<Locked<T>[]> {
     const locked: Locked<T>[] = []
     const refused = new Map<string, string>() // A plugin that is away is waited for once.
     for (const kv of kvs) {
@@ -231,11 +231,11 @@ export class Sealer {
     if (first === undefined) return
     const { cipher, secret } = first
     const pieces = locked.map(({ kv, bytes }) => ({ bytes, context: kv.key }))
-    let opened = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'unseal', { cipher, secret, pieces })
+    let opened = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
     // A thread that has too much to do says nothing of the key.
     while (!opened.ok && opened.error.code !== 'invalid') {
       yield* sleep('real', retryMs)
-      opened = yield* ask(this.#ctx.port(secretsPort), timeoutMs, 'unseal', { cipher, secret, pieces })
+      opened = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
     }
     for (const [index, { kv }] of locked.entries()) {
       const found = opened.ok ? opened.value[index] : opened.error.detail
@@ -245,13 +245,13 @@ export class Sealer {
     }
   }
 
-  #sealingsOf(key: string): readonly Sealing[] {
-    if (this.#sealings.length === 0) return unsealed
+  #sealingsOf(key: string): readonly Provider[] {
+    if (this.#sealings.length === 0) return unencrypted
     const [first = '', second = ''] = key.slice(registryRoot.length).split('/', 2)
-    if (!key.startsWith(registryRoot) || first === 'ranges') return unsealed
+    if (!key.startsWith(registryRoot) || first === 'ranges') return unencrypted
     const places = this.#placesNow()
     const [group, resource] = places.get(first) ?? places.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
-    return sealingsFor(this.#sealings, group, resource)
+    return providersFor(this.#sealings, group, resource)
   }
 
   /** Under which names the store has the resources that are served. */
@@ -272,17 +272,17 @@ function* none(): Flow<undefined> {
 
 export const faultText = (key: string, why: string): string => `unable to transform key ${JSON.stringify(key)}: ${why}`
 
-const unknownFault = (sealings: readonly Sealing[], text: string): string => {
+const unknownFault = (sealings: readonly Provider[], text: string): string => {
   if (sealings.every(({ prefix }) => prefix === '')) return 'identity transformer tried to read encrypted data'
   const [, cipher = ''] = /^k8s:enc:(\w+):v1:/.exec(text) ?? []
-  const knows = sealings.some(({ prefix }) => prefix.startsWith(`${sealedHead}${cipher}:`))
+  const knows = sealings.some(({ prefix }) => prefix.startsWith(`${encryptedHead}${cipher}:`))
   const kind = cipher === 'secretbox' ? 'Secretbox' : 'AES'
   return knows ? `no matching key was found for the provided ${kind} transformer` : 'no matching prefix found'
 }
 
-const head = encoder.encode(sealedHead)
+const head = encoder.encode(encryptedHead)
 
-function isSealed(value: Uint8Array): boolean {
+function isEncrypted(value: Uint8Array): boolean {
   for (let at = 0; at < headLength; at++) if (value[at] !== head[at]) return false
   return true
 }

@@ -6,7 +6,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreKeyValue } from '../../../store/storage/index.js'
 import { type ApiObject, deepEqual, errors, StatusError } from '../../object/index.js'
-import type { Rider } from '../admission/plugin.js'
+import type { TxnPart } from '../admission/plugin.js'
 import type { Entry } from '../cache/entry.js'
 import { failureText } from '../cache/store-client.js'
 import { keyOf } from '../catalogue.js'
@@ -18,9 +18,9 @@ const roundsMax = 32
 
 /** What to make of the current state. `riders` go along in the transaction. */
 export type Decision =
-  | { readonly kind: 'store'; readonly object: ApiObject; readonly riders?: readonly Rider[] }
+  | { readonly kind: 'store'; readonly object: ApiObject; readonly riders?: readonly TxnPart[] }
   /** `shown`: its last state, as the client is to see it. */
-  | { readonly kind: 'remove'; readonly shown: ApiObject; readonly riders?: readonly Rider[] }
+  | { readonly kind: 'remove'; readonly shown: ApiObject; readonly riders?: readonly TxnPart[] }
   | { readonly kind: 'keep' }
 
 /** What there is, as a decision is given it. */
@@ -48,7 +48,7 @@ export function* change(
   decide: (found: Found) => Flow<Decision>,
   latest?: Entry
 ): Flow<Changed | undefined> {
-  const { resource, shelf } = call
+  const { resource, cacher: shelf } = call
   const key = keyOf(resource, call.target.namespace, call.target.name)
   let entry = latest ?? shelf.get(key)
   let confirmed = false
@@ -108,11 +108,11 @@ export function* readEntry(serving: Serving, call: Call, key: string): Flow<Entr
   return entryOf(call, key, read.value.kvs[0])
 }
 
-const entryOf = ({ shelf }: Call, key: string, kv: StoreKeyValue | undefined): Entry | undefined =>
+const entryOf = ({ cacher: shelf }: Call, key: string, kv: StoreKeyValue | undefined): Entry | undefined =>
   kv === undefined ? undefined : shelf.format.decode(key, kv.value, kv.modRevision)
 
 /** It is to be written anew, though nothing of it changes: in another version of its kind, or by another key. */
-const isStale = ({ sealer }: Serving, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || sealer.isStale(key)
+const isStale = ({ transformer: sealer }: Serving, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || sealer.isStale(key)
 
 /** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
 function same(a: Entry, b: Entry): boolean {

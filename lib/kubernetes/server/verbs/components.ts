@@ -16,7 +16,7 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
     'etcd-0': store.ok ? undefined : failureText(store.error),
     scheduler: faultOf(serving, serving.settings.schedulerLease ?? 'kube-scheduler')
   }
-  const { resource, shelf, target } = call
+  const { resource, cacher: shelf, target } = call
   const entries = Object.entries(faults).map(([name, error]) => {
     const health = error === undefined ? { status: 'True', message: 'ok' } : { status: 'False', error }
     const object: Pick<ComponentStatus, 'conditions' | 'metadata'> = { metadata: { name }, conditions: [{ type: 'Healthy', ...health }] }
@@ -33,7 +33,7 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
 
 /** Undefined: somebody leads. */
 function faultOf({ cache, ctx }: Serving, name: string): string | undefined {
-  const shelf = cache.shelfOf(leaseKind)
+  const shelf = cache.cacherOf(leaseKind)
   const { spec } = (shelf.get(`${shelf.prefix}kube-system/${name}`)?.object() ?? {}) as Partial<Lease>
   const renewedMs = parseTime(spec?.renewTime ?? '')
   if (renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`

@@ -3,7 +3,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeCreate, customResourceDefinitionKind, warningsOf, wipeSystemFields } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
-import { admit, allocate, ride, validate } from '../admission/admission.js'
+import { admit, allocate, collectTxnParts, validate } from '../admission/admission.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attributeNew } from '../apply/fields.js'
@@ -79,7 +79,7 @@ export function* createObject(serving: Serving, call: Call, object: ApiObject, d
 type Made = { readonly reply: Reply } | { readonly taken: Entry | undefined }
 
 function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Made> {
-  const { resource, target, shelf } = call
+  const { resource, target, cacher: shelf } = call
   const { ctx } = serving
   const version = versionOf(object)
   const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
@@ -99,8 +99,8 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
     // What is stored is what was validated: with the address of this very attempt.
     if (round === 1 || allocated !== admission) yield* validate(serving, allocated)
     if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
-    if (serving.sealer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
-    const { object: attempt = object, riders } = yield* ride(serving, allocated)
+    if (serving.transformer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
+    const { object: attempt = object, riders } = yield* collectTxnParts(serving, allocated)
     const stored = shelf.format.encode(yield* storedAs(serving, resource, attempt))
     if (dryRun) {
       const taken = yield* readEntry(serving, call, key)

@@ -124,7 +124,7 @@ function* charge(serving: Serving, call: Call, pod: Pod, isDryRun: boolean): Flo
   if (!isReady && !isMissed) return false
   const resource = serving.catalogue.of(podDisruptionBudgetKind)
   const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' } // biome-ignore format: one thought
-  const at: Call = { ...call, resource, shelf: serving.cache.shelfOf(resource.stored), target, agent: 'kube-apiserver' }
+  const at: Call = { ...call, resource, cacher: serving.cache.cacherOf(resource.stored), target, agent: 'kube-apiserver' }
   yield* change(serving, at, isDryRun, ({ object }) => decideCharge(serving, at, object as PodDisruptionBudget, name))
   return true
 }

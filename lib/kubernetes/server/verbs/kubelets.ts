@@ -25,7 +25,7 @@ export function kubeletOf(serving: Serving, name: string): Omit<Way, 'path'> {
   const node =
     resource &&
     (serving.cache
-      .shelfOf(resource.stored)
+      .cacherOf(resource.stored)
       .get(keyOf(resource, '', name))
       ?.object() as Node | undefined)
   if (node === undefined) throw errors.notFound({ group: '', resource: 'nodes' }, name)

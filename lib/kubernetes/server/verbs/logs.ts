@@ -24,7 +24,7 @@ export function* logs(serving: Serving, call: Call, channel: LogChannel): Flow<v
   const { resource, target } = call
   const options = logOptionsOf(call)
   yield* awaitRevision(serving, '', call.deadlineMs)
-  const entry = call.shelf.get(keyOf(resource, target.namespace, target.name))
+  const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod
   const request: LogRequest = { ...options, namespace: target.namespace, pod: target.name, container: containerOf(pod, options.container) }

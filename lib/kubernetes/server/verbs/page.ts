@@ -9,7 +9,7 @@ import { errors, type ListMeta } from '../../object/index.js'
 import type { Entry } from '../cache/entry.js'
 import { isListed, readSelectables, type Selection, selectionOf, visitSelected } from '../cache/selection.js'
 import { prefixEnd } from '../cache/watch-cache.js'
-import { prepare, prepareShelf } from '../conversion.js'
+import { prepare, prepareCacher } from '../conversion.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Call, Serving } from '../serving.js'
 import { continueToken, parseContinue } from './continuation.js'
@@ -59,7 +59,7 @@ export function* readPage(serving: Serving, call: Call, shown: Presentation, opt
 }
 
 /** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */
-export function checkReadable({ sealer }: Serving, prefix: string): void {
+export function checkReadable({ transformer: sealer }: Serving, prefix: string): void {
   const fault = sealer.faultUnder(prefix)
   if (fault !== undefined) throw errors.internalError(fault)
 }
@@ -67,7 +67,7 @@ export function checkReadable({ sealer }: Serving, prefix: string): void {
 function* pageAt(reading: Reading, revision: number, start: string, continued: boolean): Flow<Page> {
   const { serving, call, shown, selection, limit } = reading
   const { cache, store } = serving
-  const { shelf } = call
+  const { cacher: shelf } = call
   if (revision <= cache.revision && revision >= shelf.lastRevision) {
     // A token expires with the store's history, even where the cache could still tell: clients are to find out.
     const known = continued ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
@@ -109,8 +109,8 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
 
 /** Selectors look at objects as they are shown. */
 function* prepareAll({ serving, call, selection, shown }: Reading): Flow<void> {
-  yield* prepareShelf(serving, call.resource, call.shelf, selection.prefix)
-  yield* readSelectables(call.shelf, selection, shown)
+  yield* prepareCacher(serving, call.resource, call.cacher, selection.prefix)
+  yield* readSelectables(call.cacher, selection, shown)
 }
 
 function historyError({ serving, selection }: Reading, code: string, revision: number, start: string | undefined) {
@@ -123,7 +123,7 @@ function fromCache(reading: Reading, start: string, revision: number): Page {
   const { call, shown, selection, limit } = reading
   const entries: Entry[] = []
   let next: string | undefined
-  visitSelected(call.shelf, selection, shown, start, entry => {
+  visitSelected(call.cacher, selection, shown, start, entry => {
     if (limit > 0 && entries.length === limit) {
       next = entry.key
       return false
@@ -131,7 +131,7 @@ function fromCache(reading: Reading, start: string, revision: number): Page {
     entries.push(entry)
     return undefined
   })
-  return pageOf(reading, entries, revision, next === undefined ? undefined : { next, remaining: call.shelf.count(selection.prefix, next) })
+  return pageOf(reading, entries, revision, next === undefined ? undefined : { next, remaining: call.cacher.count(selection.prefix, next) })
 }
 
 function pageOf({ selection }: Reading, entries: readonly Entry[], revision: number, rest: Rest | undefined): Page {

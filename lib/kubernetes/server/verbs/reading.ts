@@ -16,7 +16,7 @@ export { awaitRevision }
 export function* get(serving: Serving, call: Call): Flow<Reply> {
   const { resource, target, query } = call
   yield* awaitRevision(serving, query.get('resourceVersion'), call.deadlineMs)
-  const entry = call.shelf.get(keyOf(resource, target.namespace, target.name))
+  const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw missing(serving, call)
   yield* prepare(serving, resource, [entry])
   const shown = new Presentation(resource, call.accepted)
@@ -25,7 +25,7 @@ export function* get(serving: Serving, call: Call): Flow<Reply> {
 }
 
 /** What cannot be decrypted is not missing. */
-function missing({ sealer }: Serving, { resource, target }: Call): StatusError {
+function missing({ transformer: sealer }: Serving, { resource, target }: Call): StatusError {
   const fault = sealer.faultOf(keyOf(resource, target.namespace, target.name))
   return fault === undefined ? errors.notFound(resource.groupResource, target.name) : errors.internalError(fault)
 }

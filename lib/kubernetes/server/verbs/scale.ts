@@ -28,7 +28,7 @@ export function scale(serving: Serving, call: Call): Flow<Reply> {
 
 function* getScale(serving: Serving, call: Call): Flow<Reply> {
   yield* awaitRevision(serving, call.query.get('resourceVersion'), call.deadlineMs)
-  const entry = call.shelf.get(keyOf(call.resource, call.target.namespace, call.target.name))
+  const entry = call.cacher.get(keyOf(call.resource, call.target.namespace, call.target.name))
   if (entry === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
   const { scale: mapping } = call.resource.kind
   yield* prepare(serving, call.resource, [entry])

@@ -19,7 +19,7 @@ const streams = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' 
 export function* streamed(serving: Serving, call: Call, incoming: Incoming): Flow<Way> {
   const { resource, target, query } = call
   yield* awaitRevision(serving, '', call.deadlineMs)
-  const pod = call.shelf.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
+  const pod = call.cacher.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
   if (pod === undefined) throw errors.notFound(resource.groupResource, target.name)
   const isForwarding = target.subresource === 'portforward'
   const container = isForwarding ? '' : `/${containerOf(pod, query.get('container') ?? '')}`

@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeStatusUpdate, beforeUpdate, type Part, warningsOf } from '../../kinds/index.js'
 import { type ApiObject, carryOverMetadata, cloneJson, errors, type FieldError, field, keepTimes, StatusError } from '../../object/index.js'
 import { requireAllowed } from '../access/authorizer.js'
-import { admit, allocate, ride, validate } from '../admission/admission.js'
+import { admit, allocate, collectTxnParts, validate } from '../admission/admission.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, attributeNew } from '../apply/fields.js'
@@ -103,14 +103,14 @@ export function* decideAdmitted(
   const allocated = yield* allocate(serving, admission)
   yield* judge(allocated)
   if (isGoneAfter(call, object, found.object)) return yield* removal(serving, call, object, found)
-  const { object: written = object, riders } = yield* ride(serving, allocated)
+  const { object: written = object, riders } = yield* collectTxnParts(serving, allocated)
   return { kind: 'store', object: written, riders }
 }
 
 /** `shown`: its last state. */
 export function* removal(serving: Serving, call: Call, shown: ApiObject, { object: old, dryRun }: Found): Flow<Decision> {
   const whole = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
-  const { riders } = yield* ride(serving, { operation: 'DELETE', call: whole, object: undefined, old, dryRun })
+  const { riders } = yield* collectTxnParts(serving, { operation: 'DELETE', call: whole, object: undefined, old, dryRun })
   return { kind: 'remove', shown, riders }
 }
 

@@ -68,7 +68,7 @@ function selected<T extends ApiObject>(serving: Serving, plural: string, namespa
   const parsed = parseLabelSelector(query.get('labelSelector') ?? '')
   if (!parsed.ok) throw errors.badRequest(`unable to parse requirement: ${parsed.fault}`)
   const found: T[] = []
-  const shelf = serving.cache.shelfOf(resource.stored)
+  const shelf = serving.cache.cacherOf(resource.stored)
   shelf.visit(shelf.prefix, '', entry => {
     const object = entry.object() as T
     const { metadata } = object

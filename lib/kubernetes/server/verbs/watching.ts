@@ -9,7 +9,7 @@ import { type AskedWatch, Audience, type Broadcast, type Listener } from '../cac
 import type { Entry } from '../cache/entry.js'
 import { freshTimeoutMs } from '../cache/feed.js'
 import { readSelectables, type Selection, selectionOf, visitSelected } from '../cache/selection.js'
-import { isAtHand, prepare, prepareShelf } from '../conversion.js'
+import { isAtHand, prepare, prepareCacher } from '../conversion.js'
 import { statesOf } from '../late-watchers.js'
 import { concat } from '../request/events.js'
 import { Presentation } from '../request/presentation.js'
@@ -107,12 +107,12 @@ function* sendState(
   options: WatchOptions,
   channel: Channel
 ): Flow<number | undefined> {
-  yield* prepareShelf(serving, call.resource, call.shelf, selection.prefix)
-  yield* readSelectables(call.shelf, selection, presentation)
+  yield* prepareCacher(serving, call.resource, call.cacher, selection.prefix)
+  yield* readSelectables(call.cacher, selection, presentation)
   const { revision } = serving.cache
   const nowMs = serving.ctx.clusterMs
   const entries: Entry[] = []
-  visitSelected(call.shelf, selection, presentation, '', entry => void entries.push(entry))
+  visitSelected(call.cacher, selection, presentation, '', entry => void entries.push(entry))
   if (entries.length > 0) serving.metrics.watchEvents(call.resource, entries.length)
   // Each piece is written when the one before was taken: nobody else waits for all of them.
   let piece: Uint8Array[] = []
@@ -142,11 +142,11 @@ function* join(
   from: number
 ): Flow<Audience | undefined> {
   const { cache } = serving
-  const alone = new Audience('', call.shelf, selection, presentation)
+  const alone = new Audience('', call.cacher, selection, presentation)
   for (let position = from; ; ) {
     if (!serving.catalogue.has(call.resource)) return undefined // The kind went meanwhile.
-    const events = call.shelf.eventsSince(position)
-    if (events === undefined) throw errors.tooOldForCache(String(position), String(call.shelf.since))
+    const events = call.cacher.eventsSince(position)
+    if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.since))
     if (statesOf(events).some(entry => !isAtHand(call.resource, entry))) {
       yield* prepare(serving, call.resource, statesOf(events))
       continue
@@ -155,7 +155,7 @@ function* join(
     if (seen !== undefined) serving.metrics.watchEvents(call.resource, seen.count)
     position = cache.revision
     if (seen === undefined || (seen.bytes.length <= pieceBytesMax && channel.tell(seen.bytes))) {
-      return broadcast.join(call.shelf, selection, presentation, channel.listener, options.bookmarks)
+      return broadcast.join(call.cacher, selection, presentation, channel.listener, options.bookmarks)
     }
     if (!(yield* channel.send(seen.bytes))) return undefined
   }

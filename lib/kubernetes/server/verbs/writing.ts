@@ -7,7 +7,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
-import type { Rider } from '../admission/plugin.js'
+import type { TxnPart } from '../admission/plugin.js'
 import { failureText } from '../cache/store-client.js'
 import { isApply } from '../request/negotiation.js'
 import type { Call, Serving } from '../serving.js'
@@ -21,7 +21,7 @@ export interface Write {
   /** Undefined: delete. */
   readonly value: Uint8Array | undefined
   /** What goes along in the same transaction. */
-  readonly riders?: readonly Rider[] | undefined
+  readonly riders?: readonly TxnPart[] | undefined
 }
 
 export type Written =
@@ -35,7 +35,7 @@ interface TooLarge {
   readonly tooLarge: StatusError
 }
 
-const none: readonly Rider[] = []
+const none: readonly TxnPart[] = []
 
 export function* write(serving: Serving, call: Call, request: Write): Flow<Written> {
   let written: Written | undefined
@@ -100,7 +100,7 @@ export function isTooLarge(call: Call, written: Written, object: ApiObject | und
 }
 
 /** Tells each rider of its keys; throws what one of them throws. */
-export function tellRefused(riders: readonly Rider[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
+export function tellRefused(riders: readonly TxnPart[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
   let at = 0
   for (const rider of riders) {
     rider.refused?.(inspected.slice(at, at + rider.keys.length), isLast)

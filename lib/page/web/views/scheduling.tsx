@@ -1,6 +1,15 @@
 // Scheduling: a pod's way to its node as a bill: what each plugin says of each node, and what it comes to.
 
-import { type Account, accountOf, brief, type Candidate, type Cell, lastScheduled, moment, type PluginRow } from '../../views/index.js'
+import {
+  type Account,
+  accountOf,
+  brief,
+  type Candidate,
+  lastScheduled,
+  moment,
+  type PluginResult,
+  type PluginRow
+} from '../../views/index.js'
 import { useCalm } from '../calm.js'
 import type { Play } from '../play.js'
 import type { View } from './view.js'
@@ -125,7 +134,7 @@ function Bill({ candidates, rows }: { readonly candidates: readonly Candidate[];
   )
 }
 
-function Say({ cell: { passes, reasons, points } }: { readonly cell: Cell }) {
+function Say({ cell: { passes, reasons, points } }: { readonly cell: PluginResult }) {
   if (passes === false) return <span class="bad">✕ {reasons.join(', ')}</span>
   if (points !== undefined) return <>{points}</>
   return <span class="soft">{passes === true ? 'yes' : ''}</span>

@@ -12,7 +12,7 @@ import type {
 } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, objectKey } from '../../../kubernetes/object/index.js'
 import { mayLive } from './promises/index.js'
-import { type KeptObjects, upkeepMissing, upkept } from './upkept/index.js'
+import { type KeptObjects, managedKinds, managedMissing } from './upkept/index.js'
 
 export interface ClusterState {
   readonly nodes: readonly Node[]
@@ -34,7 +34,7 @@ export function missingOf(state: ClusterState, nodes: number): string[] {
   return [
     ...nodesMissing(state, nodes),
     ...workloadsMissing(state),
-    ...upkeepMissing(state.kept ?? [], { volumes: [], ...state }),
+    ...managedMissing(state.kept ?? [], { volumes: [], ...state }),
     ...podsMissing(state),
     ...endpointsMissing(state),
     ...garbageLeft(state)
@@ -85,7 +85,7 @@ function workloadsMissing({ deployments, replicaSets, pods }: ClusterState): str
 
 function podsMissing({ pods, replicaSets, nodes, kept = [] }: ClusterState): string[] {
   const owners: readonly ApiObject[] = [...replicaSets, ...kept.flat()]
-  const works = kept.filter((_, at) => upkept[at]?.isWork === true).flat()
+  const works = kept.filter((_, at) => managedKinds[at]?.isWork === true).flat()
   const missing: string[] = []
   const ips = new Map<string, string>()
   for (const pod of pods) {

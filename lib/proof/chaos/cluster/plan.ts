@@ -6,7 +6,7 @@ import { allowed, between, pick } from '../draw.js'
 import type { RunOptions } from '../run.js'
 import { strand } from '../store/plan.js'
 import type { ChaosShape } from './cast.js'
-import { upkept } from './upkept/index.js'
+import { managedKinds } from './upkept/index.js'
 import type { UserMix } from './user-mix.js'
 
 /** What a person does on the journey; each names its target by what it is. */
@@ -133,7 +133,7 @@ export function clusterPlan(seed: number, options: RunOptions = {}): ClusterRunP
     replicasMin: 0,
     replicasMax: 5,
     mix: drawMix(random, seed),
-    kept: upkept.map(({ name }) => name),
+    kept: managedKinds.map(({ name }) => name),
     thinkMs: pick(random, [800, 1600, 3200]), // Many seeds of little load find more than few of much, for the same time.
     timeoutMs: pick(random, [2_000, 10_000]),
     journey: faults === undefined ? journey : allowed(journeyTroubles, faults),

@@ -5,13 +5,13 @@ import { ApiClient, type ApiRef, type Resource, resources } from '../../../kuber
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import {
   httpPortOf,
+  InjectionLog,
   type LogRecord,
   Nemesis,
   type PortMaker,
   resourcesPortOf,
   rootMachine,
   SimulatedSockets,
-  StrikeLog,
   World
 } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
@@ -32,8 +32,8 @@ import { type KindOfUser, kindOfUser, lawsMissing } from './laws.js'
 import type { ClusterRunPlan } from './plan.js'
 import { checkHistory } from './promises/index.js'
 import { apiTimeoutMs, readState } from './state.js'
-import { ClusterStrikes } from './strikes.js'
-import { upkept } from './upkept/index.js'
+import { ClusterFaults } from './strikes.js'
+import { managedKinds } from './upkept/index.js'
 import { clusterUser } from './user.js'
 import { tierLabel, tiers } from './user-objects.js'
 import { UserScript } from './user-script.js'
@@ -64,7 +64,7 @@ export class ClusterRun {
   readonly #usersDone: (() => boolean)[] = []
   readonly #watchers: WatchScript[] = []
   readonly #holders: readonly Holder[]
-  readonly #strikes: ClusterStrikes
+  readonly #strikes: ClusterFaults
   readonly #kinds: readonly KindOfUser[]
   readonly #nemesis: Nemesis
   readonly #leaders: LeaderFact[] = []
@@ -105,8 +105,8 @@ export class ClusterRun {
     this.#holders = plan.holds ? [new Holder(resources.pods), new Holder(resources.configMaps)] : []
     for (const machine of machines) this.#start(machine, cast)
     const names = machines.map(({ name }) => name).filter(name => name !== rootMachine)
-    const log = new StrikeLog(plan.strikes)
-    this.#strikes = new ClusterStrikes(this.#world, plan, seededRandom(forkSeed(random)), log)
+    const log = new InjectionLog(plan.strikes)
+    this.#strikes = new ClusterFaults(this.#world, plan, seededRandom(forkSeed(random)), log)
     this.#nemesis = new Nemesis(this.#world, {
       log,
       seed: forkSeed(random),
@@ -221,7 +221,7 @@ export class ClusterRun {
     for (let at = 0; at < this.#plan.users; at++) {
       const name = `user-${at}`
       const { deploymentsMax, replicasMin, replicasMax, mix } = this.#plan
-      const kept = upkept.filter(one => this.#plan.kept.includes(one.name))
+      const kept = managedKinds.filter(one => this.#plan.kept.includes(one.name))
       const random = seededRandom(forkSeed(this.#userRandom))
       const options = { name, namespace, random, recorder: this.#recorder, deploymentsMax, replicasMin, replicasMax, mix, kept, elsewhere }
       const script = new UserScript(options)

@@ -6,7 +6,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClusterState } from './convergence.js'
 import type { ClusterHistory } from './history.js'
 import { type KindOfUser, type LawState, lawResources } from './laws.js'
-import { upkept } from './upkept/index.js'
+import { managedKinds } from './upkept/index.js'
 
 export const apiTimeoutMs = 5_000
 
@@ -39,7 +39,7 @@ export function* readState(
     lists[name] = list.value.items
   }
   const kept: (readonly ApiObject[])[] = []
-  for (const { resource } of upkept) {
+  for (const { resource } of managedKinds) {
     const list = yield* client.list(resource, { namespace, timeoutMs: apiTimeoutMs })
     if (!list.ok) return `${resource.plural}: ${list.error.reason} ${list.error.message}`
     kept.push(list.value.items.map(object => ({ ...object, kind: resource.kind })))

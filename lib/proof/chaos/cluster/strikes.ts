@@ -2,7 +2,7 @@
 //
 // They run beside the nemesis of lib/runtime/sim, which knows machines and actors but not what they are for; when it heals, they end too.
 
-import { chosen, type Fault, inflict, type StrikeLog, type World } from '../../../runtime/sim/index.js'
+import { chosen, type Fault, type InjectionLog, inject, type World } from '../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom, unreachable } from '../../../runtime/std/index.js'
 import type { ClusterRunPlan, JourneyTrouble } from './plan.js'
 
@@ -23,17 +23,17 @@ const endsOf: Partial<Record<JourneyTrouble, string>> = {
   killKubelet: '/kubelet'
 }
 
-export class ClusterStrikes {
+export class ClusterFaults {
   /** The store's leader as far as it was heard. */
   leader: string | undefined
   readonly #world: World
   readonly #plan: ClusterRunPlan
   readonly #random: Random
-  readonly #log: StrikeLog
+  readonly #log: InjectionLog
   #count = 0
   #active = true
 
-  constructor(world: World, plan: ClusterRunPlan, random: Random, log: StrikeLog) {
+  constructor(world: World, plan: ClusterRunPlan, random: Random, log: InjectionLog) {
     this.#world = world
     this.#plan = plan
     this.#random = random
@@ -65,10 +65,10 @@ export class ClusterStrikes {
     const { faults, ends, lastsMs } = this.#blow(kind, random)
     if (faults.length === 0) return
     this.#log.add({ number, atMs: world.nowMs, kind, faults, lastsMs })
-    for (const fault of faults) inflict(world, fault)
+    for (const fault of faults) inject(world, fault)
     if (ends.length === 0) return
     world.at(world.nowMs + lastsMs, () => {
-      if (this.#active) for (const end of ends) inflict(world, end)
+      if (this.#active) for (const end of ends) inject(world, end)
     })
   }
 

@@ -2,7 +2,7 @@
 
 import type { Random } from '../../../runtime/std/index.js'
 import type { ApiRecorder } from '../../check/index.js'
-import type { Upkept } from './upkept/index.js'
+import type { ManagedKind } from './upkept/index.js'
 
 /** Relative frequencies. */
 export const userMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
@@ -24,7 +24,7 @@ export interface UserOptions {
   readonly replicasMin?: number
   readonly replicasMax: number
   readonly mix?: UserMix
-  readonly kept?: readonly Upkept[]
+  readonly kept?: readonly ManagedKind[]
   /** Another namespace, for what names owners that are not in its own. */
   readonly elsewhere?: string
 }

@@ -8,7 +8,7 @@ import { type ApiList, type ApiObject, objectKey } from '../../../kubernetes/obj
 import { integerBelow } from '../../../runtime/std/index.js'
 import type { ApiAsked, ApiOperation, ApiOutcome, ApiState } from '../../check/index.js'
 import { definitionOf, gearOf, kindOfUser, lawResources, quotaName, quotaOf, roleOf } from './laws.js'
-import { upkept } from './upkept/index.js'
+import { managedKinds } from './upkept/index.js'
 import { type Action, counters, ownConfigMaps, shared, type UserOptions, userMix } from './user-mix.js'
 import {
   counterOf,
@@ -140,7 +140,7 @@ export class UserScript {
 
   /** One of each kind that controllers keep. */
   #upkeep(): ApiCall {
-    const { resource, name: what, make, patch, isLeft } = this.#pick(this.#options.kept ?? upkept)
+    const { resource, name: what, make, patch, isLeft } = this.#pick(this.#options.kept ?? managedKinds)
     const name = `${this.name}-${what}`
     if (!this.#known.has(this.#key(resource, name)))
       return this.#create(

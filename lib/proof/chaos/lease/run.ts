@@ -1,6 +1,6 @@
 // Lease run: the part of a run of the store that is about leases: who asks for them, and what came of it.
 
-import { type Pending, rootMachine, type Strike, type World } from '../../../runtime/sim/index.js'
+import { type Injection, type Pending, rootMachine, type World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import { checkLeases, type LeaderFact, type LeaseHistory, type LeaseOperation, leaseEndsWithinUs } from '../../check/index.js'
 import type { Running } from '../store/client.js'
@@ -53,12 +53,12 @@ export class LeaseRun implements SideRun {
     this.#world.runUntil(() => pending.done, this.#world.nowMs + lookMs)
   }
 
-  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Strike[]): SideVerdict {
+  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Injection[]): SideVerdict {
     const leases = this.#history(steadyUs, leaders, strikes)
     return { violations: checkLeases(leases), seen: { leases } }
   }
 
-  #history(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Strike[]): LeaseHistory {
+  #history(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Injection[]): LeaseHistory {
     const jumps = strikes.flatMap(({ atMs, faults }) =>
       faults.flatMap(fault => (fault.fault === 'jump' ? [{ atUs: atMs * 1000, byUs: fault.byMs * 1000 }] : []))
     )

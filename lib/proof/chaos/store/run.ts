@@ -2,7 +2,7 @@
 // all must find their way back; then the verdict.
 
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
-import { isDamage, type LogRecord, Nemesis, type Pending, rootMachine, StrikeLog, World } from '../../../runtime/sim/index.js'
+import { InjectionLog, isDamage, type LogRecord, Nemesis, type Pending, rootMachine, World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
 import {
@@ -82,7 +82,7 @@ export class StoreRun {
       aimShare: plan.leaderShare,
       kindsMin: plan.troublesMin,
       corruptible: plan.corruptible,
-      log: new StrikeLog(plan.strikes)
+      log: new InjectionLog(plan.strikes)
     })
     this.#side = this.#makeSide(random)
   }

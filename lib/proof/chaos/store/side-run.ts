@@ -1,6 +1,6 @@
 // Side run: the part of a run of the store that is about more than keys: who else asks, and what came of it.
 
-import type { Pending, Strike } from '../../../runtime/sim/index.js'
+import type { Injection, Pending } from '../../../runtime/sim/index.js'
 import type { LeaderFact, Violation } from '../../check/index.js'
 import type { Run } from '../run.js'
 import type { StoreEventName } from './events.js'
@@ -11,7 +11,7 @@ export interface SideRun {
   /** All has recovered, and nobody else asks any more: what is left to be looked at. */
   finish(): void
   /** `steadyUs`: everything had recovered by then; undefined: that was never so. */
-  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Strike[]): SideVerdict
+  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Injection[]): SideVerdict
   readonly operations: readonly unknown[]
   events(leaders: readonly LeaderFact[]): Partial<Record<StoreEventName, number>>
   /** Revisions come about that no client claims. */

@@ -7,8 +7,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { SentHeaders as Head, HttpRequest } from '../../ports/index.js'
 import { encoded, fieldsOf } from './http-fields.js'
-import type { Guest, Intake } from './intake.js'
-import type { Leftovers } from './leftovers.js'
+import type { BodyQueue, Guest } from './intake.js'
+import type { IdleGc } from './leftovers.js'
 import { type Bytes, Parts, pieceBytesMax } from './parts.js'
 
 export interface ExchangeEvents {
@@ -23,8 +23,8 @@ export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'
 export interface BodyBudget {
   leftBytes: number
   /** Where large ones wait for their turn; without it all come at once. */
-  readonly intake?: Intake
-  readonly leftovers?: Leftovers
+  readonly intake?: BodyQueue
+  readonly leftovers?: IdleGc
 }
 
 /** More than this makes a body a large one. Half of what a stream of HTTP/2 takes unasked. */

@@ -11,8 +11,8 @@ import type { HttpListenOptions, HttpRequest } from '../../ports/index.js'
 import { isIssuedBy } from './certificate-chain.js'
 import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './http-exchange.js'
 import { Http2Connection, type Http2Host } from './http2/http2-connection.js'
-import { Intake } from './intake.js'
-import { Leftovers } from './leftovers.js'
+import { BodyQueue } from './intake.js'
+import { IdleGc } from './leftovers.js'
 import { acceptedBy, closed, opened } from './listening.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 import { offeringRequest } from './upgrade-offer.js'
@@ -66,8 +66,8 @@ export class HttpListener {
   readonly #sockets: ReadonlySet<Socket>
   readonly #http2Connections = new Map<Http2Connection, string>() // With the address and port of its client.
   readonly #incomplete = new Set<Exchange>()
-  readonly #leftovers = new Leftovers()
-  readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, intake: new Intake(largeBodiesBytesMax), leftovers: this.#leftovers }
+  readonly #leftovers = new IdleGc()
+  readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, intake: new BodyQueue(largeBodiesBytesMax), leftovers: this.#leftovers }
   readonly #peers = new WeakMap<object, Peer>()
   readonly #sweep: NodeJS.Timeout
 

@@ -11,7 +11,7 @@ export interface Guest {
 
 const stuckMsDefault = 1_000
 
-export class Intake {
+export class BodyQueue {
   #leftBytes: number
   readonly #stuckMs: number
   readonly #inside = new Map<Guest, number>()

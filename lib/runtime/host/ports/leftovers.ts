@@ -7,7 +7,7 @@ import { runInNewContext } from 'node:vm'
 /** So much garbage is worth it. */
 const worthBytes = 32 << 20
 
-export class Leftovers {
+export class IdleGc {
   readonly #collect: () => void
   #bytes = 0
   #isFresh = false

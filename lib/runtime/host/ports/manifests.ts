@@ -3,16 +3,16 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Actor, type AnyActor, type PortFactory, refuse } from '../../actor/index.js'
-import { type Manifest, type ManifestsProtocol, manifestBytesMax, manifestsMax } from '../../ports/index.js'
+import { type TextFile, type TextFilesProtocol, textFileBytesMax, textFilesMax } from '../../ports/index.js'
 import { savedText } from '../../std/index.js'
 
 /** By their files. */
-type Known = Map<string, { readonly stamp: string; readonly manifest: Manifest }>
+type Known = Map<string, { readonly stamp: string; readonly manifest: TextFile }>
 
 export const loadManifests = async (): Promise<() => PortFactory> => {
   const directories = new Map<string, Known>()
   return () => () => {
-    const port: Actor<ManifestsProtocol, undefined, undefined> = {
+    const port: Actor<TextFilesProtocol, undefined, undefined> = {
       name: 'manifests',
       guarded: true,
       init: () => undefined,
@@ -37,8 +37,8 @@ function readAll(directory: string, before: Known | undefined): Known {
   const known: Known = new Map()
   for (const file of names.sort().map(name => join(directory, name))) {
     const refuseFile = (fault: string): void => void known.set(file, { stamp: '', manifest: { file, text: '', fault } })
-    if (known.size === manifestsMax) {
-      refuseFile(`only ${manifestsMax} files are read: not this one, nor those after it`)
+    if (known.size === textFilesMax) {
+      refuseFile(`only ${textFilesMax} files are read: not this one, nor those after it`)
       break
     }
     try {
@@ -47,7 +47,7 @@ function readAll(directory: string, before: Known | undefined): Known {
       const stamp = `${found.mtimeMs} ${found.size} ${found.ino}`
       const same = before?.get(file)
       if (same?.stamp === stamp) known.set(file, same)
-      else if (found.size > manifestBytesMax) refuseFile(`it has more than ${manifestBytesMax} bytes`)
+      else if (found.size > textFileBytesMax) refuseFile(`it has more than ${textFileBytesMax} bytes`)
       else known.set(file, { stamp, manifest: { file, text: savedText(readFileSync(file)) } })
     } catch (error) {
       refuseFile((error as Error).message)

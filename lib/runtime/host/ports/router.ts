@@ -16,11 +16,11 @@ import {
   type Destination,
   endToEnd,
   isForCanary,
-  type Manners,
   type OwnAnswer,
   ownAnswer,
   type RoutedCertificate,
   type RoutedPath,
+  type RouteOptions,
   type RouterProtocol,
   type RouteTable,
   routeOf,
@@ -270,7 +270,7 @@ function say(response: http.ServerResponse, { status, headers = {}, text = '' }:
 const keyOf = ({ address, port }: SocketAddress): string => createHash('md5').update(`${address}:${port}`).digest('hex')
 
 function cookieText(
-  { name, path, maxAgeSeconds }: NonNullable<Manners['cookie']>,
+  { name, path, maxAgeSeconds }: NonNullable<RouteOptions['cookie']>,
   routed: RoutedPath,
   to: SocketAddress,
   isSecure: boolean
@@ -305,7 +305,7 @@ function answerHeaders(answer: http.IncomingMessage, added: Onward['added']): ht
   return { ...passedOf(answer), ...encoded(added), ...(cookies.length > 0 && { 'set-cookie': cookies }) }
 }
 
-function onwardHeaders(request: http.IncomingMessage, { client, isSecure }: Asked, manners: Manners): http.OutgoingHttpHeaders {
+function onwardHeaders(request: http.IncomingMessage, { client, isSecure }: Asked, manners: RouteOptions): http.OutgoingHttpHeaders {
   const { headers } = request
   const before = headers['x-forwarded-for']
   return {

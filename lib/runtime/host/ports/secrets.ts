@@ -13,7 +13,7 @@ import {
   verify
 } from 'node:crypto'
 import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../actor/index.js'
-import { hashesMax, type IssuedCertificate, type PublicKey, type SecretsProtocol, tokenLength, tokenLetters } from '../../ports/index.js'
+import { type CryptoProtocol, hashesMax, type IssuedCertificate, type PublicKey, tokenLength, tokenLetters } from '../../ports/index.js'
 import { certify, type Issued, isForged, makeAuthority, makeLeaf } from '../pki/certificates.js'
 import { examine, issue } from '../pki/issuing.js'
 import { forms } from './sealing.js'
@@ -40,7 +40,7 @@ type Outcome = string | boolean | IssuedCertificate | Refusal
 type Done = (outcome: Outcome) => void
 
 export const secrets = (): PortFactory => (_owner, post) => {
-  const port: Actor<SecretsProtocol & SecretsEvents, undefined, State> = {
+  const port: Actor<CryptoProtocol & SecretsEvents, undefined, State> = {
     name: 'secrets',
     guarded: true,
     init: () => ({ making: 0 }),

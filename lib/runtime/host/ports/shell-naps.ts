@@ -2,7 +2,7 @@
 
 import { type Context, type Flow, type Running, sleep } from '../../actor/index.js'
 
-export class Naps {
+export class Sleeps {
   readonly #naps = new Map<number, { readonly wake: () => void; running: Running | undefined }>()
   readonly #tell: (nap: { readonly id: number; readonly delayMs: number }) => void
   #idLast = 0

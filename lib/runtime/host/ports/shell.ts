@@ -38,7 +38,7 @@ import { OwnerAsks } from './shell-asks.js'
 import { newRoot, type RunFiles } from './shell-files.js'
 import { PipeInput } from './shell-input.js'
 import { lookAt, readFrom, writeTo } from './shell-looks.js'
-import { Naps } from './shell-naps.js'
+import { Sleeps } from './shell-naps.js'
 import { Output } from './shell-output.js'
 import { notFound, runToEnd, ShellCommand } from './shell-run.js'
 import type { AskClient, ShellTalk } from './shell-talk.js'
@@ -160,7 +160,7 @@ class Shell implements TalksHost {
   readonly #post: <K extends keyof Notices & string>(type: K, body: Parameters<Notices[K]>[0]) => void
   readonly #runs = new Map<number, Entry>()
   readonly #works = new Map<number, Later<unknown>>()
-  readonly naps: Naps
+  readonly naps: Sleeps
   readonly #questions = new Map<number, { resolve(answer: unknown): void; reject(error: Error): void }>()
   readonly #calls = new Map<number, (result: ProgramResult) => void>() // Programs of the owner's that a run called.
   #idLast = 0
@@ -172,7 +172,7 @@ class Shell implements TalksHost {
     this.#network = new Network(services)
     this.volumes = volumes
     this.#post = post
-    this.naps = new Naps(nap => this.#post('napping', nap))
+    this.naps = new Sleeps(nap => this.#post('napping', nap))
   }
 
   // Requests ----------------------------------------------------------------------------------------

@@ -6,7 +6,7 @@
 
 import * as net from 'node:net'
 import type { Failure } from '../../actor/index.js'
-import { type Destination, isKeptOut, isNodeAddress, noFences, type SocketAddress, type Transport } from '../../ports/index.js'
+import { type Destination, isKeptOut, isNodeAddress, noFirewall, type SocketAddress, type Transport } from '../../ports/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../std/index.js'
 import { isLoopback, loopback } from '../address-table.js'
 import { isClaimed } from '../addresses.js'
@@ -49,7 +49,7 @@ export class Network {
     if (this.isCut(this.machineOf(from) ?? machine, this.machineOf(to.address))) return 'cut'
     if (this.#isVacant(transport, to)) return 'refused'
     const { fences, addresses } = this.services
-    if (fences !== noFences) {
+    if (fences !== noFirewall) {
       const [client, known] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
       if (isKeptOut(fences, transport, client, known)) return 'dropped'
     }

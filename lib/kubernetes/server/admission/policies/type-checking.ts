@@ -12,7 +12,7 @@ const none: readonly never[] = []
 export const policyTypes: Plugin = {
   name: 'PolicyTypes',
   handles: [{ operations: ['CREATE', 'UPDATE'], group: 'admissionregistration.k8s.io', resources: ['validatingadmissionpolicies'] }],
-  ride(serving, { object }) {
+  txnPart(serving, { object }) {
     const policy = object as ValidatingAdmissionPolicy
     const { generation = 1 } = policy.metadata
     if (policy.status?.observedGeneration === generation || serving.settings.isPlain === true) return undefined

@@ -3,11 +3,11 @@
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { PodDisruptionBudget } from '../../../../kubernetes/kinds/index.js'
 import { isBeingDeleted, matchesLabels, selectorOf } from '../../../../kubernetes/object/index.js'
-import { differing, isReady, type Upkept } from './upkept.js'
+import { differing, isReady, type ManagedKind } from './upkept.js'
 
 const availableMax = 4
 
-export const budgets: Upkept<PodDisruptionBudget> = {
+export const budgets: ManagedKind<PodDisruptionBudget> = {
   resource: resources.podDisruptionBudgets,
   name: 'budget',
   make(name, below) {

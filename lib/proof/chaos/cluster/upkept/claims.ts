@@ -2,14 +2,14 @@
 
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim } from '../../../../kubernetes/kinds/index.js'
-import { differing, type Upkept } from './upkept.js'
+import { differing, type ManagedKind } from './upkept.js'
 
 const storageClassName = 'shelf'
 const size = { storage: '1Mi' }
 const accessModes = ['ReadWriteOnce']
-const relabelled: Upkept['patch'] = below => ({ metadata: { labels: { at: String(below(100)) } } })
+const relabelled: ManagedKind['patch'] = below => ({ metadata: { labels: { at: String(below(100)) } } })
 
-export const volumes: Upkept<PersistentVolume> = {
+export const volumes: ManagedKind<PersistentVolume> = {
   resource: resources.persistentVolumes,
   name: 'volume',
   make: name => ({ spec: { storageClassName, accessModes, capacity: size, hostPath: { path: `/${name}` } } }),
@@ -17,7 +17,7 @@ export const volumes: Upkept<PersistentVolume> = {
   missing: () => []
 }
 
-export const claims: Upkept<PersistentVolumeClaim> = {
+export const claims: ManagedKind<PersistentVolumeClaim> = {
   resource: resources.persistentVolumeClaims,
   name: 'claim',
   make: () => ({ spec: { accessModes, storageClassName, resources: { requests: size } } }),

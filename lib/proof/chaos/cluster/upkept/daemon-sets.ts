@@ -3,9 +3,9 @@
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { DaemonSet } from '../../../../kubernetes/kinds/index.js'
 import { podTemplateOf } from '../user-objects.js'
-import { changedImage, differing, goodPods, imageOf, sorted, type Upkept } from './upkept.js'
+import { changedImage, differing, goodPods, imageOf, type ManagedKind, sorted } from './upkept.js'
 
-export const daemonSets: Upkept<DaemonSet> = {
+export const daemonSets: ManagedKind<DaemonSet> = {
   resource: resources.daemonSets,
   name: 'everywhere',
   make: (app, below) => ({ spec: { selector: { matchLabels: { app } }, template: podTemplateOf(app, imageOf(below)) } }),

@@ -6,11 +6,11 @@ import { claims, volumes } from './claims.js'
 import { daemonSets } from './daemon-sets.js'
 import { jobs, passingJobs } from './jobs.js'
 import { statefulSets } from './stateful-sets.js'
-import type { Calm, Upkept } from './upkept.js'
+import type { Calm, ManagedKind } from './upkept.js'
 
-const kept = <T extends ApiObject>(one: Upkept<T>): Upkept => one as unknown as Upkept
+const kept = <T extends ApiObject>(one: ManagedKind<T>): ManagedKind => one as unknown as ManagedKind
 
-export const upkept: readonly Upkept[] = [
+export const managedKinds: readonly ManagedKind[] = [
   kept(statefulSets),
   kept(daemonSets),
   kept(jobs),
@@ -20,16 +20,16 @@ export const upkept: readonly Upkept[] = [
   kept(claims)
 ]
 
-/** Of each kind the objects there are, in the order of `upkept`. */
+/** Of each kind the objects there are, in the order of `managedKinds`. */
 export type KeptObjects = readonly (readonly ApiObject[])[]
 
 /** Empty: everything is as asked for. */
-export const upkeepMissing = (kept: KeptObjects, calm: Calm): string[] =>
-  upkept.flatMap((one, at) => ofOne(one, kept[at] ?? []).flatMap(object => one.missing(object, calm)))
+export const managedMissing = (kept: KeptObjects, calm: Calm): string[] =>
+  managedKinds.flatMap((one, at) => ofOne(one, kept[at] ?? []).flatMap(object => one.missing(object, calm)))
 
 /** Of several that are of one kind each looks after those it names. */
-const ofOne = ({ name }: Upkept, objects: readonly ApiObject[]): readonly ApiObject[] =>
+const ofOne = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly ApiObject[] =>
   objects.filter(({ metadata }) => metadata.name?.endsWith(`-${name}`))
 
 export { completions, isComplete } from './jobs.js'
-export type { Calm, Upkept } from './upkept.js'
+export type { Calm, ManagedKind } from './upkept.js'

@@ -4,7 +4,7 @@ import { resources } from '../../../../kubernetes/client/index.js'
 import type { Job } from '../../../../kubernetes/kinds/index.js'
 import { isConditionTrue } from '../../../../kubernetes/object/index.js'
 import { podTemplateOf } from '../user-objects.js'
-import { type Below, imageOf, isPodOf, type Upkept } from './upkept.js'
+import { type Below, imageOf, isPodOf, type ManagedKind } from './upkept.js'
 
 export const completions = 3
 const lingerSecondsMax = 10
@@ -19,7 +19,7 @@ function workOf(app: string, below: Below): object {
   return { completions, parallelism: 1 + below(completions), backoffLimit: 1000, template }
 }
 
-export const jobs: Upkept<Job> = {
+export const jobs: ManagedKind<Job> = {
   resource: resources.jobs,
   name: 'work',
   isWork: true,
@@ -34,7 +34,7 @@ export const jobs: Upkept<Job> = {
   }
 }
 
-export const passingJobs: Upkept<Job> = {
+export const passingJobs: ManagedKind<Job> = {
   ...jobs,
   name: 'errand',
   isLeft: true,

@@ -3,12 +3,12 @@
 import { resources } from '../../../../kubernetes/client/index.js'
 import type { StatefulSet } from '../../../../kubernetes/kinds/index.js'
 import { podTemplateOf } from '../user-objects.js'
-import { changedImage, differing, goodPods, imageOf, sorted, type Upkept } from './upkept.js'
+import { changedImage, differing, goodPods, imageOf, type ManagedKind, sorted } from './upkept.js'
 
 const replicasMax = 4
 const claim = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } } }
 
-export const statefulSets: Upkept<StatefulSet> = {
+export const statefulSets: ManagedKind<StatefulSet> = {
   resource: resources.statefulSets,
   name: 'named',
   make: (app, below) => ({

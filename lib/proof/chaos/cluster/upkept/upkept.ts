@@ -9,7 +9,7 @@ import { images } from '../user-objects.js'
 export type Below = (bound: number) => number
 
 /** One of each user's, called `USER-name`. */
-export interface Upkept<T extends ApiObject = ApiObject> {
+export interface ManagedKind<T extends ApiObject = ApiObject> {
   readonly resource: Resource<T>
   readonly name: string
   readonly make: (name: string, below: Below) => object
