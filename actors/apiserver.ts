@@ -3,8 +3,13 @@
 // Guarantee: what is acknowledged is in the store; reads without a resource version see every write acknowledged before them; a watch
 // tells each change once, in order. It keeps nothing of its own: any number of them serve one cluster.
 
-import { defaultGates, type GateName } from '../lib/kubernetes/gates/index.js'
-import { kindsWith } from '../lib/kubernetes/kinds/index.js'
+import { cryptoPort } from '../lib/io/crypto/index.js'
+import { httpPort } from '../lib/io/http/index.js'
+import { localGrpcPort } from '../lib/io/local-grpc/index.js'
+import { namedFilesPort } from '../lib/io/named-files/index.js'
+import { processPort } from '../lib/io/process/index.js'
+import { resourcesPort } from '../lib/io/resources/index.js'
+import { socketsPort } from '../lib/io/sockets/index.js'
 import {
   ApiServer,
   type ApiserverSettings,
@@ -17,9 +22,10 @@ import {
   type ServerProtocol,
   type ServerTimer,
   type ServiceRanges
-} from '../lib/kubernetes/server/index.js'
+} from '../lib/kubernetes/apiserver/index.js'
+import { defaultGates, type GateName } from '../lib/kubernetes/gates/index.js'
+import { kindsWith } from '../lib/kubernetes/kinds/index.js'
 import { type Actor, ask, type Flow, machineOf, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
-import { cryptoPort, httpPort, localGrpcPort, namedFilesPort, processPort, resourcesPort, socketsPort } from '../lib/runtime/ports/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 

@@ -3,43 +3,44 @@
 // It knows what it is and tells who asks; it outlives its kubelet, and stays, exited, as the keeper of its log until it is removed.
 // Guarantee: `containerExited` is told once; nothing is written to the log after it.
 
+import { argvOf, type Image, imageOf, type ModuleImage, runningOf, type Usage } from '../lib/containers/images/index.js'
+import { type ModuleOwner, modulePort } from '../lib/containers/module/index.js'
+import { type ShellFiles, type ShellOwner, shellPort } from '../lib/containers/shell/index.js'
 import {
-  argvOf,
+  attachToLog,
   ContainerClient,
   ContainerPorts,
   ContainerPrograms,
   ContainerShell,
+  containerReport,
   containerSecrets,
-  type Image,
-  imageOf,
-  type ModuleImage,
+  LogBuffer,
+  LogStream,
   mainRun,
-  runningOf,
+  type Neighbour,
+  ownFiles,
   type Surroundings,
-  type Usage
-} from '../lib/kubernetes/images/index.js'
+  setVolumes,
+  shellVolume,
+  WorkMeter
+} from '../lib/containers/stand-in/index.js'
+import { cryptoPort } from '../lib/io/crypto/index.js'
+import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
+import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
+import { type SocketsHearer, type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
 import {
   allowed,
-  attachToLog,
   type ContainerConfig,
   type ContainerEvents,
   type ContainerExit,
   type ContainerProtocol,
   type ContainerReport,
   type ContainersProtocol,
-  containerReport,
-  LogBuffer,
-  LogStream,
-  type Neighbour,
-  ownFiles,
   type SignalName,
-  setVolumes,
-  shellVolume,
   signalNumbers,
   signalOf,
   type TalkEnd,
   type Told,
-  WorkMeter,
   withMessage
 } from '../lib/kubernetes/kubelet/index.js'
 import {
@@ -54,21 +55,6 @@ import {
   refuse,
   sleep
 } from '../lib/runtime/actor/index.js'
-import {
-  cryptoPort,
-  type GrpcOwner,
-  grpcPort,
-  type HttpOwner,
-  httpPort,
-  type ModuleOwner,
-  modulePort,
-  type ShellFiles,
-  type ShellOwner,
-  type SocketsHearer,
-  type SocketsOwner,
-  shellPort,
-  socketsPort
-} from '../lib/runtime/ports/index.js'
 import type { KubeProxyProtocol } from './kube-proxy.js'
 
 export interface ContainerArgs {

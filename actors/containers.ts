@@ -1,16 +1,16 @@
 // containers: what runs the containers of one machine, in a thread of its own: it starts them, knows them, and forgets them when
 // told. It is to a kubelet what containerd is, and outlives it.
 
-import { findModule, type ModuleImage } from '../lib/kubernetes/images/index.js'
+import { findModule, type ModuleImage } from '../lib/containers/images/index.js'
+import { shellPort } from '../lib/containers/shell/index.js'
+import { neighboursOf, shellVolume } from '../lib/containers/stand-in/index.js'
 import {
   type ContainerConfig,
   type ContainerEvents,
   type ContainerProtocol,
   type ContainerReport,
   type ContainersProtocol,
-  containerAddress,
-  neighboursOf,
-  shellVolume
+  containerAddress
 } from '../lib/kubernetes/kubelet/index.js'
 import {
   type Actor,
@@ -23,7 +23,6 @@ import {
   type Refusal,
   refuse
 } from '../lib/runtime/actor/index.js'
-import { shellPort } from '../lib/runtime/ports/index.js'
 import { container } from './container.js'
 
 export interface ContainersArgs {

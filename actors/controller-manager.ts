@@ -5,8 +5,9 @@
 // names, shared with the others. A controller that dies is started again, after a back-off, unless chaos keeps it down.
 //
 // All controllers run in their manager's thread. Most watch the same kinds: a change comes once to a thread, and is read once for all who watch there
-// (lib/runtime/host/codec.ts), each with rights of its own. And a manager that hangs, and loses its Lease, has no controllers that go on.
+// (lib/runtime/threads/links/codec.ts), each with rights of its own. And a manager that hangs, and loses its Lease, has no controllers that go on.
 
+import { cryptoPort } from '../lib/io/crypto/index.js'
 import { ApiClient, type ApiRef, BackOff, Elector, electionDefaults } from '../lib/kubernetes/client/index.js'
 import {
   type ControllerDefinition,
@@ -16,7 +17,6 @@ import {
   LazyStart
 } from '../lib/kubernetes/controllers/index.js'
 import type { Actor, Context } from '../lib/runtime/actor/index.js'
-import { cryptoPort } from '../lib/runtime/ports/index.js'
 import { controller } from './controller.js'
 import type { Keeper } from './supervisor.js'
 

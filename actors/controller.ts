@@ -1,9 +1,9 @@
 // controller: runs one controller of lib/kubernetes/controllers. All of them are this actor; its arguments say which.
 
+import { cryptoPort } from '../lib/io/crypto/index.js'
 import type { ApiRef } from '../lib/kubernetes/client/index.js'
 import { type ControllerOptions, ControllerScope, controllerDefaults, controllerNamed } from '../lib/kubernetes/controllers/index.js'
 import type { Actor, Clock, Context, JoinProtocol } from '../lib/runtime/actor/index.js'
-import { cryptoPort } from '../lib/runtime/ports/index.js'
 import { assert } from '../lib/runtime/std/index.js'
 
 export type ControllerProtocol = JoinProtocol

@@ -3,11 +3,15 @@
 //
 // It works while the apiserver, or any member of the store, is down. What it promises stands with lib/page/live.
 
+import { controlPort } from '../lib/io/control/index.js'
+import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
+import { resourcesPort } from '../lib/io/resources/index.js'
+import type { SocketAddress } from '../lib/io/sockets/index.js'
+import { tracePort } from '../lib/io/trace/index.js'
+import { StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
-import { StoreClient } from '../lib/kubernetes/server/index.js'
 import { bodyBytesMax, PageServer, Witness } from '../lib/page/live/index.js'
 import { type Actor, ask, type Context, type Flow, type Later, type Ref, sleep } from '../lib/runtime/actor/index.js'
-import { controlPort, type HttpOwner, httpPort, resourcesPort, type SocketAddress, tracePort } from '../lib/runtime/ports/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { SupervisorProtocol } from './supervisor.js'

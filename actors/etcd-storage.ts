@@ -3,8 +3,9 @@
 // Guarantee: what lib/store/storage promises, as far as etcd does: writes and reads are linearizable (but for reads that say serializable), and a
 // write that may have happened is told so. Any number of apiservers have one each.
 
+import { grpcClientPort } from '../lib/io/grpc-client/index.js'
+import { resourcesPort } from '../lib/io/resources/index.js'
 import { type Actor, ask, type Flow, Refusal, refuse } from '../lib/runtime/actor/index.js'
-import { grpcClientPort, resourcesPort } from '../lib/runtime/ports/index.js'
 import {
   compactionLoop,
   descriptorOf,

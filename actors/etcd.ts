@@ -3,8 +3,9 @@
 // It is a gateway: the member may die and come back, calls wait for it as long as etcd's would; and it may die itself, nothing is lost
 // but open streams. What it promises stands with lib/store/etcd/gateway.ts.
 
+import { grpcPort } from '../lib/io/grpc/index.js'
+import { resourcesPort } from '../lib/io/resources/index.js'
 import { type Actor, ask, type Flow, machineOf, open, type Ref, sleep } from '../lib/runtime/actor/index.js'
-import { grpcPort, resourcesPort } from '../lib/runtime/ports/index.js'
 import { type Descriptor, descriptorOf } from '../lib/runtime/protobuf/index.js'
 import {
   type EtcdProtocol,

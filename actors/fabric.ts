@@ -4,24 +4,21 @@
 // For each connection it asks the kube-proxy of the client's node where it goes, and the port pipes the bytes. A node
 // whose kube-proxy is dead, paused or cut off reaches no service. Clients from outside are answered by any live node.
 //
-// Where programs of the host find a listener at another port (lib/runtime/ports/host-port.ts), a kube-proxy is told, who knows the
+// Where programs of the host find a listener at another port (lib/io/sockets/host-port.ts), a kube-proxy is told, who knows the
 // service and can say so in an event.
 
-import { addressHash, listenerText, ruleName, type ServiceListener } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import {
   type Destination,
   decisionTimeoutMs,
   type Firewall,
   type Listener,
-  prefixOf,
-  type RouterProtocol,
-  type RouteTable,
-  routerPort,
   type SocketAddress,
   type SocketsOwner,
   socketsPort
-} from '../lib/runtime/ports/index.js'
+} from '../lib/io/sockets/index.js'
+import { prefixOf, type RouterProtocol, type RouteTable, routerPort } from '../lib/kubernetes/network/index.js'
+import { addressHash, listenerText, ruleName, type ServiceListener } from '../lib/kubernetes/proxy/index.js'
+import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
 import { joinHostPort } from '../lib/runtime/std/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { DashboardProtocol } from './dashboard.js'

@@ -1,6 +1,16 @@
 // kube-proxy: decides, for one node, where connections to services go. It touches no byte of them and holds no listener: the
 // fabric does, and asks. As it knows every service, it is also the cluster DNS of its node.
 
+import { type DnsAnswer, type DnsQuestion, dnsPort } from '../lib/io/dns/index.js'
+import {
+  type Destination,
+  movedText,
+  type SocketAddress,
+  type SocketsHearer,
+  socketsPort,
+  strandedText,
+  type Transport
+} from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Informer, Recorder, resources } from '../lib/kubernetes/client/index.js'
 import type { EndpointSlice, Node, Service } from '../lib/kubernetes/kinds/index.js'
 import {
@@ -30,18 +40,6 @@ import {
   withoutRules
 } from '../lib/kubernetes/proxy/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
-import {
-  type Destination,
-  type DnsAnswer,
-  type DnsQuestion,
-  dnsPort,
-  movedText,
-  type SocketAddress,
-  type SocketsHearer,
-  socketsPort,
-  strandedText,
-  type Transport
-} from '../lib/runtime/ports/index.js'
 import type { FabricProtocol } from './fabric.js'
 
 export interface KubeProxyProtocol extends SocketsHearer {

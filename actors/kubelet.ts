@@ -2,6 +2,16 @@
 //
 // Containers outlive it. A kubelet that starts takes over what it finds; pods whose objects are gone are cleaned up.
 
+import { type ModuleImage, resolveImage } from '../lib/containers/images/index.js'
+import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
+import { ActorRuntime } from '../lib/containers/stand-in/index.js'
+import { foldersPort } from '../lib/io/folders/index.js'
+import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
+import { grpcHealthPort } from '../lib/io/grpc-health/index.js'
+import { type HttpListenOptions, type HttpOwner, httpPort } from '../lib/io/http/index.js'
+import { localGrpcPort } from '../lib/io/local-grpc/index.js'
+import { socketsPort } from '../lib/io/sockets/index.js'
+import { textFilesPort } from '../lib/io/text-files/index.js'
 import {
   ApiClient,
   type ApiRef,
@@ -12,11 +22,9 @@ import {
   resources
 } from '../lib/kubernetes/client/index.js'
 import type { GateName } from '../lib/kubernetes/gates/index.js'
-import { type ModuleImage, resolveImage } from '../lib/kubernetes/images/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import {
   Access,
-  ActorRuntime,
   type ContainerEvents,
   type ContainerProtocol,
   type ContainerReport,
@@ -48,7 +56,6 @@ import {
   quickPace,
   Services,
   type ShutdownGrace,
-  SimulatedRuntime,
   type StarvedResource,
   StaticPods,
   type StaticPodsOptions,
@@ -67,18 +74,6 @@ import {
   type Stream,
   sleep
 } from '../lib/runtime/actor/index.js'
-import {
-  foldersPort,
-  type GrpcOwner,
-  grpcHealthPort,
-  grpcPort,
-  type HttpListenOptions,
-  type HttpOwner,
-  httpPort,
-  localGrpcPort,
-  socketsPort,
-  textFilesPort
-} from '../lib/runtime/ports/index.js'
 import type { SupervisorProtocol } from './supervisor.js'
 
 export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePace> {

@@ -1,7 +1,7 @@
 // Roster: every actor a host can start, by name. The one place that loads code by need: a thread imports only what it plays.
 
 import type { AnyActor } from '../lib/runtime/actor/index.js'
-import type { pluginHostOf } from './judge.js'
+import type { pluginHostOf } from './plugin-host.js'
 
 const sources: Readonly<Record<string, () => Promise<unknown>>> = {
   apiserver: async () => (await import('./apiserver.js')).apiserver,
@@ -30,7 +30,7 @@ const judgePrefix = 'judge:'
 export async function load(name: string): Promise<AnyActor> {
   if (name.startsWith(judgePrefix)) {
     const plugin: unknown = ((await import(name.slice(judgePrefix.length))) as { default?: unknown }).default
-    return (await import('./judge.js')).pluginHostOf(plugin as Parameters<typeof pluginHostOf>[0])
+    return (await import('./plugin-host.js')).pluginHostOf(plugin as Parameters<typeof pluginHostOf>[0])
   }
   const source = sources[name]
   if (source === undefined) throw new Error(`no actor is called ${name}; there are ${actorNames.join(', ')}`)

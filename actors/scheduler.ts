@@ -4,6 +4,7 @@
 // bindings, conditions, events, victims of preemption, at most `writesMax` at a time. Nothing is polled: a turn that hears of
 // a pod or a node decides. Losing the lease ends it, as it ends upstream's process; its supervisor starts it again.
 
+import { socketsPort } from '../lib/io/sockets/index.js'
 import { ApiClient, type ApiRef, Elector, isNotFound, Recorder, resources } from '../lib/kubernetes/client/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import { type Condition, setCondition } from '../lib/kubernetes/object/index.js'
@@ -31,7 +32,6 @@ import {
   type VictimsQuestion
 } from '../lib/kubernetes/scheduler/index.js'
 import { type Actor, type Context, type Flow, machineOf, type Ref } from '../lib/runtime/actor/index.js'
-import { socketsPort } from '../lib/runtime/ports/index.js'
 import { assert } from '../lib/runtime/std/index.js'
 
 export interface SchedulerArgs {

@@ -1,8 +1,9 @@
 // Store: one member of the replicated store. Handlers only note what is asked; `settled` decides for the whole batch:
 // one Raft entry for all its writes, one round for all its reads, one sync.
 
+import { cryptoPort } from '../lib/io/crypto/index.js'
+import { disk } from '../lib/io/disk/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../lib/runtime/actor/index.js'
-import { cryptoPort, disk } from '../lib/runtime/ports/index.js'
 import {
   alarmHandlers,
   askWhetherItLeads,

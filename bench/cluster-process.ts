@@ -5,8 +5,8 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { ClusterStatus } from '../lib/runtime/cli/index.js'
-import { callControl, controlSocketPath } from '../lib/runtime/host/index.js'
+import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
+import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
 import { processorMs } from './processor.js'
 
 const command = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))

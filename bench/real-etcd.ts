@@ -4,7 +4,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { freePort } from '../lib/runtime/host/index.js'
+import { freePort } from '../lib/cluster/index.js'
 
 const members = 3
 const portFirst = 31_000

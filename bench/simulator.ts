@@ -9,7 +9,7 @@ import {
   type WorkloadName,
   workloads
 } from '../lib/proof/chaos/index.js'
-import { SeedPool } from '../lib/runtime/host/seed-pool.js'
+import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
 import { median } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
 

@@ -3,8 +3,9 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
+import { Chaos } from '../lib/cluster/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
-import { Chaos, Runtime } from '../lib/runtime/host/index.js'
+import { Runtime } from '../lib/runtime/threads/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 
 export const members = ['control-0/store', 'control-1/store', 'control-2/store']
@@ -22,7 +23,7 @@ export async function startStore(): Promise<StoreRuntime> {
   const runtime = await Runtime.start({
     dataDir,
     rosterUrl: new URL('./store-load.js', import.meta.url).href,
-    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/runtime/host/worker-main.js', bundle).href
+    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/runtime/threads/worker-main.js', bundle).href
   })
   const stop = async (): Promise<void> => {
     await runtime.stop()

@@ -1,7 +1,7 @@
 // The actors of the trace benchmark: those of the wire benchmark, and one who watches them.
 
+import { tracePort } from '../lib/io/trace/index.js'
 import { type Actor, type AnyActor, ask, type Flow, sleep } from '../lib/runtime/actor/index.js'
-import { tracePort } from '../lib/runtime/ports/index.js'
 import { load as loadWire } from './wire-actors.js'
 
 export interface WatcherProtocol {

@@ -4,9 +4,10 @@
 // at once, and is measured by turns, in an order that changes. Where the machine is busy besides, compare the processor time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { startCluster } from '../lib/kubernetes/cluster/index.js'
+import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
-import { callControl, controlSocketPath, Runtime } from '../lib/runtime/host/index.js'
+import { Runtime } from '../lib/runtime/threads/index.js'
+import { startCluster } from '../lib/testing/index.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measure.js'
 import { configMap, createNamespace } from './objects.js'

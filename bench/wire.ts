@@ -3,7 +3,7 @@
 // node dist/bench/wire.js [--rounds N]
 
 import type { Ref } from '../lib/runtime/actor/index.js'
-import { Runtime } from '../lib/runtime/host/index.js'
+import { Runtime } from '../lib/runtime/threads/index.js'
 import { type Comparison, measure, type Result } from './measure.js'
 import { report } from './report.js'
 import { creditEvery, type DriverProtocol } from './wire-actors.js'

@@ -1,9 +1,10 @@
 // cluster-process: a cluster in a process of its own, for startCluster. It ends with whoever started it, however that ends: its standard
 // input is a pipe that the system closes.
 
-import { Cluster, ClusterStopped, type StartOptions, type Told } from '../lib/kubernetes/cluster/index.js'
+import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
+import type { StartOptions, Told } from '../lib/testing/index.js'
+import { readStartOptions } from './commands/up/start-options.js'
 import { failureText } from './output.js'
-import { readStartOptions } from './start-options.js'
 
 const tell = (told: Told): void => void process.stdout.write(`${JSON.stringify(told)}\n`)
 

@@ -1,11 +1,11 @@
-// Cluster seed: one run of a workload on the whole cluster, for a pool of threads (lib/runtime/host/seed-pool.ts) to call by name.
+// Cluster seed: one run of a workload on the whole cluster, for a pool of threads (lib/runtime/threads/seed-pool.ts) to call by name.
 //
 // The same plan and the same roster as `kabuki up`; what is generated at build time is read here, once a thread.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { defaultShape, plan, simulatedGround } from '../actors/plan.js'
 import { find, loadAll } from '../actors/roster.js'
+import { defaultShape, plan, simulatedGround } from '../lib/plan/index.js'
 import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../lib/proof/chaos/index.js'
 import { wireCopy } from './wire-copy.js'
 

@@ -3,8 +3,8 @@
 
 import { readFileSync } from 'node:fs'
 import { Argument, Command, Option } from 'commander'
-import type { ChaosParams, MembersParams } from '../lib/kubernetes/cluster/index.js'
-import { refuseWindows } from '../lib/runtime/cli/index.js'
+import type { ChaosParams, MembersParams } from '../lib/cluster/index.js'
+import { refuseWindows } from '../lib/cluster/index.js'
 import {
   advanceMsMax,
   count,
@@ -21,9 +21,9 @@ import {
   shutdownGraces
 } from './arguments.js'
 import type { CommandOptions } from './commands/call.js'
-import { helpLayout, pointToHelp } from './help.js'
+import { define as defineUp } from './commands/up/definition.js'
+import { helpLayout, pointToHelp } from './format/help.js'
 import { fail, forgiveReaders, usageFault, writeError } from './output.js'
-import { define as defineUp } from './program/up.js'
 
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
 
@@ -62,7 +62,7 @@ program
   .option('--watch', 'go on showing it, and say what happens')
   .addOption(dataDir())
   .addOption(output())
-  .action(async options => (await import('./commands/status.js')).status(options))
+  .action(async options => (await import('./commands/status/status.js')).status(options))
 
 program
   .command('dashboard')
@@ -84,7 +84,7 @@ program
   .action(async (file, options) => (await import('./commands/trace.js')).saveTrace(file, options))
 
 const storeMembers = async (params: MembersParams, options: CommandOptions): Promise<void> =>
-  (await import('./commands/store-members.js')).storeMembers(params, options)
+  (await import('./commands/store/members.js')).storeMembers(params, options)
 const store = program.command('store').description('the store of a cluster: its members, backups, and new clusters from backups')
 const storeCommand = (name: string, description: string): Command =>
   store.command(name).description(description).addOption(dataDir()).addOption(output())
@@ -107,7 +107,7 @@ storeCommand('replace', 'replace members by new ones in one step, while the stor
   .option('--remove <members>', 'members to remove, with commas between: control-0,control-1', memberAddresses)
   .option('--add <members>', 'new members, or how many; default: as many as are removed, on the next machines', newMembers)
   .addOption(length('--timeout <duration>', 'how long new members may take to catch up', 10 * 60_000))
-  .action(async options => (await import('./commands/store-members.js')).replaceStoreMembers(options))
+  .action(async options => (await import('./commands/store/members.js')).replaceStoreMembers(options))
 
 program
   .command('demo')
@@ -131,7 +131,7 @@ store
   .option('--accept-loss', 'if members of a stopped store have lost files, save what is left')
   .addOption(dataDir())
   .addOption(output())
-  .action(async (file, options) => (await import('./commands/store.js')).saveStore(file, options))
+  .action(async (file, options) => (await import('./commands/store/backup.js')).saveStore(file, options))
 store
   .command('restore')
   .description('make a new cluster’s data directory from a backup; revisions go on from there')
@@ -139,7 +139,7 @@ store
   .addOption(dataDir())
   .option('--stores <n>', 'members of the new store: an odd number', odd, 3)
   .addOption(output())
-  .action(async (file, options) => (await import('./commands/store.js')).restoreStore(file, options))
+  .action(async (file, options) => (await import('./commands/store/backup.js')).restoreStore(file, options))
 
 const chaos = async (action: ChaosParams['action'], targets: readonly string[], options: CommandOptions): Promise<void> =>
   (await import('./commands/chaos.js')).chaos(action, targets, options)
@@ -230,10 +230,10 @@ breaking
 const run = breaking
   .command('run')
   .description('break random parts of a cluster for a while, then heal them; starts a cluster if none runs')
-if (isCalled('chaos')) (await import('./program/chaos-run.js')).define(run)
+if (isCalled('chaos')) (await import('./commands/chaos-run/definition.js')).define(run)
 
 const sim = program.command('sim').description('run workloads in the simulator, with faults drawn from a seed, and check what they promise')
-if (isCalled('sim')) (await import('./program/sim.js')).define(sim)
+if (isCalled('sim')) (await import('./commands/sim/definition.js')).define(sim)
 
 program
   .command('playground')

@@ -4,8 +4,8 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import { folded } from '../lib/runtime/cli/index.js'
 import { printable } from '../lib/runtime/std/index.js'
+import { folded } from './format/lines.js'
 
 const widthDefault = 80 // Some terminals have none.
 const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO: the terminal is gone.

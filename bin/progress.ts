@@ -1,7 +1,7 @@
 // Progress: what a long command says of itself on stderr: one line, written over, on a terminal; plain lines now and then elsewhere.
 
-import { fitted } from '../lib/runtime/cli/index.js'
 import { printableLine } from '../lib/runtime/std/index.js'
+import { fitted } from './format/lines.js'
 import { writeError } from './output.js'
 
 const everyMs = 10_000

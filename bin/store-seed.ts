@@ -1,4 +1,4 @@
-// Store seed: one run of a workload on the store, for a pool of threads (lib/runtime/host/seed-pool.ts) to call by name.
+// Store seed: one run of a workload on the store, for a pool of threads (lib/runtime/threads/seed-pool.ts) to call by name.
 
 import { load } from '../actors/roster.js'
 import { perform, type RunListener, type SeedAnswer, type SeedOrder } from '../lib/proof/chaos/index.js'

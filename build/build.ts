@@ -2,7 +2,7 @@
 
 import { fileURLToPath } from 'node:url'
 import { bundle } from './bundle.js'
-import { buildResources } from './resources.js'
+import { buildResources } from './schemas/resources.js'
 import { removeStale } from './stale.js'
 
 const startMs = performance.now()

@@ -6,13 +6,13 @@ import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { actorNames as roster } from '../actors/roster.js'
-import { apart, filesApart } from './apart.js'
-import { makeCommand } from './command.js'
-import { besideTheBundles, bundleLibraries } from './libraries.js'
-import { writeLicenses } from './licenses.js'
-import { cacheName, loaderOf } from './loader.js'
-import { buildPage } from './page.js'
-import { warmCaches } from './warm.js'
+import { apart, filesApart } from './bundles/apart.js'
+import { makeCommand } from './bundles/command.js'
+import { besideTheBundles, bundleLibraries } from './bundles/libraries.js'
+import { writeLicenses } from './bundles/licenses.js'
+import { cacheName, loaderOf } from './bundles/loader.js'
+import { warmCaches } from './bundles/warm.js'
+import { buildPage } from './page/page.js'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
@@ -46,7 +46,7 @@ const upFile = 'command-up.cjs'
 const compiledUp: Plugin = {
   name: 'up',
   setup({ onLoad, onResolve }) {
-    onLoad({ filter: /\/bin\/commands\/up\.js$/ }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
+    onLoad({ filter: /\/bin\/commands\/up\/up\.js$/ }, () => ({ contents: `export const { up } = require('./${upFile}')` }))
     onResolve({ filter: new RegExp(`^\\./${upFile}$`) }, ({ path }) => ({ path, external: true }))
   }
 }
@@ -65,10 +65,10 @@ export async function bundle(): Promise<void> {
       { in: `${root}actors/roster.js`, out: 'roster' },
       ...Object.entries(filesApart).map(([out, file]) => ({ in: `${root}${file}`, out })),
       // A thread of programs whose roster is their own.
-      { in: `${root}lib/runtime/host/worker-main.js`, out: 'worker-main' },
+      { in: `${root}lib/runtime/threads/worker-main.js`, out: 'worker-main' },
       { in: `${root}bin/cluster-process.js`, out: 'cluster-process' },
       // What a pool of threads runs for `kabuki sim`.
-      { in: `${root}lib/runtime/host/seed-pool.js`, out: 'seed-pool' },
+      { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
       { in: `${root}bin/store-seed.js`, out: 'store-seed' },
       { in: `${root}bin/cluster-seed.js`, out: 'cluster-seed' }
     ],
@@ -91,7 +91,7 @@ export async function bundle(): Promise<void> {
   ]
   const compiled = [
     ...threads.map(([name, actors]) => compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)),
-    compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up.js'", actors: [] }, outdir),
+    compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),
     // Programs that tests start again and again.
     ...['etcd', 'apiserver'].map(name =>
       compile(
@@ -172,7 +172,7 @@ function threadOf(actors: readonly string[]): string {
   const own = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `
     import { workerData } from 'node:worker_threads'
-    import { runWorker } from './lib/runtime/host/index.js'
+    import { runWorker } from './lib/runtime/threads/index.js'
     ${own.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${own.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }
     runWorker({ load: async name => own[name] ?? (await import(workerData.rosterUrl)).load(name) })`

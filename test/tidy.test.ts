@@ -21,6 +21,7 @@ import {
   matchesCanFail,
   noBannedWords,
   packagesWhereAllowed,
+  partsGoDown,
   ratchet,
   type Source,
   shortFiles,
@@ -69,13 +70,13 @@ const rules: readonly Rule[] = [
     bad: [
       ['lib/runtime/std/heap.ts', "import { Cell } from '../actor/index.js'"],
       ['lib/store/raft/raft.ts', "export { type Mvcc } from '../mvcc/index.js'"],
-      ['lib/runtime/sim/world.ts', "import type { Runtime } from '../host/index.js'"],
-      ['lib/kubernetes/server/verbs.ts', "import { type ApiProtocol, ApiClient } from '../client/index.js'"],
+      ['lib/runtime/sim/world.ts', "import type { Runtime } from '../threads/index.js'"],
+      ['lib/kubernetes/apiserver/verbs.ts', "import { type ApiProtocol, ApiClient } from '../client/index.js'"],
       ['lib/kubernetes/kinds/core/pod.ts', "const late = import('../../client/index.js')"],
       ['lib/runtime/novelty/new.ts', '// a folder nobody knows']
     ],
     good: [
-      'lib/kubernetes/server/verbs.ts',
+      'lib/kubernetes/apiserver/verbs.ts',
       "import { type ApiProtocol } from '../client/index.js'\nimport { kindOf } from '../kinds/index.js'"
     ]
   },
@@ -108,10 +109,10 @@ const rules: readonly Rule[] = [
     check: sources => packagesWhereAllowed(sources),
     bad: [
       ['lib/store/raft/log.ts', "import BTree from 'sorted-btree'"],
-      ['lib/kubernetes/server/http.ts', "import { createServer } from 'node:http'"],
+      ['lib/kubernetes/apiserver/http.ts', "import { createServer } from 'node:http'"],
       ['lib/runtime/actor/cell.ts', "import { x } from 'comlink/inner'"]
     ],
-    good: ['lib/runtime/host/wire.ts', "import { Packr } from 'msgpackr'\nimport { join } from 'node:path'"]
+    good: ['lib/runtime/threads/links/link.ts', "import { Packr } from 'msgpackr'\nimport { join } from 'node:path'"]
   },
   {
     name: 'pure code names no clock, chance, promise or I/O',
@@ -154,7 +155,7 @@ const rules: readonly Rule[] = [
     check: sources => kebabNames(sources),
     bad: [
       ['lib/store/raft/readIndex.ts', ''],
-      ['lib/kubernetes/server/http-utils.ts', ''],
+      ['lib/kubernetes/apiserver/http-utils.ts', ''],
       ['lib/kubernetes/kubelet/pod-manager.ts', ''],
       ['lib/kubernetes/object/types.ts', '']
     ],
@@ -182,7 +183,21 @@ const rules: readonly Rule[] = [
 
 t.test('the layout table has no cycle', async t => {
   t.strictSame(tableIsOrdered(), [])
-  t.equal(tableIsOrdered({ a: { imports: ['b'] }, b: { imports: [] } }).length, 1)
+  t.equal(tableIsOrdered({ a: { imports: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
+  t.equal(tableIsOrdered({ a: { imports: [], types: ['b'] }, b: { imports: [] } }, ['a', 'b']).length, 1)
+  t.equal(tableIsOrdered({ 'b/c': { imports: [] }, 'a/d': { imports: ['b/c'] } }, ['a', 'b']).length, 1, 'nor one between districts')
+})
+
+t.test('imports go down inside large folders', async t => {
+  const complaintsOf = (file: string, text: string, more = {}): number =>
+    partsGoDown([sourceOf(`lib/store/raft/${file}`, text)], { 'lib/store/raft': { imports: [], parts: ['a', 'b'], ...more } }).length
+  t.equal(complaintsOf('b/x.ts', "import { y } from '../a/y.js'"), 0)
+  t.equal(complaintsOf('top.ts', "import { y } from './b/y.js'"), 0)
+  t.equal(complaintsOf('a/x.ts', "import { y } from '../b/y.js'"), 1)
+  t.equal(complaintsOf('b/x.ts', "import type { Y } from '../top.js'"), 1)
+  t.equal(complaintsOf('b/x.ts', "import type { Y } from '../top.js'", { partsShareTypes: true }), 0)
+  t.equal(complaintsOf('c/x.ts', ''), 1)
+  report(t, partsGoDown(sources))
 })
 
 /** One line for each complaint. */

@@ -1,7 +1,7 @@
 // call: one request of a command to the running cluster.
 
-import { kabukiCommand, located } from '../../lib/runtime/cli/index.js'
-import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
+import { kabukiCommand, located } from '../../lib/cluster/index.js'
+import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
 import { asStarted, write } from '../output.js'
 
 export interface CommandOptions {

@@ -22,8 +22,8 @@ import {
   violationPage
 } from '../../lib/proof/check/index.js'
 import { encodingOf } from '../../lib/runtime/std/index.js'
+import { writeTrace } from '../format/trace-file.js'
 import { fail, failureText, write } from '../output.js'
-import { writeTrace } from '../search/trace-file.js'
 
 export interface CheckOptions {
   readonly html?: string

@@ -1,7 +1,7 @@
 // kabuki clock: moves or scales the cluster's time.
 
-import { advance, type ClockParams } from '../../lib/kubernetes/cluster/index.js'
-import { formatDuration } from '../../lib/runtime/cli/index.js'
+import { advance, type ClockParams } from '../../lib/cluster/index.js'
+import { formatDuration } from '../../lib/runtime/std/index.js'
 import { Interruption } from '../interruption.js'
 import { Progress } from '../progress.js'
 import { type CommandOptions, call, print } from './call.js'

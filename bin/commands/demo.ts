@@ -1,7 +1,8 @@
 // kabuki demo: a temporary cluster, and what it does when it is used and broken, step by step. It ends by itself.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answerControl, type ChaosParams, Client, Cluster, type KubernetesObject } from '../../lib/kubernetes/cluster/index.js'
+import { answerControl, type ChaosParams, Cluster } from '../../lib/cluster/index.js'
+import { Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { Interruption } from '../interruption.js'
 import { asStarted, write } from '../output.js'
 

@@ -1,7 +1,7 @@
 // kabuki down: stops the running cluster, and waits until it has ended.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
+import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
 import { type CommandOptions, call, print } from './call.js'
 
 const endTimeoutMs = 30_000

@@ -1,8 +1,7 @@
 // kabuki envtest: says where the folder is that envtest starts its control plane from, or writes it as an archive.
 
 import { writeFileSync } from 'node:fs'
-import { archiveOf } from '../envtest/archive.js'
-import { envtestFolder, envtestPrograms } from '../envtest/folder.js'
+import { archiveOf, envtestFolder, envtestPrograms } from '../../lib/testing/index.js'
 import { write } from '../output.js'
 
 export function envtest({ tar, plain = false }: { readonly tar?: string; readonly plain?: boolean }): void {

@@ -2,8 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import { kabukiCommand } from '../../lib/runtime/cli/index.js'
-import { callControl, controlSocketPath, NotRunning } from '../../lib/runtime/host/index.js'
+import { kabukiCommand } from '../../lib/cluster/index.js'
+import { callControl, controlSocketPath, NotRunning } from '../../lib/io/control/node/index.js'
 import { runGuest } from '../guest.js'
 import { notRunning } from './call.js'
 

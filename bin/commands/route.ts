@@ -1,6 +1,6 @@
 // kabuki route: explains where connections to a service go, and why.
 
-import type { Route } from '../../lib/kubernetes/cluster/index.js'
+import type { Route } from '../../lib/cluster/index.js'
 import { joinHostPort } from '../../lib/runtime/std/index.js'
 import { proxyModes } from '../arguments.js'
 import { type CommandOptions, call, print } from './call.js'

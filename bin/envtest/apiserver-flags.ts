@@ -1,11 +1,11 @@
 // Apiserver flags: what of kube-apiserver's command line counts here, and what it makes of a cluster.
 
 import * as path from 'node:path'
-import type { ClusterOptions } from '../../lib/kubernetes/cluster/index.js'
+import type { ClusterOptions } from '../../lib/cluster/index.js'
 import { choiceOf, decideGates, type GateChoice, switchesOf } from '../../lib/kubernetes/gates/index.js'
-import { textOf } from '../file-text.js'
-import { isServiceRange, rangeForm } from '../service-range.js'
+import { textOf } from '../settings/file-text.js'
 import { settingFlags } from '../settings/flags.js'
+import { isServiceRange, rangeForm } from '../settings/service-range.js'
 import { type FlagForms, type Flags, last, listed } from './flags.js'
 
 export const apiserverForms: FlagForms = {

@@ -4,10 +4,10 @@
 
 import { get } from 'node:http'
 import * as path from 'node:path'
-import { Cluster, type ClusterOptions } from '../../lib/kubernetes/cluster/index.js'
+import { Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
 import { write, writeError } from '../output.js'
 import { settingsOf } from '../settings/settings.js'
-import { tokensOf } from '../token-file.js'
+import { tokensOf } from '../settings/token-file.js'
 import { apiserverForms, clusterOptionsOf, gateChoiceOf } from './apiserver-flags.js'
 import { type Flags, last, listed, parseFlags, usage } from './flags.js'
 import { endWhenTold, endWithParent } from './parent.js'

@@ -2,7 +2,7 @@
 
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import * as path from 'node:path'
-import type { ApiserverSettings, Delivery } from '../../lib/kubernetes/server/index.js'
+import type { ApiserverSettings, Delivery } from '../../lib/kubernetes/apiserver/index.js'
 import type { Given } from './given.js'
 import { faulty, plainOf } from './plain.js'
 import { serverOf } from './server-file.js'
@@ -21,7 +21,7 @@ export async function auditOf(given: Given): Promise<AuditSettings | undefined> 
   if (policyFile === undefined && log === undefined && webhook === undefined) return undefined
   if (policyFile === undefined || (log === undefined && webhook === undefined))
     throw new Error('--audit-policy-file says what is written down, --audit-log-path or --audit-webhook-config-file where: both are needed')
-  const { auditPolicyOf } = await import('../../lib/kubernetes/server/index.js')
+  const { auditPolicyOf } = await import('../../lib/kubernetes/apiserver/index.js')
   const read = auditPolicyOf(plainOf('audit-policy-file', policyFile))
   if (!read.ok) throw faulty('audit-policy-file', policyFile, read.faults)
   return { policy: read.policy, log, webhook }

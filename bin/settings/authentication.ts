@@ -1,8 +1,8 @@
 // Authentication settings: who says who somebody is, as kube-apiserver's flags name them (kubernetes, pkg/kubeapiserver/options/authentication.go).
 
 import * as path from 'node:path'
-import type { ApiserverSettings, IssuerSettings } from '../../lib/kubernetes/server/index.js'
-import { textOf } from '../file-text.js'
+import type { ApiserverSettings, IssuerSettings } from '../../lib/kubernetes/apiserver/index.js'
+import { textOf } from './file-text.js'
 import type { Given } from './given.js'
 import { faulty, plainOf } from './plain.js'
 import { serverOf } from './server-file.js'
@@ -25,7 +25,7 @@ async function authenticationOf(given: Given): Promise<Settings['authentication'
   if (file === undefined)
     return issuer === undefined && anonymity === undefined ? undefined : { issuers: issuer === undefined ? [] : [issuer], anonymity }
   if (issuer !== undefined) throw new Error(`--${flag} and --oidc-* flags are mutually exclusive`)
-  const { authenticationOf: read } = await import('../../lib/kubernetes/server/index.js')
+  const { authenticationOf: read } = await import('../../lib/kubernetes/apiserver/index.js')
   const found = read(plainOf(flag, file))
   if (!found.ok) throw faulty(flag, file, found.faults)
   const { configuration } = found

@@ -1,6 +1,6 @@
 // Authorization settings: who says what somebody may do, as kube-apiserver's flags name them (kubernetes, pkg/kubeapiserver/options/authorization.go).
 
-import type { ApiserverSettings } from '../../lib/kubernetes/server/index.js'
+import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
 import type { Given } from './given.js'
 import { faulty, plainOf } from './plain.js'
 import { serverOf } from './server-file.js'
@@ -27,7 +27,7 @@ export async function authorizersOf(given: Given): Promise<Authorizers | undefin
   }
   if (wanted.length > 0 || given.has(webhookFile))
     throw new Error(`--${flag} can not be specified with --authorization-mode or --authorization-webhook-*`)
-  const { authorizationOf } = await import('../../lib/kubernetes/server/index.js')
+  const { authorizationOf } = await import('../../lib/kubernetes/apiserver/index.js')
   const read = authorizationOf(plainOf(flag, file))
   if (!read.ok) throw faulty(flag, file, read.faults)
   return read.authorizers.map(one => (one.type === 'Webhook' ? { ...one, server: serverOf(flag, one.file) } : one))

@@ -1,6 +1,6 @@
 // Given: what a command line says of kube-apiserver's flags, each read as what it is to be. A value that is none throws an Error that names the flag.
 
-import { parseDuration } from '../../lib/runtime/cli/index.js'
+import { parseDuration } from '../../lib/runtime/std/index.js'
 
 export class Given {
   readonly #values: Readonly<Record<string, readonly string[]>>

@@ -1,7 +1,7 @@
 // Plain: a file of YAML or JSON that an option names, as plain data, as Go reads it: `no` is false.
 
 import { readSettings } from '../../lib/kubernetes/yaml/index.js'
-import { textOf } from '../file-text.js'
+import { textOf } from './file-text.js'
 
 /** Throws an Error that names the option and says what is wrong. */
 export function plainOf(flag: string, file: string): unknown {

@@ -2,8 +2,8 @@
 // for webhooks name (client-go, tools/clientcmd).
 
 import * as path from 'node:path'
-import type { ConfiguredServer } from '../../lib/kubernetes/server/index.js'
-import { textOf } from '../file-text.js'
+import type { ConfiguredServer } from '../../lib/kubernetes/apiserver/index.js'
+import { textOf } from './file-text.js'
 import { plainOf } from './plain.js'
 
 type Values = Readonly<Record<string, unknown>>

@@ -2,7 +2,7 @@
 // `kabuki up` and the kube-apiserver of `kabuki envtest` take the same.
 
 import * as path from 'node:path'
-import type { ApiserverSettings } from '../../lib/kubernetes/server/index.js'
+import type { ApiserverSettings } from '../../lib/kubernetes/apiserver/index.js'
 import { Given } from './given.js'
 
 /** By flag, without `--`, all values that it was given. Throws an Error that says what is wrong, and where. What reads files is loaded when there is one. */
@@ -29,7 +29,7 @@ async function encryptionOf(given: Given): Promise<ApiserverSettings['encryption
     if (reloads) throw new Error(`--${flag}-automatic-reload must be set with --${flag}`)
     return undefined
   }
-  const { encryptedResourcesOf } = await import('../../lib/kubernetes/server/index.js')
+  const { encryptedResourcesOf } = await import('../../lib/kubernetes/apiserver/index.js')
   const { faulty, plainOf } = await import('./plain.js')
   const read = encryptedResourcesOf(plainOf(flag, file))
   if (!read.ok) throw faulty(flag, file, read.faults)

@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { freePort } from '../../lib/runtime/host/free-port.js'
-import { makeAuthority, makeLeaf } from '../../lib/runtime/host/pki/certificates.js'
+import { freePort } from '../../lib/cluster/free-port.js'
+import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/certificates.js'
 import { onBoth, type Pair, Server } from './server.js'
 
 const kabuki = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))

@@ -7,8 +7,8 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { kubectlPath } from '../../build/kubectl-layer.js'
-import type { ClusterStatus } from '../../lib/runtime/cli/index.js'
-import { callControl, controlSocketPath } from '../../lib/runtime/host/index.js'
+import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
+import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
 
 export const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 

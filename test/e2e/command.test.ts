@@ -7,7 +7,7 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { kubectlPath } from '../../build/kubectl-layer.js'
-import type { ActorLine, ClusterStatus } from '../../lib/runtime/cli/index.js'
+import type { ActorLine, ClusterStatus } from '../../lib/kubernetes/health/index.js'
 import { command, node, type Output, portStart, runNode, TestCluster, until } from './cluster.js'
 
 const nobody = 65_534

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import * as path from 'node:path'
-import { canListen } from '../../lib/runtime/host/free-port.js'
+import { canListen } from '../../lib/cluster/free-port.js'
 import { findProgram } from '../store/storage/etcd-programs.js'
 import { type Output, run, type TestCluster } from './cluster.js'
 

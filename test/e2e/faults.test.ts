@@ -4,9 +4,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import type { ChaosParams, RunningCluster, StartOptions } from '../../lib/kubernetes/cluster/index.js'
-import type { ClusterStatus, JudgedStatus } from '../../lib/runtime/cli/index.js'
-import { callControl, controlSocketPath } from '../../lib/runtime/host/index.js'
+import type { ChaosParams } from '../../lib/cluster/index.js'
+import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
+import type { ClusterStatus, JudgedStatus } from '../../lib/kubernetes/health/index.js'
+import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
 import { command, portStart, runNode, until } from './cluster.js'
 
 const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { Script } from 'node:vm'
 import t from 'tap'
-import { cacheName } from '../../build/loader.js'
+import { cacheName } from '../../build/bundles/loader.js'
 import { otherNode, otherReleases } from './other-nodes.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))

@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, 
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { SmallDisk } from '../runtime/host/small-disk.js'
+import { SmallDisk } from '../io/disk/small-disk.js'
 import { command, type Output, runNode, TestCluster, until } from './cluster.js'
 import { Etcdctl, etcdctlMissing, freePorts } from './etcdctl.js'
 

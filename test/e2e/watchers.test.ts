@@ -5,11 +5,11 @@ import type * as http2 from 'node:http2'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CoreV1Api, KubeConfig, makeInformer, type V1ConfigMap } from '@kubernetes/client-node'
 import t from 'tap'
-import { readCredentials } from '../../bin/chaos/credentials.js'
-import { Cluster } from '../../lib/kubernetes/cluster/index.js'
-import { workerUrl } from '../../lib/kubernetes/cluster/modules.js'
+import { Cluster } from '../../lib/cluster/index.js'
+import { workerUrl } from '../../lib/cluster/modules.js'
+import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
+import { readCredentials } from '../../lib/proof/live/credentials.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
-import type { ClusterStatus } from '../../lib/runtime/cli/index.js'
 import { command, portStart, runNode, until } from './cluster.js'
 import { connectHttp2, type Kubeconfig, overHttp2 } from './requests.js'
 import type { WatchingArgs, WatchingProtocol } from './watching.js'
@@ -187,7 +187,7 @@ async function start(): Promise<Cluster> {
   const cluster = await Cluster.start({
     port: portStart,
     rosterUrl: local('./watching.js'),
-    workerUrl: actor => (actor === 'watching' ? local('../../lib/runtime/host/worker-main.js') : workerUrl(actor))
+    workerUrl: actor => (actor === 'watching' ? local('../../lib/runtime/threads/worker-main.js') : workerUrl(actor))
   })
   await cluster.ready(undefined, askTimeoutMs)
   return cluster

@@ -4,7 +4,7 @@
 import { ApiClient, type ApiRef, resources } from '../../lib/kubernetes/client/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { type Actor, type AnyActor, type Flow, sleep } from '../../lib/runtime/actor/index.js'
-import type { RosterModule } from '../../lib/runtime/host/index.js'
+import type { RosterModule } from '../../lib/runtime/threads/index.js'
 
 export interface WatchingArgs {
   readonly apiserver: string

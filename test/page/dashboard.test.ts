@@ -5,8 +5,8 @@ import { dashboard } from '../../actors/dashboard.js'
 import { StreamReader } from '../../lib/page/stream/index.js'
 import { refuse } from '../../lib/runtime/actor/index.js'
 import { until } from '../e2e/cluster.js'
-import { TestHost } from '../kubernetes/server/fixture-host.js'
-import { MemoryStore, memberActor } from '../kubernetes/server/fixture-store.js'
+import { TestHost } from '../kubernetes/apiserver/fixture-host.js'
+import { MemoryStore, memberActor } from '../kubernetes/apiserver/fixture-store.js'
 
 const token = 'a-token-of-32-characters-exactly'
 const sent = new Map<number, any>()

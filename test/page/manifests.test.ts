@@ -3,7 +3,7 @@
 import t from 'tap'
 import { ApiClient } from '../../lib/kubernetes/client/index.js'
 import { applyText, removeObject } from '../../lib/page/manifests/index.js'
-import { TestCluster } from '../kubernetes/server/fixture-cluster.js'
+import { TestCluster } from '../kubernetes/apiserver/fixture-cluster.js'
 
 const cluster = await TestCluster.start()
 t.teardown(() => cluster.close())

@@ -1,3 +1,3 @@
 import { shelf } from './shelf.js'
 
-await shelf(['kubernetes/'], { without: ['kubernetes/server/'] })
+await shelf(['kubernetes/'], { without: ['kubernetes/apiserver/'] })

@@ -2,4 +2,4 @@
 
 import { shelf } from './shelf.js'
 
-await shelf([''], { without: ['kubernetes/', 'page/', 'proof/', 'runtime/', 'store/'] })
+await shelf([''], { without: ['containers/', 'io/', 'kubernetes/', 'page/', 'proof/', 'runtime/', 'store/'] })

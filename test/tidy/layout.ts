@@ -12,35 +12,99 @@ export interface Folder {
   readonly packages?: readonly string[]
   /** Compiled for Node: may import `node:*`, wait for promises, and read the clock. All other folders are pure. */
   readonly node?: true
+  /** Of a large folder: its subfolders and files from the bottom up. Each imports only those before it. Files not named stand last. */
+  readonly parts?: readonly string[]
+  /** Its parts may name each other's types in any direction. */
+  readonly partsShareTypes?: true
 }
 
-const base = ['lib/runtime/std', 'lib/runtime/actor']
-const ports = [...base, 'lib/runtime/ports']
-const api = ['lib/kubernetes/gates', 'lib/kubernetes/names', 'lib/kubernetes/object', 'lib/kubernetes/usage', 'lib/kubernetes/kinds']
-const component = [...ports, ...api, 'lib/kubernetes/volumes', 'lib/kubernetes/devices', 'lib/kubernetes/client']
-const state = ['lib/store/storage', 'lib/store/mvcc', 'lib/store/member']
+/** Folders of one district: `of('store', 'raft wal')`. */
+const of = (district: string, names: string): string[] => names.match(/\S+/g)?.map(name => `lib/${district}/${name}`) ?? []
 
-/** From the bottom up: a folder imports only folders that stand above it in this table. `lib` has four districts. */
+/** From the bottom up. The rows of `layout` keep this order, so no import runs upward between districts. */
+export const districts: readonly string[] = [
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'proof', 'page', 'plan'].map(name => `lib/${name}`),
+  'actors',
+  ...['simulation', 'cluster', 'testing'].map(name => `lib/${name}`),
+  ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
+]
+
+const base = of('runtime', 'std actor')
+
+/** The folder of a port: its protocol and its simulated form. `uses` names other folders of `lib/io`. */
+const port = (name: string, uses = ''): Record<string, Folder> => ({
+  [`lib/io/${name}`]: { imports: [...base, ...of('runtime', 'trace sim'), ...of('io', uses)] }
+})
+
+/** The real form of a port. */
+const nodePort = (name: string, uses = '', packages: readonly string[] = []): Record<string, Folder> => ({
+  [`lib/io/${name}/node`]: { imports: [...base, 'lib/runtime/threads', ...of('io', `${name} ${uses}`)], packages, node: true }
+})
+
+const protocols = {
+  ...port('control'),
+  ...port('crypto'),
+  ...port('disk'),
+  ...port('folders'),
+  ...port('named-files'),
+  ...port('text-files'),
+  ...port('process'),
+  ...port('resources'),
+  ...port('trace'),
+  ...port('sockets'),
+  ...port('dns', 'sockets'),
+  ...port('http', 'sockets resources'),
+  ...port('grpc', 'sockets'),
+  ...port('grpc-client'),
+  ...port('grpc-health', 'sockets'),
+  ...port('local-grpc')
+}
+
+const realForms: Record<string, Folder> = {
+  'lib/io/network': { imports: [...base, 'lib/runtime/threads', 'lib/io/sockets'], node: true },
+  'lib/io/crypto/node/x509': { imports: [...base, 'lib/io/crypto'], node: true },
+  ...nodePort('control'),
+  ...nodePort('crypto', 'crypto/node/x509', ['@noble/ciphers']),
+  ...nodePort('disk'),
+  ...nodePort('folders'),
+  ...nodePort('named-files'),
+  ...nodePort('text-files'),
+  ...nodePort('process'),
+  ...nodePort('resources'),
+  ...nodePort('trace'),
+  ...nodePort('sockets', 'network'),
+  ...nodePort('dns', 'network sockets sockets/node'),
+  ...nodePort('http', 'network sockets', ['ws']),
+  ...nodePort('grpc', 'network'),
+  ...nodePort('grpc-client', '', ['@grpc/grpc-js']),
+  ...nodePort('grpc-health', 'network grpc'),
+  ...nodePort('local-grpc', 'grpc')
+}
+
+const ports = [...base, ...Object.keys(protocols)]
+const realPorts = [...ports, 'lib/runtime/threads', ...Object.keys(realForms)]
+const api = of('kubernetes', 'gates names object usage kinds')
+const component = [...ports, ...api, ...of('kubernetes', 'network volumes devices client')]
+const state = of('store', 'storage mvcc member')
+
+/** From the bottom up: a folder imports only folders that stand before it in this table. */
 export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/std': { imports: [] },
   'lib/runtime/actor': { imports: ['lib/runtime/std'] },
   'lib/runtime/trace': { imports: [] },
-  'lib/runtime/ports': { imports: [...base, 'lib/runtime/trace'] },
   'lib/runtime/protobuf': { imports: ['lib/runtime/std'] },
-  'lib/runtime/cli': { imports: ['lib/runtime/std'] },
-  'lib/runtime/sim': { imports: [...ports, 'lib/runtime/trace'] },
-  'lib/runtime/host': {
-    imports: [...ports, 'lib/runtime/trace', 'lib/runtime/cli'],
-    packages: ['comlink', 'msgpackr', 'nanoid', 'just-bash', 're2js', '@noble/ciphers', '@grpc/grpc-js', 'piscina', 'ws'],
-    node: true
-  },
+  'lib/runtime/sim': { imports: [...base, 'lib/runtime/trace'] },
+  'lib/runtime/threads': { imports: [...base, 'lib/runtime/trace'], packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'], node: true },
+
+  ...protocols,
+  ...realForms,
 
   'lib/store/storage': { imports: base },
   'lib/store/raft': { imports: ['lib/runtime/std'] },
   'lib/store/wal': { imports: ['lib/runtime/std'] },
   'lib/store/auth': { imports: ['lib/runtime/std'] },
   'lib/store/mvcc': { imports: ['lib/runtime/std', 'lib/store/auth'], packages: ['sorted-btree'] },
-  'lib/store/member': { imports: [...ports, 'lib/store/storage', 'lib/store/raft', 'lib/store/wal', 'lib/store/auth', 'lib/store/mvcc'] },
+  'lib/store/member': { imports: [...ports, ...of('store', 'storage raft wal auth mvcc')] },
   'lib/store/etcd': { imports: [...ports, 'lib/runtime/protobuf', ...state] },
   'lib/store/etcd-storage': { imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage'] },
 
@@ -49,166 +113,144 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/object': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
   'lib/kubernetes/cel': { imports: ['lib/kubernetes/object'], packages: ['ipaddr.js', 're2js'] },
-  'lib/kubernetes/openapi': { imports: ['lib/runtime/protobuf', 'lib/kubernetes/names', 'lib/kubernetes/object'] },
+  'lib/kubernetes/openapi': { imports: ['lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {
-    imports: [
-      'lib/runtime/std',
-      'lib/kubernetes/gates',
-      'lib/kubernetes/names',
-      'lib/kubernetes/object',
-      'lib/kubernetes/usage',
-      'lib/kubernetes/cel'
-    ],
+    imports: ['lib/runtime/std', ...of('kubernetes', 'gates names object usage cel')],
     packages: ['ipaddr.js', 're2js']
   },
-  'lib/kubernetes/health': { imports: [...base, 'lib/runtime/cli', 'lib/kubernetes/object'], types: ['lib/runtime/trace'] },
+  'lib/kubernetes/health': { imports: [...base, 'lib/kubernetes/object'], types: ['lib/runtime/trace'] },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
-  'lib/kubernetes/devices': { imports: ['lib/kubernetes/object', 'lib/kubernetes/cel'], types: ['lib/kubernetes/kinds'] },
-  'lib/kubernetes/client': { imports: [...base, ...api], types: ['lib/runtime/ports'] },
-  'lib/kubernetes/server': {
-    imports: [
-      ...ports,
-      'lib/runtime/protobuf',
-      'lib/store/storage',
-      'lib/kubernetes/openapi',
-      'lib/kubernetes/cel',
-      'lib/kubernetes/yaml',
-      ...api
-    ],
+  'lib/kubernetes/devices': { imports: of('kubernetes', 'object cel'), types: ['lib/kubernetes/kinds'] },
+  'lib/kubernetes/network': { imports: ports },
+  'lib/kubernetes/network/ingress-router/node': { imports: [...realPorts, 'lib/kubernetes/network'], node: true },
+  'lib/kubernetes/client': { imports: [...base, ...api] },
+  'lib/kubernetes/apiserver': {
+    imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage', ...api, ...of('kubernetes', 'network openapi cel yaml')],
     types: ['lib/kubernetes/client'], // The protocol of the API by message.
     packages: ['sorted-btree']
   },
   'lib/kubernetes/scheduler': { imports: component },
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'], packages: ['ipaddr.js'] }, // Which nodes a pod fits.
-  'lib/kubernetes/images': { imports: component },
-  'lib/kubernetes/kubelet': {
-    imports: [...component, 'lib/runtime/protobuf', 'lib/kubernetes/yaml', 'lib/kubernetes/scheduler', 'lib/kubernetes/images']
-  }, // It admits pods by the same measures.
+  // It admits pods by the scheduler's measures.
+  'lib/kubernetes/kubelet': { imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')] },
   'lib/kubernetes/proxy': { imports: component, packages: ['ipaddr.js'] },
 
-  'lib/proof/check': { imports: [...base, 'lib/runtime/trace', 'lib/store/storage', 'lib/store/mvcc', ...api] },
-  'lib/proof/chaos': { imports: [...base, 'lib/runtime/sim', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check'] },
+  'lib/containers/shell': { imports: ports },
+  'lib/containers/module': { imports: ports },
+  'lib/containers/filesystem': {
+    imports: [...base, 'lib/runtime/threads', 'lib/containers/shell'],
+    packages: ['just-bash', 'msgpackr'],
+    node: true
+  },
+  'lib/containers/shell/node': {
+    imports: [...realPorts, 'lib/kubernetes/network', ...of('containers', 'shell filesystem')],
+    packages: ['just-bash', 're2js'],
+    node: true
+  },
+  'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], node: true },
+  'lib/containers/images': { imports: [...component, ...of('containers', 'shell module')] },
+  'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell images')] },
+  'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet', 'lib/containers/shell'] },
 
-  'lib/page/chronicle': { imports: ['lib/runtime/std', 'lib/runtime/trace', 'lib/store/storage'] },
-  'lib/page/deeds': { imports: [] },
-  'lib/page/manifests': { imports: ['lib/runtime/actor', 'lib/kubernetes/client', 'lib/kubernetes/yaml'] },
+  'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
+  'lib/proof/chaos': { imports: [...ports, 'lib/runtime/sim', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check'] },
+  'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
+  'lib/proof/live': {
+    imports: [...base, 'lib/io/control/node', ...api, ...of('kubernetes', 'health client'), ...of('proof', 'check chaos')],
+    node: true
+  },
+
+  'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
+  'lib/page/actions': { imports: [] },
+  'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'client yaml')] },
   'lib/page/stream': { imports: ['lib/runtime/trace'] },
   'lib/page/live': {
     imports: [
       ...ports,
       'lib/runtime/trace',
       'lib/store/storage',
-      'lib/kubernetes/object',
-      'lib/kubernetes/client',
-      'lib/kubernetes/server',
-      'lib/page/chronicle',
-      'lib/page/deeds',
-      'lib/page/manifests',
-      'lib/page/stream'
+      ...of('kubernetes', 'object client apiserver'),
+      ...of('page', 'chronicle actions manifests stream')
     ]
   },
   'lib/page/playground': {
-    imports: [
-      ...base,
-      'lib/runtime/trace',
-      'lib/runtime/sim',
-      'lib/kubernetes/client',
-      'lib/page/chronicle',
-      'lib/page/deeds',
-      'lib/page/manifests'
-    ]
+    imports: [...ports, ...of('runtime', 'trace sim'), 'lib/kubernetes/client', ...of('page', 'chronicle actions manifests')]
   },
-  'lib/page/views': {
-    imports: ['lib/runtime/std', 'lib/runtime/trace', ...api, 'lib/kubernetes/health', 'lib/kubernetes/scheduler', 'lib/page/chronicle'],
-    types: ['lib/runtime/cli']
+  'lib/page/views': { imports: [...of('runtime', 'std trace'), ...api, ...of('kubernetes', 'health scheduler'), 'lib/page/chronicle'] },
+  // Runs in browsers, which have promises and clocks, and nothing of Node.
+  'lib/page/web': {
+    imports: [...of('runtime', 'std trace'), 'lib/proof/chaos', ...of('page', 'chronicle actions stream playground views')],
+    packages: ['preact', '@preact/signals', 'msgpackr', 'yaml'],
+    node: true
+  },
+
+  'lib/plan': {
+    imports: [...base, ...of('kubernetes', 'gates names network')],
+    types: [
+      'lib/io/sockets',
+      'lib/store/storage',
+      ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy'),
+      'lib/containers/images'
+    ]
   },
   actors: {
     imports: [
       ...component,
       'lib/runtime/protobuf',
-      ...state,
-      'lib/store/raft',
-      'lib/store/wal',
-      'lib/store/etcd',
-      'lib/store/etcd-storage',
-      'lib/kubernetes/server',
-      'lib/kubernetes/controllers',
-      'lib/kubernetes/scheduler',
-      'lib/kubernetes/images',
-      'lib/kubernetes/kubelet',
-      'lib/kubernetes/proxy',
-      'lib/proof/check',
-      'lib/proof/chaos',
-      'lib/page/live'
+      ...of('store', 'storage raft member etcd etcd-storage'),
+      ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
+      ...of('containers', 'shell module images stand-in simulated'),
+      'lib/page/live',
+      'lib/plan'
     ]
   },
-  // Runs in browsers, which have promises and clocks, and nothing of Node.
-  'lib/page/web': {
+  'lib/cluster': {
     imports: [
-      'lib/runtime/std',
-      'lib/runtime/trace',
-      'lib/proof/chaos',
-      'lib/page/chronicle',
-      'lib/page/deeds',
-      'lib/page/stream',
-      'lib/page/playground',
-      'lib/page/views',
-      'actors'
+      ...realPorts,
+      'lib/store/wal',
+      ...of('kubernetes', 'gates health network network/ingress-router/node'),
+      ...of('containers', 'shell/node module/node'),
+      'lib/page/actions',
+      'lib/plan'
     ],
-    packages: ['preact', '@preact/signals', 'msgpackr', 'yaml'],
+    types: of('store', 'storage member'),
+    packages: ['nanoid'],
     node: true
   },
-  'lib/kubernetes/cluster': {
-    imports: [
-      ...base,
-      'lib/runtime/cli',
-      'lib/runtime/host',
-      'lib/store/member',
-      'lib/store/wal',
-      'lib/proof/check',
-      'lib/page/deeds',
-      'lib/kubernetes/gates',
-      'lib/kubernetes/yaml',
-      'actors'
-    ],
-    packages: ['nanoid'],
-    node: true,
-    types: ['lib/store/storage']
+  'lib/testing': {
+    imports: [...base, 'lib/runtime/threads', 'lib/io/control/node', 'lib/kubernetes/yaml', 'lib/proof/check', 'lib/plan', 'lib/cluster'],
+    node: true
   },
-  lib: { imports: ['lib/runtime/host', 'lib/kubernetes/cluster'], node: true }, // What programs import.
+  lib: { imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/cluster', 'lib/testing'], node: true }, // What programs import.
   bin: {
     imports: [
       ...component,
-      'lib/kubernetes/cluster',
-      'lib/kubernetes/health',
-      'lib/runtime/host',
-      'lib/runtime/sim',
-      'lib/runtime/trace',
-      'lib/runtime/cli',
-      'lib/page/chronicle',
-      'lib/page/playground',
+      ...of('runtime', 'threads sim trace'),
+      'lib/io/control/node',
       'lib/store/member',
-      'lib/kubernetes/yaml',
-      'lib/kubernetes/scheduler',
-      'lib/kubernetes/images',
-      'lib/kubernetes/server',
-      'lib/proof/check',
-      'lib/proof/chaos',
-      'actors'
+      ...of('kubernetes', 'health yaml apiserver scheduler'),
+      'lib/containers/images',
+      ...of('proof', 'check chaos search live'),
+      ...of('page', 'chronicle playground'),
+      'lib/plan',
+      'actors',
+      'lib/cluster',
+      'lib/testing'
     ],
-    packages: ['commander', 'nanoid', 'piscina'],
+    packages: ['commander', 'nanoid'],
     node: true
   },
   build: {
     imports: [
-      'lib/runtime/protobuf',
-      'lib/runtime/host',
-      'lib/kubernetes/openapi',
+      ...of('runtime', 'protobuf threads'),
       ...api,
-      'lib/kubernetes/cluster',
+      'lib/kubernetes/openapi',
       'lib/page/playground',
-      'actors'
+      'lib/plan',
+      'actors',
+      'lib/cluster',
+      'lib/testing'
     ],
     packages: ['esbuild', '@grpc/proto-loader', 'yaml'],
     node: true
@@ -220,11 +262,16 @@ export const layout: Readonly<Record<string, Folder>> = {
 
 /** Folders that have no `index.ts`, or a second door beside it: what others may import of them. Tests may open any door. */
 export const otherDoors: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
-  actors: { files: ['roster', 'plan'], reason: 'actors are loaded by name through the roster; a plan names them' },
-  'lib/runtime/host': {
-    files: ['index', 'seed-pool', 'codec'],
+  actors: { files: ['roster'], reason: 'actors are loaded by name through the roster' },
+  'lib/runtime/threads': {
+    files: ['index', 'seed-pool', 'links/codec'],
     reason: 'what runs seeds loads piscina, which nobody else is to load, and of the rest only the codec'
   },
+  ...Object.fromEntries(
+    Object.keys(layout)
+      .filter(folder => folder.endsWith('/node'))
+      .map(folder => [folder, { files: ['index', 'port'], reason: 'the real form of a port is loaded alone, when an actor needs it' }])
+  ),
   bin: { files: [], reason: 'nobody imports a command' },
   'lib/page/web': { files: [], reason: 'nobody imports the page: it is bundled for browsers' },
   build: { files: [], reason: 'nobody imports the build' },
@@ -271,7 +318,7 @@ export const bannedExceptions: readonly Exception[] = [
 ]
 
 /** Files whose one export says what the noun is, right below the imports. A new file begins with its header. */
-export const headerless: readonly string[] = ['module', 'pause', 'simulated'].map(name => `lib/kubernetes/images/${name}.ts`)
+export const headerless: readonly string[] = ['module', 'pause', 'simulated'].map(name => `lib/containers/images/${name}.ts`)
 
 /** Actors import of each other only types, but for the child that an actor starts: `ctx.spawn` takes its definition. */
 export const spawned: Readonly<Record<string, readonly string[]>> = {
@@ -315,6 +362,6 @@ export const longFiles: readonly Ratchet[] = []
 
 export const longFunctions: readonly Ratchet[] = [
   { name: 'actors/supervisor.ts: supervisorOf', lines: 69, reason: 'an actor that closes over how its children are found' },
-  { name: 'lib/runtime/host/ports/module.ts: module', lines: 77, reason: 'an actor that closes over what it loaded' },
-  { name: 'lib/runtime/host/ports/http.ts: http', lines: 74, reason: 'an actor that closes over its listeners' }
+  { name: 'lib/containers/module/node/port.ts: module', lines: 77, reason: 'an actor that closes over what it loaded' },
+  { name: 'lib/io/http/node/port.ts: http', lines: 74, reason: 'an actor that closes over its listeners' }
 ]

@@ -6,6 +6,7 @@ import {
   bannedExceptions,
   bannedNounExceptions,
   bannedNouns,
+  districts,
   type Exception,
   type Folder,
   fileLinesMax,
@@ -33,10 +34,14 @@ export function sourceOf(path: string, text: string): Source {
   return { path, text, tokens, imports: importsOf(tokens) }
 }
 
-/** `lib/store/raft` of `lib/store/raft/log.ts`, `actors` of `actors/store.ts`. */
+/** The innermost folder of the layout that has this file: `lib/store/raft` of `lib/store/raft/log.ts`. If there is none, its own. */
 export function folderOf(path: string): string {
-  const [first = '', district = '', name = ''] = path.split('/')
-  return first === 'lib' && name !== '' ? `lib/${district}/${name}` : first
+  const parts = path.split('/').slice(0, -1)
+  for (let length = parts.length; length > 1; length--) {
+    const folder = parts.slice(0, length).join('/')
+    if (folder in layout) return folder
+  }
+  return parts[0] === 'lib' ? parts.join('/') : (parts[0] ?? '')
 }
 
 /** Where a relative import of that file leads, without its ending: `lib/runtime/std/index`. */
@@ -55,16 +60,41 @@ const allows = (list: readonly string[] | undefined, name: string): boolean =>
 const isRelative = (from: string): boolean => from.startsWith('.')
 const isPure = (path: string, table: Layout): boolean => table[folderOf(path)] !== undefined && table[folderOf(path)]?.node !== true
 
-/** The table itself: every folder imports only what stands before it, so there is no cycle. */
-export function tableIsOrdered(table: Layout = layout): string[] {
+/** The table itself: districts stand in their order, and every folder imports only what stands before it, so there is no cycle. */
+export function tableIsOrdered(table: Layout = layout, order: readonly string[] = districts): string[] {
   const seen = new Set<string>()
   const complaints: string[] = []
-  for (const [name, { imports }] of Object.entries(table)) {
-    for (const below of imports) {
-      if (below !== '*' && !seen.has(below))
-        complaints.push(`layout: ${name} may not import ${below}, which stands below it; reorder the table`)
+  let lastDistrict = 0
+  for (const [name, { imports, types = [] }] of Object.entries(table)) {
+    const district = order.findIndex(one => name === one || (one !== 'lib' && name.startsWith(`${one}/`)))
+    if (district < lastDistrict) complaints.push(`layout: ${name} stands outside its district; move its line, or add the district`)
+    lastDistrict = Math.max(district, lastDistrict)
+    for (const below of [...imports, ...types]) {
+      if (below !== '*' && !seen.has(below)) complaints.push(`layout: ${name} may not import ${below}, which does not stand before it`)
     }
     seen.add(name)
+  }
+  return complaints
+}
+
+/** Inside a folder that has `parts`, too. */
+export function partsGoDown(sources: readonly Source[], table: Layout = layout): string[] {
+  const complaints: string[] = []
+  for (const { path, imports } of sources) {
+    const folder = folderOf(path)
+    const { parts, partsShareTypes } = table[folder] ?? {}
+    if (parts === undefined) continue
+    const partOf = (file: string): string => file.slice(folder.length + 1).replace(/\/.*|\.tsx?$/, '')
+    const placeOf = (part: string): number => (parts.includes(part) ? parts.indexOf(part) : parts.length)
+    const own = partOf(path)
+    if (!parts.includes(own) && path.startsWith(`${folder}/${own}/`))
+      complaints.push(`${path}: add ${own} to the parts of ${folder} in test/tidy/layout.ts`)
+    for (const { from, typeOnly, line } of imports) {
+      const target = resolve(path, from)
+      if (!isRelative(from) || folderOf(target) !== folder || (typeOnly && partsShareTypes)) continue
+      if (placeOf(partOf(target)) > placeOf(own))
+        complaints.push(`${path}:${line} imports ${from}, which stands above ${own}; move the code down`)
+    }
   }
   return complaints
 }
@@ -117,9 +147,8 @@ export function everyFolderHasADoor(sources: readonly Source[], doors: typeof ot
 /** Actors import of each other only the protocol, as types. */
 export function actorsShareTypesOnly(sources: readonly Source[]): string[] {
   const complaints: string[] = []
-  const wiring = new Set(['actors/roster.ts', 'actors/plan.ts'])
   for (const { path, imports } of sources) {
-    if (folderOf(path) !== 'actors' || wiring.has(path)) continue
+    if (folderOf(path) !== 'actors' || path === 'actors/roster.ts') continue
     for (const { from, typeOnly, line } of imports) {
       if (!from.startsWith('./') || typeOnly || spawned[path]?.some(name => from === `./${name}.js`)) continue
       complaints.push(
@@ -144,8 +173,7 @@ export function packagesWhereAllowed(sources: readonly Source[], table: Layout =
     for (const { from, line } of imports) {
       if (isRelative(from) || row === undefined) continue
       if (from.startsWith('node:')) {
-        if (row.node !== true)
-          complaints.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/runtime/host/ports`)
+        if (row.node !== true) complaints.push(`${path}:${line} imports ${from}: ${folder} is pure; put it behind a port in lib/io`)
       } else if (!allows(row.packages, packageOf(from))) {
         complaints.push(`${path}:${line} imports ${from}: ${folder} may not; name the package in its line of the layout if it was weighed`)
       }

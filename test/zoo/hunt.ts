@@ -1,6 +1,6 @@
 // Hunt: runs seeds of one bundled runner one after the other, until something is found broken or all have been run.
 
-import { SeedPool } from '../../lib/runtime/host/seed-pool.js'
+import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import type { Finding, Habitat } from './habitats.js'
 
 export interface Seen {

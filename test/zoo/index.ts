@@ -8,11 +8,11 @@ import { controllerAnimals } from './animals/controllers.js'
 import { diskAnimals } from './animals/disk.js'
 import { leaseAnimals } from './animals/lease.js'
 import { logAnimals } from './animals/log.js'
+import { managedKindAnimals } from './animals/managed-kinds.js'
 import { membershipAnimals } from './animals/membership.js'
 import { mvccAnimals } from './animals/mvcc.js'
 import { raftAnimals } from './animals/raft.js'
 import { storeAnimals } from './animals/store.js'
-import { managedKindAnimals } from './animals/upkeep.js'
 import { watchAnimals } from './animals/watch.js'
 
 export const zoo: readonly Animal[] = [

@@ -6,7 +6,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { SeedPool } from '../../lib/runtime/host/seed-pool.js'
+import { SeedPool } from '../../lib/runtime/threads/seed-pool.js'
 import type { Animal } from './animal.js'
 import { type Habitat, habitats, type runners } from './habitats.js'
 import { type Hunt, hunt } from './hunt.js'

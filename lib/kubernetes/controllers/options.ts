@@ -1,8 +1,9 @@
 // ControllerOptions: what can be set of the controllers; kube-controller-manager's flags, in milliseconds of the cluster's clock.
 
+import type { Firewall } from '../../io/sockets/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import type { Firewall, RouterProtocol, RouteTable } from '../../runtime/ports/index.js'
 import type { IpFamily } from '../../runtime/std/index.js'
+import type { RouterProtocol, RouteTable } from '../network/index.js'
 
 /** What the cluster's network does for controllers. */
 export interface Network {

@@ -1,6 +1,8 @@
 // health: what is wrong with a cluster, for `kabuki status` and for the page. Pure.
 
 export { containerHealth, type Health, healthOf, type Level } from './health.js'
+export { linksInWords } from './links.js'
 export { type Item, isWorkload, itemOf, itemsOf, troubleOf } from './owners.js'
 export type { Part } from './parts.js'
 export { problemsOf, quorum, type Seen } from './problems.js'
+export { type ActorLine, type ClusterStatus, type JudgedStatus, type MachineStatus, type Problem, renderStatus } from './status.js'

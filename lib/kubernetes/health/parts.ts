@@ -1,7 +1,7 @@
 // Parts: what is wrong with the actors of a cluster, as they are and by what they show of themselves.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
-import type { ActorLine, Problem } from '../../runtime/cli/index.js'
+import type { ActorLine, Problem } from './status.js'
 
 export interface Part {
   readonly address: string

@@ -4,9 +4,10 @@
 // runs, a pod that ends and a node that is cordoned are as asked for.
 
 import { machineOf } from '../../runtime/actor/index.js'
-import { linksInWords, type Problem } from '../../runtime/cli/index.js'
+import { linksInWords } from './links.js'
 import { type Item, isWorkload, itemsOf, type Stored, troubleOf } from './owners.js'
 import { expected, leaderless, type Part, partProblems, quorumLoss } from './parts.js'
+import type { Problem } from './status.js'
 
 export interface Seen {
   readonly parts: readonly Part[]

@@ -3,13 +3,14 @@
 // A container outlives its kubelet: it knows what it is (`ContainerConfig`) and tells who asks. It tells its kubelet of its exit
 // by an event; a kubelet that was away learns it from `list`.
 
+import type { PodIdentity } from '../../containers/module/index.js'
+import type { OpenedVolume, ShellFiles } from '../../containers/shell/index.js'
+import type { MovedPort, Neighbour, Sight } from '../../containers/stand-in/index.js'
+import type { ConversationRef } from '../../io/http/index.js'
 import type { Flow, Outcome, Stream } from '../../runtime/actor/index.js'
-import type { ConversationRef, OpenedVolume, PodIdentity, ShellFiles } from '../../runtime/ports/index.js'
-import type { MovedPort } from '../images/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { Neighbour, Sight } from './neighbours.js'
-import type { Privileges } from './privileges.js'
-import type { Work } from './usage.js'
+import type { Privileges } from './containers/privileges.js'
+import type { Work } from './node/usage.js'
 
 /** Everything a container is told at its start. Plain data; enough to know it again. */
 export interface ContainerConfig {

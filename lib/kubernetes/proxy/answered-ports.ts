@@ -2,8 +2,8 @@
 //
 // Guarantee: once nothing more is set, exactly the ports that were set are open. One that cannot be opened is tried again.
 
+import { type Listener, type SocketsHearer, socketsPort } from '../../io/sockets/index.js'
 import { ask, type Context, type Flow, sleep } from '../../runtime/actor/index.js'
-import { type Listener, type SocketsHearer, socketsPort } from '../../runtime/ports/index.js'
 
 const listenMs = 5_000
 const encoder = new TextEncoder()

@@ -1,6 +1,6 @@
 // Balancer: which endpoint a new connection gets, as kube-proxy's modes have it; with session affinity, the one its client had.
 
-import { contains, type Destination } from '../../runtime/ports/index.js'
+import { contains, type Destination } from '../../io/sockets/index.js'
 import { crc32c, type Random } from '../../runtime/std/index.js'
 import type { Rule } from './rules.js'
 

@@ -1,6 +1,6 @@
 // Decisions: where a kube-proxy has sent its latest connections, and why.
 
-import type { SocketAddress } from '../../runtime/ports/index.js'
+import type { SocketAddress } from '../../io/sockets/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { Choice, ProxyMode } from './balancer.js'
 import type { Rule } from './rules.js'

@@ -2,8 +2,8 @@
 
 export { AnsweredPorts } from './answered-ports.js'
 export { addressHash, Balancer, type ProxyMode } from './balancer.js'
+export { addressesOfName, answerTo, type NameSource } from './cluster-dns.js'
 export { Decisions, type Explanation, wantedBy } from './decisions.js'
-export { addressesOfName, answerTo, type NameSource } from './names.js'
 export {
   hasZoneHints,
   listenerText,

@@ -1,7 +1,7 @@
 // Service health: what a node tells load balancers at the `healthCheckNodePort` of a service with externalTrafficPolicy Local: whether it has
 // endpoints of it, so that they send it what it can serve.
 
-import type { SocketsHearer } from '../../runtime/ports/index.js'
+import type { SocketsHearer } from '../../io/sockets/index.js'
 import type { EndpointSlice, Service } from '../kinds/index.js'
 import { httpAnswer } from './answered-ports.js'
 

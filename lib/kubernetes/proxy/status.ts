@@ -1,7 +1,7 @@
 // Status: what a kube-proxy says of itself, at upstream's ports and paths (pkg/proxy/healthcheck/proxy_health.go, cmd/kube-proxy/app/server.go).
 // Load balancers ask at `healthz` whether its node should get connections; people and Prometheus ask at `metrics` how it works.
 
-import type { SocketsHearer } from '../../runtime/ports/index.js'
+import type { SocketsHearer } from '../../io/sockets/index.js'
 import { expositionType, type Family, formatFamilies } from '../../runtime/std/index.js'
 import type { Node } from '../kinds/index.js'
 import { formatMicroTime } from '../object/index.js'

@@ -1,12 +1,12 @@
 // Decision: what becomes of a pod: a node, a reason, or a question to advisers.
 
 import type { ResourceClaim } from '../kinds/index.js'
-import type { DeviceChoice } from './devices.js'
-import type { Diagnosis } from './diagnosis.js'
-import type { NodeInfo } from './node-info.js'
-import type { PodInfo } from './pod-info.js'
+import type { DeviceChoice } from './dra/devices.js'
+import type { Diagnosis } from './framework/diagnosis.js'
+import type { NodeInfo } from './framework/node-info.js'
+import type { PodInfo } from './framework/pod-info.js'
 import type { Victims } from './preemption.js'
-import type { VolumeChoice } from './storage.js'
+import type { VolumeChoice } from './volumes/storage.js'
 
 export type Decision = BindDecision | UnschedulableDecision | FailedDecision | NodesQuestion | VictimsQuestion
 

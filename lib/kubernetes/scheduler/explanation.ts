@@ -3,11 +3,11 @@
 // Deciding stops at the first filter that turns a node away, and in large clusters once enough nodes are found; here all are asked. So it tells
 // at least what the decision was made of. It asks the same plugins by the same code, and changes nothing.
 
-import type { Cluster } from './cluster.js'
-import type { NodeInfo } from './node-info.js'
-import type { Plugin, Rejection } from './plugin.js'
+import type { Cluster } from './cache/cluster.js'
+import type { NodeInfo } from './framework/node-info.js'
+import type { Plugin, Rejection } from './framework/plugin.js'
+import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
-import type { PodInfo } from './pod-info.js'
 import { Search, scoreBy, startFilters } from './schedule.js'
 
 export interface PluginVerdict {

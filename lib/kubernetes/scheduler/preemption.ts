@@ -5,12 +5,12 @@
 
 import { integerBelow, type Random } from '../../runtime/std/index.js'
 import { findCondition, parseTime } from '../object/index.js'
-import type { Cluster } from './cluster.js'
-import { type Diagnosis, fitError } from './diagnosis.js'
-import type { NodeInfo } from './node-info.js'
-import { type Rejection, rejection } from './plugin.js'
-import type { PodInfo } from './pod-info.js'
-import type { Profile } from './profile.js'
+import type { Cluster } from './cache/cluster.js'
+import type { Profile } from './config/profile.js'
+import { type Diagnosis, fitError } from './framework/diagnosis.js'
+import type { NodeInfo } from './framework/node-info.js'
+import { type Rejection, rejection } from './framework/plugin.js'
+import type { PodInfo } from './framework/pod-info.js'
 import { nodeRejects } from './schedule.js'
 
 export type Preemption =

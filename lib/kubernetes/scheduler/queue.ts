@@ -6,7 +6,7 @@
 // nobody is ready (SchedulerPopFromBackoffQ); who backs off from an error is not.
 
 import { Heap, type HeapMember } from '../../runtime/std/index.js'
-import type { PodInfo } from './pod-info.js'
+import type { PodInfo } from './framework/pod-info.js'
 
 export type QueuePlace = 'ready' | 'backOff' | 'errorBackOff' | 'unschedulable' | 'gated' | 'taken'
 

@@ -1,12 +1,12 @@
 // schedule: one pod, the cluster as it is, and the node it goes to, or why there is none. Pure but for the draw among equals.
 
 import type { Random } from '../../runtime/std/index.js'
-import type { Cluster } from './cluster.js'
-import type { Diagnosis } from './diagnosis.js'
-import type { NodeInfo } from './node-info.js'
-import { type FilterStart, type Plugin, PluginFault, type Rejection, rejection } from './plugin.js'
+import type { Cluster } from './cache/cluster.js'
+import type { Diagnosis } from './framework/diagnosis.js'
+import type { NodeInfo } from './framework/node-info.js'
+import { type FilterStart, type Plugin, PluginFault, type Rejection, rejection } from './framework/plugin.js'
+import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
-import type { PodInfo } from './pod-info.js'
 
 export interface ScheduleOptions {
   readonly random: Random

@@ -6,19 +6,19 @@
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Node, Pod, ResourceClaim } from '../kinds/index.js'
-import type { ExtenderResult } from './adviser.js'
-import { Cluster } from './cluster.js'
+import { Cluster } from './cache/cluster.js'
+import { defaultProfile, defaultSchedulerName, type Profile } from './config/profile.js'
 import type { BindDecision, Decision, FailedDecision, NodesQuestion, UnschedulableDecision, VictimsQuestion } from './decision.js'
-import { type DeviceChoice, isAllReserved, notThere } from './devices.js'
-import { type Diagnosis, fitError, noNodes } from './diagnosis.js'
-import type { NodeFacts, NodeInfo } from './node-info.js'
-import { type ClusterEvent, type Plugin, PluginFault } from './plugin.js'
-import { type PodInfo, podInfo, uidOf } from './pod-info.js'
+import { type DeviceChoice, isAllReserved, notThere } from './dra/devices.js'
+import type { ExtenderResult } from './extenders/extender.js'
+import { type Diagnosis, fitError, noNodes } from './framework/diagnosis.js'
+import type { NodeFacts, NodeInfo } from './framework/node-info.js'
+import { type ClusterEvent, type Plugin, PluginFault } from './framework/plugin.js'
+import { type PodInfo, podInfo, uidOf } from './framework/pod-info.js'
 import { type Candidate, findVictims, type Preemption, preempt } from './preemption.js'
-import { defaultProfile, defaultSchedulerName, type Profile } from './profile.js'
 import { type BackOff, type QueuedPod, SchedulingQueue } from './queue.js'
 import { findNodes, highest, nodeRejects, scoreNodes } from './schedule.js'
-import type { VolumeChoice } from './storage.js'
+import type { VolumeChoice } from './volumes/storage.js'
 
 export interface SchedulerOptions {
   readonly random: Random

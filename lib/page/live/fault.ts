@@ -1,6 +1,6 @@
 // Fault: a deed as the cluster's control socket takes it: what `kabuki chaos` asks for.
 
-import type { Action } from '../deeds/index.js'
+import type { Action } from '../actions/index.js'
 
 export interface Fault {
   readonly action: 'kill' | 'pause' | 'resume' | 'cut' | 'slow' | 'heal'

@@ -7,8 +7,8 @@
 //
 // What happened before somebody looked has no time of its own: an object says itself, to the second, when it was last written.
 
+import type { StoreClient } from '../../kubernetes/apiserver/index.js'
 import { parseTime } from '../../kubernetes/object/index.js'
-import type { StoreClient } from '../../kubernetes/server/index.js'
 import { type Flow, open, sleep } from '../../runtime/actor/index.js'
 import { unpacked } from '../../runtime/std/index.js'
 import type { ObjectRecord } from '../../runtime/trace/index.js'

@@ -2,13 +2,15 @@
 //
 // Guarantee: a browser that does not read costs one piece of text and slows nobody; one that reads slowly is sent fewer messages, and every state.
 
+import { type ControlCall, controlPort } from '../../io/control/index.js'
+import { type HttpOwner, type HttpRequest, httpPort } from '../../io/http/index.js'
+import { resourcesPort } from '../../io/resources/index.js'
 import type { ApiClient } from '../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type Running } from '../../runtime/actor/index.js'
-import { type ControlCall, controlPort, type HttpOwner, type HttpRequest, httpPort, resourcesPort } from '../../runtime/ports/index.js'
-import { type Action, readAction, sentenceOf } from '../deeds/index.js'
+import { type Action, readAction, sentenceOf } from '../actions/index.js'
 import { applyText, removeObject } from '../manifests/index.js'
+import { accessOf, headsOf, queryValue, type Reply, sentence } from './access.js'
 import { faultOf } from './fault.js'
-import { accessOf, headsOf, queryValue, type Reply, sentence } from './gate.js'
 import { Telling } from './telling.js'
 import type { Witness, WitnessContext } from './witness.js'
 

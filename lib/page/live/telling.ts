@@ -3,11 +3,11 @@
 // At the pace of whoever reads it: the next piece is sent when the last one was taken. Who has fallen behind is told every state and, instead of the
 // messages, how many there were. Who was interrupted goes on after the last mark that arrived, if that is still known.
 
+import { httpPort } from '../../io/http/index.js'
 import { ask, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
-import { httpPort } from '../../runtime/ports/index.js'
 import { traceLine, traceVersion } from '../../runtime/trace/index.js'
 import { markLine } from '../stream/index.js'
-import { headsOf } from './gate.js'
+import { headsOf } from './access.js'
 import type { Witness, WitnessContext } from './witness.js'
 
 export type Wish = {

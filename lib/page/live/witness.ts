@@ -4,9 +4,9 @@
 //
 // Of its own messages it tells only what it asks of the API. The others would fill the picture, and hold the token of the page.
 
-import type { ServerProtocol, StoreClient } from '../../kubernetes/server/index.js'
+import { tracePort } from '../../io/trace/index.js'
+import type { ServerProtocol, StoreClient } from '../../kubernetes/apiserver/index.js'
 import { ask, type Context, type Flow, ownerOf, type Ref } from '../../runtime/actor/index.js'
-import { tracePort } from '../../runtime/ports/index.js'
 import { streamOf, type TraceRecord, tiedMark } from '../../runtime/trace/index.js'
 import { History, type ObjectText } from '../stream/index.js'
 import { type Named, ObjectFeed } from './object-feed.js'

@@ -5,7 +5,7 @@
 
 import type { Ref } from '../../runtime/actor/index.js'
 import { type Client, type Fault, heal, inject, powerLost, rootMachine, type World } from '../../runtime/sim/index.js'
-import type { Action } from '../deeds/index.js'
+import type { Action } from '../actions/index.js'
 import type { PlaygroundMachine } from './playground.js'
 
 /** Of a supervisor: what it is asked here. */

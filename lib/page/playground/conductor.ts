@@ -5,7 +5,7 @@
 
 import type { Pending } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import { type Action, sentenceOf } from '../deeds/index.js'
+import { type Action, sentenceOf } from '../actions/index.js'
 import type { Answer } from '../manifests/index.js'
 import type { Cue } from './cue.js'
 import { Pacing } from './pacing.js'

@@ -14,3 +14,4 @@ export {
   type PlaygroundOptions,
   playgroundShape
 } from './playground.js'
+export type { FromWorld, ToSim, ToWorld, WorkerScope } from './world-messages.js'

@@ -5,7 +5,7 @@
 //
 // Times are milliseconds of virtual time, or words of what happens then (`at=status+409`, see `cue.ts`): what the page writes are times. Whoever opens it sees the same; a damaged link, or one of a later kabuki, is refused with a sentence.
 
-import { type Action, readAction } from '../deeds/index.js'
+import { type Action, readAction } from '../actions/index.js'
 import type { Cue } from './cue.js'
 import type { PlannedAction } from './playground.js'
 

@@ -3,7 +3,7 @@
 
 import { machineOf } from '../../runtime/actor/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import type { Action } from '../deeds/index.js'
+import type { Action } from '../actions/index.js'
 
 /** Between two store members being up and one of them leading lie four milliseconds. */
 const firstElection = 0.001

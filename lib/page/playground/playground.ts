@@ -3,12 +3,14 @@
 // Guarantee: the same seed and the same deeds at the same moments give the same records, on every machine. So going back in time is playing
 // again from the beginning: what is in `script` happens by itself when its moment comes.
 
+import { httpPortOf, resourcesPortOf } from '../../io/http/index.js'
+import { SimulatedSockets } from '../../io/sockets/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
 import type { AnyActor, Flow } from '../../runtime/actor/index.js'
-import { type Client, httpPortOf, type Pending, type PortMaker, resourcesPortOf, SimulatedSockets, World } from '../../runtime/sim/index.js'
+import { type Client, type Pending, type PortMaker, World } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
+import { type Action, sentenceOf } from '../actions/index.js'
 import { ObjectTeller } from '../chronicle/index.js'
-import { type Action, sentenceOf } from '../deeds/index.js'
 import { type Answer, applyText, removeObject } from '../manifests/index.js'
 import { Breaker } from './breaker.js'
 import { type Cue, Prompter } from './cue.js'

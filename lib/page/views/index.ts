@@ -1,7 +1,6 @@
 // views: what the page says of a chronicle: pure, so that a table can test it. How it is drawn stands in `web`.
 
-export type { Health, Item, Level } from '../../kubernetes/health/index.js'
-export type { Problem } from '../../runtime/cli/index.js'
+export type { Health, Item, Level, Problem } from '../../kubernetes/health/index.js'
 export { type Acquaintance, acquaint, fieldsInWords } from './acquaintance.js'
 export { type Chain, chainOf } from './chain.js'
 export {

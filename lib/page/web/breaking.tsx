@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { ActorRecord } from '../../runtime/trace/index.js'
-import { type Choice, choicesFor, type Subject } from '../deeds/index.js'
+import { type Choice, choicesFor, type Subject } from '../actions/index.js'
 import { byNumber, isOutside, type Machine, machineOf, stageAt } from '../views/index.js'
 import type { Play } from './play.js'
 

@@ -1,7 +1,7 @@
 // Editor: objects of one's own, as YAML or JSON, and what became of them.
 
 import { useState } from 'preact/hooks'
-import { textLengthMax } from '../deeds/index.js'
+import { textLengthMax } from '../actions/index.js'
 import { examples } from './examples.js'
 import type { Notice, Play } from './play.js'
 

@@ -4,7 +4,7 @@
 // few to one server, and a cluster that nobody looks at tells less.
 
 import { TraceError } from '../../runtime/trace/index.js'
-import type { Action } from '../deeds/index.js'
+import type { Action } from '../actions/index.js'
 import { StreamReader, type Whole } from '../stream/index.js'
 import type { Source, SourceListener } from './source.js'
 

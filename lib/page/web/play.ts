@@ -4,8 +4,8 @@
 // what is known at `speed`, and a cluster whose time is ours waits meanwhile.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
+import type { Action } from '../actions/index.js'
 import { Chronicle } from '../chronicle/index.js'
-import type { Action } from '../deeds/index.js'
 import { haltedAt, problemsAt, Story, sentenceBeside } from '../views/index.js'
 import type { Source } from './source.js'
 

@@ -5,9 +5,8 @@ import { Unpackr } from 'msgpackr/unpack'
 import { type Casts, isFailing, isWorkload, perform, type SeedAnswer, type WorkloadName, workloads } from '../../proof/chaos/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { ObjectTeller } from '../chronicle/index.js'
-import type { SimLink } from '../playground/index.js'
+import type { FromWorld, SimLink, ToSim, WorkerScope } from '../playground/index.js'
 import { loadCast, machinesOf } from './world-cast.js'
-import type { FromWorld, ToSim, WorkerScope } from './world-messages.js'
 
 const scope = self as unknown as WorkerScope<ToSim, FromWorld>
 const batchMax = 5_000
@@ -65,7 +64,7 @@ class Teller {
   }
 }
 
-// Some seeds have bodies packed between threads: not all values survive that as they were. As lib/runtime/host/codec.ts does it, in a browser.
+// Some seeds have bodies packed between threads: not all values survive that as they were. As lib/runtime/threads/links/codec.ts does it, in a browser.
 const packr = new Packr({ sequential: true })
 const unpackr = new Unpackr({ sequential: true, structures: [] })
 const wireCopy = (body: unknown): unknown => (unpackr.unpack(packr.pack([body])) as readonly unknown[])[0]

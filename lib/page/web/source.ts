@@ -1,7 +1,7 @@
 // Source: where the page has its records from: a cluster that plays in the tab, one that runs, or a file. The views do not know which.
 
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import type { Action } from '../deeds/index.js'
+import type { Action } from '../actions/index.js'
 
 export interface Source {
   readonly kind: 'playground' | 'live' | 'file'

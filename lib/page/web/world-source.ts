@@ -1,11 +1,11 @@
 // World source: a cluster that plays in the tab, as the link in its address says: a playground, or a run of `kabuki sim`.
 
 import { type Case, commandOf } from '../../proof/chaos/index.js'
-import type { Action } from '../deeds/index.js'
+import type { Action } from '../actions/index.js'
+import type { FromWorld, ToSim, ToWorld } from '../playground/index.js'
 import { type Answer, linkText, type PlannedAction, type PlaygroundLink, readLink, type SimLink } from '../playground/index.js'
 import type { Pace, Source, SourceListener } from './source.js'
 import type { Started } from './start.js'
-import type { FromWorld, ToSim, ToWorld } from './world-messages.js'
 
 const openingPaceMax = 0.01 // So slow is only the opening.
 

@@ -1,8 +1,8 @@
 // World worker: the thread in which a playground plays, so that the page stays smooth.
 
+import type { FromWorld, ToWorld, WorkerScope } from '../playground/index.js'
 import { Conductor, type Piece, playgroundShape } from '../playground/index.js'
 import { loadCast, machinesOf } from './world-cast.js'
-import type { FromWorld, ToWorld, WorkerScope } from './world-messages.js'
 
 const scope = self as unknown as WorkerScope<ToWorld, FromWorld>
 

@@ -2,7 +2,7 @@
 
 import type { Failure, Outcome, Step } from './contract.js'
 import type { Effect, Envelope } from './envelope.js'
-import type { Consumer, Inflows } from './intake.js'
+import type { Consumer, Inflows } from './inflows.js'
 import type { Run, Wait, Waits } from './waits.js'
 
 export class Asks {

@@ -5,7 +5,7 @@
 import type { Asks } from './asks.js'
 import type { Step } from './contract.js'
 import type { Envelope } from './envelope.js'
-import type { Inflows } from './intake.js'
+import type { Inflows } from './inflows.js'
 import type { Outlets } from './outlets.js'
 import type { SinkState } from './stream.js'
 import type { Run, Waits } from './waits.js'

@@ -10,7 +10,7 @@ import { Writer } from './writer.js'
 export type WireType = 'int32' | 'int64' | 'uint32' | 'uint64' | 'bool' | 'double' | 'string' | 'bytes' | 'enum' | 'message'
 
 /**
- * As build/etcd-protos.ts writes them. `one of`: a field of a `oneof`: which one there is tells something, so that it is written even if it is
+ * As build/schemas/etcd-protos.ts writes them. `one of`: a field of a `oneof`: which one there is tells something, so that it is written even if it is
  * its type's default.
  */
 export type WireField = readonly [number: number, name: string, type: WireType, repeated: 0 | 1 | 'one of', message?: string]

@@ -7,7 +7,7 @@
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
 import { type Loss, losses } from './disk.js'
 import { type Fault, heal, inject } from './fault.js'
-import { chosen, InjectionLog } from './strike.js'
+import { chosen, InjectionLog } from './injection.js'
 import { rootMachine, type World } from './world.js'
 
 /** Kinds of trouble. Each but `corrupt` and `loseFiles` ends by itself after a while. */

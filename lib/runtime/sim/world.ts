@@ -3,18 +3,18 @@
 // Guarantee: the same seed, options and calls give the same run, and so the same `trace.hash`, on every machine.
 // It runs the same dispatcher as the real host does. What it does not do: run two turns at once, hang, or run out of memory.
 
+import { secretsPortOf } from '../../io/crypto/index.js'
+import { diskPort } from '../../io/disk/index.js'
 import { type AnyActor, downNotice, type Envelope, isPort, machineOf, ownerOf, type SpawnEffect } from '../actor/index.js'
 import { Chain, forkSeed, integerBelow, type Random, seededRandom, unlink } from '../std/index.js'
 import { Client } from './client.js'
 import { ClusterClock } from './clock.js'
 import { detach, freeze } from './detach.js'
 import { type DiskOptions, diskDefaults } from './disk.js'
-import { diskPort } from './disk-port.js'
 import { Machine } from './machine.js'
 import { Network, type NetworkOptions, networkDefaults } from './network.js'
 import { Notices, powerLost } from './notices.js'
 import { Observation, type Onlooker } from './onlooker.js'
-import { secretsPortOf } from './secrets-port.js'
 import type { SimThread } from './thread.js'
 import { Timeline } from './timeline.js'
 import { type LogListener, Trace } from './trace.js'

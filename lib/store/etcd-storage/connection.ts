@@ -4,8 +4,8 @@
 // us. A call goes to the next member when it is known that nothing happened, a read after any failure of a member. A write that may have
 // happened is told so, and never sent twice. Once the etcd is found restored from a backup, everything is refused as `restored`.
 
+import { type GrpcConnectOptions, grpcClientPort } from '../../io/grpc-client/index.js'
 import { ask, type Context, doubt, type Flow, type Outcome, Refusal, refuse, sleep } from '../../runtime/actor/index.js'
-import { type GrpcConnectOptions, grpcClientPort } from '../../runtime/ports/index.js'
 import { Codec, type Descriptor } from '../../runtime/protobuf/index.js'
 import { restoredText, type StorageProtocol } from '../storage/index.js'
 import { isOfMember, isSilence, refusalOf } from './failures.js'

@@ -5,8 +5,8 @@
 // watching every key of etcd, ours or not, where each revision is an event; and if our user may not, by writing a key of our own while
 // it is behind.
 
+import { grpcClientPort } from '../../io/grpc-client/index.js'
 import { credit, type Flow, open, Refusal, refuse, type Source, type Stream, sleep, type Turn } from '../../runtime/actor/index.js'
-import { grpcClientPort } from '../../runtime/ports/index.js'
 import type { Descriptor } from '../../runtime/protobuf/index.js'
 import type { StorageProtocol, StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import type { EtcdConnection, EtcdContext, EtcdMember } from './connection.js'

@@ -1,8 +1,8 @@
 // Auth: users, roles, permissions, and logins. A password goes to the member of the store and no further.
 
+import type { GrpcCall } from '../../io/grpc/index.js'
+import { grpcCodes } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { GrpcCall } from '../../runtime/ports/index.js'
-import { grpcCodes } from '../../runtime/ports/index.js'
 import type { StoreAccess, StoreAuthAnswer, StoreAuthChange, StoreAuthQuery, StorePermission } from '../storage/index.js'
 import { faults } from './errors.js'
 import type { Gateway } from './gateway.js'

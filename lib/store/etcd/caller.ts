@@ -3,7 +3,7 @@
 // The metadata is etcd's: `token`, or `authorization` as JSON gateways send it. What came through such a gateway has its certificate, which
 // says nothing of who is behind it (etcd's AuthInfoFromTLS).
 
-import type { GrpcCall } from '../../runtime/ports/index.js'
+import type { GrpcCall } from '../../io/grpc/index.js'
 import type { StoreCaller } from '../storage/index.js'
 
 const nobody: StoreCaller = {}

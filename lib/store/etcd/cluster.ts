@@ -1,7 +1,7 @@
 // Cluster: MemberList, MemberAdd, MemberRemove, MemberPromote, MemberUpdate.
 
-import type { GrpcCall } from '../../runtime/ports/index.js'
-import { grpcCodes } from '../../runtime/ports/index.js'
+import type { GrpcCall } from '../../io/grpc/index.js'
+import { grpcCodes } from '../../io/grpc/index.js'
 import type { StoreMembers } from '../member/index.js'
 import { faults } from './errors.js'
 import type { Gateway } from './gateway.js'

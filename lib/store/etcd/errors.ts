@@ -2,8 +2,8 @@
 //
 // Codes and texts are those of etcd's api/v3/v3rpc/rpctypes/error.go, release 3.5.
 
+import { type GrpcStatus, grpcCodes } from '../../io/grpc/index.js'
 import type { Failure } from '../../runtime/actor/index.js'
-import { type GrpcStatus, grpcCodes } from '../../runtime/ports/index.js'
 
 const { invalidArgument, notFound, outOfRange, resourceExhausted, failedPrecondition, unavailable, dataLoss, unimplemented } = grpcCodes
 const { permissionDenied, unauthenticated, unknown } = grpcCodes

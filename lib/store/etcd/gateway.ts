@@ -5,6 +5,16 @@
 // streams, which clients open again.
 
 import {
+  frameHeaderBytes,
+  type GrpcCall,
+  type GrpcOwner,
+  type GrpcProtocol,
+  type GrpcStatus,
+  grpcCodes,
+  grpcPort,
+  writeFrameHeader
+} from '../../io/grpc/index.js'
+import {
   type Answer,
   type AskName,
   ask,
@@ -17,16 +27,6 @@ import {
   type Source,
   sleep
 } from '../../runtime/actor/index.js'
-import {
-  frameHeaderBytes,
-  type GrpcCall,
-  type GrpcOwner,
-  type GrpcProtocol,
-  type GrpcStatus,
-  grpcCodes,
-  grpcPort,
-  writeFrameHeader
-} from '../../runtime/ports/index.js'
 import { Codec, type Descriptor, type MethodDescriptor, WireFault } from '../../runtime/protobuf/index.js'
 import type { StoreMemberProtocol, StoreStatus } from '../member/index.js'
 import type { StoreWatch, StoreWatchBatch } from '../storage/index.js'

@@ -1,7 +1,7 @@
 // KV: Range, Put, DeleteRange, Txn, Compact. Everything that changes a key is a transaction to the store.
 
+import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { GrpcCall } from '../../runtime/ports/index.js'
 import type { StoreCompare, StoreOp, StoreOpResult, StorePut, StoreRange, StoreTxn, StoreTxnAnswer } from '../storage/index.js'
 import { faults } from './errors.js'
 import type { Gateway } from './gateway.js'

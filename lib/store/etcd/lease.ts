@@ -2,9 +2,9 @@
 //
 // Ids are positive and at most 53 bits long here; etcd's have 63. A client that chooses a longer one is refused.
 
+import type { GrpcCall } from '../../io/grpc/index.js'
+import { grpcCodes } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { GrpcCall } from '../../runtime/ports/index.js'
-import { grpcCodes } from '../../runtime/ports/index.js'
 import { faults, statusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 import { Fault, faultOf, type OpenStream, type Streaming, type Unary } from './method.js'

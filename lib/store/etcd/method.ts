@@ -1,7 +1,7 @@
 // Method: what a function that serves a method of gRPC is given, and what it returns.
 
+import type { GrpcCall, GrpcStatus } from '../../io/grpc/index.js'
 import type { Failure, Flow } from '../../runtime/actor/index.js'
-import type { GrpcCall, GrpcStatus } from '../../runtime/ports/index.js'
 import { statusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 

@@ -2,8 +2,8 @@
 //
 // What etcdctl saves so is no database of etcd's: `kabuki store restore` reads it, etcd's tools do not.
 
+import { type GrpcCall, grpcCodes } from '../../io/grpc/index.js'
 import { type Failure, type Flow, sleep } from '../../runtime/actor/index.js'
-import { type GrpcCall, grpcCodes } from '../../runtime/ports/index.js'
 import { Sha256 } from '../../runtime/std/index.js'
 import { statusOf } from './errors.js'
 import type { Gateway } from './gateway.js'

@@ -1,7 +1,7 @@
 // Watch: the stream of a client's watches: it creates and cancels them, each with a number of its own, and asks for progress.
 
+import type { GrpcCall } from '../../io/grpc/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import type { GrpcCall } from '../../runtime/ports/index.js'
 import { faults, statusOf, watchDenialOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from './messages.js'

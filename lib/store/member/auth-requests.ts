@@ -5,8 +5,8 @@
 // given only if the password was right at the auth revision that there is when the login is applied: etcd gives one that was
 // right before, and does not tell it (server/etcdserver/v3_server.go, Authenticate).
 
+import { cryptoPort } from '../../io/crypto/index.js'
 import { ask, type Flow, type Refusal, refuse } from '../../runtime/actor/index.js'
-import { cryptoPort } from '../../runtime/ports/index.js'
 import { type AuthChange, type AuthFailureCode, authLimits, type Caller, rootName } from '../auth/index.js'
 import { failed } from '../mvcc/index.js'
 import type {

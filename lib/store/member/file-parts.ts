@@ -1,7 +1,7 @@
 // File parts: a file written to the disk of this member, or read from it, part by part, so that no turn takes long.
 
+import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Failure, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
-import { disk } from '../../runtime/ports/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
 import { joined, type SnapshotContent, type SnapshotFault, SnapshotReader } from './snapshot-file.js'
 

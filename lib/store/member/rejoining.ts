@@ -13,8 +13,8 @@
 // The damaged log is released only once the new one is durable, in a segment behind it: a crash in between finds the
 // damage again.
 
+import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Flow, refuse, sleep, type Turn } from '../../runtime/actor/index.js'
-import { disk } from '../../runtime/ports/index.js'
 import { isMember } from '../raft/index.js'
 import { emptyTail, type WalIdentity, WalWriter } from '../wal/index.js'
 import { diskTimeoutMs, lifeOf, optionsOf, type RecoveryArgs, raftConfigOf } from './life.js'

@@ -2,8 +2,8 @@
 // left who would tell it; whom it knew as members then, so that a cluster of which all founders are gone finds those that came after; and
 // the last entry that it knew to be decided, which each of its lives tells them: of two voters the other may not know yet.
 
+import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Flow } from '../../runtime/actor/index.js'
-import { disk } from '../../runtime/ports/index.js'
 import { type Decided, membersOf } from '../raft/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
 import { type Replica, saveBatch } from './replica.js'

@@ -6,8 +6,8 @@
 // that has some.
 // Not guaranteed: that a member without room keeps up. It acknowledges nothing it cannot save, and the others go on without it.
 
+import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Flow, type Refusal, refuse, sleep } from '../../runtime/actor/index.js'
-import { disk } from '../../runtime/ports/index.js'
 import type { Message } from '../raft/index.js'
 import { fileTimeoutMs } from './file-parts.js'
 import { tellRoom } from './full-disks.js'

@@ -5,8 +5,8 @@
 // transfer costs here is one part at a time in memory, and one old file on the disk for as long as it is asked for.
 // Not guaranteed: that a file is whole until its end was reached: the checksums in it tell.
 
+import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Flow, passOn, type Refusal, refuse } from '../../runtime/actor/index.js'
-import { disk } from '../../runtime/ports/index.js'
 import { fileTimeoutMs, partBytesMax } from './file-parts.js'
 import type { StoreMemberProtocol } from './protocol.js'
 import type { Replica } from './replica.js'

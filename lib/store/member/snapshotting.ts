@@ -3,8 +3,8 @@
 // Order of what is durable: first the file, then the mark in the log, then the log before it is released. A crash
 // between any two leaves a log that recovers without loss.
 
+import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Flow, type Refusal, refuse, sleep } from '../../runtime/actor/index.js'
-import { disk } from '../../runtime/ports/index.js'
 import { removableSegments } from '../wal/index.js'
 import { fileTimeoutMs, writeInParts } from './file-parts.js'
 import type { StoreMemberProtocol } from './protocol.js'

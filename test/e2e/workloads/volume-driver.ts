@@ -2,8 +2,8 @@
 
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { driverCodec, driverMethods } from '../../../lib/kubernetes/kubelet/drivers/messages.js'
-import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/drivers/volume-messages.js'
+import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/plugins/csi/messages.js'
+import { driverCodec, driverMethods } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
 import { HostServer } from './host-server.js'
 
 interface Asked {

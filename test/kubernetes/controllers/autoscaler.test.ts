@@ -5,7 +5,7 @@ import { resources } from '../../../lib/kubernetes/client/index.js'
 import type { Deployment, HorizontalPodAutoscaler, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { encode } from '../client/fake-api.js'
 import { Cluster } from './cluster.js'
-import { unrest } from './unrest.js'
+import { unrest } from './thread-killer.js'
 
 const name = 'web'
 const target = 100 // MiB that a pod should use.

@@ -5,7 +5,7 @@ import { resources } from '../../../lib/kubernetes/client/index.js'
 import { isJobFinished } from '../../../lib/kubernetes/controllers/job/job-look.js'
 import type { Event, Job, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { Cluster } from './cluster.js'
-import { unrest } from './unrest.js'
+import { unrest } from './thread-killer.js'
 
 t.test('a Job that goes on says so once, however late its changes are seen', async t => {
   const cluster = new Cluster({ seed: 3 })

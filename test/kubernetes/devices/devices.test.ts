@@ -1,10 +1,10 @@
 import t from 'tap'
 import { compileDeviceSelector } from '../../../lib/kubernetes/cel/index.js'
-import { planForClaim, planForPod } from '../../../lib/kubernetes/controllers/devices/claim-plan.js'
-import { devicesOf } from '../../../lib/kubernetes/controllers/devices/node-devices.js'
+import { planForClaim, planForPod } from '../../../lib/kubernetes/controllers/dra/claim-plan.js'
+import { devicesOf } from '../../../lib/kubernetes/controllers/dra/node-devices.js'
 import { allocate, DevicePools } from '../../../lib/kubernetes/devices/index.js'
 import type { DeviceClass, ExactRequest, Pod, ResourceClaim, ResourceSlice } from '../../../lib/kubernetes/kinds/index.js'
-import { variablesOf } from '../../../lib/kubernetes/kubelet/devices.js'
+import { variablesOf } from '../../../lib/kubernetes/kubelet/containers/devices.js'
 import { pod } from '../scheduler/fixtures.js'
 
 const driver = 'gpu.example.com'

@@ -2,6 +2,7 @@
 // find faults in them, but throw nothing. A failure names its seed: `KABUKI_KINDS_SEED=… KABUKI_KINDS_TRIALS=1` runs it alone.
 
 import t from 'tap'
+import { checkObject, expectedOf } from '../../../lib/kubernetes/apiserver/request/decoding.js'
 import {
   beforeCreate,
   beforeStatusUpdate,
@@ -15,7 +16,6 @@ import {
   warningsOf
 } from '../../../lib/kubernetes/kinds/index.js'
 import { type ApiObject, cloneJson, createValidators, errors, StatusError } from '../../../lib/kubernetes/object/index.js'
-import { checkObject, expectedOf } from '../../../lib/kubernetes/server/request/decoding.js'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { bases, Mutator, models } from './drawn.js'
 

@@ -1,7 +1,7 @@
 // Mirror pods: what becomes of a file, and of the answer of a URL.
 
 import t from 'tap'
-import { hashOf, mirrorsOf, ownedBy, type PodSource } from '../../../lib/kubernetes/kubelet/mirror-pod.js'
+import { hashOf, mirrorsOf, ownedBy, type PodSource } from '../../../lib/kubernetes/kubelet/static-pods/mirror-pod.js'
 
 const pod = (name: string, more = ''): string => `kind: Pod\nmetadata: {name: ${name}}\nspec: {containers: []${more}}\n`
 const list = (...items: string[]): string => `kind: PodList\nitems: [${items.map(item => `{metadata: {name: ${item}}, spec: {}}`)}]`

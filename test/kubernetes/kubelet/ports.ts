@@ -1,5 +1,10 @@
 // Ports of a simulated node: a loopback network of HTTP servers, and a shell that knows a handful of commands.
 
+import type { ShellOwner, ShellProtocol, ShellRun, ShellSignal, ShellVolume } from '../../../lib/containers/shell/index.js'
+import type { GrpcHealthAnswer, GrpcHealthProtocol } from '../../../lib/io/grpc-health/index.js'
+import type { HttpListenOptions, HttpOwner, HttpProtocol, HttpResponse } from '../../../lib/io/http/index.js'
+import type { FetchRequest, FetchResponse } from '../../../lib/io/sockets/index.js'
+import { hostPorts } from '../../../lib/io/sockets/index.js'
 import {
   type Actor,
   type AnyActor,
@@ -11,22 +16,6 @@ import {
   refuse,
   sleep
 } from '../../../lib/runtime/actor/index.js'
-import type {
-  FetchRequest,
-  FetchResponse,
-  GrpcHealthAnswer,
-  GrpcHealthProtocol,
-  HttpListenOptions,
-  HttpOwner,
-  HttpProtocol,
-  HttpResponse,
-  ShellOwner,
-  ShellProtocol,
-  ShellRun,
-  ShellSignal,
-  ShellVolume
-} from '../../../lib/runtime/ports/index.js'
-import { hostPorts } from '../../../lib/runtime/ports/index.js'
 import type { PortMaker } from '../../../lib/runtime/sim/index.js'
 
 interface Loopback {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { metaModels, namedKinds } from '../../../build/served.js'
+import { metaModels, namedKinds } from '../../../build/schemas/served.js'
 import type { Schema } from '../../../lib/kubernetes/object/schema.js'
 import { createValidators } from '../../../lib/kubernetes/object/validate-schema.js'
 

@@ -2,11 +2,11 @@ import * as net from 'node:net'
 import t from 'tap'
 import { type FabricArgs, fabric } from '../../../actors/fabric.js'
 import { kubeProxy } from '../../../actors/kube-proxy.js'
+import { claimAddresses } from '../../../lib/cluster/addresses.js'
+import { canListen } from '../../../lib/cluster/free-port.js'
+import { loadSockets } from '../../../lib/io/sockets/node/port.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
-import { claimAddresses } from '../../../lib/runtime/host/addresses.js'
-import { canListen } from '../../../lib/runtime/host/free-port.js'
-import { loadSockets } from '../../../lib/runtime/host/ports/sockets.js'
-import { PortHarness } from '../../runtime/ports/port-harness.js'
+import { PortHarness } from '../../io/port-harness.js'
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 97) / 97 })
 t.teardown(() => claimed.release())

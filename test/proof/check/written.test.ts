@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import { runSeed as runCluster } from '../../../bin/cluster-seed.js'
-import { historyFiles } from '../../../bin/search/history-files.js'
 import { runSeed as runStore } from '../../../bin/store-seed.js'
 import { workloads } from '../../../lib/proof/chaos/index.js'
 import { checkHistory, decodeHistory } from '../../../lib/proof/check/index.js'
+import { historyFiles } from '../../../lib/proof/search/history-files.js'
 
 const isLong = process.env.KABUKI_LONG !== undefined
 const seeds = isLong ? [1, 2, 3, 4] : [1]

@@ -1,4 +1,4 @@
-import { HostHarness } from '../host/host-harness.js'
+import { HostHarness } from '../threads/host-harness.js'
 import { semantics } from './semantics.js'
 
 semantics('worker threads', () => HostHarness.start())

@@ -3,7 +3,7 @@ import { type AnyActor, ask as askOf, type Envelope, type Flow, Refusal, sleep }
 import { Mailbox } from '../../../lib/runtime/actor/mailbox.js'
 import { type RequestName, Served } from '../../../lib/runtime/actor/served.js'
 import { integerBelow, seededRandom } from '../../../lib/runtime/std/index.js'
-import { TestHost } from '../../kubernetes/server/fixture-host.js'
+import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
 
 const ask = (from: string, life: number, id: number): Envelope => ({
   kind: 'ask',

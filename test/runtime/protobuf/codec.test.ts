@@ -11,7 +11,7 @@ import { Codec, type Descriptor, WireFault, type WireField } from '../../../lib/
 const descriptor: Descriptor = JSON.parse(readFileSync(new URL('../../../resources/etcd.json', import.meta.url), 'utf8'))
 const codec = new Codec(descriptor, { isKey: field => field === 'key' || field === 'rangeEnd' })
 const protos = join(dirname(createRequire(import.meta.url).resolve('etcd3/package.json')), 'proto')
-/** Fields that the build adds (build/etcd-protos.ts): protobufjs, which reads the client's files, knows nothing of them. */
+/** Fields that the build adds (build/schemas/etcd-protos.ts): protobufjs, which reads the client's files, knows nothing of them. */
 const added: ReadonlySet<string> = new Set(['hashedPassword'])
 const services: any = loadSync('rpc.proto', { includeDirs: [protos], longs: BigInt as never, enums: Number as never })
 

@@ -1,7 +1,7 @@
 // Ledger: keeps numbers in a journal and says so only once they are durable: the least that a store does.
 
+import { disk } from '../../../lib/io/disk/index.js'
 import { type Actor, ask, type Context, type Flow, refuse } from '../../../lib/runtime/actor/index.js'
-import { disk } from '../../../lib/runtime/ports/index.js'
 
 export interface LedgerProtocol {
   add(number: number): void

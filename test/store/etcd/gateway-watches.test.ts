@@ -1,8 +1,8 @@
 // Watches through the gateway: groups of equal ones, slow clients, progress, members that go.
 
 import t from 'tap'
+import { grpcCodes } from '../../../lib/io/grpc/index.js'
 import { refuse } from '../../../lib/runtime/actor/index.js'
-import { grpcCodes } from '../../../lib/runtime/ports/index.js'
 import { kv, member, Scene, store } from './scene.js'
 
 const put = (key: string, modRevision: number) => ({ type: 'put', kv: kv(key, modRevision) })

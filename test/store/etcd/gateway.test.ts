@@ -1,8 +1,8 @@
 // The gateway by itself: requests, answers, refusals.
 
 import t from 'tap'
+import { grpcCodes } from '../../../lib/io/grpc/index.js'
 import { doubt, type Refusal, refuse } from '../../../lib/runtime/actor/index.js'
-import { grpcCodes } from '../../../lib/runtime/ports/index.js'
 import { clusterIdOf, memberIdOf } from '../../../lib/store/etcd/index.js'
 import { kv, member, Scene, store } from './scene.js'
 

@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs'
 import { etcd } from '../../../actors/etcd.js'
+import { frameHeaderBytes } from '../../../lib/io/grpc/index.js'
 import type { AnyActor, PortFactory, Sink } from '../../../lib/runtime/actor/index.js'
-import { frameHeaderBytes } from '../../../lib/runtime/ports/index.js'
 import { Codec, type Descriptor } from '../../../lib/runtime/protobuf/index.js'
-import { TestHost } from '../../kubernetes/server/fixture-host.js'
+import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
 
 const descriptorBytes = readFileSync(new URL('../../../resources/etcd.json', import.meta.url))
 const descriptor: Descriptor = JSON.parse(descriptorBytes.toString())

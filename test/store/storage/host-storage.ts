@@ -1,7 +1,7 @@
 // A storage on worker threads behind the face of the suite.
 
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
-import { Runtime } from '../../../lib/runtime/host/index.js'
+import { Runtime } from '../../../lib/runtime/threads/index.js'
 import type { StorageHarness } from './harness.js'
 import type { ProbeProtocol } from './probe.js'
 

@@ -5,7 +5,7 @@ import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { canListen } from '../../../lib/runtime/host/free-port.js'
+import { canListen } from '../../../lib/cluster/free-port.js'
 import { findProgram } from './etcd-programs.js'
 
 const startTimeoutMs = 60_000

@@ -3,7 +3,7 @@
 
 import type { EtcdArgs } from '../../../actors/etcd.js'
 import { load } from '../../../actors/roster.js'
-import { canListen } from '../../../lib/runtime/host/free-port.js'
+import { canListen } from '../../../lib/cluster/free-port.js'
 import { storageConformance } from './conformance.js'
 import { hostStorage } from './host-storage.js'
 import { simStorage } from './sim-storage.js'

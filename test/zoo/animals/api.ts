@@ -6,7 +6,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'the cache takes the store’s revision for its own',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), which breaks consistent reads from the watch cache',
-    file: 'lib/kubernetes/server/cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
     replace: [
       [
         '        this.awaitRevision(outcome.value.revision, later)',
@@ -25,7 +25,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'the cache resumes its watch one revision late',
     modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), the watch cache lost events',
-    file: 'lib/kubernetes/server/cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
     replace: [['const startRevision = this.#cache.revision + 1', 'const startRevision = this.#cache.revision + 2']],
     habitat: 'cluster',
     caught: { seeds: 3, of: 6 },
@@ -39,7 +39,7 @@ export const apiAnimals: readonly Animal[] = [
     name: 'a deletion is told at the revision of the change before it',
     modelledOn:
       'Kubernetes [#58545](https://github.com/kubernetes/kubernetes/issues/58545), delete notifications carried an old resource version',
-    file: 'lib/kubernetes/server/cache/watch-cache.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [['entry: prev.at(revision).settle(), prev, revision })', 'entry: prev, prev, revision })']],
     habitat: 'apiservers',
     caught: { seeds: 6, of: 6 },
@@ -54,7 +54,7 @@ export const apiAnimals: readonly Animal[] = [
     name: 'a watch begins at the newest revision, not the one asked for',
     modelledOn:
       'Kubernetes [#49956](https://github.com/kubernetes/kubernetes/issues/49956), events between a list and its watch were missed',
-    file: 'lib/kubernetes/server/verbs/watching.ts',
+    file: 'lib/kubernetes/apiserver/verbs/watching.ts',
     replace: [
       [
         '? serving.cache.revision : parseRevision(options.version)',
@@ -73,7 +73,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'a watch that comes too late is not told',
     modelledOn: 'Kubernetes [#123072](https://github.com/kubernetes/kubernetes/issues/123072), events lost between a watch and the next',
-    file: 'lib/kubernetes/server/cache/watch-cache.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
       ['export const historyEventsMax = 1024', 'export const historyEventsMax = 8'],
       ['    if (revision < this.since) return undefined\n', '    if (revision < 0) return undefined\n']
@@ -86,7 +86,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'a watch that resumes repeats the last event',
     modelledOn: 'etcd [#17247](https://github.com/etcd-io/etcd/issues/17247), a watch event twice',
-    file: 'lib/kubernetes/server/cache/watch-cache.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/watch-cache.ts',
     replace: [
       ['if ((history[middle] as CacheEvent).revision <= revision) low', 'if ((history[middle] as CacheEvent).revision < revision) low']
     ],
@@ -102,7 +102,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'a write in doubt is refused to the user',
     modelledOn: '[Jepsen: jetcd 0.8.2](https://jepsen.io/analyses/jetcd-0.8.2): a transaction appeared to fail and took effect',
-    file: 'lib/kubernetes/server/cache/store-client.ts',
+    file: 'lib/kubernetes/apiserver/storage/store-client.ts',
     replace: [['uncertain ||= !outcome.error.definite', 'uncertain ||= false']],
     habitat: 'apiservers',
     caught: { seeds: 3, of: 6 },
@@ -115,7 +115,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'a read of the newest state asks only the cache',
     modelledOn: 'Kubernetes [#97294](https://github.com/kubernetes/kubernetes/issues/97294), a watch cache out of date for long',
-    file: 'lib/kubernetes/server/cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
     replace: [
       [
         '    this.#fresh.push(later)\n  }',
@@ -134,7 +134,7 @@ export const apiAnimals: readonly Animal[] = [
     name: 'a cache that is connected anew serves the past',
     modelledOn:
       'Kubernetes [#60478](https://github.com/kubernetes/kubernetes/pull/60478), a watch cache that is behind after its member of etcd failed',
-    file: 'lib/kubernetes/server/cache/feed.ts',
+    file: 'lib/kubernetes/apiserver/storage/watch-cache/feed.ts',
     replace: [
       [
         '      const source = opened.value\n',
@@ -152,7 +152,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'a bookmark is ahead of the events',
     modelledOn: 'etcd [#15220](https://github.com/etcd-io/etcd/issues/15220), as bookmarks of the API',
-    file: 'lib/kubernetes/server/verbs/watching.ts',
+    file: 'lib/kubernetes/apiserver/verbs/watching.ts',
     replace: [
       ['    resourceVersion: String(revision),\n    creationTimestamp', '    resourceVersion: String(revision + 1),\n    creationTimestamp']
     ],
@@ -169,7 +169,7 @@ export const apiAnimals: readonly Animal[] = [
     name: 'a page of a list is of a newer revision than the first',
     modelledOn:
       'Kubernetes [KEP-365](https://github.com/kubernetes/enhancements/tree/master/keps/sig-api-machinery/365-paginated-lists): all pages of a list are of one revision',
-    file: 'lib/kubernetes/server/verbs/page.ts',
+    file: 'lib/kubernetes/apiserver/verbs/page.ts',
     // Whether the cache is still of that revision is asked twice: before the store is asked, and after.
     replace: [
       ['if (revision <= cache.revision && revision >= shelf.lastRevision) {', 'if (revision <= cache.revision) {'],
@@ -186,7 +186,7 @@ export const apiAnimals: readonly Animal[] = [
   {
     name: 'an update of an older state overwrites the newer',
     modelledOn: '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): stale states written back',
-    file: 'lib/kubernetes/server/verbs/update.ts',
+    file: 'lib/kubernetes/apiserver/verbs/update.ts',
     replace: [
       [
         '  } else if (expected !== String(revision)) throw errors.conflict(resource.groupResource, target.name)',
@@ -206,7 +206,7 @@ export const apiAnimals: readonly Animal[] = [
     name: 'a deletion of one object takes its namesake',
     modelledOn:
       '[Sieve](https://github.com/sieve-project/sieve/blob/main/docs/bugs.md): time traveling, an object deleted for its former self',
-    file: 'lib/kubernetes/server/verbs/deletion-rules.ts',
+    file: 'lib/kubernetes/apiserver/resources/deletion-rules.ts',
     replace: [['if (uid !== undefined && uid !== found) {', "if (uid !== undefined && uid === '' && uid !== found) {"]],
     habitat: 'sharers',
     caught: { seeds: 10, of: 10 },
@@ -217,7 +217,7 @@ export const apiAnimals: readonly Animal[] = [
     name: 'a deletion takes an object that was changed meanwhile',
     modelledOn:
       'Kubernetes [#73648](https://github.com/kubernetes/kubernetes/issues/73648), a deletion that loses the change of another who would have prevented it',
-    file: 'lib/kubernetes/server/verbs/deletion-rules.ts',
+    file: 'lib/kubernetes/apiserver/resources/deletion-rules.ts',
     replace: [
       [
         'if (resourceVersion !== undefined && resourceVersion !== String(revision)) {',

@@ -62,7 +62,7 @@ export const controllerAnimals: readonly Animal[] = [
   {
     name: 'a pod that is bound is bound again',
     modelledOn: 'Kubernetes [#1139](https://github.com/kubernetes/kubernetes/issues/1139), pods scheduled twice',
-    file: 'lib/kubernetes/server/verbs/binding.ts',
+    file: 'lib/kubernetes/apiserver/subresources/binding.ts',
     replace: [['if (pod.spec.nodeName) throw conflict(', "if (pod.spec.nodeName === '') throw conflict("]],
     habitat: 'schedulers',
     caught: { seeds: 10, of: 10 },
@@ -73,7 +73,7 @@ export const controllerAnimals: readonly Animal[] = [
     name: 'an owner that is missed by one reference is gone for all',
     modelledOn:
       'Kubernetes [#65200](https://github.com/kubernetes/kubernetes/issues/65200) and [#88097](https://github.com/kubernetes/kubernetes/issues/88097), objects deleted whose owner lives, since another one named it wrongly',
-    file: 'lib/kubernetes/controllers/garbage-collector.ts',
+    file: 'lib/kubernetes/controllers/garbage-collector/garbage-collector.ts',
     replace: [['JSON.stringify([apiVersion, kind, namespace, name, uid])', 'JSON.stringify([uid])']],
     habitat: 'owners',
     caught: { seeds: 10, of: 10 },
@@ -84,7 +84,7 @@ export const controllerAnimals: readonly Animal[] = [
     name: 'the garbage collector waits until it has listed every kind',
     modelledOn:
       'kabuki’s own, which a definition that it could not list stopped for good; [upstream’s](https://github.com/kubernetes/kubernetes/blob/v1.34.3/pkg/controller/garbagecollector/garbagecollector.go) goes on without such kinds',
-    file: 'lib/kubernetes/controllers/garbage-collector.ts',
+    file: 'lib/kubernetes/controllers/garbage-collector/garbage-collector.ts',
     replace: [['this.#scope.optionalInformer(', 'this.#scope.informer(']],
     habitat: 'definitions',
     caught: { seeds: 6, of: 8 },

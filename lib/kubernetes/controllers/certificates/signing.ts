@@ -1,7 +1,7 @@
 // Certificate signing controller: makes the certificates of approved requests, by the cluster's authority, for the signers that are Kubernetes' own.
 
+import { cryptoPort } from '../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { cryptoPort } from '../../../runtime/ports/index.js'
 import { resources } from '../../client/index.js'
 import type { CertificateSigningRequest } from '../../kinds/index.js'
 import { type Condition, formatTime, isBeingDeleted } from '../../object/index.js'

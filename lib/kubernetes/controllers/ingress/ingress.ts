@@ -2,13 +2,14 @@
 //
 // Upstream has none of its own: people install one, which cannot run here, since containers are stand-ins.
 
+import { movedText } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { addressIn, movedText } from '../../../runtime/ports/index.js'
 import { resources } from '../../client/index.js'
 import type { Ingress } from '../../kinds/index.js'
+import { addressIn } from '../../network/index.js'
 import { semanticEqual } from '../../object/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { unsupportedAnnotations } from './manners.js'
+import { unsupportedAnnotations } from './ingress-annotations.js'
 import { byKey, isServed, routesOf } from './routes.js'
 
 export const ingressController: ControllerDefinition = {

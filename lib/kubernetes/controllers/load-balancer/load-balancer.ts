@@ -3,10 +3,10 @@
 // kube-proxies serve what the status names. A Service that names a class of its own is left to whoever has that class.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { addressIn } from '../../../runtime/ports/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { LoadBalancerStatus, Service } from '../../kinds/index.js'
+import { addressIn } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 import { isOfServer } from '../endpoints/own-services.js'

@@ -5,7 +5,7 @@
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { ControllerDefinition, ControllerScope, Reconciled } from '../controller.js'
-import { planNetworkPolicies } from './fences.js'
+import { planNetworkPolicies } from './network-policy-plan.js'
 
 export const networkPolicyController: ControllerDefinition = {
   name: 'networkpolicy-controller',

@@ -1,6 +1,6 @@
 // ServiceCIDR controller: says of each range that services may take addresses from it, and keeps one that is deleted until no service needs it.
 //
-// The first range is ready from its start (lib/kubernetes/server/bootstrap): this is needed once there is another, or it is deleted.
+// The first range is ready from its start (lib/kubernetes/apiserver/bootstrap/bootstrap): this is needed once there is another, or it is deleted.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'

@@ -1,8 +1,8 @@
 // Access: who asks a kubelet, and whether he may: it asks the API, as upstream's kubelet with webhooks (pkg/kubelet/server/auth.go). Answers are
 // remembered for a while; who shows nothing is nobody.
 
+import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { HttpRequest } from '../../../runtime/ports/index.js'
 import type { ApiClient, ClientContext } from '../../client/index.js'
 
 export interface Person {

@@ -3,7 +3,7 @@
 // The kubelet says who speaks with whom, and how it ended. What they say does not pass through it: the container's shell asks the http port itself.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import type { PodWorker } from '../pod-worker.js'
+import type { PodWorker } from '../pods/worker.js'
 import { type Asked, type KubeletAnswer, type KubeletSurroundings, type Route, refused } from './route.js'
 
 const openTimeoutMs = 35_000 // A client has 30 s to open its streams.

@@ -3,8 +3,8 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeUsage, PodUsage } from '../../client/index.js'
 import { formatTime } from '../../object/index.js'
-import { capacityOf } from '../scarcity.js'
-import { storedVolumes } from '../storage-eviction.js'
+import { storedVolumes } from '../eviction/local-storage.js'
+import { capacityOf } from '../eviction/thresholds.js'
 import type { KubeletSurroundings } from './route.js'
 
 export interface DiskUsage {

@@ -2,8 +2,8 @@
 //
 // Every request is a flow: who asks, whether he may, the route, the answer. Whoever is gone has its flow ended.
 
+import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow, Running } from '../../../runtime/actor/index.js'
-import type { HttpRequest } from '../../../runtime/ports/index.js'
 import type { Access } from './access.js'
 import { decoded, type KubeletAnswer, type KubeletSurroundings, queryOf, type Route, refused } from './route.js'
 import { routes } from './routes.js'

@@ -1,13 +1,13 @@
 // Node routes: the configuration of a kubelet, what its probes have come to, and what it cannot do, in upstream's words.
 
 import { expositionType, formatFamilies } from '../../../runtime/std/index.js'
-import { containersOf } from '../container-view.js'
-import { nodePaceDefault } from '../node-agent.js'
-import { leaseDurationSeconds } from '../node-status.js'
-import { pressureTransitionMs } from '../node-strain.js'
-import { evictionHard } from '../scarcity.js'
+import { containersOf } from '../containers/view.js'
+import { pressureTransitionMs } from '../eviction/node-pressure.js'
+import { evictionHard } from '../eviction/thresholds.js'
+import { nodePaceDefault } from '../node/agent.js'
+import { leaseDurationSeconds } from '../node/status.js'
 import { findPod } from './commands.js'
-import { kubeletPort } from './listening.js'
+import { kubeletPort } from './listener.js'
 import { type Route, refused } from './route.js'
 
 const duration = (ms: number): string => (ms < 60_000 ? `${ms / 1000}s` : `${ms / 60_000}m0s`)

@@ -1,7 +1,7 @@
 // Pod routes: the pods of the node as their kubelet has them, and the logs of their containers.
 
 import { ask, type Flow, machineOf, open, type Ref } from '../../../runtime/actor/index.js'
-import { logRun } from '../log-run.js'
+import { logRun } from '../containers/log-run.js'
 import { type ContainerProtocol, containerAddress, type LogOptions } from '../runtime.js'
 import { findPod } from './commands.js'
 import { type KubeletAnswer, type KubeletSurroundings, type Route, refused } from './route.js'

@@ -1,11 +1,11 @@
 // Route: one path of a kubelet's HTTPS server, and what answers there. A new one is a file and a line in `routes.ts`.
 
+import type { HttpProtocol, HttpRequest } from '../../../io/http/index.js'
 import type { Context, Flow, Ref } from '../../../runtime/actor/index.js'
-import type { HttpProtocol, HttpRequest } from '../../../runtime/ports/index.js'
 import type { NodeUsage } from '../../client/index.js'
-import type { CsiDrivers } from '../drivers/volume-drivers.js'
-import type { NodeFacts } from '../node-status.js'
-import type { PodWorkers } from '../pod-workers.js'
+import type { NodeFacts } from '../node/status.js'
+import type { CsiDrivers } from '../plugins/csi/csi-drivers.js'
+import type { PodWorkers } from '../pods/workers.js'
 import type { ContainerRuntime } from '../runtime.js'
 
 /** What an answer is made of. */

@@ -4,7 +4,7 @@ import { attach, exec } from './commands.js'
 import { logs } from './node-logs.js'
 import { checkpoint, configz, probeMetrics } from './node-routes.js'
 import { containerLogs, pods, runningPods } from './pod-routes.js'
-import { portForward } from './ports.js'
+import { portForward } from './port-forward.js'
 import type { Route } from './route.js'
 import { cadvisorMetrics, ownMetrics, resourceMetrics, summary } from './usage-routes.js'
 

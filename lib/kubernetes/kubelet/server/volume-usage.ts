@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { Family, Sample } from '../../../runtime/std/index.js'
 import { formatTime } from '../../object/index.js'
 import { claimNameOf } from '../../volumes/index.js'
-import type { VolumeStats } from '../drivers/volume-messages.js'
+import type { VolumeStats } from '../plugins/csi/messages.js'
 import type { KubeletSurroundings } from './route.js'
 
 type Amounts = Omit<VolumeStats['usage'][number], 'unit'>

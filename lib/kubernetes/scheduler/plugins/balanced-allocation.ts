@@ -1,9 +1,9 @@
 // NodeResourcesBalancedAllocation: rather a node whose CPU and memory, or what its arguments name, are then used to the same degree.
 
-import { amountOf, coreResources, isExtended, weightsOf } from '../allocation.js'
-import type { NodeInfo } from '../node-info.js'
-import { type Plugin, scoreMax } from '../plugin.js'
-import type { Resources } from '../resources.js'
+import type { NodeInfo } from '../framework/node-info.js'
+import { type Plugin, scoreMax } from '../framework/plugin.js'
+import type { Resources } from '../framework/resources.js'
+import { amountOf, coreResources, isExtended, weightsOf } from './resource-allocation.js'
 
 const balanceOf = (resources: readonly string[]): Plugin => ({
   name: 'NodeResourcesBalancedAllocation',

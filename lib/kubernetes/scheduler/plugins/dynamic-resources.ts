@@ -1,6 +1,6 @@
 // DynamicResources: a pod goes where devices are that its ResourceClaims have, or can get.
 
-import { type Plugin, rejection } from '../plugin.js'
+import { type Plugin, rejection } from '../framework/plugin.js'
 
 const filterTimeoutSeconds = 10 // Upstream's; here steps are counted instead.
 

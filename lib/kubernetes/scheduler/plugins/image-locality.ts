@@ -1,6 +1,6 @@
 // ImageLocality: rather a node that has the pod's images already, unless so few have them that all pods would go there.
 
-import { type Plugin, scoreMax } from '../plugin.js'
+import { type Plugin, scoreMax } from '../framework/plugin.js'
 
 const mebibyte = 1024 * 1024
 const bytesMin = 23 * mebibyte // Below it, fetching an image is not worth a thought.

@@ -1,6 +1,6 @@
 // plugins: the default profile, in the order filters are asked (upstream's MultiPoint order). A new plugin is one file and one line.
 
-import type { Plugin } from '../plugin.js'
+import type { Plugin } from '../framework/plugin.js'
 import { balancedAllocation } from './balanced-allocation.js'
 import { dynamicResources } from './dynamic-resources.js'
 import { imageLocality } from './image-locality.js'

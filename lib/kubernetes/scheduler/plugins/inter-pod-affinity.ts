@@ -1,10 +1,10 @@
 // InterPodAffinity: pods that want to be near others or far from them, and others' wish to be far from this one.
 
 import { matchesLabels } from '../../object/index.js'
-import type { Cluster } from '../cluster.js'
-import type { NodeInfo } from '../node-info.js'
-import { type FilterStart, type NodeScorer, type Plugin, rejection, scoreMax } from '../plugin.js'
-import { type AffinityTerm, type PodInfo, selectsPod } from '../pod-info.js'
+import type { Cluster } from '../cache/cluster.js'
+import type { NodeInfo } from '../framework/node-info.js'
+import { type FilterStart, type NodeScorer, type Plugin, rejection, scoreMax } from '../framework/plugin.js'
+import { type AffinityTerm, type PodInfo, selectsPod } from '../framework/pod-info.js'
 
 const affinityMismatch = rejection("node(s) didn't match pod affinity rules", false)
 const antiAffinityMismatch = rejection("node(s) didn't match pod anti-affinity rules", true)

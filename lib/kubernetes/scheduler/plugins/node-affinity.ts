@@ -2,9 +2,9 @@
 
 import type { NodeSelectorRequirement, NodeSelectorTerm } from '../../kinds/index.js'
 import type { Fields } from '../../object/index.js'
-import { compileRequired, compileTerm, matchesRequired, matchesTerm, type RequiredNodeAffinity } from '../node-selector.js'
-import { becameFit, type FilterStart, type NodeFilter, normalizeByMax, type Plugin, rejection } from '../plugin.js'
-import type { PodInfo } from '../pod-info.js'
+import { compileRequired, compileTerm, matchesRequired, matchesTerm, type RequiredNodeAffinity } from '../framework/node-selector.js'
+import { becameFit, type FilterStart, type NodeFilter, normalizeByMax, type Plugin, rejection } from '../framework/plugin.js'
+import type { PodInfo } from '../framework/pod-info.js'
 
 const mismatch = rejection("node(s) didn't match Pod's node affinity/selector", false)
 const conflict = rejection('pod affinity terms conflict', false)

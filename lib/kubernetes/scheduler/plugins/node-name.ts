@@ -1,6 +1,6 @@
 // NodeName: a pod that names its node goes there or nowhere.
 
-import { type Plugin, rejection } from '../plugin.js'
+import { type Plugin, rejection } from '../framework/plugin.js'
 
 const mismatch = rejection("node(s) didn't match the requested node name", false)
 

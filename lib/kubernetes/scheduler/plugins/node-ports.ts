@@ -1,8 +1,8 @@
 // NodePorts: two pods of one node cannot have the same host port.
 
-import { portsConflict } from '../node-info.js'
-import { type Plugin, rejection } from '../plugin.js'
-import type { PodInfo } from '../pod-info.js'
+import { portsConflict } from '../framework/node-info.js'
+import { type Plugin, rejection } from '../framework/plugin.js'
+import type { PodInfo } from '../framework/pod-info.js'
 
 const taken = rejection("node(s) didn't have free ports for the requested pod ports", true)
 

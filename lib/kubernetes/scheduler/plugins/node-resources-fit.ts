@@ -2,6 +2,10 @@
 // say otherwise.
 
 import type { Fields } from '../../object/index.js'
+import type { NodeFacts, NodeInfo } from '../framework/node-info.js'
+import type { Plugin, Rejection } from '../framework/plugin.js'
+import type { PodInfo } from '../framework/pod-info.js'
+import type { Resources } from '../framework/resources.js'
 import {
   type AllocationRate,
   allocatedBy,
@@ -12,11 +16,7 @@ import {
   type ShapePoint,
   weighedResource,
   weightsOf
-} from '../allocation.js'
-import type { NodeFacts, NodeInfo } from '../node-info.js'
-import type { Plugin, Rejection } from '../plugin.js'
-import type { PodInfo } from '../pod-info.js'
-import type { Resources } from '../resources.js'
+} from './resource-allocation.js'
 
 interface FitArgs {
   readonly rate: AllocationRate

@@ -1,8 +1,8 @@
 // NodeUnschedulable: a cordoned node takes no pods, except those that tolerate the taint that goes with it.
 
-import { becameFit, type Plugin, rejection } from '../plugin.js'
-import type { PodInfo } from '../pod-info.js'
-import { toleratesTaint } from '../tolerations.js'
+import { becameFit, type Plugin, rejection } from '../framework/plugin.js'
+import type { PodInfo } from '../framework/pod-info.js'
+import { toleratesTaint } from '../framework/tolerations.js'
 
 const unschedulableTaint = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
 const unschedulable = rejection('node(s) were unschedulable', false)

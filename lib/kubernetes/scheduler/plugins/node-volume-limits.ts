@@ -1,6 +1,6 @@
 // NodeVolumeLimits: a node takes no more volumes of a CSI driver than its CSINode says.
 
-import { type Plugin, rejection } from '../plugin.js'
+import { type Plugin, rejection } from '../framework/plugin.js'
 import { isAboutStorage } from './volume-binding.js'
 
 const full = rejection('node(s) exceed max volume count', true)

@@ -1,8 +1,8 @@
 // TaintToleration: keeps pods off nodes whose taints they do not tolerate, and rather off those with PreferNoSchedule taints.
 
 import type { Taint } from '../../kinds/index.js'
-import { becameFit, normalizeByMax, type Plugin, type Rejection, rejection } from '../plugin.js'
-import { toleratesTaint, untoleratedTaint } from '../tolerations.js'
+import { becameFit, normalizeByMax, type Plugin, type Rejection, rejection } from '../framework/plugin.js'
+import { toleratesTaint, untoleratedTaint } from '../framework/tolerations.js'
 
 const isPreference = (taint: Taint): boolean => taint.effect === 'PreferNoSchedule'
 

@@ -1,7 +1,7 @@
 // VolumeBinding: a pod goes where its volumes are, or can be found or made.
 
-import { type ClusterEvent, type Plugin, rejection } from '../plugin.js'
-import { bindTimeoutMs } from '../volume-binder.js'
+import { type ClusterEvent, type Plugin, rejection } from '../framework/plugin.js'
+import { bindTimeoutMs } from '../volumes/volume-binder.js'
 
 export const volumeBinding: Plugin = {
   name: 'VolumeBinding',

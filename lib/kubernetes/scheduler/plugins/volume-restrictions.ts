@@ -1,6 +1,6 @@
 // VolumeRestrictions: a claim that is ReadWriteOncePod is one pod's at a time.
 
-import { type Plugin, rejection } from '../plugin.js'
+import { type Plugin, rejection } from '../framework/plugin.js'
 import { isAboutStorage } from './volume-binding.js'
 
 const used = rejection('node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode', true)

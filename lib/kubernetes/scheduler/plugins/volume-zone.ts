@@ -1,8 +1,8 @@
 // VolumeZone: a volume that is labelled with a zone or a region is used there alone, by nodes that say where they are.
 
 import type { PersistentVolume } from '../../kinds/index.js'
-import { type Plugin, rejection } from '../plugin.js'
-import type { Labels } from '../pod-info.js'
+import { type Plugin, rejection } from '../framework/plugin.js'
+import type { Labels } from '../framework/pod-info.js'
 import { isAboutStorage } from './volume-binding.js'
 
 const elsewhere = rejection('node(s) had no available volume zone', false)

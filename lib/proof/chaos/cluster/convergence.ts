@@ -11,8 +11,8 @@ import type {
   Service
 } from '../../../kubernetes/kinds/index.js'
 import { type ApiObject, objectKey } from '../../../kubernetes/object/index.js'
+import { type KeptObjects, managedKinds, managedMissing } from './managed/index.js'
 import { mayLive } from './promises/index.js'
-import { type KeptObjects, managedKinds, managedMissing } from './upkept/index.js'
 
 export interface ClusterState {
   readonly nodes: readonly Node[]

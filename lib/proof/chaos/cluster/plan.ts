@@ -6,7 +6,7 @@ import { allowed, between, pick } from '../draw.js'
 import type { RunOptions } from '../run.js'
 import { strand } from '../store/plan.js'
 import type { ChaosShape } from './cast.js'
-import { managedKinds } from './upkept/index.js'
+import { managedKinds } from './managed/index.js'
 import type { UserMix } from './user-mix.js'
 
 /** What a person does on the journey; each names its target by what it is. */

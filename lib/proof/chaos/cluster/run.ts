@@ -1,19 +1,11 @@
 // Cluster run: a whole cluster, users and watchers, a nemesis; then peace, first without a minority of the stores if the seed says
 // so, in which everything must become what was asked for; then the verdict.
 
+import { httpPortOf, resourcesPortOf } from '../../../io/http/index.js'
+import { SimulatedSockets } from '../../../io/sockets/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../kubernetes/client/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
-import {
-  httpPortOf,
-  InjectionLog,
-  type LogRecord,
-  Nemesis,
-  type PortMaker,
-  resourcesPortOf,
-  rootMachine,
-  SimulatedSockets,
-  World
-} from '../../../runtime/sim/index.js'
+import { InjectionLog, type LogRecord, Nemesis, type PortMaker, rootMachine, World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
 import type { StoreRef } from '../../../store/storage/index.js'
@@ -26,14 +18,14 @@ import { missingOf } from './convergence.js'
 import { clusterDefiner } from './definer.js'
 import type { ClusterEventName } from './events.js'
 import { clusterEvictor } from './evictor.js'
+import { ClusterFaults } from './faults.js'
 import { ClusterHistory } from './history.js'
 import { Holder } from './holder.js'
 import { type KindOfUser, kindOfUser, lawsMissing } from './laws.js'
+import { managedKinds } from './managed/index.js'
 import type { ClusterRunPlan } from './plan.js'
 import { checkHistory } from './promises/index.js'
 import { apiTimeoutMs, readState } from './state.js'
-import { ClusterFaults } from './strikes.js'
-import { managedKinds } from './upkept/index.js'
 import { clusterUser } from './user.js'
 import { tierLabel, tiers } from './user-objects.js'
 import { UserScript } from './user-script.js'

@@ -6,7 +6,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { ClusterState } from './convergence.js'
 import type { ClusterHistory } from './history.js'
 import { type KindOfUser, type LawState, lawResources } from './laws.js'
-import { managedKinds } from './upkept/index.js'
+import { managedKinds } from './managed/index.js'
 
 export const apiTimeoutMs = 5_000
 

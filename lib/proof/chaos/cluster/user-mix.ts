@@ -2,7 +2,7 @@
 
 import type { Random } from '../../../runtime/std/index.js'
 import type { ApiRecorder } from '../../check/index.js'
-import type { ManagedKind } from './upkept/index.js'
+import type { ManagedKind } from './managed/index.js'
 
 /** Relative frequencies. */
 export const userMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }

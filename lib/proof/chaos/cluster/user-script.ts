@@ -8,7 +8,7 @@ import { type ApiList, type ApiObject, objectKey } from '../../../kubernetes/obj
 import { integerBelow } from '../../../runtime/std/index.js'
 import type { ApiAsked, ApiOperation, ApiOutcome, ApiState } from '../../check/index.js'
 import { definitionOf, gearOf, kindOfUser, lawResources, quotaName, quotaOf, roleOf } from './laws.js'
-import { managedKinds } from './upkept/index.js'
+import { managedKinds } from './managed/index.js'
 import { type Action, counters, ownConfigMaps, shared, type UserOptions, userMix } from './user-mix.js'
 import {
   counterOf,

@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
-import { namespaceConditions } from '../../../../lib/kubernetes/controllers/namespace-plan.js'
-import { planPodGc } from '../../../../lib/kubernetes/controllers/pod-gc-plan.js'
+import { namespaceConditions } from '../../../../lib/kubernetes/controllers/namespace/namespace-plan.js'
+import { planPodGc } from '../../../../lib/kubernetes/controllers/pod-gc/pod-gc-plan.js'
 import type { Node } from '../../../../lib/kubernetes/kinds/index.js'
 import { formatTime } from '../../../../lib/kubernetes/object/index.js'
 import { node, nowMs, pod } from './objects.js'

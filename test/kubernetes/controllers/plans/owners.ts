@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { resources } from '../../../../lib/kubernetes/client/index.js'
-import { type Family, judge, OwnerGraph } from '../../../../lib/kubernetes/controllers/owner-graph.js'
+import { type Family, judge, OwnerGraph } from '../../../../lib/kubernetes/controllers/garbage-collector/owner-graph.js'
 import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
 import { now } from './objects.js'
 

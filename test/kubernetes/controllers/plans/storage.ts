@@ -12,7 +12,7 @@ import type {
   StorageClass,
   VolumeAttachment
 } from '../../../../lib/kubernetes/kinds/index.js'
-import { Storage } from '../../../../lib/kubernetes/scheduler/storage.js'
+import { Storage } from '../../../../lib/kubernetes/scheduler/volumes/storage.js'
 import { clusterOf, node, pod } from '../../scheduler/fixtures.js'
 
 const done = { 'pv.kubernetes.io/bind-completed': 'yes' }

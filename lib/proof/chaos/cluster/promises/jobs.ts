@@ -3,7 +3,7 @@
 import type { Job, Pod } from '../../../../kubernetes/kinds/index.js'
 import { controllerOf, findCondition, parseTime } from '../../../../kubernetes/object/index.js'
 import type { RunViolation } from '../../run.js'
-import { completions, isComplete } from '../upkept/index.js'
+import { completions, isComplete } from '../managed/index.js'
 import { type Keeping, violationsMax } from './promise.js'
 
 export const countedOnce = 'a job counts each pod that succeeded once, and is complete when enough have'

@@ -1,0 +1,170 @@
+// Summary: what a search found, as text.
+
+import { shellWord } from '../../../lib/cluster/index.js'
+import { linkText } from '../../../lib/page/playground/index.js'
+import { type Case, commandOf, isFailing, type SeedAnswer, workloads } from '../../../lib/proof/chaos/index.js'
+import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
+import { formatDuration, table } from '../../../lib/runtime/std/index.js'
+import { listed } from '../../format/lines.js'
+
+const strikesShownMax = 40
+const failingShownMax = 20 // Of a workload, as one line each.
+const tableSeedsMin = 20 // Of fewer, shares say little.
+const width = 80
+
+/** A failing seed made smaller, and the files that tell of it. */
+export interface Told {
+  readonly original: Case
+  readonly shrunk: Shrunk
+  readonly files: readonly string[]
+}
+
+export const ratioOf = ({ virtualMs, processorMs }: Found): string => `${(virtualMs / Math.max(1, processorMs)).toFixed(1)} : 1`
+
+export function summary(found: Found, told: readonly Told[]): string {
+  const { lots, virtualMs, tookMs } = found
+  const count = lots.reduce((sum, { results, crashed }) => sum + results.length + crashed.length, 0)
+  const lines = [
+    `${seedsText(count)}, ${formatDuration(virtualMs)} of virtual time in ${formatDuration(tookMs)} (${ratioOf(found)} on one core)`
+  ]
+  for (const lot of lots) lines.push('', ...lotLines(lot))
+  for (const one of told) lines.push('', ...toldLines(one))
+  lines.push('', ...verdict(found, count), ...seen(found, told), `try next: ${nextOf(found, told)}`)
+  return `${lines.join('\n')}\n`
+}
+
+function verdict(found: Found, count: number): string[] {
+  const { lots } = found
+  const failing = lots.reduce((sum, { results, crashed }) => sum + results.filter(isFailing).length + crashed.length, 0)
+  const kinds = new Set(
+    lots.flatMap(({ results }) => results.flatMap(({ inflicted }) => Object.keys(inflicted).filter(kind => inflicted[kind] !== 0)))
+  )
+  const under = kinds.size === 0 ? 'without faults' : `under ${kinds.size} kind${kinds.size === 1 ? '' : 's'} of fault`
+  if (isSound(found)) return [`No promise was broken in ${seedsText(count)}, ${under}.`]
+  if (failing === 0) return [`Failed: no promise was broken in ${seedsText(count)}, but what they are to exercise was too rare.`]
+  return [`Failed: ${failing} of ${seedsText(count)} broke a promise, ${under}.`]
+}
+
+const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
+
+/** What failed, made smaller; else seeds that have not run yet. */
+function nextOf({ lots }: Found, told: readonly Told[]): string {
+  if (told[0] !== undefined) return commandOf(told[0].shrunk.case)
+  const workload = lots.length === 1 ? lots[0]?.lot.workload : 'all'
+  const seeds = lots.flatMap(({ lot }) => lot.seeds)
+  const last = seeds.reduce((most, seed) => Math.max(most, seed), 0)
+  return `kabuki sim --workload ${workload} --seed ${last + 1} --seeds ${Math.max(tableSeedsMin, seeds.length)}`
+}
+
+/** What broke a promise, or was looked at alone, can be seen as it happens. */
+function seen({ lots }: Found, told: readonly Told[]): string[] {
+  const [lot, ...others] = lots.map(({ lot }) => lot)
+  const alone = lot !== undefined && others.length === 0 && lot.seeds.length === 1 ? { ...lot, seed: lot.seeds[0] as number } : undefined
+  const one = told[0]?.shrunk.case ?? alone
+  const link = one && linkText({ sim: { workload: one.workload, seed: one.seed, options: one.options } })
+  return link === undefined ? [] : [`see it happen: kabuki playground ${shellWord(`#${link}`)}`]
+}
+
+function lotLines({ lot, results, crashed, rare }: LotFound): string[] {
+  const { workload, options } = lot
+  const found = { lot, results, crashed, rare }
+  const lines = results.length < tableSeedsMin ? [headOf(found), ...reached(found)] : exercised(found)
+  if (results.length === 1 && results[0] !== undefined) lines.push(...detail(results[0]))
+  for (const name of rare) lines.push(rareText(name))
+  const failing = results.filter(isFailing)
+  for (const { seed, ...result } of failing.slice(0, failingShownMax)) {
+    lines.push(
+      `fails: ${commandOf({ workload, seed, options })}`,
+      ...brokenOf({ seed, ...result })
+        .slice(0, 1)
+        .map(broken => `  ${broken}`)
+    )
+  }
+  if (failing.length > failingShownMax) lines.push(`and ${failing.length - failingShownMax} more`)
+  for (const { seed, error } of crashed) lines.push(`crashed: ${commandOf({ workload, seed, options })}`, indented(error))
+  return lines
+}
+
+function headOf({ lot, results }: LotFound): string {
+  const sum = (name: 'operations' | 'acknowledged' | 'inDoubt'): number => results.reduce((all, result) => all + result[name], 0)
+  return `${lot.workload}: ${seedsText(results.length)}, ${sum('operations')} operations, ${sum('acknowledged')} writes acknowledged, ${sum('inDoubt')} in doubt`
+}
+
+/** Of few seeds: what happened, and how often. */
+function reached({ lot, results }: LotFound): string[] {
+  const { events, faults } = workloads[lot.workload]
+  const words = (names: readonly string[], of: (result: SeedAnswer) => Readonly<Record<string, number>>): string[] =>
+    names.flatMap(name => {
+      const times = results.reduce((sum, result) => sum + (of(result)[name] ?? 0), 0)
+      return times === 0 ? [] : [`${name} ${times}`]
+    })
+  const [done, befell] = [words(events, result => result.events), words(faults, result => result.inflicted)]
+  return [listed('exercised  ', done, width), listed('inflicted  ', befell.length === 0 ? ['nothing'] : befell, width)]
+}
+
+/** What the seeds of a workload reached, and what befell them. */
+export function exercised(found: LotFound): string[] {
+  const { lot, results } = found
+  const { events, faults } = workloads[lot.workload]
+  const row = (name: string, of: (result: SeedAnswer) => number | undefined): string[] => [
+    name,
+    `${Math.round(100 * shareOf(results, of))} %`,
+    String(results.reduce((all, result) => all + (of(result) ?? 0), 0))
+  ]
+  return [
+    headOf(found),
+    table(
+      ['EXERCISED', 'SEEDS', 'TIMES'],
+      events.map(event => row(event, result => result.events[event]))
+    ),
+    table(
+      ['INFLICTED', 'SEEDS', 'TIMES'],
+      faults.map(fault => row(fault, result => result.inflicted[fault]))
+    )
+  ]
+}
+
+const detail = ({ troubles, recoveredMs, traceHash }: SeedAnswer): string[] => [
+  listed('faults     ', troubles.length === 0 ? ['none'] : troubles, width),
+  `recovered in ${formatDuration(recoveredMs)}; trace ${traceHash}`
+]
+
+// A failing seed -------------------------------------------------------------------------------------
+
+function toldLines({ original, shrunk, files }: Told): string[] {
+  const { answer, runs, isDone } = shrunk
+  const broken = brokenOf(answer)[0] ?? 'nothing, when it was run once more'
+  const excerpts = answer.violations.filter(({ guarantee }) => guarantee === broken).map(({ excerpt }) => excerpt)
+  const shortest = excerpts.sort((a, b) => a.length - b.length)[0] ?? answer.unknown ?? ''
+  return [
+    `${commandOf(original)}`,
+    `smaller, after ${runs} runs${isDone ? '' : ' (given up there)'}: ${sizeOf(answer)}`,
+    `  ${commandOf(shrunk.case)}`,
+    `broken: ${broken}`,
+    indented(shortest),
+    ...(answer.strikes.length === 0 ? [] : ['strikes:', ...strikeLines(answer)]),
+    ...files.map(file => `see ${file}`)
+  ]
+}
+
+const sizeOf = ({ strikes, clients, watchers, operations, virtualMs }: SeedAnswer): string =>
+  `${strikes.length} strikes, ${clients} clients, ${watchers} watchers, ${operations} operations, ${formatDuration(virtualMs)}`
+
+function strikeLines({ strikes }: SeedAnswer): string[] {
+  const shown = strikes.slice(0, strikesShownMax).map(({ number, atMs, kind, faults, lastsMs }) => {
+    const lasts = lastsMs === Number.POSITIVE_INFINITY ? '' : ` for ${Math.round(lastsMs)} ms`
+    return `    ${number}: ${kind} at ${Math.round(atMs)} ms${lasts}: ${faults.slice(0, 4).map(brief).join('; ')}${faults.length > 4 ? '; ...' : ''}`
+  })
+  return strikes.length > strikesShownMax ? [...shown, `    and ${strikes.length - strikesShownMax} more`] : shown
+}
+
+const brief = (fault: object): string =>
+  Object.values(fault)
+    .map(value => (typeof value === 'number' ? Number(value.toPrecision(3)) : value))
+    .join(' ')
+
+const indented = (text: string): string =>
+  text
+    .split('\n')
+    .map(line => `    ${line}`)
+    .join('\n')

@@ -1,0 +1,15 @@
+// kabuki status: who leads, what is wrong, what runs where; with --all every thread and actor.
+
+import { type ClusterStatus, renderStatus } from '../../../lib/kubernetes/health/index.js'
+import { renderOverview } from '../../format/overview.js'
+import { type CommandOptions, call, print } from '../call.js'
+import { judged, ObjectReader } from './judgement.js'
+
+export async function status(options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }): Promise<void> {
+  if (options.watch === true) return (await import('./watch.js')).watchStatus(options)
+  const status = await call<ClusterStatus>(options, 'status', {})
+  const reader = new ObjectReader()
+  const answer = judged(status, await reader.read(status))
+  reader.close()
+  print(options, answer, options.all === true ? renderStatus(answer) : renderOverview(answer, process.stdout.columns, options.dataDir))
+}

@@ -1,0 +1,28 @@
+// API options: certificates and addresses that a user brings for a cluster, and which controllers run: named as upstream names them.
+
+import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import { textOf } from '../../settings/file-text.js'
+
+export interface ApiOptions {
+  readonly clientCaFile?: string
+  readonly tlsCertFile?: string
+  readonly tlsPrivateKeyFile?: string
+  readonly serviceClusterIpRange?: string
+  readonly controllers?: string
+}
+
+/** Throws an Error that says what to do. */
+export function apiOf(options: ApiOptions): Pick<ClusterOptions, 'credentials' | 'serviceCidr' | 'controllers'> {
+  const { clientCaFile, tlsCertFile, tlsPrivateKeyFile, serviceClusterIpRange, controllers } = options
+  if ((tlsCertFile === undefined) !== (tlsPrivateKeyFile === undefined))
+    throw new Error('--tls-cert-file and --tls-private-key-file are needed together')
+  const hasPair = tlsCertFile !== undefined && tlsPrivateKeyFile !== undefined
+  return {
+    credentials: {
+      ...(clientCaFile === undefined ? {} : { clientCaPem: textOf(clientCaFile) }),
+      ...(hasPair ? { server: { certPem: textOf(tlsCertFile), keyPem: textOf(tlsPrivateKeyFile) } } : {})
+    },
+    ...(serviceClusterIpRange === undefined ? {} : { serviceCidr: serviceClusterIpRange }),
+    ...(controllers === undefined ? {} : { controllers: controllers.split(',').filter(name => name !== '') })
+  }
+}

@@ -1,0 +1,73 @@
+// kabuki up --detach: the same command again, as a process of its own, with its output in the logs.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ClusterStopped, claimDataDir } from '../../../lib/cluster/index.js'
+import { callControl, controlSocketPath } from '../../../lib/io/control/node/index.js'
+import { launchEnv, launchOptions } from '../../../lib/runtime/threads/index.js'
+import { Interruption } from '../../interruption.js'
+import { print } from '../call.js'
+import type { UpOptions } from './options.js'
+import { etcdAccessOf, summary, type Where } from './where.js'
+
+interface Ready {
+  readonly pid: number
+  readonly api: string
+  readonly page: string
+  readonly kubeconfig: string
+  readonly etcd: readonly string[]
+}
+
+const askTimeoutMs = 60_000 // Then it is asked again: the cluster itself gives up when it comes no further, and says why.
+const lookEveryMs = 10
+
+export async function detach(options: UpOptions): Promise<void> {
+  const { dataDir, port } = options
+  if (options.ephemeral === true) throw new Error('--detach needs a data directory, to be found again: leave --ephemeral out')
+  const { signal } = new Interruption()
+  await claimDataDir(dataDir)
+  const log = path.resolve(dataDir, 'logs', 'kabuki.log')
+  fs.mkdirSync(path.dirname(log), { recursive: true, mode: 0o700 })
+  const output = fs.openSync(log, 'a', 0o600)
+  const before = fs.fstatSync(output).size
+  const args = process.argv.slice(2).filter(arg => arg !== '--detach')
+  const child = spawn(process.execPath, [...launchOptions(), process.argv[1] as string, ...args], {
+    detached: true,
+    stdio: ['ignore', output, output],
+    env: launchEnv(process.env)
+  })
+  const ended = new Promise<undefined>(resolve => child.on('exit', () => resolve(undefined)))
+  const stopped = new Promise<undefined>(resolve => signal.addEventListener('abort', () => resolve(undefined)))
+  const ready = await Promise.race([readyOf(child, dataDir), ended, stopped])
+  if (ready === undefined) {
+    child.kill()
+    await ended
+    throw signal.aborted ? new ClusterStopped() : new Error(reasonIn(log, before, child))
+  }
+  const { api, page, kubeconfig, etcd, pid } = ready
+  const where: Where = { api, page, ...etcdAccessOf(etcd, dataDir), kubeconfig, logs: path.dirname(log), pid }
+  const taken = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
+  print(options, where, taken + summary(`kabuki is up, in the background (pid ${pid})`, where, options))
+  process.exit(0)
+}
+
+/** Until it is. The cluster of somebody else who was faster is not it. */
+async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
+  for (;;) {
+    const socket = controlSocketPath(dataDir) // That of a long path is known once the cluster has made it.
+    const ready = (await callControl(socket, { method: 'ready', params: {} }, askTimeoutMs).catch(() => undefined)) as Ready | undefined
+    if (ready !== undefined && ready.pid === pid) return ready
+    await sleep(lookEveryMs)
+  }
+}
+
+/** In the words of the process that failed, with all their lines: they are the last that it wrote. */
+function reasonIn(log: string, before: number, { signalCode }: ChildProcess): string {
+  const lines = fs.readFileSync(log).subarray(before).toString().trimEnd().split('\n')
+  const from = lines.findLastIndex(line => line.startsWith('kabuki: '))
+  if (from >= 0) return lines.slice(from).join('\n').slice('kabuki: '.length)
+  const how = signalCode === null ? 'did not start' : `was ended by ${signalCode}`
+  return `the cluster ${how}; the last lines of ${log}:\n${lines.slice(-5).join('\n')}`
+}

@@ -1,0 +1,20 @@
+// ModuleImages: `--image name=./module.mjs`, as often as wanted: JS modules that run as images, and folders whose files are one.
+
+import { existsSync } from 'node:fs'
+import * as path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { ModuleImage } from '../../../lib/containers/images/index.js'
+
+export async function moduleImages(texts: readonly string[]): Promise<readonly ModuleImage[]> {
+  if (texts.length === 0) return []
+  const { parseImage } = await import('../../../lib/containers/images/index.js')
+  return texts.map(text => {
+    const at = text.indexOf('=')
+    const name = text.slice(0, at)
+    const file = path.resolve(text.slice(at + 1))
+    if (at < 1 || parseImage(name) === undefined)
+      throw new Error(`--image takes the name of an image, =, and the path of a JS module or a folder, not ${JSON.stringify(text)}`)
+    if (!existsSync(file)) throw new Error(`${file} does not exist: --image ${name}= takes the path of a JS module or a folder`)
+    return { name, url: pathToFileURL(file).href }
+  })
+}

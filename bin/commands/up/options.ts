@@ -1,0 +1,108 @@
+// UpOptions: the options of `kabuki up`, and the cluster that they ask for. `startCluster` takes the same.
+
+import { existsSync } from 'node:fs'
+import * as path from 'node:path'
+import type { ClusterOptions, ProxyMode } from '../../../lib/cluster/index.js'
+import type { Switches } from '../../../lib/kubernetes/gates/index.js'
+import { settingFlags } from '../../settings/flags.js'
+import { settingsOf } from '../../settings/settings.js'
+import { tokensOf } from '../../settings/token-file.js'
+import type { CommandOptions } from '../call.js'
+import { type ApiOptions, apiOf } from './api-options.js'
+import { type EtcdOptions, etcdOf } from './etcd-options.js'
+import { moduleImages } from './module-images.js'
+
+/** Node N is 127.P.N.1; below and above are addresses of API servers and load balancers. */
+const standInNodesMax = 254
+
+export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
+  readonly nodes: number
+  readonly zones?: readonly string[]
+  readonly stores: number
+  readonly apiservers: number
+  readonly enableAdmissionPlugins?: string
+  readonly proxyMode: ProxyMode
+  readonly controllerManagers: number
+  readonly schedulers: number
+  readonly schedulerConfig?: string
+  readonly schedulerPlugin?: readonly string[]
+  readonly port: number
+  readonly pagePort: number | undefined
+  readonly storeQuotaBytes?: number
+  readonly etcdPort?: number
+  readonly etcdInsecure?: boolean
+  readonly ephemeral?: boolean
+  readonly seed?: number
+  readonly timeScale: number
+  readonly detach?: boolean
+  readonly nodeGrace?: number
+  readonly runtime: 'stand-in' | 'simulated'
+  readonly unknownImages: 'fail' | 'simulate'
+  readonly image?: readonly string[]
+  readonly tokenAuthFile?: string
+  readonly featureGates?: Switches
+  readonly runtimeConfig?: Switches
+  readonly podManifestPath?: string
+  readonly manifestUrl?: string
+  readonly manifestUrlHeader?: readonly string[]
+  readonly kubeletRootDir?: string
+}
+
+/** Reads all files that they name. Throws an Error that says what is wrong with them, before anything starts. */
+export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptions> {
+  if (options.etcdInsecure === true && options.etcdPort === undefined) throw new Error('--etcd-insecure says how: --etcd-port says where')
+  if (options.podManifestPath !== undefined && !existsSync(options.podManifestPath))
+    throw new Error(`${options.podManifestPath} does not exist: --pod-manifest-path takes a directory`)
+  if (options.manifestUrlHeader !== undefined && options.manifestUrl === undefined)
+    throw new Error('--manifest-url-header says what to send: --manifest-url says where')
+  if (options.runtime === 'stand-in' && options.nodes > standInNodesMax)
+    throw new Error(
+      `--nodes ${options.nodes}: there are addresses for ${standInNodesMax} nodes with containers; --runtime simulated runs more, whose containers are nothing but their status`
+    )
+  const images = await moduleImages(options.image ?? [])
+  const listedTokens = await tokensOf(options.tokenAuthFile)
+  const settings = await settingsOf(flagsOf(options))
+  return { ...shapeOf(options), ...apiOf(options), images, listedTokens, settings, ...(await schedulerOf(options)) }
+}
+
+/** As commander names them: `auditLogPath`. */
+function flagsOf(options: UpOptions): Readonly<Record<string, readonly string[]>> {
+  const names = Object.keys(settingFlags)
+  const values = options as unknown as Readonly<Record<string, string | boolean | readonly string[] | undefined>>
+  const given = names.map(name => [name, values[name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())]] as const)
+  return Object.fromEntries(given.flatMap(([name, value]) => (value === undefined ? [] : [[name, [value].flat().map(String)]])))
+}
+
+/** What reads it is loaded when there is something to read. */
+async function schedulerOf({ schedulerConfig: file, schedulerPlugin: modules = [] }: UpOptions) {
+  const plugins = modules.length === 0 ? [] : await (await import('./scheduler-plugins.js')).schedulerPlugins(modules)
+  const configuration = file === undefined ? undefined : (await import('./scheduler-file.js')).schedulerConfigurationOf(file, plugins)
+  return { schedulerPlugins: plugins, schedulerConfiguration: configuration }
+}
+
+const shapeOf = (options: UpOptions): ClusterOptions => ({
+  nodes: options.nodes,
+  ...(options.zones === undefined ? {} : { zones: options.zones }),
+  stores: options.stores,
+  etcd: etcdOf(options),
+  apiservers: options.apiservers,
+  proxyMode: options.proxyMode,
+  ...(options.enableAdmissionPlugins === undefined ? {} : { admissionPlugins: [options.enableAdmissionPlugins] }),
+  controllerManagers: options.controllerManagers,
+  schedulers: options.schedulers,
+  port: options.port,
+  ...(options.pagePort === undefined ? {} : { pagePort: options.pagePort }),
+  timeScale: options.timeScale,
+  ...(options.storeQuotaBytes === undefined ? {} : { storeQuotaBytes: options.storeQuotaBytes }),
+  ...(options.etcdPort === undefined ? {} : { etcdPort: options.etcdPort, etcdInsecure: options.etcdInsecure === true }),
+  ...(options.featureGates === undefined ? {} : { featureGates: options.featureGates }),
+  ...(options.runtimeConfig === undefined ? {} : { runtimeConfig: options.runtimeConfig }),
+  runtime: options.runtime,
+  unknownImages: options.unknownImages,
+  ...(options.podManifestPath === undefined ? {} : { podManifests: options.podManifestPath }),
+  ...(options.manifestUrl === undefined ? {} : { manifestUrl: options.manifestUrl, manifestUrlHeaders: options.manifestUrlHeader ?? [] }),
+  ...(options.kubeletRootDir === undefined ? {} : { kubeletRoot: path.resolve(options.kubeletRootDir) }),
+  ...(options.nodeGrace === undefined ? {} : { nodeGraceMs: options.nodeGrace }),
+  ...(options.ephemeral === true ? {} : { dataDir: options.dataDir }),
+  ...(options.seed === undefined ? {} : { seed: options.seed })
+})

@@ -1,0 +1,28 @@
+// SchedulerPlugins: `--scheduler-plugin ./luck.mjs`, as often as wanted: JS modules that have a say in where pods go. Each is run once to see
+// what it is.
+
+import { existsSync } from 'node:fs'
+import * as path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { defaultPlugins, type UserPlugin } from '../../../lib/kubernetes/scheduler/index.js'
+
+export async function schedulerPlugins(files: readonly string[]): Promise<readonly UserPlugin[]> {
+  const found: UserPlugin[] = []
+  for (const file of files) {
+    const fault = (why: string): Error => new Error(`--scheduler-plugin ${file}: ${why}`)
+    const full = path.resolve(file)
+    if (!existsSync(full)) throw fault('it does not exist')
+    const url = pathToFileURL(full).href
+    const module = (await import(url).catch((error: unknown) => {
+      throw fault(error instanceof Error ? error.message : String(error))
+    })) as { readonly default?: Readonly<Record<string, unknown>> }
+    const { name, filter, score, weight = 1 } = module.default ?? {}
+    if (typeof name !== 'string' || !/^[A-Za-z]\w*$/.test(name)) throw fault('its default export needs a name, such as Luck')
+    if (typeof filter !== 'function' && typeof score !== 'function')
+      throw fault('its default export needs a function filter, score, or both')
+    if (!Number.isInteger(weight) || (weight as number) < 1) throw fault('its weight must be a whole number above 0')
+    if ([...defaultPlugins, ...found].some(one => one.name === name)) throw fault(`there is another plugin ${name}`)
+    found.push({ name, url, filters: typeof filter === 'function', scores: typeof score === 'function', weight: weight as number })
+  }
+  return found
+}

@@ -1,0 +1,80 @@
+// StartOptions: what `startCluster` was given, read as the words of `kabuki up`: the same is taken, checked and refused, in the same words.
+
+import { fileURLToPath } from 'node:url'
+import { Command } from 'commander'
+import type { ClusterOptions } from '../../../lib/cluster/index.js'
+import { type ClusterShape, defaultShape } from '../../../lib/plan/index.js'
+import type { StartOptions } from '../../../lib/testing/index.js'
+import { usageFault } from '../../output.js'
+import { addOptions } from './definition.js'
+import { clusterOptionsOf, type UpOptions } from './options.js'
+
+/** One that the command line has no word for, as it is data or for tests alone: it is passed on. */
+const plain = [
+  'historyMs',
+  'threads',
+  'allowsAll',
+  'disabledAdmissionPlugins',
+  'settings',
+  'listedTokens',
+  'etcd',
+  'schedulerConfiguration',
+  'schedulerPlugins'
+] as const satisfies readonly (keyof StartOptions)[]
+
+/** Called otherwise there. */
+const flagOf: Readonly<Record<string, string>> = {
+  nodeGraceMs: 'node-grace',
+  podManifests: 'pod-manifest-path',
+  manifestUrlHeaders: 'manifest-url-header',
+  kubeletRoot: 'kubelet-root-dir',
+  serviceCidr: 'service-cluster-ip-range',
+  admissionPlugins: 'enable-admission-plugins'
+}
+
+const notHere = ['detach', 'output', 'ephemeral']
+
+/** Throws an Error that says what is wrong. */
+export async function readStartOptions({ flags = [], images = [], ...options }: StartOptions): Promise<ClusterOptions> {
+  const passedOn = Object.fromEntries(plain.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
+  const spoken = Object.entries(options).filter(([name]) => !(name in passedOn))
+  const words = [...spoken.flatMap(([name, value]) => wordsOf(name, value)), ...images.map(imageWord), ...flags]
+  if (options.schedulerConfiguration !== undefined) await judgeScheduler(options)
+  return { ...(await clusterOptionsOf(parse(words))), ...passedOn }
+}
+
+async function judgeScheduler({ schedulerConfiguration, schedulerPlugins = [] }: StartOptions): Promise<void> {
+  const { schedulerSettings } = await import('../../../lib/kubernetes/scheduler/index.js')
+  const read = schedulerSettings(schedulerConfiguration, schedulerPlugins)
+  if (!read.ok) throw new Error(`schedulerConfiguration: ${read.faults.join('; ')}`)
+}
+
+function parse(words: readonly string[]): UpOptions {
+  const command = new Command('startCluster').helpOption(false).exitOverride()
+  command.configureOutput({ writeErr: () => undefined })
+  addOptions(command)
+  for (const [name, value] of Object.entries({ nodes: 1, stores: 1, pagePort: undefined }))
+    command.setOptionValueWithSource(name, value, 'default')
+  try {
+    command.parse(words, { from: 'user' })
+  } catch (error) {
+    throw new Error(usageFault((error as Error).message.replace(/^error: /, '').replaceAll('\n', ' ')))
+  }
+  const other = notHere.find(name => command.getOptionValueSource(name) === 'cli')
+  if (other !== undefined) throw new Error(`--${other} is for the command: startCluster has none`)
+  return { ...command.opts<UpOptions>(), ephemeral: command.getOptionValueSource('dataDir') === 'default' }
+}
+
+function wordsOf(name: string, value: unknown): readonly string[] {
+  const flag = `--${flagOf[name] ?? name.replace(/[A-Z]/g, letter => `-${letter.toLowerCase()}`)}`
+  const isUsual = !value && value === defaultShape[name as keyof ClusterShape] // 0, false or '': nothing was asked for.
+  if (value === undefined || isUsual) return []
+  if (value === true) return [flag]
+  if (name === 'nodeGraceMs') return [`${flag}=${value}ms`]
+  if (typeof value !== 'object' || value === null) return [`${flag}=${value}`]
+  const items = Array.isArray(value) ? value : Object.entries(value).map(([key, isOn]) => `${key}=${isOn}`)
+  return items.length === 0 && name !== 'controllers' ? [] : [`${flag}=${items.join(',')}`]
+}
+
+const imageWord = ({ name, url }: { readonly name: string; readonly url: string }): string =>
+  `--image=${name}=${url.startsWith('file:') ? fileURLToPath(url) : url}`

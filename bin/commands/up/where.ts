@@ -1,0 +1,68 @@
+// Where: how to reach a cluster that is up, as data and as text with commands to be pasted.
+
+import * as path from 'node:path'
+import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
+
+export interface Where {
+  readonly api: string
+  readonly page?: string
+  readonly etcd?: EtcdAccess
+  readonly keptIn?: string
+  readonly kubeconfig: string
+  readonly logs: string
+  readonly pid: number | undefined
+}
+
+export interface WhereOptions {
+  readonly dataDir: string
+  readonly ephemeral?: boolean
+  readonly etcdServers?: readonly string[]
+}
+
+interface EtcdAccess {
+  readonly endpoints: string
+  /** Of client certificates; none in plain text. */
+  readonly cacert?: string
+  readonly cert?: string
+  readonly key?: string
+}
+
+/** How etcdctl gets in. */
+export function etcdAccessOf(urls: readonly string[], dataDir: string): { readonly etcd?: EtcdAccess } {
+  if (urls.length === 0) return {}
+  const endpoints = urls.join(',')
+  const pki = (file: string): string => path.join(path.resolve(dataDir), 'pki', file)
+  return {
+    etcd: endpoints.startsWith('https:')
+      ? { endpoints, cacert: pki('ca.crt'), cert: pki('admin.crt'), key: pki('admin.key') }
+      : { endpoints }
+  }
+}
+
+function etcdLines(etcd: EtcdAccess | undefined): string[] {
+  if (etcd === undefined) return []
+  const { endpoints, cacert = '', cert = '', key = '' } = etcd
+  const files = cacert === '' ? '' : ` --cacert ${shellWord(cacert)} --cert ${shellWord(cert)} --key ${shellWord(key)}`
+  // etcdctl 3.4 sends the endpoint of some commands as HTTP/2's `:authority`, where no URL may stand; with `https:` it sends the host.
+  return [`  etcd        ETCDCTL_API=3 etcdctl --endpoints ${endpoints.replaceAll('http://', '')}${files}`]
+}
+
+/** Each command on a line of its own, to be pasted as it is. */
+export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
+  const { api, page, etcd, keptIn, kubeconfig, logs } = where
+  const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
+  const victim = etcdServers === undefined ? 'control-0/store' : 'control-0/etcd-storage'
+  return [
+    headline,
+    `  api         ${api}`,
+    ...(page === undefined ? [] : [`  page        ${page}`]),
+    ...etcdLines(etcd),
+    ...(keptIn === undefined ? [] : [`  kept in     ${keptIn}`]),
+    `  kubeconfig  ${kubeconfig}`,
+    `  logs        ${logs}`,
+    'try, in another terminal:',
+    `  export KUBECONFIG=${shellWord(kubeconfig)}`,
+    '  kubectl get nodes',
+    ...['status', `chaos kill ${victim}`, 'down'].map(command => `  ${kabukiCommand(command, here)}`)
+  ].join('\n')
+}

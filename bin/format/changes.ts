@@ -1,0 +1,112 @@
+// Changes: what happened between two looks at a cluster, in sentences. What began and ended between them is not seen.
+
+import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
+import { linksInWords } from '../../lib/kubernetes/health/index.js'
+import { printableLine } from '../../lib/runtime/std/index.js'
+
+const now = { up: 'runs again', paused: 'is paused', down: 'is down' } as const
+const comesAndGoes = new Set(['controller', 'container', 'containers'])
+const stateOf = ({ state, ready }: ActorLine): string => (state === 'running' && ready === false ? 'is not ready' : `is ${state}`)
+
+export function changesBetween(before: JudgedStatus, after: JudgedStatus): string[] {
+  const parts = partsBetween(before, after)
+  return [...parts, ...problemsBetween(before.problems, after.problems, parts)]
+}
+
+/** Those that are new and those that are over, unless the news of the parts tell of them. */
+function problemsBetween(before: readonly Problem[], after: readonly Problem[], told: readonly string[]): string[] {
+  const subjects = new Set([...told.map(line => line.split(' ', 1)[0]), 'store', 'controller-manager', 'scheduler'])
+  const isUntold = ({ subject, text }: Problem): boolean => !subjects.has(subject) && !text.includes(' cut off from ')
+  const [said, still] = [new Set(before.map(({ text }) => text)), new Set(after.map(({ subject }) => subject))]
+  const isSeen = !still.has('api') // What cannot be seen is not over for that.
+  return [
+    ...after.filter(problem => isUntold(problem) && !said.has(problem.text)).map(({ text }) => text),
+    ...before.filter(problem => isUntold(problem) && isSeen && !still.has(problem.subject)).map(({ text }) => `over: ${text}`)
+  ].map(printableLine)
+}
+
+function partsBetween(before: ClusterStatus, after: ClusterStatus): string[] {
+  const [states, there] = [
+    new Map(before.machines.map(({ name, state }) => [name, state])),
+    new Set(after.machines.map(({ name }) => name))
+  ]
+  const machines = after.machines.flatMap(({ name, state }) => {
+    const was = states.get(name)
+    return was === state ? [] : [was === undefined ? `${name} is there` : `${name} ${now[state]}`]
+  })
+  const gone = before.machines.filter(({ name }) => !there.has(name)).map(({ name }) => `${name} is gone`)
+  const told = new Set(after.machines.filter(({ name, state }) => states.get(name) !== state).map(({ name }) => name))
+  return [
+    ...machines,
+    ...gone,
+    ...actorsBetween(before, after, told),
+    ...leadersBetween(before, after),
+    ...cutsBetween(before, after),
+    ...pods(before, after)
+  ]
+}
+
+const machineIn = (address: string): string => address.slice(0, address.indexOf('/'))
+
+/** Of a machine that came or went whole, that is enough. */
+function actorsBetween(before: ClusterStatus, after: ClusterStatus, told: ReadonlySet<string>): string[] {
+  const old = new Map(before.actors.map(actor => [actor.address, actor]))
+  return after.actors.flatMap(actor => {
+    const was = old.get(actor.address)
+    if (was === undefined || comesAndGoes.has(actor.actor) || told.has(machineIn(actor.address))) return []
+    const isStartedAgain = actor.restarts > was.restarts && actor.state === 'running'
+    if (isStartedAgain) return [`${actor.address} was started again`]
+    const is = stateOf(actor)
+    if (is === stateOf(was)) return []
+    return [
+      `${actor.address} ${is === 'is running' ? (was.ready === false ? 'is ready' : was.state === 'paused' ? 'goes on' : 'runs') : is}`
+    ]
+  })
+}
+
+function leadersBetween(before: ClusterStatus, after: ClusterStatus): string[] {
+  const components = [...new Set([...Object.keys(before.leaders), ...Object.keys(after.leaders)])]
+  return components.flatMap(component => {
+    const leader = after.leaders[component]
+    if (leader === before.leaders[component]) return []
+    if (leader === undefined) return [`no ${component} leads`]
+    const term = after.actors.find(({ address }) => address === leader)?.term
+    return [`${leader} leads${term === undefined ? '' : `, term ${term}`}`]
+  })
+}
+
+function cutsBetween(before: ClusterStatus, after: ClusterStatus): string[] {
+  const [was, is] = [before, after].map(({ machines, cuts }) =>
+    linksInWords(
+      machines.map(({ name }) => name),
+      cuts,
+      'cut off from'
+    )
+  ) as [string[], string[]]
+  const healed = was.filter(line => !is.includes(line))
+  return [
+    ...is.filter(line => !was.includes(line)),
+    ...healed.map(line =>
+      line
+        .replace('is cut off from all others', 'reaches the others again')
+        .replace('are cut off from each other', 'reach each other again')
+    )
+  ]
+}
+
+/** By machine, since they come and go by themselves. */
+function pods(before: ClusterStatus, after: ClusterStatus): string[] {
+  const [had, has] = [containersOf(before), containersOf(after)]
+  return after.machines.flatMap(({ name }) => {
+    const [was, is] = [had.get(name) ?? 0, has.get(name) ?? 0]
+    return was === is ? [] : [`${name} runs ${is} container${is === 1 ? '' : 's'}, ${was} before`]
+  })
+}
+
+/** How many each machine runs. */
+function containersOf({ actors }: ClusterStatus): Map<string, number> {
+  const counts = new Map<string, number>()
+  for (const { address, actor } of actors)
+    if (actor === 'container') counts.set(machineIn(address), (counts.get(machineIn(address)) ?? 0) + 1)
+  return counts
+}

@@ -1,0 +1,39 @@
+// Help: how `--help` is laid out. It fits the terminal, or 80 columns where there is none, however long a flag is.
+
+import type { Argument, Command, HelpConfiguration } from 'commander'
+import { asStarted } from '../output.js'
+
+const termColumnsMax = 30 // What is said of a longer flag begins below it.
+const indent = 2
+
+const argumentTerm = (argument: Argument): string => {
+  const name = `${argument.name()}${argument.variadic ? '...' : ''}`
+  return argument.required ? `<${name}>` : `[${name}]`
+}
+
+/** Who misspells a command or an option is told where the right ones are listed. */
+export function pointToHelp(command: Command, called = command.name()): void {
+  command.showHelpAfterError(asStarted(`\`${called} --help\` says what there is`))
+  for (const sub of command.commands) pointToHelp(sub, `${called} ${sub.name()}`)
+}
+
+export const helpLayout: HelpConfiguration = {
+  // Every command has options: saying so leaves no room for what it does.
+  subcommandTerm: command => [command.name(), ...command.registeredArguments.map(argumentTerm)].join(' '),
+  padWidth: (command, helper) => {
+    const terms = [
+      ...helper.visibleOptions(command).map(option => helper.optionTerm(option)),
+      ...helper.visibleCommands(command).map(sub => helper.subcommandTerm(sub)),
+      ...helper.visibleArguments(command).map(argument => helper.argumentTerm(argument))
+    ]
+    return Math.max(...terms.map(term => term.length).filter(length => length <= termColumnsMax))
+  },
+  formatItem: (term, termColumns, description, helper) => {
+    const margin = ' '.repeat(indent + termColumns + indent)
+    const lines = helper.boxWrap(description, (helper.helpWidth ?? 80) - margin.length).split('\n')
+    const first = `${' '.repeat(indent)}${term}`
+    return term.length > termColumns
+      ? [first, ...lines.map(line => margin + line)].join('\n')
+      : [first.padEnd(margin.length) + lines[0], ...lines.slice(1).map(line => margin + line)].join('\n').trimEnd()
+  }
+}

@@ -1,0 +1,135 @@
+// Overview: what `kabuki status` shows first: who leads, what is wrong, what runs where. `--all` shows the rest.
+
+import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
+import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
+import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
+import { fitted, folded, listed } from './lines.js'
+
+const labelWidth = 13
+const machinesMax = 12 // Of more, those that are alike share a line.
+const wrongMax = 20 // `--all` shows more.
+const detailLengthMax = 180
+const indent = '  '
+const mib = 1 << 20
+const movedShownMax = 6 // `--all` shows more.
+
+/** `dataDir`: by which the cluster was reached, for the commands that it names. */
+export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataDirDefault): string {
+  const { id, pid, uptimeMs, memory, api, etcd, keptIn, kubeconfig, clusterTime, timeScale, leaders } = status
+  const wrong = wrongLines(status.problems, width - labelWidth, dataDir)
+  const lines: [label: string, words: readonly string[]][] = [
+    ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
+    ['api', [api]],
+    ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // One word, to be copied.
+    ['kept in', keptIn === '' ? [] : [keptIn]],
+    ['kubeconfig', [kubeconfig]],
+    ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
+    ['moved ports', movedIn(status)],
+    ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineIn(address)}`)]
+  ]
+  return [
+    ...lines.filter(([, words]) => words.length > 0).map(([label, words]) => listed(label.padEnd(labelWidth), words, width)),
+    ...(wrong.length === 0 ? ['wrong        nothing'] : wrong.map((text, at) => (at === 0 ? 'wrong' : '').padEnd(labelWidth) + text)),
+    '',
+    ...machineLines(status, width)
+  ].join('\n')
+}
+
+/** Where programs of this host find the ports of pods and services that stand elsewhere for them. */
+const movedIn = ({ actors }: ClusterStatus): string[] =>
+  [...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))].slice(0, movedShownMax)
+
+const machineIn = (address: string): string => address.slice(0, address.indexOf('/'))
+const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
+
+// What is wrong --------------------------------------------------------------------------------------
+
+/** Each problem begins a line, and goes on further in. */
+function wrongLines(problems: readonly Problem[], width: number, dataDir: string): string[] {
+  const linesOf = (text: string): string[] =>
+    folded(printableLine(text), width - indent.length)
+      .split('\n')
+      .map(line => (line.startsWith('`') ? line : fitted(line, width - indent.length)))
+  const lines = problems.slice(0, wrongMax).flatMap(({ text, detail, resume }) => {
+    const [first = '', ...rest] = linesOf(resume === undefined ? text : `${text}: \`${kabukiCommand(`chaos resume ${resume}`, dataDir)}\``)
+    const why = detail === undefined ? [] : linesOf(fitted(printableLine(detail), detailLengthMax))
+    return [first, ...[...rest, ...why].map(line => indent + line)]
+  })
+  return problems.length <= wrongMax ? lines : [...lines, `and ${problems.length - wrongMax} more: \`kabuki status --all\``]
+}
+
+// What runs where ------------------------------------------------------------------------------------
+
+function machineLines({ machines, actors }: ClusterStatus, width: number): string[] {
+  const on = new Map<string, ActorLine[]>(machines.map(({ name }) => [name, []]))
+  for (const actor of actors) on.get(machineIn(actor.address))?.push(actor)
+  const rows: Row[] = []
+  for (const { name, state } of machines) {
+    const runs = runsOn(on.get(name) ?? [])
+    const before = rows.at(-1)
+    const isAlike = before?.state === state && before.parts.join() === runs.parts.join() && before.load?.of === runs.load?.of
+    if (before !== undefined && isAlike && machines.length > machinesMax) join(before, name, runs.load)
+    else rows.push({ first: name, last: name, state, ...runs })
+  }
+  const named = rows.map(({ first, last, state, parts, load }) => ({
+    name: first === last ? first : `${first} to ${last}`,
+    state,
+    runs: load === undefined ? parts : [...parts, amount(load)]
+  }))
+  const nameWidth = Math.max(7, ...named.map(({ name }) => name.length))
+  const heading = (name: string, state: string): string => `${name.padEnd(nameWidth)}   ${state.padEnd(6)}   `
+  return [`${heading('MACHINE', 'STATE')}RUNS`, ...named.map(({ name, state, runs }) => listed(heading(name, state), runs, width))]
+}
+
+/** Of a machine, or of several that are alike but for how much they run. */
+interface Row extends Runs {
+  readonly first: string
+  last: string
+  readonly state: string
+  load: Load | undefined
+}
+
+interface Runs {
+  readonly parts: readonly string[]
+  readonly load: Load | undefined
+}
+
+interface Load {
+  readonly of: 'pod' | 'container'
+  readonly min: number
+  readonly max: number
+}
+
+function join(row: Row, name: string, load: Load | undefined): void {
+  row.last = name
+  if (row.load === undefined || load === undefined) return
+  row.load = { of: load.of, min: Math.min(row.load.min, load.min), max: Math.max(row.load.max, load.max) }
+}
+
+const amount = ({ of, min, max }: Load): string => (min === max ? counted(max, of) : `${min} to ${max} ${of}s`)
+
+/** What comes and goes by itself is only counted. */
+function runsOn(actors: readonly ActorLine[]): Runs {
+  const running = actors.filter(({ state }) => state === 'running' || state === 'paused')
+  const count = (name: string): number => running.filter(({ actor }) => actor === name).length
+  const components = running.filter(({ actor }) => !['controller', 'container', 'containers'].includes(actor))
+  const kubelet = running.find(({ actor }) => actor === 'kubelet')
+  const load = (of: Load['of'], number: number): Load => ({ of, min: number, max: number })
+  return {
+    parts: [
+      ...components.map(({ address, restarts }) =>
+        restarts === 0 ? nameIn(address) : `${nameIn(address)} (restarted ${times(restarts)})`
+      ),
+      ...(count('controller') === 0 ? [] : [counted(count('controller'), 'controller')])
+    ],
+    load:
+      kubelet?.runtime === 'simulated'
+        ? load('pod', Number(kubelet.pods))
+        : kubelet?.runtime === 'stand-in' || count('container') > 0
+          ? load('container', count('container'))
+          : undefined
+  }
+}
+
+const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
+const times = (count: number): string => (count === 1 ? 'once' : `${count} times`)

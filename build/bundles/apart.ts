@@ -1,0 +1,32 @@
+// Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
+//
+// Those are the host's ports that its actors do not name, for an actor that comes into the thread later, and the API server's rules where only a flag
+// needs them.
+
+import { readFileSync } from 'node:fs'
+import type { Plugin } from 'esbuild'
+import { load } from '../../actors/roster.js'
+
+/** Files beside the bundles, and what each has, in `dist`. */
+export const filesApart = { ports: 'lib/cluster/ports.js', server: 'lib/kubernetes/apiserver/index.js' } as const
+
+const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
+
+/** `actors`: those that run there. */
+export async function apart(actors: readonly string[]): Promise<Plugin> {
+  const named = await Promise.all(actors.map(async actor => (await load(actor)).ports ?? []))
+  const own = new Set(named.flat().map(({ name }) => name))
+  return {
+    name: 'apart',
+    setup({ onLoad, onResolve }) {
+      onLoad({ filter: /\/lib\/cluster\/ports\.js$/ }, ({ path }) => ({
+        contents: readFileSync(path, 'utf8').replace(portLoader, (line: string, before: string, kind: string) =>
+          own.has(kind) ? line : `${before}async () => (await import('./ports.js')).ports['${kind}']()`
+        )
+      }))
+      onResolve({ filter: /^\.\/ports\.js$|\/apiserver\/index\.js$/ }, ({ kind, path }) =>
+        kind === 'dynamic-import' ? { path: path.startsWith('./') ? path : './server.js', external: true } : undefined
+      )
+    }
+  }
+}

@@ -1,0 +1,117 @@
+// warm: has V8's caches of the threads' code hold what a cluster runs. V8 compiles a function when it is first called, and a cache of code that
+// nobody ran has hardly any: a start took a fifth more of the processor.
+//
+// So a small cluster runs once, with a pod, and then each thread writes what was compiled in it. A cache is a help, not a need: where no cluster can run,
+// those stay that were made without.
+
+import { mkdtempSync, readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { BroadcastChannel } from 'node:worker_threads'
+import { Cluster, type ClusterOptions } from '../../lib/cluster/index.js'
+import { Client } from '../../lib/testing/index.js'
+import { cacheName, loaderOf } from './loader.js'
+
+const channelName = 'kabuki-warm'
+const waitMsMax = 30_000
+const lookMs = 50
+
+const shapes: readonly Partial<ClusterOptions>[] = [
+  { nodes: 1, stores: 3 },
+  { nodes: 0, stores: 1, threads: 'one' } // As envtest starts it.
+]
+
+/** False: no cluster could run here. `outdir`: where the bundles are. */
+export async function warmCaches(outdir: string): Promise<boolean> {
+  try {
+    for (const shape of shapes) await warm(outdir, shape)
+    return true
+  } catch (error) {
+    console.error(`build: the threads' code is not compiled ahead: ${error instanceof Error ? error.message : error}`)
+    return false
+  } finally {
+    for (const file of readdirSync(outdir)) if (/^warm-|\.cache\.\d+$|\.own-/.test(file)) rmSync(join(outdir, file))
+  }
+}
+
+async function warm(outdir: string, shape: Partial<ClusterOptions>): Promise<void> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-build-'))
+  const channel = new BroadcastChannel(channelName)
+  const running = new Set<string>()
+  const workerUrl = (actor: string): string => {
+    const name = shape.threads === 'one' && actor === 'store' ? 'control-plane' : actor
+    running.add(name)
+    writeFileSync(join(outdir, `warm-${name}.cjs`), `${loaderOf(name)}${writerOf(name)}`)
+    return pathToFileURL(join(outdir, `warm-${name}.cjs`)).href
+  }
+  const rosterUrl = pathToFileURL(join(outdir, 'roster.js')).href
+  try {
+    const cluster = await Cluster.start({ ...shape, dataDir, rosterUrl, workerUrl })
+    try {
+      await cluster.ready()
+      if (shape.nodes !== 0) await runPod(cluster.kubeconfig)
+      channel.postMessage('write')
+      for (const name of running) await until(() => written(outdir, name).length > 0, `the thread of ${name} wrote nothing`)
+    } finally {
+      await cluster.stop()
+    }
+    for (const name of running) keepLargest(outdir, name)
+  } finally {
+    channel.close()
+    rmSync(dataDir, { recursive: true, force: true })
+  }
+}
+
+/** Several threads may run the same code: each writes a file of its own, whole. */
+const writerOf = (name: string): string => `const { BroadcastChannel, threadId } = require('node:worker_threads')
+const channel = new BroadcastChannel('${channelName}')
+channel.onmessage = () => {
+  const made = path.join(__dirname, '${cacheName(name)}.' + threadId)
+  fs.writeFileSync(made + '.part', script.createCachedData())
+  fs.renameSync(made + '.part', made)
+}
+channel.unref()
+`
+
+const written = (outdir: string, name: string): string[] =>
+  readdirSync(outdir).filter(file => file.startsWith(`${cacheName(name)}.`) && !file.endsWith('.part'))
+
+/** Who did most has compiled most. */
+function keepLargest(outdir: string, name: string): void {
+  const [largest] = written(outdir, name)
+    .map(file => ({ file, bytes: statSync(join(outdir, file)).size }))
+    .sort((a, b) => b.bytes - a.bytes)
+  if (largest !== undefined) renameSync(join(outdir, largest.file), join(outdir, cacheName(name)))
+}
+
+async function runPod(kubeconfig: string): Promise<void> {
+  const client = new Client(kubeconfig)
+  const labels = { app: 'warm' }
+  const spec = { containers: [{ name: 'busybox', image: 'busybox', command: ['sleep', '3600'] }] }
+  const template = { metadata: { labels }, spec }
+  try {
+    const metadata = { name: 'warm', namespace: 'default' }
+    await client.create({ apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector: { matchLabels: labels }, template } })
+    await until(async () => {
+      const [deployment] = await client.list<Deployment>('apps/v1', 'Deployment', { namespace: 'default' })
+      return (deployment?.status?.availableReplicas ?? 0) > 0
+    }, 'its pod did not run')
+  } finally {
+    client.close()
+  }
+}
+
+interface Deployment {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly metadata: { readonly name: string }
+  readonly status?: { readonly availableReplicas?: number }
+}
+
+async function until(isSo: () => boolean | Promise<boolean>, failure: string): Promise<void> {
+  for (const endMs = performance.now() + waitMsMax; !(await isSo()); await sleep(lookMs)) {
+    if (performance.now() > endMs) throw new Error(failure)
+  }
+}

@@ -1,0 +1,65 @@
+// Page: what browsers load, in `dist/resources/page`: the document, its style and its script; `world.js`, in which a cluster plays in the tab;
+// `sim.js`, which does that with the workloads and checkers of `kabuki sim`; and parts that they share or load later. Nothing is from elsewhere.
+
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type BuildOptions, build, type Metafile } from 'esbuild'
+import { doors } from './doors.js'
+import { buildWorlds } from './world.js'
+
+const root = fileURLToPath(new URL('../../', import.meta.url))
+const checkout = fileURLToPath(new URL('../../../', import.meta.url))
+const web = join(checkout, 'lib/page/web')
+
+const common = {
+  bundle: true,
+  minify: true,
+  format: 'esm',
+  platform: 'browser',
+  target: 'es2022',
+  metafile: true,
+  absWorkingDir: checkout,
+  legalComments: 'none',
+  logLevel: 'warning'
+} as const satisfies BuildOptions
+
+export async function buildPage(outdir = `${root}resources/page`): Promise<readonly Metafile[]> {
+  mkdirSync(outdir, { recursive: true })
+  for (const name of readdirSync(outdir)) if (name.startsWith('part-')) rmSync(join(outdir, name))
+  const { metafile } = await build({
+    ...common,
+    entryPoints: [
+      { in: `${root}lib/page/web/start.js`, out: 'start' },
+      { in: `${root}lib/page/web/main.js`, out: 'page' },
+      { in: join(web, 'theme.css'), out: 'page' }
+    ],
+    outdir,
+    splitting: true,
+    chunkNames: 'part-[hash]',
+    plugins: [doors]
+  })
+  const parts = partsOf(metafile)
+  writeFileSync(join(outdir, 'index.html'), withParts(readFileSync(join(web, 'index.html'), 'utf8'), parts))
+  for (const name of ['page.js', ...parts]) compileAtOnce(join(outdir, name))
+  const schemas = `${root}resources/schemas.json`
+  if (existsSync(schemas)) copyFileSync(schemas, join(outdir, 'schemas.json'))
+  return [metafile, await buildWorlds(outdir, common)]
+}
+
+/** Of the page's script: what it needs before it runs. */
+function partsOf({ outputs }: Metafile): string[] {
+  const page = Object.entries(outputs).find(([path]) => basename(path) === 'page.js')?.[1]
+  return page?.imports.filter(({ kind }) => kind === 'import-statement').map(({ path }) => basename(path)) ?? []
+}
+
+/** The document names all parts of its script: so they come side by side, and not each after the one that asks for it. */
+function withParts(document: string, parts: readonly string[]): string {
+  const links = parts.map(part => `<link rel="modulepreload" href="${part}">`)
+  return document.replace('<script type="module" src', `${links.join('\n    ')}\n    $&`)
+}
+
+/** Chromium then compiles all of it while it loads, on another thread, and not each function when it is first called: half of the script's time until the first picture. */
+function compileAtOnce(file: string): void {
+  writeFileSync(file, `//# allFunctionsCalledOnLoad\n${readFileSync(file, 'utf8')}`)
+}

@@ -1,0 +1,346 @@
+// Cluster: a whole cluster in this process: addresses, certificates, clock, plan and supervisors put together.
+
+import * as path from 'node:path'
+import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
+import { decideGates } from '../kubernetes/gates/index.js'
+import {
+  type ChildSpec,
+  type ClusterPlan,
+  type ClusterShape,
+  clusterSupervisor,
+  defaultShape,
+  type KubeletProtocol,
+  plan,
+  serviceAddress
+} from '../plan/index.js'
+import { machineOf, type Ref } from '../runtime/actor/index.js'
+import { Runtime } from '../runtime/threads/index.js'
+import { answerControl } from './control/control.js'
+import { ActionLog, pageToken } from './control/page.js'
+import type { Remembered } from './control/reset.js'
+import { storesOf } from './control/store-members.js'
+import { readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
+import { makeDriverFolders } from './driver-folders.js'
+import { Chaos } from './faults/chaos.js'
+import { NodeFaults } from './faults/node-faults.js'
+import { Ground } from './ground.js'
+import { withFolders } from './image-folders.js'
+import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
+import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
+import { certifyServer, type Pki, writeKubeconfig } from './pki/index.js'
+import { Entrance } from './start/entrance.js'
+import { untilReady } from './start/until-ready.js'
+import { readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
+
+export interface ClusterOptions extends Partial<ClusterShape> {
+  /** Undefined: a temporary directory that goes with the cluster. */
+  readonly dataDir?: string
+  /** The first port to try for the API; the next free one is taken. */
+  readonly port?: number
+  /** No other port will do. */
+  readonly isPortFixed?: boolean
+  /** Where the API listens; default: 127.0.0.1. */
+  readonly apiHost?: string
+  readonly credentials?: BroughtCredentials
+  /** The first port to try for the page; the next free one is taken. Undefined: there is no page. */
+  readonly pagePort?: number
+  readonly seed?: number
+  readonly timeScale?: number
+  /** What threads load, where it is not the product's own bundle. */
+  readonly rosterUrl?: string
+  readonly workerUrl?: (actor: string) => string
+  readonly onProgress?: (step: string) => void
+  /** Aborted: it stops at once, whatever it is doing. */
+  readonly signal?: AbortSignal
+}
+
+/** It was told to stop before it was ready. */
+export class ClusterStopped extends Error {
+  constructor() {
+    super('the cluster was stopped before it was ready')
+  }
+}
+
+const portDefault = 6443
+const kubeconfigFile = 'kubeconfig'
+const readyTimeoutMs = 60_000
+
+export class Cluster {
+  readonly id: string
+  readonly dataDir: string
+  readonly apiUrl: string
+  /** Where browsers find it; undefined: it has no page. Whoever knows this address may do anything to the cluster. */
+  readonly pageUrl: string | undefined
+  readonly kubeconfig: string
+  /** The real etcd that keeps it, and where in it; empty: stores of its own do. */
+  readonly keptIn: string
+  readonly runtime: Runtime
+  readonly chaos: Chaos
+  readonly nodeFaults: NodeFaults
+  readonly plan: ClusterPlan
+  readonly deeds = new ActionLog()
+  /** What `reset` goes back to. */
+  remembered: Remembered | undefined
+  readonly startedMs = performance.now()
+  readonly #ground: Ground
+  readonly #pki: Pki | undefined
+  readonly #stopping: AbortController
+  readonly #entrance: Entrance
+  #stored: StoredCluster
+  #stopped: Promise<void> | undefined
+  #ended: () => void = () => undefined
+  /** Resolves when the cluster has stopped, for whatever reason. */
+  readonly ended = new Promise<void>(resolve => {
+    this.#ended = resolve
+  })
+
+  private constructor(parts: {
+    stored: StoredCluster
+    ground: Ground
+    pki: Pki | undefined
+    token: string
+    keptIn: string
+    runtime: Runtime
+    plan: ClusterPlan
+    isInCloud: boolean
+    stopping: AbortController
+  }) {
+    const { dataDir, port, pagePort } = parts.ground
+    this.id = parts.stored.facts.id
+    this.#stored = parts.stored
+    this.dataDir = dataDir
+    this.apiUrl = `https://127.0.0.1:${port}`
+    this.pageUrl = pagePort === undefined ? undefined : `http://127.0.0.1:${pagePort}/${parts.token}/`
+    this.keptIn = parts.keptIn
+    this.kubeconfig = path.join(dataDir, kubeconfigFile)
+    this.runtime = parts.runtime
+    this.plan = parts.plan
+    this.#ground = parts.ground
+    this.#pki = parts.pki
+    this.#stopping = parts.stopping
+    this.#entrance = new Entrance(parts.runtime, parts.plan)
+    parts.stopping.signal.addEventListener('abort', () => void this.stop())
+    const components = parts.plan.machines.flatMap(machine => machine.children)
+    const addresses = new Set(components.map(({ address }) => address))
+    this.chaos = new Chaos({
+      runtime: parts.runtime,
+      machines: parts.plan.machines.map(machine => machine.name).filter(name => name !== 'root'),
+      supervisorOf: machine => `root/${machine}`,
+      components
+    })
+    const kubeletOf = (machine: string): Ref<KubeletProtocol> | undefined =>
+      addresses.has(`${machine}/kubelet`) ? (`${machine}/kubelet` as string as Ref<KubeletProtocol>) : undefined
+    const instanceOf = (machine: string): readonly ChildSpec[] | undefined =>
+      parts.isInCloud ? parts.plan.machines.find(({ name }) => name === machine)?.children : undefined
+    this.nodeFaults = new NodeFaults({ runtime: parts.runtime, chaos: this.chaos, kubeletOf, instanceOf })
+  }
+
+  get isStopping(): boolean {
+    return this.#stopping.signal.aborted
+  }
+
+  /** Where etcd's API is answered now: beside each member of the store; nowhere unless asked for. */
+  get etcdUrls(): readonly string[] {
+    const endpoints = storesOf(this).map(store => this.runtime.facts.of(`${machineOf(store)}/etcd`)?.endpoint)
+    return endpoints.filter(endpoint => typeof endpoint === 'string')
+  }
+
+  /** Starts it; `ready` tells when it serves. Throws an Error that says what to do, and then has left nothing behind. */
+  static async start(options: ClusterOptions): Promise<Cluster> {
+    const stopping = new AbortController()
+    const stop = (): void => stopping.abort()
+    if (options.signal?.aborted === true) stop()
+    options.signal?.addEventListener('abort', stop, { once: true })
+    const given: ClusterShape = { ...defaultShape, ...definedOf(options) }
+    const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
+    const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
+    if (shape.stores !== given.stores)
+      options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
+    const { refused, idle } = decideGates(shape)
+    for (const why of [...refused, ...idle]) throw new Error(why)
+    let exists: (cluster: Cluster) => void = () => undefined
+    const made = new Promise<Cluster>(resolve => {
+      exists = resolve
+    })
+    const ground = await Ground.claim({
+      dataDir: options.dataDir,
+      port: options.port ?? portDefault,
+      isPortFixed: options.isPortFixed === true,
+      pagePort: options.pagePort,
+      etcdPorts: etcdPortsOf(shape),
+      answer: request => answerEarly(request, made, stop)
+    })
+    let cluster: Cluster | undefined
+    try {
+      cluster = await Cluster.#on(ground, shape, options, stopping)
+      exists(cluster)
+      await cluster.#begin()
+      options.onProgress?.(`${cluster.plan.machines.length - 1} machines ${cluster.#entrance.late.size > 0 ? 'start' : 'started'}`)
+      return cluster
+    } catch (error) {
+      const isStopped = stopping.signal.aborted
+      await (cluster === undefined ? ground.release() : cluster.stop())
+      throw isStopped ? new ClusterStopped() : error
+    }
+  }
+
+  static async #on(ground: Ground, shape: ClusterShape, options: ClusterOptions, stopping: AbortController): Promise<Cluster> {
+    const { dataDir, port, pagePort, addresses } = ground
+    const progress = options.onProgress ?? (() => undefined)
+    if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
+    if (addresses.loopback === 'one')
+      progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
+    const stored = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
+    const { facts, knownMembers } = stored
+    const apiAddress = serviceAddress(addresses, shape.serviceCidr, 1)
+    const { tls, rootCaPem, signingKeyPem, issuers, pki } = await credentialsOf(options.credentials ?? {}, dataDir, [apiAddress])
+    progress('certificates ready')
+    stopping.signal.throwIfAborted()
+    const token = pki === undefined ? '' : pageToken(pki)
+    const made = plan(shape, {
+      clusterId: facts.id,
+      knownMembers,
+      podOctet: addresses.podOctet,
+      serviceOctet: addresses.serviceOctet,
+      manyLoopbacks: addresses.loopback === 'many',
+      hasThreads: true,
+      hasOneClock: true,
+      ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
+      apiPort: port,
+      tls,
+      rootCaPem,
+      signingKeyPem,
+      issuers,
+      ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
+      page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir) }
+    })
+    makeDriverFolders(made, shape.kubeletRoot)
+    if (pki !== undefined)
+      writeKubeconfig(path.join(dataDir, kubeconfigFile), {
+        cluster: 'kabuki',
+        user: 'kubernetes-admin',
+        server: `https://127.0.0.1:${port}`,
+        caPem: rootCaPem,
+        client: pki.admin
+      })
+    const runtime = await Runtime.start({
+      dataDir,
+      rosterUrl: options.rosterUrl ?? rosterUrl,
+      workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
+      busyActors: ['apiserver', 'scheduler', 'dashboard'],
+      clusterMs: resumeClusterMs(facts, Date.now()),
+      scale: options.timeScale ?? 1,
+      isTraced: pagePort !== undefined, // Who else would read it?
+      ...(options.seed === undefined ? {} : { seed: options.seed })
+    })
+    if (addresses.loopback === 'one') runtime.addresses.confine()
+    for (const place of made.places) runtime.addresses.place(place)
+    if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
+    const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
+    return new Cluster({ stored, ground, pki, token, keptIn, runtime, plan: made, isInCloud: shape.zones.length > 0, stopping })
+  }
+
+  async #begin(): Promise<void> {
+    const { late } = this.#entrance
+    const children = this.plan.machines.map(({ name, children: its }) => ({
+      address: `root/${name}`,
+      actor: 'supervisor',
+      args: { children: its },
+      thread: 'root/main',
+      ...(late.has(name) && { onDemand: true })
+    }))
+    this.keepFacts() // First: a log must never be there without the name of its cluster.
+    await this.#unlessStopped(this.runtime.startActor(clusterSupervisor, 'supervisor', { children }))
+    this.#entrance.open()
+  }
+
+  /** Rejects as soon as the cluster is told to stop. */
+  #unlessStopped<V>(work: Promise<V>): Promise<V> {
+    const { signal } = this.#stopping
+    return new Promise((resolve, reject) => {
+      const stopped = (): void => reject(new ClusterStopped())
+      if (signal.aborted) stopped()
+      signal.addEventListener('abort', stopped)
+      void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', stopped))
+    })
+  }
+
+  /**
+   * Resolves when the API serves, controllers and scheduler have leaders, and every node is Ready; tells progress on the way.
+   * Rejects at once if a component knows that it cannot start. Gives up after `timeoutMs` without progress: many clusters that start at once are slow, not stuck.
+   */
+  async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
+    const machines = this.plan.machines.filter(({ name }) => !this.nodeFaults.isGone(name))
+    const { knownMembers } = this.#stored
+    const waiting = { board: this.runtime.facts, machines, knownMembers, stores: () => storesOf(this), onProgress, timeoutMs }
+    const failure = await untilReady({ ...waiting, signal: this.#stopping.signal })
+    if (this.isStopping) throw new ClusterStopped()
+    if (failure === undefined) return this.#served()
+    if (failure.kind === 'store') throw new Error(`${failure.text} ${storeAdvice(this.dataDir, this.#stored)}`)
+    if (failure.kind === 'refused') throw new Error(failure.text)
+    this.#ground.keepLogs()
+    throw new Error(`${failure.text}; the logs are in ${this.#ground.logs}`)
+  }
+
+  /** From now on a founder without files has lost them. */
+  #served(): void {
+    const { isNew, ...facts } = this.#stored.facts
+    if (isNew !== true || facts.stores === 0) return
+    this.#stored = { ...this.#stored, facts }
+    setImmediate(() => void (this.isStopping || this.#tryToKeepFacts())) // Nobody has to wait for that sync.
+  }
+
+  /** For a server of its user's, such as a webhook. */
+  async certify(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
+    if (this.#pki === undefined) throw new Error('this cluster has no authority of its own')
+    const { certPem: cert, keyPem: key } = await certifyServer(this.#pki, Date.now())
+    return { cert, key, ca: this.#pki.caPem }
+  }
+
+  /** Cluster time's distance to the machine's clock survives restarts. */
+  keepFacts(): void {
+    const clusterMs = this.runtime.clock.nowMs()
+    writeFacts(this.dataDir, { ...this.#stored.facts, clockOffsetMs: clusterMs - Date.now(), clusterMs })
+  }
+
+  #tryToKeepFacts(): void {
+    try {
+      this.keepFacts()
+    } catch {
+      // The directory was removed, or its disk is full. What was written at the start is still true.
+    }
+  }
+
+  /** Ends it cleanly; a temporary data directory goes too. Once begun, further calls wait for the same end. */
+  stop(): Promise<void> {
+    this.#stopped ??= this.#stop()
+    this.#stopping.abort()
+    return this.#stopped
+  }
+
+  async #stop(): Promise<void> {
+    this.chaos.stop()
+    this.nodeFaults.stop()
+    this.#entrance.close()
+    this.#tryToKeepFacts()
+    await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')
+    await this.runtime.stop()
+    await this.#ground.release()
+    this.#ended()
+  }
+}
+
+/** Before there is a cluster, it can be told to stop; all else waits for it. */
+async function answerEarly(request: ControlRequest, made: Promise<Cluster>, stop: () => void): Promise<unknown> {
+  const early = await Promise.race([made, undefined])
+  if (early === undefined && request.method === 'down') setImmediate(stop)
+  if (early === undefined && (request.method === 'down' || request.method === 'ping')) return { pid: process.pid }
+  return answerControl(await made, request)
+}
+
+const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterShape): readonly number[] =>
+  etcdPort === 0 || etcd !== undefined ? [] : Array.from({ length: stores }, (_, index) => etcdPort + index)
+
+function definedOf(options: ClusterOptions): Partial<ClusterShape> {
+  return Object.fromEntries(Object.entries(options).filter(([name, value]) => name in defaultShape && value !== undefined))
+}

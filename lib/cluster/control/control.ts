@@ -1,0 +1,78 @@
+// Control: what a running cluster answers on its control socket.
+
+import type { ControlRequest } from '../../io/control/node/index.js'
+import { scaleMax } from '../../runtime/threads/index.js'
+import type { Cluster } from '../cluster.js'
+import { type ChaosParams, injectFault } from '../faults/faults.js'
+import { openPage } from './page.js'
+import { type PastParams, pastOf } from './past.js'
+import { remember, reset } from './reset.js'
+import { explainRoute } from './route.js'
+import { statusOf } from './status.js'
+import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
+import { freshSnapshot, type SnapshotPartParams, snapshotPart } from './store-snapshot.js'
+
+export interface ClockParams {
+  readonly advanceMs?: number
+  /** How much of it at a time; what falls due within a step does so together. */
+  readonly stepMs?: number
+  readonly scale?: number
+}
+
+export const clusterStops = 'the cluster is being stopped'
+
+export async function answerControl(cluster: Cluster, { method, params }: ControlRequest): Promise<unknown> {
+  switch (method) {
+    case 'ping':
+      return { pid: process.pid, id: cluster.id }
+    case 'status':
+      if (cluster.isStopping) throw new Error(clusterStops)
+      return statusOf(cluster)
+    case 'chaos':
+      return { done: await injectFault(cluster, params as ChaosParams) }
+    case 'page':
+      return openPage(cluster)
+    case 'deeds':
+      return cluster.deeds.all()
+    case 'remember':
+      cluster.remembered = await remember(cluster)
+      return {}
+    case 'reset':
+      if (cluster.remembered === undefined) throw new Error('nobody said what to go back to')
+      return { changed: await reset(cluster, cluster.remembered) }
+    case 'certify':
+      return cluster.certify()
+    case 'past':
+      return pastOf(cluster, params as PastParams)
+    case 'route':
+      return explainRoute(cluster, params as { readonly target: string })
+    case 'clock':
+      return moveClock(cluster, params as ClockParams)
+    case 'members':
+      return changeMembers(cluster, params as MembersParams)
+    case 'replaceMembers':
+      return replaceMembers(cluster, params as ReplaceParams)
+    case 'freshSnapshot':
+      return freshSnapshot(cluster)
+    case 'snapshotPart':
+      return snapshotPart(cluster, params as SnapshotPartParams)
+    case 'ready':
+      await cluster.ready()
+      return { pid: process.pid, api: cluster.apiUrl, page: cluster.pageUrl, kubeconfig: cluster.kubeconfig, etcd: cluster.etcdUrls }
+    case 'down':
+      setImmediate(() => void cluster.stop())
+      return { pid: process.pid }
+    default:
+      throw new Error(`this version of kabuki has no ${JSON.stringify(method)}`)
+  }
+}
+
+async function moveClock(cluster: Cluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
+  const { runtime } = cluster
+  if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`a scale lies above 0 and up to ${scaleMax}`)
+  if (scale !== undefined) await runtime.setClockScale(scale)
+  if (stepMs !== undefined && !(stepMs > 0)) throw new Error('a step of the clock takes some time')
+  if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)
+  cluster.keepFacts()
+  return { clusterTime: new Date(runtime.clock.nowMs()).toISOString(), timeScale: runtime.clock.scale }
+}

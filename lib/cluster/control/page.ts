@@ -1,0 +1,79 @@
+// Page: where browsers find a running cluster, and what the page's server is told by the main thread.
+
+import { createHmac } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { nanoid } from 'nanoid'
+import { readAction, sentenceOf } from '../../page/actions/index.js'
+import { dashboard, rootSupervisor } from '../../plan/index.js'
+import type { Cluster } from '../cluster.js'
+import type { ChaosParams } from '../faults/faults.js'
+import type { Pki } from '../pki/index.js'
+
+const tokenLength = 32
+const startTimeoutMs = 20_000
+const startRetryMs = 20
+const tellTimeoutMs = 2_000
+
+/** The same for as long as the cluster has its data: a page that is open comes back when the cluster does. */
+export const pageToken = ({ admin }: Pki): string =>
+  createHmac('sha256', admin.keyPem).update('page').digest('base64url').slice(0, tokenLength)
+
+export interface Opened {
+  readonly page: string
+  /** Leads there once, within a minute: for the command line of a browser, which others may read. */
+  readonly ticket: string
+}
+
+/** Once it is served. */
+export async function openPage({ runtime, pageUrl }: Cluster): Promise<Opened> {
+  if (pageUrl === undefined) throw new Error('this cluster has no page: `kabuki up` serves one')
+  for (const untilMs = performance.now() + startTimeoutMs; performance.now() < untilMs; await sleep(startRetryMs)) {
+    await runtime.call(rootSupervisor, tellTimeoutMs, 'need', { address: dashboard })
+    const ticket = nanoid(tokenLength)
+    if (
+      (await runtime.call(dashboard, tellTimeoutMs, 'place')).ok &&
+      (await runtime.call(dashboard, tellTimeoutMs, 'expect', { ticket })).ok
+    )
+      return { page: pageUrl, ticket: new URL(`/${ticket}/`, pageUrl).href }
+  }
+  throw new Error(`the page is not served after ${startTimeoutMs / 1000} s: \`kabuki status --all\` says what became of ${dashboard}`)
+}
+
+interface Done {
+  readonly deed: string
+  readonly text: string
+  readonly targets: readonly string[]
+  readonly isHarm: boolean
+}
+
+const deedsMax = 100
+/** Of what the page itself does not offer. */
+const nodeSentences: Partial<Record<ChaosParams['action'], (target?: string, other?: string) => string>> = {
+  exhaust: (target, other) => `You take the last ${other} of ${target}`,
+  shutdown: target => `You shut ${target} down`,
+  terminate: target => `You terminate ${target}`
+}
+
+/** What was done to a cluster on purpose, by whomever, so that everybody who looks sees it, also if they come later. */
+export class ActionLog {
+  readonly #deeds: { readonly done: Done; readonly beganMs: number }[] = []
+  #isAsked = false
+
+  /** `beganMs`: by `performance.now()`. */
+  add({ runtime }: Cluster, { action, targets, ...how }: ChaosParams, beganMs: number): void {
+    const [target, other] = targets
+    const deed = readAction({ deed: action, target, other, ...how })
+    const text = typeof deed === 'string' ? nodeSentences[action]?.(target, other) : sentenceOf(deed)
+    if (text === undefined) return
+    const done: Done = { deed: action, text, targets, isHarm: action !== 'heal' && action !== 'resume' }
+    this.#deeds.push({ done, beganMs })
+    if (this.#deeds.length > deedsMax) this.#deeds.shift()
+    if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', { ...done, agoMs: performance.now() - beganMs })
+  }
+
+  /** Whoever asks is told of the next ones when they happen. */
+  all(): readonly (Done & { readonly agoMs: number })[] {
+    this.#isAsked = true
+    return this.#deeds.map(({ done, beganMs }) => ({ ...done, agoMs: performance.now() - beganMs }))
+  }
+}

@@ -1,0 +1,124 @@
+// Past: what a cluster's store has become since a revision, as text that this process does not read.
+
+import type { ApiserverRef } from '../../plan/index.js'
+import { ask, type Flow, open } from '../../runtime/actor/index.js'
+import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
+import type { Cluster } from '../cluster.js'
+import { storesOf } from './store-members.js'
+
+export interface PastParams {
+  /** Absent: from what `reset` goes back to, with what there was then. */
+  readonly after?: number
+}
+
+export interface PastReply {
+  readonly revision: number
+  /** There is more, after `revision`. */
+  readonly more: boolean
+  readonly changes: readonly PastChange[]
+}
+
+/** Without an object: it is deleted. */
+export interface PastChange {
+  readonly key: string
+  readonly revision: number
+  readonly object?: string
+}
+
+interface Change {
+  readonly key: string
+  readonly revision: number
+  readonly value?: Uint8Array
+}
+
+interface Changes extends Omit<PastReply, 'changes'> {
+  readonly changes: readonly Change[]
+}
+
+const askMs = 5_000
+const idleMs = 2_000
+const window = 1_024
+const bytesMax = 16 << 20 // Of one answer.
+const root = '/registry/'
+/** Not only objects, so that every revision shows itself. */
+const everyKey = { key: '\0', end: '\0' }
+const decoder = new TextDecoder()
+const apiserver = 'control-0/apiserver' as string as ApiserverRef
+
+export async function pastOf(cluster: Cluster, { after }: PastParams): Promise<PastReply> {
+  const { remembered } = cluster
+  if (remembered === undefined) throw new Error('nobody said since when')
+  if (after === undefined) {
+    const changes = [...remembered.values].map(([key, value]) => ({ key, revision: remembered.revision, value }))
+    return revealed(cluster, { revision: remembered.since, more: true, changes })
+  }
+  let failure = 'this cluster has no store of its own'
+  for (const store of storesOf(cluster)) {
+    const read = await cluster.runtime.perform(() => changesAfter(store as string as StoreRef, after))
+    if (typeof read !== 'string') return revealed(cluster, read)
+    failure = `${store}: ${read}`
+  }
+  throw new Error(`what happened cannot be read: ${failure}`)
+}
+
+/** Up to what was acknowledged before this was asked, or as much as fits; or why not. */
+function* changesAfter(store: StoreRef, after: number): Flow<Changes | string> {
+  const newest = yield* ask(store, askMs, 'revision')
+  if (!newest.ok) return newest.error.detail
+  const changes: Change[] = []
+  if (newest.value.revision <= after) return { revision: after, more: false, changes }
+  const opened = yield* open(store, askMs, 'watch', { ...everyKey, startRevision: after + 1 }, window)
+  if (!opened.ok) return opened.error.code === 'compacted' ? forgotten : opened.error.detail
+  let revision = after
+  let bytes = 0
+  while (revision < newest.value.revision && bytes < bytesMax) {
+    const batch = yield* opened.value.next(idleMs)
+    if (batch.kind === 'failed') return batch.error.code === 'compacted' ? forgotten : batch.error.detail
+    if (batch.kind !== 'items') {
+      opened.value.close()
+      return 'it says nothing'
+    }
+    for (const { events, revision: upTo } of batch.items) {
+      for (const event of events) {
+        const change = changeOf(event)
+        if (change === undefined) continue
+        changes.push(change)
+        bytes += change.value?.length ?? 0
+      }
+      revision = Math.max(revision, upTo)
+    }
+  }
+  opened.value.close()
+  return { revision, more: revision < newest.value.revision, changes }
+}
+
+const forgotten = 'it has forgotten what happened since the start: call reset() before each test, and check() after it'
+
+function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEvent): Change | undefined {
+  if (!key.startsWith(root)) return undefined
+  return type === 'delete' ? { key, revision } : { key, revision, value }
+}
+
+const sealedHead = 'k8s:enc:'
+const isSealed = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, sealedHead.length)) === sealedHead
+
+/** As text. What is encrypted in the store an apiserver decrypts. */
+async function revealed({ runtime }: Cluster, { changes, ...reply }: Changes): Promise<PastReply> {
+  const sealed = changes.filter(isSealed)
+  const values = new Map(changes.map(change => [change, change.value]))
+  if (sealed.length > 0) {
+    const asked = sealed.map(({ key, value }) => ({ key, value: value as Uint8Array }))
+    const answer = await runtime.call(apiserver, askMs, 'reveal', asked)
+    if (!answer.ok) throw new Error(`what is encrypted cannot be judged: ${answer.error.detail}`)
+    for (const [index, change] of sealed.entries()) {
+      const value = answer.value[index]
+      if (value === undefined || value === null) throw new Error(`${change.key} cannot be decrypted: what became of it cannot be judged`)
+      values.set(change, value)
+    }
+  }
+  const shown = changes.map((change): PastChange => {
+    const value = values.get(change)
+    return { key: change.key, revision: change.revision, ...(value !== undefined && { object: decoder.decode(value) }) }
+  })
+  return { ...reply, changes: shown }
+}

@@ -1,0 +1,28 @@
+// Route: where connections to a service go, as the kube-proxies of all nodes tell it.
+
+import type { Explanation, KubeProxyProtocol } from '../../plan/index.js'
+import type { Ref } from '../../runtime/actor/index.js'
+import type { Cluster } from '../cluster.js'
+
+const askMs = 2_000
+
+export interface Route {
+  readonly proxies: readonly Explanation[]
+  readonly silent: readonly string[] // Nodes whose kube-proxy did not answer.
+}
+
+export async function explainRoute({ runtime, plan }: Cluster, { target }: { readonly target: string }): Promise<Route> {
+  const addresses = plan.machines.flatMap(({ children }) =>
+    children.filter(({ actor }) => actor === 'kube-proxy').map(({ address }) => address)
+  )
+  const answers = await Promise.all(
+    addresses.map(async address => {
+      const answer = await runtime.call(address as Ref<KubeProxyProtocol>, askMs, 'explain', { target })
+      return answer.ok ? answer.value : (address.split('/')[0] as string)
+    })
+  )
+  return {
+    proxies: answers.filter(answer => typeof answer !== 'string'),
+    silent: answers.filter(answer => typeof answer === 'string')
+  }
+}

@@ -1,0 +1,115 @@
+// Status: how the machines, threads and actors of a running cluster are. It needs no API server.
+
+import type { ActorLine, ClusterStatus, MachineStatus } from '../../kubernetes/health/index.js'
+import { clusterSupervisor, type SupervisorProtocol } from '../../plan/index.js'
+import { machineOf, type Ref } from '../../runtime/actor/index.js'
+import type { ThreadStatus } from '../../runtime/threads/index.js'
+import type { Cluster } from '../cluster.js'
+
+const askMs = 500
+
+export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
+  const { runtime } = cluster
+  const threads = await runtime.status()
+  const actors = await withRemoved(cluster, actorsOf(cluster, threads))
+  return {
+    id: cluster.id,
+    pid: process.pid,
+    dataDir: cluster.dataDir,
+    kubeconfig: cluster.kubeconfig,
+    api: cluster.apiUrl,
+    etcd: cluster.etcdUrls,
+    keptIn: cluster.keptIn,
+    uptimeMs: performance.now() - cluster.startedMs,
+    clusterTime: new Date(runtime.clock.nowMs()).toISOString(),
+    timeScale: runtime.clock.scale,
+    memory: { rssBytes: process.memoryUsage.rss() },
+    machines: machineStatuses(cluster, threads, actors),
+    threads: threads.map(thread => ({
+      name: thread.name,
+      threadId: thread.threadId,
+      state: thread.paused ? 'paused' : 'running',
+      actors: thread.actors.length,
+      heapUsedBytes: thread.heapUsedBytes,
+      deadLetters: thread.counters.deadLetters,
+      refused: thread.counters.refused
+    })),
+    actors,
+    leaders: leadersOf(actors),
+    cuts: runtime.faults.cut,
+    slowMs: runtime.faults.slowMs
+  }
+}
+
+/** Those of the plan, and those that came since. */
+function machinesOf({ machines }: Cluster['plan'], actors: readonly ActorLine[]): string[] {
+  const names = [...machines.map(({ name }) => name), ...actors.map(({ address }) => machineOf(address))]
+  return [...new Set(names)].filter(name => name !== 'root')
+}
+
+/** A machine may share threads with others. */
+function machineStatuses({ plan }: Cluster, threads: readonly ThreadStatus[], actors: readonly ActorLine[]): MachineStatus[] {
+  const own = new Map(machinesOf(plan, actors).map(name => [name, { threads: new Set<string>(), isUp: false }]))
+  for (const { name, paused } of threads) {
+    const machine = own.get(machineOf(name))
+    machine?.threads.add(name)
+    if (machine !== undefined && !paused) machine.isUp = true
+  }
+  for (const { address, thread, state } of actors) {
+    const machine = own.get(machineOf(address))
+    if (machine === undefined || machineOf(thread) === machineOf(address) || !['running', 'paused'].includes(state)) continue
+    machine.threads.add(thread)
+    if (state === 'running') machine.isUp = true
+  }
+  return [...own].map(([name, { threads: its, isUp }]) => ({
+    name,
+    state: its.size === 0 ? 'down' : isUp ? 'up' : 'paused',
+    threads: its.size
+  }))
+}
+
+function actorsOf({ runtime, plan, chaos }: Cluster, threads: readonly ThreadStatus[]): ActorLine[] {
+  const lines = new Map<string, ActorLine>()
+  for (const thread of threads) {
+    for (const actor of thread.actors) {
+      if (actor.address.includes(':') || runtime.where.isSilent(actor.address)) continue // Its ports are part of an actor.
+      lines.set(actor.address, {
+        ...(runtime.facts.of(actor.address) ?? actor.facts),
+        address: actor.address,
+        actor: actor.actor,
+        thread: thread.name,
+        state: thread.paused || actor.paused ? 'paused' : 'running',
+        restarts: runtime.where.restartsOf(actor.address),
+        mailbox: actor.mailbox,
+        turns: actor.turns,
+        busyMs: Math.round(actor.busyMs)
+      })
+    }
+  }
+  const miss = ({ address, actor, thread }: Pick<ActorLine, 'address' | 'actor' | 'thread'>, state: 'held' | 'down', facts = {}): void => {
+    const none = { restarts: runtime.where.restartsOf(address), mailbox: 0, turns: 0, busyMs: 0 }
+    const role = runtime.facts.lastRoleOf(address) === 'learner' ? { role: 'learner' } : {}
+    if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...none, ...role, ...facts })
+  }
+  const held = new Map(chaos.held.map(part => [part.address, part]))
+  for (const child of plan.machines.flatMap(machine => machine.children))
+    miss(child, held.has(child.address) ? 'held' : 'down', child.onDemand && { onDemand: true })
+  for (const part of held.values()) miss(part, 'held')
+  return [...lines.values()].sort((a, b) => (a.address < b.address ? -1 : 1))
+}
+
+/** Nobody misses a member that was removed from the store, or what ran beside it. */
+async function withRemoved({ runtime }: Cluster, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
+  const isMissed = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
+  if (!actors.some(isMissed)) return actors
+  const placed = await runtime.call(clusterSupervisor as string as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })
+  if (!placed.ok || placed.value.length === 0) return actors
+  const machines = new Set(placed.value.map(machineOf))
+  return actors.map(line => (isMissed(line) && !machines.has(machineOf(line.address)) ? { ...line, removed: true } : line))
+}
+
+function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
+  const leaders: Record<string, string> = {}
+  for (const actor of actors) if (actor.role === 'leader' || actor.leader === true) leaders[actor.actor] = actor.address
+  return leaders
+}

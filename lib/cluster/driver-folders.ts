@@ -1,0 +1,14 @@
+// DriverFolders: what drivers expect to find of each kubelet, as upstream's has it below its `--root-dir`; and where they describe devices.
+
+import { mkdirSync } from 'node:fs'
+import * as path from 'node:path'
+import type { ClusterPlan } from '../plan/index.js'
+
+const folders = ['plugins_registry', 'plugins', 'cdi', 'device-plugins']
+
+export function makeDriverFolders({ machines }: ClusterPlan, root: string | undefined): void {
+  if (root === undefined) return
+  for (const { name, children } of machines)
+    if (children.some(({ actor }) => actor === 'kubelet'))
+      for (const folder of folders) mkdirSync(path.join(root, name, folder), { recursive: true })
+}

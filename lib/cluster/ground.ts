@@ -1,0 +1,129 @@
+// Ground: what a cluster has to itself while it runs: its data directory, its loopback addresses, its ports.
+//
+// Guarantee: nobody else gets any of it before it is released or this process has ended, and a temporary directory goes with the
+// process, even if that ends without a word.
+
+import * as fs from 'node:fs'
+import * as os from 'node:os'
+import * as path from 'node:path'
+import type { ControlRequest } from '../io/control/node/index.js'
+import { type ClaimedAddresses, claimAddresses } from './addresses.js'
+import { holdDataDir } from './data-dir.js'
+import { claimFreePort, claimPort } from './free-port.js'
+
+export interface GroundOptions {
+  /** Undefined: a temporary one. */
+  readonly dataDir: string | undefined
+  readonly port: number // The first to try for the API.
+  readonly isPortFixed: boolean // The only one to try.
+  readonly pagePort: number | undefined // The first to try for the page, if there is to be one.
+  readonly etcdPorts: readonly number[] // Clients of etcd are told where to look for it: no other ports will do.
+  /** What the control socket answers, from the moment the directory is claimed. */
+  answer(request: ControlRequest): Promise<unknown>
+}
+
+type Release = () => unknown
+
+export class Ground {
+  readonly dataDir: string
+  readonly port: number
+  readonly pagePort: number | undefined
+  readonly addresses: ClaimedAddresses
+  readonly #temporary: TemporaryDirectory | undefined
+  readonly #held: readonly Release[]
+
+  private constructor(
+    dataDir: string,
+    { port, pagePort }: Pick<Ground, 'port' | 'pagePort'>,
+    addresses: ClaimedAddresses,
+    temporary: TemporaryDirectory | undefined,
+    held: readonly Release[]
+  ) {
+    this.dataDir = dataDir
+    this.port = port
+    this.pagePort = pagePort
+    this.addresses = addresses
+    this.#temporary = temporary
+    this.#held = held
+  }
+
+  /** Throws an Error that says what to do, and then holds nothing. */
+  static async claim({
+    dataDir: asked,
+    port: first,
+    isPortFixed,
+    pagePort: firstOfPage,
+    etcdPorts,
+    answer
+  }: GroundOptions): Promise<Ground> {
+    const held: Release[] = []
+    try {
+      const temporary = asked === undefined ? new TemporaryDirectory() : undefined
+      if (temporary !== undefined) held.push(() => temporary.remove())
+      const dataDir = temporary?.path ?? (asked as string)
+      held.push(await holdDataDir(dataDir, answer))
+      const addresses = await claimAddresses({ dataDir, startAt: Math.random() })
+      held.push(() => addresses.release())
+      const { port, release } = isPortFixed ? { port: first, release: await claimOnly(first) } : await claimFreePort(first)
+      held.push(release)
+      const page = firstOfPage === undefined ? undefined : await claimFreePort(firstOfPage)
+      if (page !== undefined) held.push(page.release)
+      for (const etcdPort of etcdPorts) held.push(await claimEtcdPort(etcdPort, etcdPorts))
+      return new Ground(path.resolve(dataDir), { port, pagePort: page?.port }, addresses, temporary, held)
+    } catch (error) {
+      await releaseAll(held)
+      throw error
+    }
+  }
+
+  get logs(): string {
+    return path.join(this.dataDir, 'logs')
+  }
+
+  /** Also of a temporary directory: somebody was told to look there. */
+  keepLogs(): void {
+    fs.mkdirSync(this.logs, { recursive: true })
+    if (this.#temporary !== undefined) this.#temporary.kept = path.basename(this.logs)
+  }
+
+  /** What was claimed last first: once nobody answers for the directory, the rest is free. */
+  release(): Promise<void> {
+    return releaseAll(this.#held)
+  }
+}
+
+async function releaseAll(held: readonly Release[]): Promise<void> {
+  for (const release of [...held].reverse()) await release()
+}
+
+async function claimOnly(port: number): Promise<Release> {
+  const release = await claimPort(port)
+  if (release === undefined) throw new Error(`port ${port} of 127.0.0.1 is taken`)
+  return release
+}
+
+async function claimEtcdPort(port: number, ports: readonly number[]): Promise<Release> {
+  const release = port < 65_536 ? await claimPort(port) : undefined
+  if (release !== undefined) return release
+  const range = ports.length === 1 ? `port ${port}` : `ports ${ports[0]} to ${ports.at(-1)}`
+  const why = port < 65_536 ? `${port} is taken` : 'the last there is is 65535'
+  throw new Error(`etcd's API needs ${range} of 127.0.0.1, and ${why}: choose others with --etcd-port`)
+}
+
+/** Gone with the process, but for what is kept of it. */
+class TemporaryDirectory {
+  readonly path = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
+  kept: string | undefined
+  readonly #atExit = (): void => this.remove()
+
+  constructor() {
+    process.once('exit', this.#atExit)
+  }
+
+  remove(): void {
+    process.off('exit', this.#atExit)
+    const gone = this.kept === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.kept)
+    // Threads that are ending may still write: then it is not empty, and tried again.
+    for (const name of gone) fs.rmSync(path.join(this.path, name), { recursive: true, force: true, maxRetries: 3, retryDelay: 20 })
+  }
+}

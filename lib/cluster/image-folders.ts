@@ -1,0 +1,28 @@
+// ImageFolders: images that are a folder of the user's: their files are read as the cluster starts.
+
+import { readdirSync, readFileSync, statSync } from 'node:fs'
+import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { ClusterShape } from '../plan/index.js'
+
+const bytesMax = 16 << 20 // Each node has a copy.
+
+/** Throws an Error that says what is wrong. Modules stay as they are. */
+export const withFolders = (images: ClusterShape['images']): ClusterShape['images'] =>
+  images.map(image => {
+    const root = image.url.startsWith('file:') ? fileURLToPath(image.url) : ''
+    return root !== '' && statSync(root).isDirectory() ? { ...image, files: filesOf(root) } : image
+  })
+
+function filesOf(root: string): Record<string, Uint8Array> {
+  const files: Record<string, Uint8Array> = {}
+  let bytes = 0
+  for (const entry of readdirSync(root, { recursive: true, withFileTypes: true })) {
+    if (!entry.isFile()) continue
+    const file = path.join(entry.parentPath, entry.name)
+    bytes += statSync(file).size
+    if (bytes > bytesMax) throw new Error(`${root} is too large for an image: ${bytesMax >> 20} MiB at most`)
+    files[`/${path.relative(root, file).split(path.sep).join('/')}`] = new Uint8Array(readFileSync(file))
+  }
+  return files
+}

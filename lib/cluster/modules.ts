@@ -1,0 +1,11 @@
+// Modules: where the bundles are that threads load, from wherever this file runs.
+
+const bundle = import.meta.url.includes('/bundle/') ? './' : '../../bundle/'
+
+/** What `startCluster` runs. */
+export const processUrl = new URL(`${bundle}cluster-process.js`, import.meta.url)
+export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
+export const workerUrl = (actor: string): string =>
+  new URL(actor.startsWith('judge:') ? `${bundle}worker-main.js` : `${bundle}thread-${actor}.cjs`, import.meta.url).href
+/** Where the control plane shares a thread, that of the store, which comes first. */
+export const sharedWorkerUrl = (actor: string): string => workerUrl(actor === 'store' ? 'control-plane' : actor)

@@ -1,0 +1,54 @@
+// Credentials: what the API shows of itself, whom it believes, and by which key it signs tokens: the cluster's own, and what its user brings.
+//
+// An authority of the cluster's own takes a third of a second to make: who brings all that is needed, and wants no administrator of the
+// cluster's, has none.
+
+import * as path from 'node:path'
+import { createSecureContext } from 'node:tls'
+import { ensurePki, type Pki } from './index.js'
+
+export interface BroughtCredentials {
+  /** What the API shows instead of a certificate of the cluster's: --tls-cert-file and --tls-private-key-file. */
+  readonly server?: { readonly certPem: string; readonly keyPem: string }
+  /** Whose certificates say who a client is, besides the cluster's own: --client-ca-file. */
+  readonly clientCaPem?: string
+  /** Of the tokens of accounts: --service-account-signing-key-file and --service-account-issuer. The first issues them, and all are believed. */
+  readonly tokens?: { readonly signingKeyPem: string; readonly issuers: readonly string[] }
+  /** Without one there is no kubeconfig either, and no page. Default: true. */
+  readonly hasAdministrator?: boolean
+}
+
+export interface Credentials {
+  readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
+  /** By which clients know the API. */
+  readonly rootCaPem: string
+  readonly signingKeyPem: string
+  readonly issuers: readonly string[] | undefined
+  readonly pki: Pki | undefined
+}
+
+export async function credentialsOf(brought: BroughtCredentials, dataDir: string, hosts: readonly string[]): Promise<Credentials> {
+  const { server, clientCaPem, tokens } = brought
+  if (server !== undefined) checkPair(server)
+  if (brought.hasAdministrator === false && server !== undefined && clientCaPem !== undefined && tokens !== undefined)
+    return { tls: { ...server, clientCaPem }, rootCaPem: server.certPem, ...tokens, pki: undefined }
+  const pki = await ensurePki({ directory: path.join(dataDir, 'pki'), hosts, nowMs: Date.now() })
+  return {
+    tls: { ...(server ?? pki.server), clientCaPem: joined(pki.caPem, clientCaPem) },
+    // Go's clients trust a certificate that they are told to, whoever signed it.
+    rootCaPem: joined(pki.caPem, server?.certPem),
+    signingKeyPem: tokens?.signingKeyPem ?? pki.server.keyPem,
+    issuers: tokens?.issuers,
+    pki
+  }
+}
+
+function checkPair({ certPem, keyPem }: NonNullable<BroughtCredentials['server']>): void {
+  try {
+    createSecureContext({ cert: certPem, key: keyPem })
+  } catch (error) {
+    throw new Error(`the API's certificate and its key cannot be used: ${(error as Error).message}`)
+  }
+}
+
+const joined = (own: string, other: string | undefined): string => (other === undefined ? own : `${own.trimEnd()}\n${other}`)

@@ -1,0 +1,125 @@
+// Pki: a certificate authority, the serving certificate of the apiserver, and the administrator's client certificate.
+//
+// Made at the first start, kept in a directory only its owner may read, and reused as long as it is valid and covers the names
+// asked for; what is not is made anew, and so is what an authority that was made anew had signed.
+
+import { createPublicKey, X509Certificate } from 'node:crypto'
+import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { type Issued, makeAuthority, makeLeaf, type Subject } from '../../io/crypto/node/x509/index.js'
+
+export interface PkiOptions {
+  readonly directory: string
+  /** Further names and addresses the apiserver is reached by: the first address of the service range, other machines'. */
+  readonly hosts?: readonly string[]
+  readonly nowMs: number
+}
+
+export interface Pki {
+  readonly caPem: string
+  /** Signs whatever the cluster certifies. */
+  readonly authority: Issued
+  readonly server: Issued
+  /** `kubernetes-admin` of `system:masters`. */
+  readonly admin: Issued
+  /** What every kubelet serves with; whom it belongs to nobody checks, as upstream. */
+  readonly kubelet: Issued
+  /** What apiservers show to kubelets. */
+  readonly kubeletClient: Issued
+  /** What apiservers show to servers of other API groups. Its authority signs nothing else: whoever has such a certificate may say who asks. */
+  readonly frontProxy: Issued & { readonly caPem: string }
+}
+
+const dayMs = 86_400_000
+const authorityDays = 3650 // As kubeadm: ten years, and one for what it signs.
+const leafDays = 365
+/** Certificates that would expire this soon are renewed. */
+const renewBeforeMs = 30 * dayMs
+
+const serverNames = [
+  'localhost',
+  'kubernetes',
+  'kubernetes.default',
+  'kubernetes.default.svc',
+  'kubernetes.default.svc.cluster.local',
+  '127.0.0.1',
+  '::1'
+]
+
+const localNames = ['localhost', '127.0.0.1']
+const kubeletNames = ['kubelet', ...localNames]
+
+export function ensurePki({ directory, hosts = [], nowMs }: PkiOptions): Pki {
+  mkdirSync(directory, { recursive: true, mode: 0o700 })
+  chmodSync(directory, 0o700)
+  const names = [...new Set([...serverNames, ...hosts])]
+  const signer = (file: string): Issued => {
+    const kept = read(directory, file)
+    if (kept !== undefined && isGood(kept, undefined, [], nowMs)) return kept
+    return write(directory, file, makeAuthority(period(nowMs, authorityDays)))
+  }
+  const authority = signer('ca')
+  const leaf = (file: string, covered: readonly string[], subject: Subject, by = authority): Issued => {
+    const found = read(directory, file)
+    if (found !== undefined && isGood(found, by, covered, nowMs)) return found
+    return write(directory, file, makeLeaf(by, subject, period(nowMs, leafDays)))
+  }
+  const server = leaf('apiserver', names, { commonName: 'kube-apiserver', organizations: [], hosts: names })
+  const admin = leaf('admin', [], { commonName: 'kubernetes-admin', organizations: ['system:masters'], hosts: [] })
+  const kubelet = leaf('kubelet', kubeletNames, { commonName: 'kubelet', organizations: [], hosts: kubeletNames })
+  const client = { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'], hosts: [] }
+  const kubeletClient = leaf('apiserver-kubelet-client', [], client)
+  const proxyAuthority = signer('front-proxy-ca')
+  const proxy = { commonName: 'front-proxy-client', organizations: [], hosts: [] }
+  const frontProxy = { ...leaf('front-proxy-client', [], proxy, proxyAuthority), caPem: proxyAuthority.certPem }
+  return { caPem: authority.certPem, authority, server, admin, kubelet, kubeletClient, frontProxy }
+}
+
+/** For a server of its user's on this machine. */
+export const certifyServer = ({ authority }: Pki, nowMs: number): Issued =>
+  makeLeaf(authority, { commonName: 'localhost', organizations: [], hosts: localNames }, period(nowMs, leafDays))
+
+// A clock that is a little behind ours must find them valid, too.
+const period = (nowMs: number, days: number): { readonly notBefore: Date; readonly notAfter: Date } => ({
+  notBefore: new Date(nowMs - 5 * 60_000),
+  notAfter: new Date(nowMs + days * dayMs)
+})
+
+function isGood(issued: Issued, authority: Issued | undefined, names: readonly string[], nowMs: number): boolean {
+  try {
+    const certificate = new X509Certificate(issued.certPem)
+    if (Date.parse(certificate.validFrom) > nowMs || Date.parse(certificate.validTo) < nowMs + renewBeforeMs) return false
+    const key = createPublicKey(issued.keyPem).export({ type: 'spki', format: 'pem' })
+    if (certificate.publicKey.export({ type: 'spki', format: 'pem' }) !== key) return false
+    const signer = new X509Certificate((authority ?? issued).certPem)
+    if (!certificate.checkIssued(signer) || !certificate.verify(signer.publicKey)) return false
+    return names.every(name => (isIP(name) > 0 ? certificate.checkIP(name) : certificate.checkHost(name)) !== undefined)
+  } catch {
+    return false
+  }
+}
+
+function read(directory: string, name: string): Issued | undefined {
+  try {
+    return {
+      certPem: readFileSync(join(directory, `${name}.crt`), 'utf8'),
+      keyPem: readFileSync(join(directory, `${name}.key`), 'utf8')
+    }
+  } catch {
+    return undefined
+  }
+}
+
+/** The key first: a crash between the two leaves a pair that does not match and is made again. */
+function write(directory: string, name: string, issued: Issued): Issued {
+  replace(join(directory, `${name}.key`), issued.keyPem)
+  replace(join(directory, `${name}.crt`), issued.certPem)
+  return issued
+}
+
+export function replace(path: string, text: string): void {
+  const fresh = `${path}.${process.pid}.tmp`
+  writeFileSync(fresh, text, { mode: 0o600 })
+  renameSync(fresh, path)
+}

@@ -1,0 +1,25 @@
+// ports: the real implementations of the ports, by kind. Each is loaded when an actor that uses it starts.
+
+import { immediate, type PortLoader } from '../runtime/threads/index.js'
+
+export const ports: Readonly<Record<string, PortLoader>> = {
+  control: async () => (await import('../io/control/node/port.js')).control,
+  disk: immediate(async () => (await import('../io/disk/node/port.js')).disk),
+  dns: async () => (await import('../io/dns/node/port.js')).loadDns(),
+  folders: immediate(async () => (await import('../io/folders/node/port.js')).folders),
+  grpc: async () => (await import('../io/grpc/node/port.js')).grpc,
+  'grpc-client': async () => (await import('../io/grpc-client/node/port.js')).grpcClient,
+  'grpc-health': async () => (await import('../io/grpc-health/node/port.js')).loadGrpcHealth(),
+  http: async () => (await import('../io/http/node/port.js')).http,
+  'local-grpc': async () => (await import('../io/local-grpc/node/port.js')).localGrpc,
+  manifests: async () => (await import('../io/text-files/node/port.js')).loadManifests(),
+  module: async () => (await import('../containers/module/node/port.js')).module,
+  'named-files': immediate(async () => (await import('../io/named-files/node/port.js')).namedFiles),
+  process: immediate(async () => (await import('../io/process/node/port.js')).processUsage),
+  resources: immediate(async () => (await import('../io/resources/node/port.js')).resources),
+  router: async () => (await import('../kubernetes/network/ingress-router/node/port.js')).router,
+  secrets: immediate(async () => (await import('../io/crypto/node/port.js')).secrets), // Nobody minds if a hash is seen a moment late.
+  shell: async () => (await import('../containers/shell/node/port.js')).loadShell(),
+  sockets: async () => (await import('../io/sockets/node/port.js')).loadSockets(),
+  trace: async () => (await import('../io/trace/node/port.js')).trace
+}

@@ -1,0 +1,93 @@
+// Readiness: what a cluster lacks before it serves, from what its components show of themselves.
+//
+// A change costs the same for three nodes and for thousands: of the kubelets only the one that changed is looked at.
+
+import type { ChildSpec, ClusterPlan } from '../../plan/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
+import type { FactsOf } from './obstacles.js'
+
+interface Need {
+  readonly name: string
+  readonly isMet: boolean
+}
+
+const namedMax = 10 // Of more nodes their number is told, as many times.
+
+export class Readiness {
+  readonly #factsOf: FactsOf
+  readonly #stores: () => readonly string[]
+  readonly #control: readonly ChildSpec[]
+  readonly #kubelets: readonly string[]
+  readonly #late: Set<string> // Of the kubelets.
+  readonly #told = new Set<string>()
+
+  /** `stores`: those of now; the plan has the founders only. */
+  constructor({ machines }: Pick<ClusterPlan, 'machines'>, factsOf: FactsOf, stores: () => readonly string[]) {
+    const children = machines.flatMap(machine => machine.children)
+    this.#factsOf = factsOf
+    this.#stores = stores
+    this.#control = children.filter(({ actor }) => actor !== 'kubelet')
+    this.#kubelets = children.filter(({ actor }) => actor === 'kubelet').map(({ address }) => address)
+    this.#late = new Set(this.#kubelets.filter(address => !this.#isReady(address)))
+  }
+
+  /** What is there for the first time, in the order it usually comes. */
+  news(): readonly string[] {
+    const there = [...this.#needs().flatMap(({ name, isMet }) => (isMet ? [name] : [])), ...this.#nodes()]
+    const news = there.filter(name => !this.#told.has(name))
+    for (const name of news) this.#told.add(name)
+    return news
+  }
+
+  /** That actor shows something new. Answers whether it is a node that is ready now. */
+  changed(address: string): boolean {
+    if (!address.endsWith('/kubelet')) return false
+    if (this.#isReady(address)) return this.#late.delete(address)
+    if (this.#kubelets.includes(address)) this.#late.add(address)
+    return false
+  }
+
+  get isWhole(): boolean {
+    // One that died since has shown nothing.
+    return this.#late.size === 0 && this.#needs().every(({ isMet }) => isMet) && this.#kubelets.every(address => this.#isReady(address))
+  }
+
+  get missing(): string {
+    const late = this.#kubelets.filter(address => !this.#isReady(address))
+    const needs = this.#needs().flatMap(({ name, isMet }) => (isMet ? [] : [`not yet: ${name}`]))
+    const more = late.length > namedMax ? [`and ${late.length - namedMax} more nodes`] : []
+    return [...needs, ...late.slice(0, namedMax).map(address => `not yet: ${address} is ready`), ...more].join(', ')
+  }
+
+  #nodes(): readonly string[] {
+    const { length } = this.#kubelets
+    if (length <= namedMax) return this.#kubelets.flatMap(address => (this.#late.has(address) ? [] : [`${address} is ready`]))
+    const tenths = Math.floor(((length - this.#late.size) * namedMax) / length)
+    return tenths === 0 ? [] : [`${Math.ceil((tenths * length) / namedMax)} of ${length} nodes are ready`]
+  }
+
+  /** But for the nodes. */
+  #needs(): readonly Need[] {
+    const [children, factsOf] = [this.#control, this.#factsOf]
+    const has = (actor: string): boolean => children.some(child => child.actor === actor)
+    const isReady = (address: string): Need => ({ name: `${address} is ready`, isMet: this.#isReady(address) })
+    const each = (actor: string): Need[] => children.filter(child => child.actor === actor).map(({ address }) => isReady(address))
+    const leads = (actor: string): Need[] => {
+      const isMet = children.some(child => child.actor === actor && factsOf(child.address)?.leader === true)
+      return has(actor) ? [{ name: `the ${actor} leads`, isMet }] : []
+    }
+    return [
+      ...(has('store')
+        ? [{ name: 'the store has a leader', isMet: this.#stores().some(store => factsOf(store)?.role === 'leader') }]
+        : each('etcd-storage')),
+      ...(has('etcd') ? this.#stores().map(store => isReady(`${machineOf(store)}/etcd`)) : []),
+      ...each('apiserver'),
+      ...leads('controller-manager'),
+      ...leads('scheduler')
+    ]
+  }
+
+  #isReady(address: string): boolean {
+    return this.#factsOf(address)?.ready === true
+  }
+}

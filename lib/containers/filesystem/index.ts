@@ -1,0 +1,11 @@
+// filesystem: the files that a stand-in container sees: its own, its mounts, its volumes on the disk of the host.
+
+export { newRoot, type RunFiles } from './container-root.js'
+export { FileFault, type FileNode, FileTree, faultTexts, type Inode, root } from './file-tree.js'
+export { type FileStat, FileView } from './file-view.js'
+export { HostTree } from './host-tree.js'
+export { namespaceOf } from './mount-points.js'
+export { type Filesystem, Mount, type Spot } from './mounts.js'
+export { provideSubPath } from './sub-paths.js'
+export { volumeFolders } from './volumes/disk.js'
+export { ShellVolumes, volumeBytesMax } from './volumes/volumes.js'

@@ -1,0 +1,138 @@
+// VolumeDisk: where a machine keeps the volumes that outlast it: for each a directory of real files, and an index (docs/volumes.md).
+//
+// A volume exists from the moment that its index does. Its directory is filled under another name before that, and takes that name again
+// before the index is removed. So after a crash a volume is there whole or not at all, and a directory or an index without the other is
+// damage. The index takes the place of the one file that a volume was in the first format, which makes migration as safe.
+// A mark outside of the machine's disk says that the volume was there, also when all of that disk is gone.
+
+import { createHash } from 'node:crypto'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { markFileOf } from '../../../runtime/threads/index.js'
+import type { OpenedVolume } from '../../shell/index.js'
+import { type DirectoryNode, type FileTree, type Inode, walk } from '../file-tree.js'
+import { syncPath } from '../host-tree.js'
+import { readVolumeFile } from './first-format.js'
+import { DamagedFile, VolumeIndex } from './index-file.js'
+import { VolumeTree } from './tree.js'
+
+export interface VolumeFolders {
+  readonly volumes: string
+  readonly marks: string
+}
+
+export const volumeFolders = (dataDir: string, machine: string): VolumeFolders => ({
+  volumes: path.join(dataDir, 'disks', machine, 'volumes'),
+  marks: markFileOf(dataDir, `${machine}/volumes`)
+})
+
+export interface DiskVolume {
+  readonly tree: VolumeTree
+  readonly was: OpenedVolume['was']
+  /** Files that were there, and that no container has removed. */
+  readonly missing: readonly string[]
+}
+
+const labelLengthMax = 120
+const filesPerTurnMax = 256
+const asideEnding = '.aside'
+
+export class VolumeDisk {
+  readonly #index: string
+  readonly #mark: string
+  readonly directory: string
+  /** What the directory is called while it is made or removed. */
+  readonly #aside: string
+
+  constructor({ volumes: folder, marks }: VolumeFolders, name: string) {
+    const hash = createHash('sha256').update(name).digest('hex')
+    const label = path.basename(name).replace(/[^\w.-]/g, '_')
+    this.#index = path.join(folder, `volume-${hash.slice(0, 40)}`)
+    this.directory = path.join(folder, `${label.slice(0, labelLengthMax)}-${hash.slice(0, 8)}`)
+    this.#mark = path.join(marks, path.basename(this.#index))
+    this.#aside = this.directory + asideEnding
+  }
+
+  /** `first`: what it holds if it is new. Throws an Error that says what to do, and then has changed nothing that was there. */
+  async open(bytesMax: number, nowMs: () => number, first: () => FileTree): Promise<DiskVolume> {
+    try {
+      const isNew = !exists(this.#index) && !exists(this.directory)
+      const was = !isNew ? 'there' : exists(this.#mark) ? 'lost' : 'new'
+      if (isNew) await this.#make(first(), nowMs)
+      else if (exists(this.#index) && !VolumeIndex.isAt(this.#index)) await this.#make(readVolumeFile(fs.readFileSync(this.#index)), nowMs)
+      if (!exists(this.directory) && exists(this.#aside)) {
+        fs.renameSync(this.#aside, this.directory)
+        await syncPath(fs.realpathSync(path.dirname(this.directory)))
+      }
+      this.check()
+      const tree = new VolumeTree(this.directory, bytesMax, nowMs)
+      const missing = await tree.load(new VolumeIndex(this.#index))
+      if (!exists(this.#mark)) {
+        fs.mkdirSync(path.dirname(this.#mark), { recursive: true, mode: 0o700 })
+        fs.writeFileSync(this.#mark, '')
+      }
+      return { tree, was, missing }
+    } catch (error) {
+      throw error instanceof DamagedFile ? this.#damage(`${this.#index} is damaged: ${error.message}`) : error
+    }
+  }
+
+  /** Throws if a part of the volume is not there. */
+  check(): void {
+    for (const part of [this.#index, this.directory]) if (!exists(part)) throw this.#damage(`the volume is damaged: ${part} is missing`)
+  }
+
+  #damage(what: string): Error {
+    const parts = [this.#index, this.directory].filter(exists)
+    const way = parts.length === 0 ? 'start the node again' : `move ${parts.join(' and ')} away`
+    return new Error(`${what}. Put back a copy, or ${way} to begin with an empty volume`)
+  }
+
+  async #make(content: FileTree, nowMs: () => number): Promise<void> {
+    if (exists(this.directory)) throw new DamagedFile('it is of an earlier release than the directory beside it')
+    await removeAll(this.#aside)
+    fs.mkdirSync(this.#aside, { recursive: true, mode: 0o700 })
+    const tree = new VolumeTree(this.#aside, Number.POSITIVE_INFINITY, nowMs)
+    try {
+      await copy(content, tree)
+      await tree.sync()
+      // The folders of the machine may be new as well.
+      for (const up of ['..', '../..', '../../..']) await syncPath(fs.realpathSync(path.join(this.#aside, up)))
+    } catch (error) {
+      await removeAll(this.#aside) // It would keep a full disk full.
+      throw error
+    }
+    new VolumeIndex(this.#index).replace(tree.changes())
+  }
+
+  /** Links in it are removed, not followed. */
+  async remove(): Promise<void> {
+    fs.rmSync(this.#mark, { force: true })
+    if (exists(this.directory)) {
+      await removeAll(this.#aside)
+      fs.renameSync(this.directory, this.#aside)
+    }
+    fs.rmSync(this.#index, { force: true })
+    await removeAll(this.#aside)
+  }
+}
+
+const exists = (at: string): boolean => fs.lstatSync(at, { throwIfNoEntry: false }) !== undefined
+
+const removeAll = (at: string): Promise<void> => fs.promises.rm(at, { recursive: true, force: true })
+
+async function copy(from: FileTree, to: VolumeTree): Promise<void> {
+  const { mode, uid, gid } = from.root
+  to.setAccess(to.root, { mode, uid, gid })
+  const copies = new Map<Inode, Inode>([[from.root, to.root]])
+  for (const [, directory] of walk(from.root)) {
+    if (directory.kind !== 'directory') continue
+    const its = copies.get(directory) as DirectoryNode
+    for (const [name, node] of directory.entries) {
+      copies.set(node, to.enter(its, name, copies.get(node) ?? node))
+      if (copies.size % filesPerTurnMax === 0) await setImmediate()
+    }
+    to.setTime(its, directory.mtimeMs)
+  }
+}

@@ -1,0 +1,63 @@
+// VolumeFile: the first format of a volume on disk, one file of MessagePack with all that is in it. It is only read, to be migrated.
+//
+// It has no checksum: a cut, or a change of its structure, is noticed, and a changed byte of content is not.
+
+import { unpack } from 'msgpackr'
+import { type Access, FileTree, type Inode, root, type Special } from '../file-tree.js'
+import { isName } from '../host-nodes.js'
+import { DamagedFile } from './index-file.js'
+
+/** One for each name, a directory before what is in it. `content`: of a file, or where a link leads. `sameAs`: an earlier name. */
+interface Saved extends Access {
+  readonly path: string
+  readonly kind: Inode['kind']
+  readonly mtimeMs: number
+  readonly content?: Uint8Array | string
+  readonly sameAs?: string
+  readonly special?: Special
+  readonly deviceBytes?: number
+}
+
+export function readVolumeFile(bytes: Uint8Array): FileTree {
+  const saved = savedIn(bytes)
+  const tree = new FileTree(Number.POSITIVE_INFINITY, () => 0)
+  const nodes = new Map<string, Inode>()
+  for (const [index, one] of saved.entries()) {
+    const { path, mode, uid, gid } = one
+    const cut = path.lastIndexOf('/')
+    const [parent, name] = [nodes.get(path.slice(0, cut)), path.slice(cut + 1)]
+    const node = index === 0 ? tree.root : nodeOf(one, tree, nodes)
+    const isPlaced = index === 0 ? path === '' : cut >= 0 && parent?.kind === 'directory' && isName(name) && !nodes.has(path)
+    if (node === undefined || !isPlaced) throw new DamagedFile(`entry ${index + 1} is not a file of a volume`)
+    if (parent?.kind === 'directory') tree.enter(parent, name, node)
+    tree.setAccess(node, { mode, uid, gid })
+    nodes.set(path, node)
+  }
+  for (const { path, mtimeMs } of saved) tree.setTime(nodes.get(path) as Inode, mtimeMs)
+  return tree
+}
+
+function savedIn(bytes: Uint8Array): readonly Saved[] {
+  let saved: unknown
+  try {
+    saved = unpack(bytes)
+  } catch {
+    throw new DamagedFile('it was cut, or cannot be read')
+  }
+  const isSaved = (one: Saved | null): boolean =>
+    typeof one?.path === 'string' && [one.mode, one.uid, one.gid, one.mtimeMs].every(Number.isFinite)
+  if (!Array.isArray(saved) || saved.length === 0 || !saved.every(isSaved)) throw new DamagedFile('it does not list files')
+  return saved
+}
+
+function nodeOf(
+  { kind, content, sameAs, special, deviceBytes }: Saved,
+  tree: FileTree,
+  nodes: ReadonlyMap<string, Inode>
+): Inode | undefined {
+  if (sameAs !== undefined) return nodes.get(sameAs)?.kind === 'file' ? nodes.get(sameAs) : undefined
+  if (kind === 'directory') return tree.newDirectory(root, 0)
+  if (kind === 'link' && typeof content === 'string') return tree.newLink(root, content)
+  if (kind !== 'file' || !(content instanceof Uint8Array)) return undefined
+  return { ...tree.newFile(root, 0), bytes: content, size: content.length, special, deviceBytes }
+}

@@ -1,0 +1,248 @@
+// Volumes: the filesystems that runs of a thread share, by name, each as a mount of the node's; what runs see are copies of these. Most are in
+// memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
+
+import type { OpenedVolume, ProvidedPlace, ShellVolume } from '../../shell/index.js'
+import { format, formatOf } from '../../shell/node/index.js'
+import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from '../file-tree.js'
+import { lentTreeOf } from '../lent-tree.js'
+import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from '../mount-points.js'
+import { Mount } from '../mounts.js'
+import { bootNode, hideOnNode, showOnNode } from '../node-root.js'
+import { VolumeDisk, type VolumeFolders } from './disk.js'
+
+export const volumeBytesMax = 128 << 20
+const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` that a node says it has.
+const volumesMax = 4096
+const missingToldMax = 3
+const linkToData = '..data'
+const sources = { ext4: '/dev/kabuki', tmpfs: 'tmpfs', cgroup2: 'cgroup' } as const
+const encoder = new TextEncoder()
+const nothingToTell: OpenedVolume = { was: 'there', missingCount: 0, missing: [] }
+
+export interface VolumesMachine {
+  readonly nowMs: () => number
+  folders(): VolumeFolders
+  log(event: string, fields: Readonly<Record<string, unknown>>): void
+}
+
+export class ShellVolumes {
+  readonly #mounts = new Map<string, Mount>()
+  readonly #onNode = new Map<string, { readonly mount: Mount; readonly nodePath: string }>()
+  #node: Mount | undefined
+  readonly #nowMs: () => number
+  readonly #machine: VolumesMachine
+  /** Those that are open on disk, with what was found then and nobody was told yet. */
+  readonly #onDisk = new Map<string, OpenedVolume>()
+  readonly #busy = new Map<string, Promise<unknown>>()
+
+  constructor(machine: VolumesMachine) {
+    this.#nowMs = machine.nowMs
+    this.#machine = machine
+  }
+
+  get(name: string): Mount | undefined {
+    return this.#mounts.get(name)
+  }
+
+  /** Makes it, or puts other content into it. Rejects with why it cannot be used. Only a volume that lasts takes a while. */
+  async set(volume: ShellVolume): Promise<Mount> {
+    const { name, folder, lasts = false, isOfOtherThread = false } = volume
+    if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
+    if (folder !== undefined) return this.#lent(volume, folder)
+    if (lasts && isOfOtherThread) return this.#lent(volume, this.#diskOf(name).directory)
+    return lasts ? this.#inTurn(name, () => this.#lasting(volume)) : this.#inMemory(volume)
+  }
+
+  /** As `set`. What was found when it was read from disk is told once. */
+  async open(volume: ShellVolume): Promise<OpenedVolume> {
+    await this.set(volume)
+    const found = this.#onDisk.get(volume.name)
+    if (found !== undefined) this.#onDisk.set(volume.name, nothingToTell)
+    return found ?? nothingToTell
+  }
+
+  #inMemory(volume: ShellVolume): Mount {
+    const { name, bytesMax = volumeBytesMax, ifAbsent = false, rootMode = 0o777 } = volume
+    const known = this.#mounts.get(name)
+    const tree = known?.tree ?? new FileTree(bytesMax, this.#nowMs, rootMode)
+    if (known === undefined || !ifAbsent) refill(tree, volume)
+    return furnished(known ?? this.#mount(volume, tree), volume)
+  }
+
+  async #lasting(volume: ShellVolume): Promise<Mount> {
+    const { name, rootMode = 0o777, isNode = false } = volume
+    const bytesMax = isNode ? nodeBytesMax : Math.max(volumeBytesMax, volume.bytesMax ?? 0)
+    const disk = this.#diskOf(name)
+    const known = this.#onDisk.has(name) ? this.#mounts.get(name) : undefined
+    if (known !== undefined) {
+      disk.check()
+      known.tree.bytesMax = bytesMax // Its claim may have grown.
+      return furnished(known, volume)
+    }
+    const { tree, was, missing } = await disk.open(bytesMax, this.#nowMs, () => {
+      const first = new FileTree(bytesMax, this.#nowMs, rootMode)
+      refill(first, volume)
+      return first
+    })
+    const found = { was, missingCount: missing.length, missing: missing.slice(0, missingToldMax) }
+    if (was === 'lost' || missing.length > 0) this.#machine.log('volume is damaged or missing', { directory: disk.directory, ...found })
+    const mount = this.#mount(volume, tree)
+    this.#onDisk.set(name, found)
+    return furnished(mount, volume)
+  }
+
+  #lent(volume: ShellVolume, folder: string): Mount {
+    return this.#mounts.get(volume.name) ?? furnished(this.#mount({ ...volume, isNode: false }, lentTreeOf(folder, this.#nowMs)), volume)
+  }
+
+  #diskOf(name: string): VolumeDisk {
+    return new VolumeDisk(this.#machine.folders(), name)
+  }
+
+  /** What is done to the disk of one volume does not overlap. */
+  #inTurn<T>(name: string, work: () => Promise<T>): Promise<T> {
+    const done = (this.#busy.get(name) ?? Promise.resolve()).then(work)
+    const over = (): void => {
+      if (this.#busy.get(name) === last) this.#busy.delete(name)
+    }
+    const last = done.then(over, over)
+    this.#busy.set(name, last)
+    return done
+  }
+
+  #mount({ name, filesystem = 'ext4', bytesMax, nodePath, isNode = false }: ShellVolume, tree: FileTree): Mount {
+    const options = bytesMax !== undefined && { options: `size=${Math.floor(bytesMax / 1024)}k` }
+    const source = sources[filesystem]
+    const mount = Mount.of({ tree, type: filesystem, source, ...(filesystem === 'tmpfs' && options) }, { isShared: true })
+    if (isNode) this.#boot(mount)
+    if (nodePath !== undefined) {
+      if (this.#node !== undefined) showOnNode(this.#node, mount, nodePath)
+      this.#onNode.set(name, { mount, nodePath })
+    }
+    this.#mounts.set(name, mount)
+    return mount
+  }
+
+  /** Nobody has looked at the node's files until now. */
+  #boot(node: Mount): void {
+    bootNode(node)
+    for (const { mount, nodePath } of this.#onNode.values()) showOnNode(node, mount, nodePath)
+    this.#node = node
+  }
+
+  /** Why that is not what is to be there, in kubelet's words; `type`: as a hostPath has it. */
+  async provide({ volume, path, type, mountAt }: ProvidedPlace): Promise<string | undefined> {
+    const mount = await this.set(volume)
+    if (mountAt !== undefined) return mountDevice(mount, path, type, mountAt)
+    const node = viewOf(mount).nodeAt(path)
+    if (node === undefined && type === 'DirectoryOrCreate') providedAt(mount, path, newDirectory)
+    else if (node === undefined && type === 'FileOrCreate') {
+      if (viewOf(mount).nodeAt(path.replace(/\/[^/]*$/, '') || '/')?.kind !== 'directory') return `open ${path}: no such file or directory`
+      providedAt(mount, path, tree => tree.newFile(root, 0o644))
+    } else if (kindOf(node) !== kinds[type]?.[0]) return `hostPath type check failed: ${path} is not a ${kinds[type]?.[1] ?? type}`
+    return undefined
+  }
+
+  /** With all that is in it, unless its files are lent. */
+  async remove(name: string): Promise<void> {
+    if (this.#mounts.has(name) && !this.#onDisk.has(name)) return this.#unmount(name)
+    await this.#inTurn(name, async () => {
+      this.#unmount(name)
+      await this.#diskOf(name).remove()
+    })
+  }
+
+  #unmount(name: string): void {
+    const shown = this.#onNode.get(name)
+    this.#mounts.get(name)?.forget()
+    for (const known of [this.#mounts, this.#onNode, this.#onDisk]) known.delete(name)
+    if (shown !== undefined && this.#node !== undefined) hideOnNode(this.#node, shown.nodePath)
+  }
+}
+
+/** With its devices, and given to its group. */
+function furnished(mount: Mount, { devices = {}, group, groupAt, isProjected = false }: ShellVolume): Mount {
+  for (const [at, deviceBytes] of Object.entries(devices)) providedAt(mount, at, tree => deviceIn(tree, deviceBytes))
+  if (group !== undefined) giveTo(mount, group, isProjected, groupAt)
+  return mount
+}
+
+/** What a type of hostPath is here. */
+const kinds: Readonly<Record<string, readonly [kind: Inode['kind'] | Special, text: string]>> = {
+  DirectoryOrCreate: ['directory', 'directory'],
+  Directory: ['directory', 'directory'],
+  FileOrCreate: ['file', 'file'],
+  File: ['file', 'file'],
+  Socket: ['socket', 'socket file'],
+  CharDevice: ['character device', 'character device'],
+  BlockDevice: ['block device', 'block device']
+}
+
+const deviceIn = (tree: FileTree, deviceBytes: number): Inode =>
+  Object.assign(tree.newFile(root, 0o660), { special: 'block device' as const, deviceBytes })
+
+/** Makes a filesystem of a device that has none, and mounts it, unless it is already. */
+function mountDevice(top: Mount, path: string, type: string, at: string): string | undefined {
+  const device = viewOf(top).spotOf(path)
+  if (device?.node.kind !== 'file' || device.node.special !== 'block device') return `${path} is not a block device`
+  const made = formatOf(device.node) ?? format(device.node, type, top.tree.nowMs)
+  made.tree.bytesMax = device.node.deviceBytes ?? made.tree.bytesMax // It may have grown.
+  if (viewOf(top).spotOf(at)?.mount.tree !== made.tree) mountedAt(Mount.of({ ...made, source: path }, { isShared: true }), top, at)
+  return undefined
+}
+
+const kindOf = (node: Inode | undefined): Inode['kind'] | Special | undefined =>
+  (node?.kind === 'file' ? node.special : undefined) ?? node?.kind
+
+// Content ------------------------------------------------------------------------------------------------
+
+/** A key of a ConfigMap may be `constructor`. */
+const ownOf = (byPath: Readonly<Record<string, number>>, path: string): number | undefined =>
+  Object.hasOwn(byPath, path) ? byPath[path] : undefined
+
+function refill(tree: FileTree, { files, modes = {}, owners = {}, isProjected = false }: ShellVolume): void {
+  const write = (into: DirectoryNode): void => {
+    for (const [path, content] of Object.entries(files)) {
+      if (path.endsWith('/')) {
+        enterAt(tree, into, path, tree.newDirectory(root, ownOf(modes, path) ?? 0o755))
+        continue
+      }
+      const file = tree.newFile({ uid: ownOf(owners, path) ?? 0, gid: 0 }, ownOf(modes, path) ?? 0o644)
+      tree.write(file, typeof content === 'string' ? encoder.encode(content) : content, path)
+      enterAt(tree, into, path, file)
+    }
+  }
+  const old = [...tree.root.entries.keys()]
+  if (isProjected) return project(tree, Object.keys(files), old, write)
+  if (old.length > 0 && Object.keys(files).length === 0) return // Nothing is put in place of what runs wrote.
+  for (const name of old) tree.remove(tree.root, name)
+  write(tree.root)
+}
+
+/**
+ * As kubelet's atomic writer: a directory for each content, named after its time, behind a link; the files are links through that one.
+ * All happens in one turn: nobody sees some of it.
+ */
+function project(tree: FileTree, paths: readonly string[], old: readonly string[], write: (into: DirectoryNode) => void): void {
+  const stamp = new Date(tree.nowMs()).toISOString().slice(0, 19).replace(/[-T:]/g, '_')
+  let name = `..${stamp}.0`
+  for (let i = 1; old.includes(name); i++) name = `..${stamp}.${i}`
+  const directory = tree.newDirectory(root, 0o755)
+  write(directory)
+  tree.enter(tree.root, name, directory)
+  tree.enter(tree.root, linkToData, tree.newLink(root, name))
+  const shown = new Set(paths.map(path => path.replace(/^\/?([^/]*).*$/s, '$1')))
+  for (const one of shown) if (!old.includes(one)) tree.enter(tree.root, one, tree.newLink(root, `${linkToData}/${one}`))
+  for (const one of old) if (one !== linkToData && !shown.has(one)) tree.remove(tree.root, one)
+}
+
+/** Everything in it is the group's, which may write what is not read-only (upstream's SetVolumeOwnership). */
+function giveTo(mount: Mount, gid: number, isReadOnly: boolean, at = '/'): void {
+  const access = isReadOnly ? 0o440 : 0o660
+  const top = viewOf(mount).spotOf(at)
+  if (top === undefined) return
+  for (const [, node] of walk(top.node)) {
+    const added = node.kind === 'link' ? 0 : node.kind === 'file' ? access : access | 0o2110
+    top.mount.tree.setAccess(node, { gid, mode: node.mode | added })
+  }
+}

@@ -1,0 +1,105 @@
+// agnhost: the image of upstream's end-to-end tests and of many examples: one program with many subcommands, each as upstream's README
+// (test/images/agnhost) has it. What is not built is refused with a list of what is.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { ShellFiles } from '../../shell/index.js'
+import type { Image, Process, Running } from '../program.js'
+import { ending } from '../web/answers.js'
+import { inClusterClient, issuerDiscovery } from './api-clients.js'
+import { connect, dnsServerList, dnsSuffix, entrypointTester, etcHosts, logsGenerator } from './commands.js'
+import { portForwardTester, tcpReset } from './connections.js'
+import { conversionWebhook } from './conversion-webhook.js'
+import { grpcHealthChecking } from './grpc-health-checking.js'
+import { guestbook } from './guestbook.js'
+import { mounttest } from './mounttest.js'
+import { netexec } from './netexec.js'
+import { nettest, noSnatTest, noSnatTestProxy } from './peers.js'
+import { resourceConsumer, resourceConsumerController } from './resource-consumer.js'
+import { auditProxy, fakeGitServer, liveness, porter, serveHostname, testWebserver } from './servers.js'
+import { webhook } from './webhook.js'
+
+export type Subcommand = (process: Process, args: readonly string[]) => Running | Flow<Running>
+
+const subcommands: Readonly<Record<string, Subcommand>> = {
+  'audit-proxy': auditProxy,
+  connect,
+  'crd-conversion-webhook': conversionWebhook,
+  'dns-server-list': dnsServerList,
+  'dns-suffix': dnsSuffix,
+  'entrypoint-tester': entrypointTester,
+  'etc-hosts': etcHosts,
+  'fake-gitserver': fakeGitServer,
+  'grpc-health-checking': grpcHealthChecking,
+  guestbook,
+  inclusterclient: inClusterClient,
+  liveness,
+  'logs-generator': logsGenerator,
+  mounttest,
+  netexec,
+  nettest,
+  'no-snat-test': noSnatTest,
+  'no-snat-test-proxy': noSnatTestProxy,
+  pause,
+  'port-forward-tester': portForwardTester,
+  porter,
+  'resource-consumer-controller': resourceConsumerController,
+  'serve-hostname': serveHostname,
+  'tcp-reset': tcpReset,
+  'test-service-account-issuer-discovery': issuerDiscovery,
+  'test-webserver': testWebserver,
+  webhook
+}
+
+const image = (repositories: readonly string[], entrypoint: readonly string[], cmd: readonly string[], more: ShellFiles = {}): Image => ({
+  repositories,
+  entrypoint,
+  cmd,
+  stopSignal: 'SIGTERM',
+  env: { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' },
+  files: () => ({ '/agnhost': '#!/bin/sh\nagnhost "$@"\n', ...more }), // For who names it by its path in a shell.
+  commands: ['agnhost'],
+  program: { begin }
+})
+
+/** A user with a group that a pod does not name, for tests of groups. */
+const users: ShellFiles = {
+  '/etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nuser-defined-in-image:x:1000:1000::/home/user-defined-in-image:/bin/sh\n',
+  '/etc/group': 'root:x:0:\nuser-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n'
+}
+
+export const agnhost = image(['registry.k8s.io/agnhost'], ['/agnhost'], ['pause'], users)
+/** Images of their own before agnhost had them as subcommands; old examples use them still. */
+export const hostnameServer = image(
+  ['registry.k8s.io/serve_hostname', 'registry.k8s.io/serve-hostname'],
+  ['/agnhost', 'serve-hostname'],
+  []
+)
+export const testServer = image(['registry.k8s.io/test-webserver'], ['/agnhost', 'test-webserver'], [])
+/** Pictures that the examples of rolling updates show; what tells them apart is a file. */
+export const pictures = ['nautilus', 'kitten'].map(name =>
+  image([`registry.k8s.io/${name}`], ['/agnhost', 'test-webserver'], [], { '/data.json': `{\n  "image": "${name}.jpg"\n}\n` })
+)
+export const consumer = image(['registry.k8s.io/resource-consumer'], ['/consumer'], [])
+export const livenessServer = image(['registry.k8s.io/liveness'], ['/server'], [])
+
+function begin(process: Process): Running | Flow<Running> {
+  const [program = '', name = 'pause', ...args] = process.argv
+  if (program === '/server') return liveness(process, [])
+  if (program === '/consumer' || program === './consumer') return resourceConsumer(process, process.argv.slice(1))
+  if (!/^(.*\/)?agnhost(-2)?$/.test(program)) {
+    process.shell(process.argv)
+    return {}
+  }
+  const subcommand = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
+  if (subcommand !== undefined) return subcommand(process, args)
+  const known = Object.keys(subcommands).join(', ')
+  if (name === 'help' || name === '--help') process.out(`Usage:\n  app [command]\n\nAvailable Commands of this stand-in: ${known}`)
+  else process.err(`Error: unknown command "${name}" for "app": this stand-in knows ${known}`)
+  process.exit(name === 'help' || name === '--help' ? 0 : 1)
+  return {}
+}
+
+function pause(process: Process): Running {
+  process.out('Paused')
+  return { signal: ending(process) }
+}

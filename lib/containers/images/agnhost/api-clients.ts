@@ -1,0 +1,104 @@
+// Clients of the API in agnhost: they go by what a pod finds in /var/run/secrets/kubernetes.io/serviceaccount.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { Sha256 } from '../../../runtime/std/index.js'
+import { Arguments } from '../arguments.js'
+import type { Process, Running } from '../program.js'
+import { ending } from '../web/answers.js'
+
+const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'
+const oidcTokenFile = '/var/run/secrets/tokens/sa-token'
+const audience = 'oidc-discovery-test'
+const timeoutMs = 10_000
+const decoder = new TextDecoder()
+const encoder = new TextEncoder()
+
+function* tokenIn(process: Process, file: string): Flow<string | undefined> {
+  const entry = yield* process.look(file)
+  return entry?.kind === 'file' ? decoder.decode(entry.bytes) : undefined
+}
+
+const digest = (token: string): string => btoa(String.fromCharCode(...new Sha256().add(encoder.encode(`salt|Bearer ${token}`)).digest()))
+
+/** Undefined: it was not answered with 200. */
+function* ask(process: Process, path: string, token: string | undefined): Flow<string | undefined> {
+  const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port = '443' } = process.env
+  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
+  const answer = yield* process.fetch({ scheme: 'https', host, port: Number(port), method: 'GET', path, headers, timeoutMs })
+  return answer?.status === 200 ? decoder.decode(answer.body) : undefined
+}
+
+/** Asks for /healthz again and again, with whatever token is there by then. What it says of the token is no secret: tests look whether it changes. */
+export function inClusterClient(process: Process, args: readonly string[]): Running {
+  const everyMs = new Arguments(args, 'poll-interval').number('poll-interval', 30) * 1000
+  process.err('started')
+  process.run(
+    (function* (): Flow<void> {
+      for (;;) {
+        yield* sleep('cluster', everyMs)
+        process.err('calling /healthz')
+        const token = yield* tokenIn(process, tokenFile)
+        process.err(`authz_header=${token === undefined ? '<empty>' : digest(token)}`)
+        if ((yield* ask(process, '/healthz', token)) !== undefined) continue
+        process.err('status=failed')
+        process.err('error checking /healthz')
+      }
+    })()
+  )
+  return { signal: ending(process) }
+}
+
+interface Claims {
+  readonly iss?: string
+  readonly aud?: readonly string[] | string
+  readonly exp?: number
+}
+
+interface Key {
+  readonly kid?: string
+  readonly x?: string
+  readonly y?: string
+}
+
+/** Checks its own token as a stranger would: by what the issuer publishes. */
+export function* issuerDiscovery(process: Process): Flow<Running> {
+  const raw = yield* tokenIn(process, oidcTokenFile)
+  const fault = raw === undefined ? `open ${oidcTokenFile}: no such file or directory` : yield* faultOf(process, raw.trim())
+  if (fault !== undefined) process.err(fault)
+  process.exit(fault === undefined ? 0 : 1)
+  return {}
+}
+
+function* faultOf(process: Process, raw: string): Flow<string | undefined> {
+  process.err('OK: Got token')
+  process.err('validating with in-cluster discovery')
+  const [head = '', body = '', signature = ''] = raw.split('.')
+  const claims = parsed<Claims>(body)
+  const { kid } = parsed<Key>(head)
+  process.err(`OK: got issuer ${claims.iss}`)
+  const own = yield* tokenIn(process, tokenFile)
+  const document = yield* ask(process, '/.well-known/openid-configuration', own)
+  const about = document === undefined ? undefined : (JSON.parse(document) as { issuer?: string; jwks_uri?: string })
+  if (about === undefined || about.issuer !== claims.iss) return `failed to validate with in-cluster discovery: issuer ${about?.issuer}`
+  process.err(`OK: Constructed OIDC provider for issuer ${claims.iss}`)
+  const keys = yield* ask(process, (about.jwks_uri ?? '').replace(/^https:\/\/[^/]+/, ''), own)
+  const key = keys === undefined ? undefined : (JSON.parse(keys) as { keys: readonly Key[] }).keys.find(one => one.kid === kid)
+  if (key === undefined || !(yield* process.isSigned(`${head}.${body}`, signature, pemOf(key)))) return 'failed to verify signature'
+  if (![claims.aud].flat().includes(audience)) return `expected audience ${JSON.stringify(audience)} got ${JSON.stringify(claims.aud)}`
+  if ((claims.exp ?? 0) * 1000 < process.nowMs) return 'token is expired'
+  process.err('OK: Validated signature on JWT')
+  process.err('OK: Got valid claims from token!')
+  return undefined
+}
+
+const bytesOf = (text: string): Uint8Array =>
+  Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), char => char.charCodeAt(0))
+const parsed = <T>(part: string): T => JSON.parse(decoder.decode(bytesOf(part))) as T
+
+/** What stands before the two coordinates of a point on P-256 (RFC 5480). */
+const before = [48, 89, 48, 19, 6, 7, 42, 134, 72, 206, 61, 2, 1, 6, 8, 42, 134, 72, 206, 61, 3, 1, 7, 3, 66, 0, 4]
+
+function pemOf({ x = '', y = '' }: Key): string {
+  const der = String.fromCharCode(...before, ...bytesOf(x), ...bytesOf(y))
+  return `-----BEGIN PUBLIC KEY-----\n${btoa(der).replace(/.{64}/g, '$&\n')}\n-----END PUBLIC KEY-----\n`
+}

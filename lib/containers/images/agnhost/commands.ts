@@ -1,0 +1,90 @@
+// Commands of agnhost that say something and end.
+
+import { formatTime } from '../../../kubernetes/object/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { Arguments, durationMs } from '../arguments.js'
+import type { Process, Running } from '../program.js'
+
+const none: Running = {}
+
+export function entrypointTester(process: Process): Running {
+  process.out(`[${process.argv.join(' ')}]`)
+  process.exit(0)
+  return none
+}
+
+/** Upstream's tests read the word before the colon. */
+export function* connect(process: Process, args: readonly string[]): Flow<Running> {
+  const flags = new Arguments(args, 'timeout protocol')
+  const [, host, port] = /^\[?([^\]]+?)\]?:(\d+)$/.exec(flags.rest[0] ?? '') ?? []
+  const timeoutMs = durationMs(flags.text('timeout', '0')) || 30_000
+  const fault = yield* (function* (): Flow<string | undefined> {
+    const protocol = flags.text('protocol', 'tcp')
+    const isUdp = protocol === 'udp'
+    if (!isUdp && protocol !== 'tcp') return `UNKNOWN: this stand-in knows no protocol "${protocol}"`
+    if (host === undefined || port === undefined) return `UNKNOWN: address ${flags.rest[0] ?? ''}: missing port in address`
+    if ((yield* process.resolve(host)).length === 0) return `DNS: lookup ${host}: no such host`
+    const command = ['nc', isUdp ? '-u' : '-z', '-w', String(Math.ceil(timeoutMs / 1000)), host, port]
+    const result = yield* process.exec(command, timeoutMs + 1000, isUdp ? 'hostname\n' : undefined)
+    // Over UDP only an answer tells that somebody is there.
+    if (result.ok && result.value.code === 0) return isUdp && result.value.stdout.length === 0 ? 'TIMEOUT' : undefined
+    const said = result.ok ? new TextDecoder().decode(result.value.stderr).trim() : result.error.detail
+    return /refused/.test(said) ? 'REFUSED' : /timed out|No route/.test(said) ? 'TIMEOUT' : `OTHER: ${said}`
+  })()
+  if (fault !== undefined) process.err(fault)
+  process.exit(fault === undefined ? 0 : 1)
+  return none
+}
+
+function* readLines(process: Process, file: string): Flow<readonly string[]> {
+  const entry = yield* process.look(file)
+  return entry?.kind === 'file' ? new TextDecoder().decode(entry.bytes).split('\n') : []
+}
+
+/** What stands behind that word in resolv.conf, with commas between. */
+const resolverList = (word: string) =>
+  function* (process: Process): Flow<Running> {
+    const lines = yield* readLines(process, '/etc/resolv.conf')
+    const found = lines.flatMap(line => (line.startsWith(`${word} `) ? line.slice(word.length).trim().split(/\s+/) : []))
+    process.out(found.join(','))
+    process.exit(0)
+    return none
+  }
+
+export const dnsSuffix = resolverList('search')
+export const dnsServerList = resolverList('nameserver')
+
+export function* etcHosts(process: Process): Flow<Running> {
+  process.out((yield* readLines(process, '/etc/hosts')).join('\n').trimEnd())
+  process.exit(0)
+  return none
+}
+
+const methods = ['GET', 'POST', 'PUT']
+const namespaces = ['kube-system', 'default', 'ns']
+
+/** So many lines, evenly over a time, like those of an apiserver. */
+export function logsGenerator(process: Process, args: readonly string[]): Running {
+  const flags = new Arguments(args, 'log-lines-total run-duration', '', { t: 'log-lines-total', d: 'run-duration' })
+  const total = flags.number('log-lines-total', 0)
+  const durationOfRunMs = durationMs(flags.text('run-duration', '0')) ?? 0
+  if (!(total > 0) || durationOfRunMs <= 0) {
+    process.err(total > 0 ? `Invalid duration: ${flags.text('run-duration', '0')}` : `Invalid total number of lines: ${total}`)
+    process.exit(255)
+    return none
+  }
+  process.run(
+    (function* (): Flow<void> {
+      for (let id = 0; id < total; id++) {
+        const [, month, day, time] = /^\d+-(\d+)-(\d+)T(\d+:\d+:\d+)/.exec(formatTime(process.nowMs)) ?? []
+        const url = `/api/v1/namespaces/${namespaces[(id * 7) % 3]}/pods/${(id * 7919 + 1296).toString(36).slice(-4)}`
+        process.err(
+          `I${month}${day} ${time}.000000       1 logs_generator.go:76] ${id} ${methods[(id * 5) % 3]} ${url} ${200 + ((id * 37) % 400)}`
+        )
+        yield* sleep('cluster', durationOfRunMs / total)
+      }
+      process.exit(0)
+    })()
+  )
+  return none
+}

@@ -1,0 +1,32 @@
+// grpc-health-checking: a server that only says how it is, by grpc.health.v1, and is told over HTTP how to be.
+
+import { Arguments } from '../arguments.js'
+import type { Process, Running } from '../program.js'
+import { ending, text } from '../web/answers.js'
+
+export function grpcHealthChecking(process: Process, args: readonly string[]): Running {
+  const flags = new Arguments(args, 'port http-port delay-unhealthy-sec service tls-cert-file tls-private-key-file')
+  if (flags.text('tls-cert-file') !== '') {
+    process.err('--tls-cert-file is not supported by this stand-in')
+    process.exit(1)
+    return {}
+  }
+  const startedMs = process.nowMs
+  const delaySeconds = flags.number('delay-unhealthy-sec', -1)
+  let told: boolean | undefined
+  const elapsed = (): number => (process.nowMs - startedMs) / 1000
+  process.listenHttp(flags.number('http-port', 8080))
+  process.listenGrpcHealth(flags.number('port', 5000))
+  return {
+    http({ path }) {
+      if (path !== '/make-serving' && path !== '/make-not-serving') return text(404, '404 page not found\n')
+      told = path === '/make-serving'
+      return text(200, `${elapsed()}s`)
+    },
+    health(service) {
+      if (service !== flags.text('service')) return undefined
+      return told !== false && !(delaySeconds >= 0 && elapsed() >= delaySeconds)
+    },
+    signal: ending(process)
+  }
+}

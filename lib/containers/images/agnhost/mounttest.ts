@@ -1,0 +1,103 @@
+// mounttest: what upstream's tests of volumes run: it writes files with given permissions and says what is there: the kind of
+// filesystem, mode, owner and content. What it says, and in which order, is upstream's (test/images/agnhost/mounttest).
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { utf8Text } from '../../../runtime/std/index.js'
+import type { ShellEntry } from '../../shell/index.js'
+import { Arguments } from '../arguments.js'
+import type { Process, Running } from '../program.js'
+
+const fileFlags = 'fs_type file_mode file_perm file_owner new_file_0644 new_file_0666 new_file_0660 new_file_0777 file_content'
+const initialContent = 'mount-tester new file\n'
+const loopMs = 2_000
+const ext4 = 61267 // How it prints a type that it has no name for.
+
+export function* mounttest(process: Process, args: readonly string[]): Flow<Running> {
+  const flags = new Arguments(args, `${fileFlags} file_content_in_loop retry_time break_on_expected_content`)
+  if (flags.unknown !== undefined) {
+    process.err(`Error: unknown flag: ${flags.unknown}`)
+    process.exit(1)
+    return {}
+  }
+  let ok = true
+  const say = function* (flag: string, tell: (path: string) => Flow<boolean>): Flow<void> {
+    const path = flags.text(flag)
+    if (path !== '' && !(yield* tell(path))) ok = false
+  }
+  yield* say('fs_type', path => tellType(process, path))
+  for (const mode of [0o644, 0o666, 0o660, 0o777]) yield* say(`new_file_0${mode.toString(8)}`, path => writeNew(process, path, mode))
+  yield* say('file_mode', path => tell(process, path, 'Stat', entry => [`mode of file "${path}": ${modeText(entry)}`]))
+  yield* say('file_perm', path => tell(process, path, 'Stat', ({ mode }) => [`perms of file "${path}": -${bits(mode)}`]))
+  yield* say('file_owner', path =>
+    tell(process, path, 'stat', ({ uid, gid }) => [`owner UID of "${path}": ${uid}`, `owner GID of "${path}": ${gid}`])
+  )
+  yield* say('file_content', path => tellContent(process, path))
+  const looped = flags.text('file_content_in_loop')
+  if (looped === '') process.exit(ok ? 0 : 1)
+  else process.run(follow(process, looped, flags, ok))
+  return {}
+}
+
+/** Reads the file again and again, until it is as expected or the time is over. */
+function* follow(process: Process, path: string, flags: Arguments, ok: boolean): Flow<void> {
+  const untilMs = process.nowMs + flags.number('retry_time', 180) * 1000
+  const stops = flags.text('break_on_expected_content', 'true') !== 'false'
+  let found = true
+  while (process.nowMs < untilMs) {
+    const content = yield* read(process, path)
+    found = 'text' in content
+    process.out('text' in content ? `content of file "${path}": ${content.text}` : `Error reading file ${path}: ${content.fault}, retrying`)
+    if (stops && 'text' in content) {
+      if (content.text === initialContent) break
+      process.out(`Unexpected content. Expected: ${initialContent}. Retrying`)
+    }
+    yield* sleep('cluster', loopMs)
+  }
+  process.exit(ok && found ? 0 : 1)
+}
+
+function* read(process: Process, path: string): Flow<{ readonly text: string } | { readonly fault: string }> {
+  const entry = yield* process.open(path)
+  if (typeof entry === 'string') return { fault: entry }
+  return entry.kind === 'file' ? { text: utf8Text(entry.bytes) } : { fault: `read ${path}: is a directory` }
+}
+
+function* tellContent(process: Process, path: string): Flow<boolean> {
+  const content = yield* read(process, path)
+  process.out(
+    'text' in content ? `content of file "${path}": ${content.text}` : `error reading file content for "${path}": ${content.fault}`
+  )
+  return 'text' in content
+}
+
+function* writeNew(process: Process, path: string, mode: number): Flow<boolean> {
+  const fault = yield* process.write(path, new TextEncoder().encode(initialContent), mode)
+  if (fault === undefined) return yield* tellContent(process, path)
+  process.out(`error writing new file "${path}": ${fault}`)
+  return false
+}
+
+/** The innermost mount that the path is in. */
+function* tellType(process: Process, path: string): Flow<boolean> {
+  const table = yield* read(process, '/proc/mounts')
+  const mounts = ('text' in table ? table.text : '').split('\n').map(line => line.split(' '))
+  const over = mounts.filter(([, at = '-']) => at === '/' || `${path}/`.startsWith(`${at}/`))
+  const [, , type] = over.reduce((best, one) => ((one[1] ?? '').length >= (best[1] ?? '').length ? one : best), [])
+  process.out(`mount type of "${path}": ${type === 'tmpfs' ? type : ext4}`)
+  return true
+}
+
+function* tell(process: Process, path: string, call: string, lines: (entry: ShellEntry) => readonly string[]): Flow<boolean> {
+  const entry = yield* process.open(path)
+  if (typeof entry === 'string') process.out(`error from ${call}("${path}"): ${entry.replace('open', 'stat')}`)
+  else for (const line of lines(entry)) process.out(line)
+  return typeof entry !== 'string'
+}
+
+const bits = (mode: number): string => [...'rwxrwxrwx'].map((letter, at) => ((mode >> (8 - at)) & 1 ? letter : '-')).join('')
+
+/** As Go prints a mode: what is special about it stands before the permissions. */
+function modeText({ kind, mode }: ShellEntry): string {
+  const special = [kind === 'directory' ? 'd' : '', mode & 0o4000 ? 'u' : '', mode & 0o2000 ? 'g' : '', mode & 0o1000 ? 't' : ''].join('')
+  return (special === '' ? '-' : special) + bits(mode)
+}

@@ -1,0 +1,128 @@
+// CertManager: cert-manager's programs. Issuers of the kinds SelfSigned and CA issue real certificates; any other says that it is not simulated.
+// Its webhook agrees to everything.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { Arguments, durationMs } from '../arguments.js'
+import { type Answered, askApi, faultOf } from '../own-account.js'
+import { pathOf } from '../own-objects.js'
+import type { Certificate, Image, Process, Program, Running } from '../program.js'
+import { agreementTo } from '../unknown/simulated.js'
+import { CertificateController, secrets } from './controller.js'
+import { Injector } from './injection.js'
+
+const yearMs = 365 * 86_400_000
+
+/** Flags are those of their install files: what they say beyond what is needed here is left alone. */
+const flagsOf = (process: Process): Arguments => new Arguments(process.argv.slice(1), '')
+
+/** `before`: what it was called in earlier versions. */
+const image = (name: string, program: Program, before: readonly string[] = []): Image => ({
+  repositories: [name, ...before].map(name => `quay.io/jetstack/cert-manager-${name}`),
+  entrypoint: [`/app/cmd/${name}/${name}`],
+  cmd: [],
+  stopSignal: 'SIGTERM',
+  user: '1000',
+  program
+})
+
+/** Health and metrics, wherever the pod says that they are. */
+function serving(process: Process): Running {
+  for (const { port } of process.declaredPorts) process.listenHttp(port)
+  return { http: () => ({ status: 200, body: 'ok' }), signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0)) }
+}
+
+const controller: Program = {
+  begin(process) {
+    new CertificateController(process, flagsOf(process).text('cluster-resource-namespace', 'kube-system')).start()
+    return serving(process)
+  }
+}
+
+const cainjector: Program = {
+  begin(process) {
+    new Injector(process).start()
+    return serving(process)
+  }
+}
+
+const webhook: Program = {
+  *begin(process): Flow<Running> {
+    const securePort = Number(flagsOf(process).text('secure-port', '10250'))
+    const pair = yield* servingCertificate(process)
+    if (typeof pair === 'string') {
+      process.err(`no certificate to serve with: ${pair}`)
+      process.exit(1)
+      return {}
+    }
+    process.listenHttp(securePort, pair)
+    for (const { port } of process.declaredPorts) if (port !== securePort) process.listenHttp(port)
+    return {
+      http: ({ body }) => agreementTo(body) ?? { status: 200, body: 'ok' },
+      signal: signal => (signal === 'SIGHUP' ? undefined : process.exit(0))
+    }
+  }
+}
+
+/** Of an authority that all its replicas share by a Secret, from where cainjector tells it to the API server. */
+function* servingCertificate(process: Process): Flow<Certificate | string> {
+  const flags = flagsOf(process)
+  const [namespace, name] = [flags.text('dynamic-serving-ca-secret-namespace'), flags.text('dynamic-serving-ca-secret-name')]
+  const hosts = process.argv.flatMap(arg => /^--dynamic-serving-dns-names=(.+)$/.exec(arg)?.[1]?.split(',') ?? [])
+  const key = { algorithm: 'ECDSA', sizeBits: 384, encoding: 'PKCS1' } as const
+  const order = { key, usages: ['digital signature'], fromMs: process.nowMs, untilMs: process.nowMs + yearMs }
+  const path = pathOf(secrets, { namespace, name })
+  let found = yield* askApi(process, 'GET', path)
+  if (found?.status === 404) {
+    const own = yield* process.issue({ ...order, subject: { commonName: [name] }, names: [], isAuthority: true })
+    if (typeof own === 'string') return own
+    const data = { 'tls.crt': btoa(own.certPem), 'tls.key': btoa(own.keyPem), 'ca.crt': btoa(own.caPem) }
+    const metadata = { name, annotations: { 'cert-manager.io/allow-direct-injection': 'true' } }
+    const made = yield* askApi(process, 'POST', path.slice(0, path.lastIndexOf('/')), { apiVersion: 'v1', kind: 'Secret', metadata, data })
+    found = made?.status === 409 ? yield* askApi(process, 'GET', path) : made
+  }
+  if (found === undefined || found.status >= 300) return faultOf(found)
+  const { data = {} } = found.body as { readonly data?: Readonly<Record<string, string>> }
+  const authority = { certPem: atob(data['tls.crt'] ?? ''), keyPem: atob(data['tls.key'] ?? '') }
+  const names = hosts.map(value => ({ kind: 'dns', value }) as const)
+  return yield* process.issue({ ...order, authority, subject: {}, names, isAuthority: false, usages: [...order.usages, 'server auth'] })
+}
+
+const retryMs = 5_000
+
+/** The chart's last step: a CertificateRequest, or before 1.18 a Certificate, could be made, so the webhook answers and is trusted. */
+const startupapicheck: Program = {
+  begin(process) {
+    const waitMs = durationMs(flagsOf(process).text('wait', '0s')) ?? 0
+    const { namespace } = process.pod
+    const issuerRef = { name: 'cmapichecker' }
+    const probes = {
+      certificaterequests: { kind: 'CertificateRequest', spec: { request: btoa('cmapichecker'), issuerRef } },
+      certificates: { kind: 'Certificate', spec: { secretName: 'cmapichecker', dnsNames: ['cmapichecker.example'], issuerRef } }
+    }
+    const make = function* (list: keyof typeof probes): Flow<Answered | undefined> {
+      const path = `/apis/cert-manager.io/v1/namespaces/${namespace}/${list}?dryRun=All`
+      const object = { apiVersion: 'cert-manager.io/v1', metadata: { generateName: 'cmapichecker-' }, ...probes[list] }
+      return yield* askApi(process, 'POST', path, object)
+    }
+    const check = function* (): Flow<void> {
+      for (const untilMs = process.nowMs + waitMs; ; yield* sleep('cluster', retryMs)) {
+        const made = yield* make('certificaterequests')
+        if (made?.status === 201 || (made?.status === 403 && (yield* make('certificates'))?.status === 201)) {
+          process.out('The cert-manager API is ready')
+          return process.exit(0)
+        }
+        process.err(`Not ready: ${faultOf(made)}`)
+        if (process.nowMs >= untilMs) return process.exit(1)
+      }
+    }
+    process.run(check())
+    return {}
+  }
+}
+
+export const certManager = [
+  image('controller', controller),
+  image('cainjector', cainjector),
+  image('webhook', webhook),
+  image('startupapicheck', startupapicheck, ['ctl'])
+]

@@ -1,0 +1,51 @@
+// Issuers: who signs for a Certificate, and whether they can. Pure. As cert-manager's pkg/issuer/selfsigned and pkg/issuer/ca.
+
+import type { CertificateFacts } from '../../../io/crypto/index.js'
+import type { Condition } from '../../../kubernetes/object/index.js'
+import type { OwnMeta } from '../own-objects.js'
+import type { Finding, IssuerRef, TlsSecret } from './certificates.js'
+
+export interface Issuer {
+  readonly metadata: OwnMeta
+  readonly spec: {
+    readonly selfSigned?: object
+    readonly ca?: { readonly secretName: string }
+  }
+  readonly status?: { readonly conditions?: readonly Condition[] }
+}
+
+export const issuerLists = { Issuer: '/apis/cert-manager.io/v1/issuers', ClusterIssuer: '/apis/cert-manager.io/v1/clusterissuers' } as const
+
+/** Undefined: of another group, whose programs sign for themselves. */
+export function issuerOf({ name, kind = 'Issuer', group = '' }: IssuerRef, namespace: string | undefined) {
+  if ((group !== '' && group !== 'cert-manager.io') || !Object.hasOwn(issuerLists, kind)) return undefined
+  const list = issuerLists[kind as keyof typeof issuerLists]
+  return { list, meta: kind === 'Issuer' && namespace !== undefined ? { namespace, name } : { name } }
+}
+
+export interface Readiness extends Finding {
+  readonly isReady: boolean
+}
+
+/** `secret`: the authority's, with what it says; a text says what is wrong with it. */
+export function readinessOf(
+  { spec }: Pick<Issuer, 'spec'>,
+  secret: TlsSecret | undefined,
+  facts: CertificateFacts | string | undefined
+): Readiness {
+  if (spec.selfSigned !== undefined) return { isReady: true, reason: 'IsReady', message: '' }
+  if (spec.ca === undefined) {
+    const [kind = 'its'] = Object.keys(spec)
+    const message = `kabuki's cert-manager simulates no ${kind} issuers: only selfSigned and ca issue certificates here`
+    return { isReady: false, reason: 'NotSimulated', message }
+  }
+  const failed = (reason: string, why: string): Readiness => ({
+    isReady: false,
+    reason,
+    message: `Error getting keypair for CA issuer: ${why}`
+  })
+  if (secret === undefined) return failed('ErrGetKeyPair', `secrets ${JSON.stringify(spec.ca.secretName)} not found`)
+  if (typeof facts !== 'object') return failed('ErrGetKeyPair', facts ?? 'the secret has no tls.crt and tls.key')
+  if (!facts.isAuthority) return failed('ErrInvalidKeyPair', 'certificate is not a CA')
+  return { isReady: true, reason: 'KeyPairVerified', message: 'Signing CA verified' }
+}

@@ -1,0 +1,154 @@
+// images: the stand-in images, one file each and one line in `images`: small programs in place of what real images hold.
+
+import type { PodIdentity } from '../module/index.js'
+import type { ShellFiles } from '../shell/index.js'
+import { agnhost, consumer, hostnameServer, livenessServer, pictures, testServer } from './agnhost/agnhost.js'
+import { certManager } from './cert-manager/cert-manager.js'
+import { etcd } from './etcd.js'
+import { helloWorld } from './hello-world.js'
+import { memcached } from './memcached.js'
+import { type ModuleImage, moduleImage } from './module.js'
+import { nginx, nginxHttps } from './nginx/nginx.js'
+import { nonewprivs } from './nonewprivs.js'
+import { pause } from './pause.js'
+import { perl } from './perl.js'
+import type { Image } from './program.js'
+import { bitnamiRedis, redis, redisFollower, redisSlave } from './redis/redis.js'
+import { formatImage, parseImage, standInDigest } from './reference.js'
+import { originOf } from './registries.js'
+import { sampleApiserver } from './sample-apiserver.js'
+import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot, ubuntu } from './shells.js'
+import { stress, vishStress } from './stress.js'
+import { simulated } from './unknown/simulated.js'
+import { greetingImages } from './web/greetings.js'
+import { guestbookPage } from './web/guestbook.js'
+import { httpEcho } from './web/http-echo.js'
+import { goHttpbin, httpbin } from './web/httpbin.js'
+import { httpd } from './web/httpd.js'
+import { podinfo } from './web/podinfo.js'
+import { python } from './web/python.js'
+import { whoami } from './web/whoami.js'
+import { webhookCertgen } from './webhook-certgen.js'
+
+export type { ModuleImage } from './module.js'
+export {
+  type Answer,
+  argvOf,
+  type Certificate,
+  type Heard,
+  type Image,
+  isFlow,
+  type Process,
+  type Program,
+  type Running,
+  responseOf,
+  runningOf,
+  type Usage
+} from './program.js'
+export { formatImage, type ImageReference, parseImage } from './reference.js'
+
+export const images: readonly Image[] = [
+  nginx,
+  nginxHttps,
+  httpd,
+  pause,
+  agnhost,
+  hostnameServer,
+  testServer,
+  livenessServer,
+  ...pictures,
+  consumer,
+  busybox,
+  nonroot,
+  alpine,
+  bash,
+  debian,
+  ubuntu,
+  curl,
+  dnsutils,
+  hostpathplugin,
+  stress,
+  vishStress,
+  webhookCertgen,
+  ...certManager,
+  whoami,
+  httpEcho,
+  ...greetingImages,
+  guestbookPage,
+  helloWorld,
+  httpbin,
+  goHttpbin,
+  memcached,
+  podinfo,
+  python,
+  redis,
+  bitnamiRedis,
+  redisFollower,
+  redisSlave,
+  nonewprivs,
+  perl,
+  etcd,
+  sampleApiserver
+]
+
+const byRepository = new Map(images.flatMap(image => image.repositories.map(name => [name, image] as const)))
+
+export type Resolved =
+  | {
+      readonly ok: true
+      readonly image: string
+      readonly imageId: string
+      readonly simulated: boolean
+      readonly user: string | undefined
+      readonly filesIn: (pod: PodIdentity) => ShellFiles
+    }
+  | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ErrImagePull'; readonly message: string }
+
+/** What a pull of that name comes to. Tags are taken as they are; a name that breaks the grammar is no name. */
+export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Resolved {
+  const reference = parseImage(text)
+  if (reference === undefined) {
+    return {
+      ok: false,
+      reason: 'InvalidImageName',
+      message: `Failed to apply default image tag ${JSON.stringify(text)}: couldn't parse image name ${JSON.stringify(text)}: invalid reference format`
+    }
+  }
+  const image = formatImage(reference)
+  const { repository, digest } = reference
+  const own = findModule(text, modules)
+  const standIn = own === undefined ? byRepository.get(originOf(repository)) : undefined
+  const known = own !== undefined || standIn !== undefined
+  if (!known && unknown === 'refuse') {
+    const way = `give it a program with --image ${text}=./module.mjs, or start the cluster with --unknown-images simulate`
+    return { ok: false, reason: 'ErrImagePull', message: `kabuki has no stand-in for image ${JSON.stringify(image)}: ${way}` }
+  }
+  return {
+    ok: true,
+    image,
+    imageId: `${repository}@${digest === '' ? standInDigest(image) : digest}`,
+    simulated: !known,
+    user: standIn && (standIn.user ?? ''),
+    filesIn: pod => imageOf(image, modules).files?.({ image, pod }) ?? {}
+  }
+}
+
+/** The program of an image that was pulled. */
+export function imageOf(normalised: string, modules: readonly ModuleImage[]): Image {
+  const own = findModule(normalised, modules)
+  if (own !== undefined) return moduleImage(own)
+  const reference = parseImage(normalised)
+  return (reference && byRepository.get(originOf(reference.repository))) ?? simulated
+}
+
+/** A module named with a tag is that tag only; without one it is all of them. */
+export function findModule(text: string, modules: readonly ModuleImage[]): ModuleImage | undefined {
+  const wanted = parseImage(text)
+  if (wanted === undefined) return undefined
+  return modules.find(({ name }) => {
+    const own = parseImage(name)
+    if (own === undefined || own.repository !== wanted.repository) return false
+    const tagged = name.slice(name.lastIndexOf('/') + 1).includes(':')
+    return !tagged || own.tag === wanted.tag
+  })
+}

@@ -1,0 +1,167 @@
+// memcached: a cache in memory that speaks its text protocol: https://github.com/memcached/memcached/blob/master/doc/protocol.txt. It knows no binary
+// protocol, and no commands of the `m` family.
+
+import { Arguments } from './arguments.js'
+import type { Heard, Image, Process, Running } from './program.js'
+import { ending } from './web/answers.js'
+
+export const memcached: Image = {
+  repositories: ['docker.io/library/memcached', 'docker.io/bitnami/memcached'],
+  entrypoint: ['docker-entrypoint.sh'],
+  cmd: ['memcached'],
+  stopSignal: 'SIGTERM',
+  commands: ['memcached'],
+  program: { begin }
+}
+
+interface Item {
+  readonly flags: string
+  readonly data: string
+  readonly unique: number
+  readonly untilMs: number
+}
+
+interface Cache {
+  readonly items: Map<string, Item>
+  uniqueLast: number
+}
+
+const itemBytesMax = 1 << 20
+const itemsMax = 100_000
+const keyPattern = /^[^\s]{1,250}$/
+/** Seconds above it are a date, not a time from now. */
+const relativeSecondsMax = 60 * 60 * 24 * 30
+
+function begin(process: Process): Running {
+  const words = process.argv[0] === 'docker-entrypoint.sh' ? process.argv.slice(1) : process.argv
+  const [first = ''] = words
+  if (first !== 'memcached' && !first.startsWith('-')) {
+    process.shell(words)
+    return {}
+  }
+  const flags = new Arguments(
+    first === 'memcached' ? words.slice(1) : words,
+    'p port m memory-limit c conn-limit t threads l listen u user I o v'
+  )
+  const port = flags.number('p', flags.number('port', 11_211))
+  const cache: Cache = { items: new Map(), uniqueLast: 0 }
+  const waiting = new Map<number, string>()
+  process.hear('TCP', port)
+  return {
+    heard({ connection, bytes, isOver }): Heard {
+      let rest = (waiting.get(connection) ?? '') + Array.from(bytes, byte => String.fromCharCode(byte)).join('')
+      let said = ''
+      let isLeaving = false
+      for (let next = turn(cache, rest, process.nowMs); next !== undefined && !isLeaving; next = turn(cache, rest, process.nowMs)) {
+        rest = next.rest
+        said += next.said
+        isLeaving = next.isLeaving === true
+      }
+      if (isOver || isLeaving) waiting.delete(connection)
+      else waiting.set(connection, rest)
+      const answer = { bytes: Uint8Array.from(said, char => char.charCodeAt(0)) }
+      return isLeaving ? { ...answer, hangsUp: true } : rest.length > 2 * itemBytesMax ? { ...answer, hangsUp: 'reset' } : answer
+    },
+    signal: ending(process)
+  }
+}
+
+interface Turn {
+  readonly said: string
+  readonly rest: string
+  readonly isLeaving?: true
+}
+
+/** The first command of what came; undefined: it is not whole yet. */
+function turn(cache: Cache, text: string, nowMs: number): Turn | undefined {
+  const end = text.indexOf('\n')
+  if (end < 0) return undefined
+  const [name = '', ...args] = text.slice(0, end).trim().split(/\s+/)
+  const rest = text.slice(end + 1)
+  if (name === 'quit') return { said: '', rest, isLeaving: true }
+  if (!stores.has(name)) return { said: quiet(args, answerTo(cache, name, args, nowMs)), rest }
+  const size = Number(args[3])
+  if (args.length < 4 || !(size >= 0)) return { said: 'ERROR\r\n', rest }
+  if (rest.length < size + 1 || (rest[size] === '\r' && rest.length < size + 2)) return undefined
+  const after = rest.slice(size + (rest[size] === '\r' ? 2 : 1))
+  if (rest[size] !== '\r' && rest[size] !== '\n') return { said: 'CLIENT_ERROR bad data chunk\r\n', rest: after }
+  return { said: quiet(args, store(cache, name, args, rest.slice(0, size), nowMs)), rest: after }
+}
+
+const quiet = (args: readonly string[], said: string): string => (args.at(-1) === 'noreply' ? '' : said)
+const stores = new Set(['set', 'add', 'replace', 'append', 'prepend', 'cas'])
+
+function until(seconds: string, nowMs: number): number {
+  const number = Number(seconds)
+  if (number === 0) return Number.POSITIVE_INFINITY
+  return number > relativeSecondsMax ? number * 1000 : nowMs + number * 1000
+}
+
+/** Undefined: there is none, or its time is over. */
+function itemAt({ items }: Cache, key: string, nowMs: number): Item | undefined {
+  const item = items.get(key)
+  if (item !== undefined && item.untilMs > nowMs) return item
+  items.delete(key)
+  return undefined
+}
+
+function store(
+  cache: Cache,
+  verb: string,
+  [key = '', flags = '0', seconds = '0', , unique]: readonly string[],
+  data: string,
+  nowMs: number
+): string {
+  if (!keyPattern.test(key)) return 'CLIENT_ERROR bad command line format\r\n'
+  if (data.length > itemBytesMax) return 'SERVER_ERROR object too large for cache\r\n'
+  const old = itemAt(cache, key, nowMs)
+  if (verb === 'cas') {
+    if (old === undefined) return 'NOT_FOUND\r\n'
+    if (old.unique !== Number(unique)) return 'EXISTS\r\n'
+  } else if (verb !== 'set' && (old === undefined) !== (verb === 'add')) return 'NOT_STORED\r\n'
+  if (cache.items.size >= itemsMax) cache.items.delete(cache.items.keys().next().value as string)
+  const whole = verb === 'append' ? (old?.data ?? '') + data : verb === 'prepend' ? data + (old?.data ?? '') : data
+  const isMore = verb === 'append' || verb === 'prepend'
+  const kept = isMore && old !== undefined ? old : { flags, untilMs: until(seconds, nowMs) }
+  cache.items.delete(key)
+  cache.items.set(key, { flags: kept.flags, untilMs: kept.untilMs, data: whole, unique: ++cache.uniqueLast })
+  return 'STORED\r\n'
+}
+
+function answerTo(cache: Cache, name: string, args: readonly string[], nowMs: number): string {
+  const [key = '', value = ''] = args
+  const old = itemAt(cache, key, nowMs)
+  switch (name) {
+    case 'get':
+    case 'gets':
+      return `${args.map(one => shown(one, itemAt(cache, one, nowMs), name === 'gets')).join('')}END\r\n`
+    case 'delete':
+      return cache.items.delete(key) ? 'DELETED\r\n' : 'NOT_FOUND\r\n'
+    case 'incr':
+    case 'decr': {
+      if (old === undefined) return 'NOT_FOUND\r\n'
+      if (!/^\d+$/.test(old.data)) return 'CLIENT_ERROR cannot increment or decrement non-numeric value\r\n'
+      const sum = BigInt(old.data) + (name === 'incr' ? BigInt(value) : -BigInt(value))
+      const data = String(sum < 0n ? 0n : BigInt.asUintN(64, sum))
+      cache.items.set(key, { ...old, data, unique: ++cache.uniqueLast })
+      return `${data}\r\n`
+    }
+    case 'touch':
+      if (old !== undefined) cache.items.set(key, { ...old, untilMs: until(value, nowMs) })
+      return old === undefined ? 'NOT_FOUND\r\n' : 'TOUCHED\r\n'
+    case 'flush_all':
+      cache.items.clear()
+      return 'OK\r\n'
+    case 'version':
+      return 'VERSION 1.6.0\r\n'
+    case 'verbosity':
+      return 'OK\r\n'
+    case 'stats':
+      return `STAT curr_items ${cache.items.size}\r\nSTAT total_items ${cache.uniqueLast}\r\nEND\r\n`
+    default:
+      return 'ERROR\r\n'
+  }
+}
+
+const shown = (key: string, item: Item | undefined, hasUnique: boolean): string =>
+  item === undefined ? '' : `VALUE ${key} ${item.flags} ${item.data.length}${hasUnique ? ` ${item.unique}` : ''}\r\n${item.data}\r\n`

@@ -1,0 +1,53 @@
+// Files: what the image of nginx has: its configuration, as small as one can be that says the same, and its pages.
+
+import type { ShellFiles } from '../../shell/index.js'
+import { osRelease } from '../os-release.js'
+import type { Process } from '../program.js'
+import { mediaTypes } from '../web/mime.js'
+import { welcomePage } from '../web/welcome.js'
+
+export const mainFile = '/etc/nginx/nginx.conf'
+
+const main = `user nginx;
+worker_processes auto;
+events { worker_connections 1024; }
+http {
+  include /etc/nginx/mime.types;
+  default_type application/octet-stream;
+  include /etc/nginx/conf.d/*.conf;
+}
+`
+
+const site = (port: number): string => `server {
+  listen ${port};
+  server_name localhost;
+  location / {
+    root /usr/share/nginx/html;
+    index index.html index.htm;
+  }
+  error_page 500 502 503 504 /50x.html;
+  location = /50x.html {
+    root /usr/share/nginx/html;
+  }
+}
+`
+
+const types = `types {\n${Object.entries(mediaTypes)
+  .map(([type, endings]) => `  ${type} ${endings};\n`)
+  .join('')}}\n`
+
+const unavailable = `<!DOCTYPE html>
+<html>
+<head><title>Error</title></head>
+<body><h1>An error occurred.</h1><p>The page you are looking for is unavailable at the moment.</p></body>
+</html>
+`
+
+export const imageFiles = (of: Pick<Process, 'image' | 'pod'>): ShellFiles => ({
+  ...osRelease('debian', ''),
+  [mainFile]: main,
+  '/etc/nginx/mime.types': types,
+  '/etc/nginx/conf.d/default.conf': site(of.image.includes('unprivileged') ? 8080 : 80),
+  '/usr/share/nginx/html/index.html': welcomePage(of, 'nginx'),
+  '/usr/share/nginx/html/50x.html': unavailable
+})

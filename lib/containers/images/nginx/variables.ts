@@ -1,0 +1,83 @@
+// Variables: the `$name`s of an nginx configuration that a request gives a value. Pure.
+
+import type { HttpRequest } from '../../../io/http/index.js'
+import { formatTime } from '../../../kubernetes/object/index.js'
+import type { Process } from '../program.js'
+import { queryOf } from '../web/request-path.js'
+import { resultOf, type VariableMap } from './maps.js'
+import { emergency } from './syntax.js'
+
+/** One request on its way through the server. */
+export interface Visit {
+  readonly process: Process
+  request: HttpRequest // Changed by `rewrite`.
+  readonly asked: string // The path as it came.
+  readonly isSecure: boolean // It came over TLS.
+  readonly own: Map<string, string> // What `set` has said.
+  readonly maps: ReadonlyMap<string, VariableMap>
+  isRewritten: boolean
+  readonly serverName: string
+  uri: string // Changed by internal redirects.
+  root: string
+  readonly turn: number // Counts requests: whose turn it is of several servers behind.
+}
+
+const values: Readonly<Record<string, (visit: Visit) => string>> = {
+  uri: ({ uri }) => uri,
+  document_uri: ({ uri }) => uri,
+  request_uri: ({ asked }) => asked,
+  request_method: ({ request }) => request.method,
+  args: ({ request }) => queryOf(request.path),
+  query_string: ({ request }) => queryOf(request.path),
+  is_args: ({ request }) => (queryOf(request.path) === '' ? '' : '?'),
+  host: visit => hostOf(visit.request) || visit.serverName,
+  hostname: ({ process }) => process.pod.hostname,
+  server_name: ({ serverName }) => serverName,
+  server_port: ({ request }) => String(request.localPort ?? 80),
+  server_addr: ({ process }) => process.pod.ip,
+  server_protocol: () => 'HTTP/1.1',
+  scheme: ({ isSecure }) => (isSecure ? 'https' : 'http'),
+  https: ({ isSecure }) => (isSecure ? 'on' : ''),
+  remote_addr: ({ request }) => request.remoteAddress,
+  remote_user: () => '',
+  document_root: ({ root }) => root,
+  request_filename: ({ root, uri }) => root + uri,
+  proxy_host: ({ request }) => request.headers.host ?? '',
+  proxy_add_x_forwarded_for: ({ request }) => [request.headers['x-forwarded-for'], request.remoteAddress].filter(Boolean).join(', '),
+  content_type: ({ request }) => request.headers['content-type'] ?? '',
+  time_iso8601: ({ process }) => formatTime(process.nowMs).replace('Z', '+00:00'),
+  msec: ({ process }) => (process.nowMs / 1000).toFixed(3)
+}
+
+const variable = /\$(?:\{(\w+)\}|(\w+))/g
+
+export const hostOf = ({ headers }: HttpRequest): string => (headers.host ?? '').replace(/:\d+$/, '').toLowerCase()
+
+/** As nginx, at its start. `own`: those that the configuration makes. */
+export function checkVariables(text: string, at: string, own: ReadonlySet<string>): void {
+  for (const [, braced, bare] of text.matchAll(variable)) {
+    const name = braced ?? bare ?? ''
+    if (!(name in values) && !own.has(name) && !/^(http_|arg_|\d$)/.test(name)) throw emergency(`unknown "${name}" variable`, at)
+  }
+}
+
+/** `groups`: what a location's pattern has captured, `$1` first. */
+export function expand(text: string, visit: Visit, groups: readonly (string | undefined)[] = []): string {
+  return text.replace(variable, (_, braced: string | undefined, bare: string | undefined) => {
+    const name = braced ?? bare ?? ''
+    if (/^\d$/.test(name)) return groups[Number(name) - 1] ?? ''
+    if (name.startsWith('http_')) return visit.request.headers[name.slice('http_'.length).replaceAll('_', '-')] ?? ''
+    if (name.startsWith('arg_')) return argumentOf(visit.request, name.slice('arg_'.length))
+    const map = visit.maps.get(name)
+    if (map !== undefined) return expand(resultOf(map, expand(map.source, visit)), visit)
+    return visit.own.get(name) ?? values[name]?.(visit) ?? ''
+  })
+}
+
+function argumentOf({ path }: HttpRequest, wanted: string): string {
+  for (const pair of queryOf(path).split('&')) {
+    const at = pair.indexOf('=')
+    if (at > 0 && pair.slice(0, at) === wanted) return pair.slice(at + 1)
+  }
+  return ''
+}

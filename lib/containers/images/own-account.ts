@@ -1,0 +1,59 @@
+// OwnAccount: requests of a program to the API as the account of its pod, by what it finds in /var/run/secrets/kubernetes.io/serviceaccount.
+
+import type { Flow } from '../../runtime/actor/index.js'
+import type { ProgramRequest } from '../stand-in/index.js'
+import type { Process } from './program.js'
+
+const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'
+const timeoutMs = 10_000
+const watchMs = 300_000
+const decoder = new TextDecoder()
+const encoder = new TextEncoder()
+
+export interface Answered {
+  readonly status: number
+  readonly body: unknown
+}
+
+const bodyBytesMax = 64 << 20
+
+/** Undefined: nobody answered. `headers`: other than those of JSON. */
+export function* askApi(
+  process: Process,
+  method: string,
+  path: string,
+  body?: object,
+  headers: Readonly<Record<string, string>> = {}
+): Flow<Answered | undefined> {
+  const sent = body === undefined ? {} : { body: encoder.encode(JSON.stringify(body)) }
+  const answer = yield* process.fetch({ ...(yield* toApi(process, headers)), method, path, timeoutMs, bodyBytesMax, ...sent })
+  return answer && { status: answer.status, body: JSON.parse(decoder.decode(answer.body)) }
+}
+
+/**
+ * Until something of a list has changed since that resource version, or for some minutes. False: nobody can say.
+ * The first byte of a watch says that there is something; what it is, the next list tells.
+ */
+export function* changed(process: Process, list: string, resourceVersion: string): Flow<boolean> {
+  const path = `${list}?watch=1&resourceVersion=${resourceVersion}&timeoutSeconds=${watchMs / 1000}`
+  const to = yield* toApi(process, {})
+  const answer = yield* process.fetch({ ...to, method: 'GET', path, timeoutMs: watchMs + timeoutMs, bodyBytesMax: 1 })
+  return answer?.status === 200
+}
+
+function* toApi(
+  process: Process,
+  headers: Readonly<Record<string, string>>
+): Flow<Pick<ProgramRequest, 'scheme' | 'host' | 'port' | 'headers'>> {
+  const token = yield* process.look(tokenFile)
+  const { KUBERNETES_SERVICE_HOST: host = '', KUBERNETES_SERVICE_PORT: port = '443' } = process.env
+  const all = {
+    'content-type': 'application/json',
+    ...(token?.kind === 'file' && { authorization: `Bearer ${decoder.decode(token.bytes)}` }),
+    ...headers
+  }
+  return { scheme: 'https', host, port: Number(port), headers: all }
+}
+
+export const faultOf = (answer: Answered | undefined): string =>
+  answer === undefined ? 'the API does not answer' : ((answer.body as { readonly message?: string }).message ?? String(answer.status))

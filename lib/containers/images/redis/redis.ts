@@ -1,0 +1,197 @@
+// redis: a server that keeps strings, lists, hashes and sets in memory, its Sentinel, and its client `redis-cli` for commands that are given
+// to it.
+// It writes nothing to disk and knows no subscriptions. A replica keeps no copy: it passes on what it is asked, and refuses to write.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { joinHostPort } from '../../../runtime/std/index.js'
+import { Arguments } from '../arguments.js'
+import type { Heard, Image, Process, Running } from '../program.js'
+import { ending } from '../web/answers.js'
+import { bitnamiFiles, entrypoint, optionsOf, runner } from './bitnami.js'
+import { type Database, execute, isTrusted, kindOf, masterDown, masterOf, readOnly, type Session } from './commands.js'
+import { commandBytesMax, decodeCommand, encodeCommand, encodeReply, showReply } from './protocol.js'
+import { keyOf, sentinelPort, sentinelSetting } from './sentinel.js'
+
+const port = 6379
+
+export const redis: Image = {
+  repositories: ['docker.io/library/redis', 'registry.k8s.io/redis', 'docker.io/valkey/valkey'],
+  entrypoint: ['docker-entrypoint.sh'],
+  cmd: ['redis-server'],
+  stopSignal: 'SIGTERM',
+  cwd: '/data',
+  commands: ['redis-server', 'redis-sentinel', 'redis-cli'],
+  program: { begin }
+}
+
+export const bitnamiRedis: Image = {
+  ...redis,
+  repositories: ['docker.io/bitnami/redis', 'docker.io/bitnamilegacy/redis'],
+  entrypoint: [entrypoint],
+  cmd: [runner],
+  user: '1001',
+  files: bitnamiFiles
+}
+
+const replica = (repositories: readonly string[], leader: string): Image => ({
+  ...redis,
+  repositories,
+  cmd: ['redis-server', '--replicaof', leader, String(port)]
+})
+
+/** Those of the guestbook tutorial, which follow the Redis that its Service names. */
+export const redisFollower = replica(
+  ['gcr.io/google-samples/gb-redis-follower', 'us-docker.pkg.dev/google-samples/containers/gke/gb-redis-follower'],
+  'redis-leader'
+)
+export const redisSlave = replica(['gcr.io/google-samples/gb-redisslave', 'gcr.io/google_samples/gb-redisslave'], 'redis-master')
+
+/** A character a byte: the decoder of that name would take some for others. */
+const textOf = (bytes: Uint8Array): string => Array.from(bytes, byte => String.fromCharCode(byte)).join('')
+
+const entrypoints = ['docker-entrypoint.sh', entrypoint]
+
+function begin(process: Process): Running | Flow<Running> {
+  const [first = '', ...rest] = entrypoints.includes(process.argv[0] ?? '') ? process.argv.slice(1) : process.argv
+  if (first === runner) return serveByVariables(process)
+  if (first === 'redis-server' || first.startsWith('-') || first.endsWith('.conf'))
+    return serve(process, first === 'redis-server' ? rest : [first, ...rest])
+  if (first === 'redis-sentinel') return serve(process, rest, sentinelPort)
+  if (first === 'redis-cli') return call(process, rest)
+  process.shell([first, ...rest])
+  return {}
+}
+
+const standard = { port: String(port), maxmemory: '0', 'maxmemory-policy': 'noeviction', appendonly: 'no', save: '', requirepass: '' }
+
+/** As Bitnami's image starts it. */
+function* serveByVariables(process: Process): Flow<Running> {
+  const { REDIS_PASSWORD_FILE: file = '' } = process.env
+  const entry = file === '' ? undefined : yield* process.open(file)
+  const password = typeof entry === 'object' && entry.kind === 'file' ? new TextDecoder().decode(entry.bytes).trim() : ''
+  const options = optionsOf(process.env, password)
+  if (options !== undefined) return yield* serve(process, options)
+  process.err('The REDIS_PASSWORD environment variable is empty or not set. Set ALLOW_EMPTY_PASSWORD=yes to start without a password.')
+  process.exit(1)
+  return {}
+}
+
+function* serve(process: Process, args: readonly string[], usualPort = args.includes('--sentinel') ? sentinelPort : port): Flow<Running> {
+  const settings = new Map(Object.entries({ ...standard, port: String(usualPort) }))
+  const file = args[0]?.startsWith('-') === false ? args[0] : undefined
+  const options = ` ${args.slice(file === undefined ? 0 : 1).join(' ')}`.split(' --')
+  const missing = yield* configure(process, settings, file === undefined ? options : [`include ${file}`, ...options], 0)
+  if (missing !== undefined) {
+    process.out(`Fatal error, can't open config file '${missing}': No such file or directory`)
+    process.exit(1)
+    return {}
+  }
+  const at = Number(settings.get('port'))
+  const database: Database = { values: new Map(), expiresMs: new Map(), settings }
+  const sessions = new Map<number, Session & { text: string }>()
+  process.hear('TCP', at)
+  process.out(`* Running mode=standalone, port=${at}.`)
+  process.out('* Ready to accept connections tcp')
+  return {
+    heard({ connection, bytes, isOver }): Heard | Flow<Heard> {
+      const session = sessions.get(connection) ?? { isTrusted: false, text: '' }
+      if (isOver) sessions.delete(connection)
+      else sessions.set(connection, session)
+      session.text += textOf(bytes)
+      const asked: string[][] = []
+      for (let next = decodeCommand(session.text); next !== undefined; next = decodeCommand(session.text)) {
+        session.text = next.rest
+        if (next.words.length > 0) asked.push([...next.words])
+      }
+      if (masterOf(settings) !== undefined) return follow(process, database, session, asked)
+      return answered(session, asked.map(words => encodeReply(execute(database, session, words, process.nowMs))).join(''))
+    },
+    signal: ending(process)
+  }
+}
+
+const answered = ({ text }: { readonly text: string }, said: string): Heard => ({
+  bytes: bytesOf(said),
+  ...(text.length > commandBytesMax && { hangsUp: 'reset' as const })
+})
+
+/** What a replica answers. */
+function* follow(process: Process, database: Database, session: Session & { text: string }, asked: readonly string[][]): Flow<Heard> {
+  let said = ''
+  for (const words of asked) {
+    const master = masterOf(database.settings)
+    const kind = master !== undefined && isTrusted(database, session) ? kindOf(words[0] ?? '') : 'server'
+    if (kind === 'write') said += encodeReply(readOnly)
+    else if (kind === 'server' || master === undefined) said += encodeReply(execute(database, session, words, process.nowMs))
+    else said += (yield* asking(process, master, database.settings.get('masterauth') ?? '', words)) ?? encodeReply(masterDown)
+  }
+  return answered(session, said)
+}
+
+/** Sends one command, after the password if there is one; gives the answer as it came. Undefined: nobody answered. */
+function* asking(
+  process: Process,
+  to: { readonly host: string; readonly port: number },
+  password: string,
+  words: readonly string[]
+): Flow<string | undefined> {
+  const commands = password === '' ? [words] : [['auth', password], words]
+  const answer = yield* process.exchange({ transport: 'TCP', ...to }, bytesOf(commands.map(encodeCommand).join('')))
+  const text = answer && textOf(answer)
+  return text && password !== '' ? text.slice(text.indexOf('\r\n') + 2) : text
+}
+
+const includesDeepMax = 10
+
+/** Reads lines of redis.conf, and the files that they include. The first file that is not there; undefined: all are. */
+function* configure(process: Process, settings: Map<string, string>, lines: readonly string[], deep: number): Flow<string | undefined> {
+  for (const line of lines) {
+    const included = /^\s*include\s+"?([^"\s]+)"?\s*$/i.exec(line)?.[1]
+    if (included === undefined) {
+      setting(settings, line)
+      continue
+    }
+    const entry = deep === includesDeepMax ? included : yield* process.open(included)
+    if (typeof entry === 'string' || entry.kind === 'directory') return included
+    const missing: string | undefined = yield* configure(process, settings, new TextDecoder().decode(entry.bytes).split('\n'), deep + 1)
+    if (missing !== undefined) return missing
+  }
+  return undefined
+}
+
+const bytesOf = (text: string): Uint8Array => Uint8Array.from(text, char => char.charCodeAt(0))
+
+/** A line of redis.conf; memory is told in bytes, however it is written. */
+function setting(settings: Map<string, string>, line: string): void {
+  const [, verb, master, said] = sentinelSetting.exec(line) ?? []
+  if (verb !== undefined && master !== undefined) return void settings.set(keyOf(verb, master), said ?? '')
+  const [name = '', ...rest] = line.trim().split(/\s+/)
+  if (name === '' || name.startsWith('#')) return
+  const value = rest.join(' ').replace(/^"(.*)"$/, '$1')
+  const [, amount, unit = ''] = /^(\d+)([kmg]b?)$/i.exec(value) ?? []
+  const power = ' kmg'.indexOf(unit[0]?.toLowerCase() ?? ' ')
+  const base = unit.length === 2 ? 1024 : 1000
+  settings.set(name.toLowerCase(), amount === undefined ? value : String(Number(amount) * base ** power))
+}
+
+function* call(process: Process, args: readonly string[]): Flow<Running> {
+  // Options end with the first word that is none: what comes after it is the command's.
+  let from = 0
+  while (args[from]?.startsWith('-') === true) from += /^(-[hpanu]|--(user|pass))$/.test(args[from] as string) ? 2 : 1
+  const flags = new Arguments(args.slice(0, from), 'h p a n u user pass', 'raw no-auth-warning')
+  const words = args.slice(from)
+  if (words.length === 0) {
+    process.err('redis-cli of this stand-in takes one command: redis-cli GET key')
+    process.exit(1)
+    return {}
+  }
+  const [, secret, host, at] = /^redis:\/\/(?:[^:@/]*:([^@/]*)@)?([^:/]+)(?::(\d+))?/.exec(flags.text('u')) ?? []
+  const password = flags.text('a') || flags.text('pass') || (secret ?? process.env.REDISCLI_AUTH ?? '')
+  const to = { host: host ?? flags.text('h', '127.0.0.1'), port: Number(at ?? flags.number('p', port)) }
+  const text = yield* asking(process, to, password, words)
+  const shown = text && showReply(text, false)
+  if (shown === undefined) process.err(`Could not connect to Redis at ${joinHostPort(to.host, to.port)}: Connection refused`)
+  else process.out(shown)
+  process.exit(shown === undefined ? 1 : 0)
+  return {}
+}

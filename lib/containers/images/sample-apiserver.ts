@@ -1,0 +1,158 @@
+// sample-apiserver: upstream's example of a server of an API group of its own: flunders of `wardle.example.com`.
+//
+// They are kept in its memory, not in the etcd that it is told of. It can be read and written, not patched or watched, and believes whoever asks: it is for the
+// API server in front of it.
+
+import { errors, formatTime, StatusError } from '../../kubernetes/object/index.js'
+import type { Flow } from '../../runtime/actor/index.js'
+import { certificateIn } from './agnhost/certificate.js'
+import { Arguments } from './arguments.js'
+import type { Answer, Image, Process, Running } from './program.js'
+import { ending, json, text } from './web/answers.js'
+
+export const sampleApiserver: Image = {
+  repositories: ['registry.k8s.io/sample-apiserver'],
+  entrypoint: ['/sample-apiserver'],
+  cmd: [],
+  stopSignal: 'SIGTERM',
+  program: { begin }
+}
+
+const group = 'wardle.example.com'
+const apiVersion = `${group}/v1alpha1`
+const groupResource = { group, resource: 'flunders' }
+const portDefault = 443
+const flundersMax = 10_000
+
+interface Flunder {
+  readonly metadata?: Readonly<Record<string, unknown>> & { readonly name?: string; readonly generateName?: string }
+  readonly [field: string]: unknown
+}
+
+const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'update']
+const version = { groupVersion: apiVersion, version: 'v1alpha1' }
+const described = { name: group, versions: [version], preferredVersion: version }
+const documents: Readonly<Record<string, object>> = {
+  '/apis': { kind: 'APIGroupList', apiVersion: 'v1', groups: [described] },
+  [`/apis/${group}`]: { kind: 'APIGroup', apiVersion: 'v1', ...described },
+  [`/apis/${apiVersion}`]: {
+    kind: 'APIResourceList',
+    apiVersion: 'v1',
+    groupVersion: apiVersion,
+    resources: [{ name: 'flunders', singularName: 'flunder', namespaced: true, kind: 'Flunder', verbs }]
+  }
+}
+
+function* begin(process: Process): Flow<Running> {
+  const flags = new Arguments(process.argv.slice(1), 'secure-port tls-cert-file tls-private-key-file etcd-servers')
+  const tls = yield* certificateIn(
+    process,
+    flags.text('tls-cert-file', 'localhost.crt'),
+    flags.text('tls-private-key-file', 'localhost.key')
+  )
+  if (typeof tls === 'string') {
+    process.err(`Error: ${tls}`)
+    process.exit(1)
+    return {}
+  }
+  process.listenHttp(flags.number('secure-port', portDefault), tls)
+  const flunders = new Flunders(process)
+  return {
+    http({ method, path: target, body }) {
+      const [path = ''] = target.split('?', 1)
+      const document = documents[path.replace(/(.)\/$/, '$1')]
+      if (document !== undefined) return json(document)
+      if (['/healthz', '/livez', '/readyz'].includes(path)) return text(200, 'ok')
+      try {
+        return flunders.answer(method, path, body)
+      } catch (error) {
+        if (error instanceof StatusError) return json(error.status, error.code)
+        throw error
+      }
+    },
+    signal: ending(process)
+  }
+}
+
+const collection = /^\/apis\/wardle\.example\.com\/v1alpha1(?:\/namespaces\/([^/]+))?\/flunders(?:\/([^/]+))?$/
+
+class Flunders {
+  readonly #process: Process
+  readonly #all = new Map<string, Flunder>() // By `NAMESPACE/NAME`.
+  #revision = 1
+
+  constructor(process: Process) {
+    this.#process = process
+  }
+
+  answer(method: string, path: string, body: Uint8Array): Answer {
+    const [found, namespace = '', name = ''] = collection.exec(path) ?? []
+    if (found === undefined) throw errors.unknownPath()
+    switch (name === '' ? `${method} all` : method) {
+      case 'GET all':
+        return json(this.#list(namespace))
+      case 'POST all':
+        return json(this.#create(namespace, read(body)), 201)
+      case 'DELETE all': {
+        const deleted = this.#list(namespace)
+        for (const { metadata } of deleted.items) this.#all.delete(`${metadata?.namespace}/${metadata?.name}`)
+        return json(deleted)
+      }
+      case 'GET':
+        return json(this.#get(namespace, name))
+      case 'PUT':
+        return json(
+          this.#write(namespace, name, {
+            ...read(body),
+            metadata: { ...read(body).metadata, uid: this.#get(namespace, name).metadata?.uid }
+          })
+        )
+      case 'DELETE': {
+        const { metadata } = this.#get(namespace, name)
+        this.#all.delete(`${namespace}/${name}`)
+        const details = { name, group, kind: 'flunders', uid: metadata?.uid }
+        return json({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', details })
+      }
+      default:
+        throw errors.unknownMethod()
+    }
+  }
+
+  #list(namespace: string) {
+    const items = [...this.#all.values()].filter(({ metadata }) => namespace === '' || metadata?.namespace === namespace)
+    return { kind: 'FlunderList', apiVersion, metadata: { resourceVersion: String(this.#revision) }, items }
+  }
+
+  #get(namespace: string, name: string): Flunder {
+    const found = this.#all.get(`${namespace}/${name}`)
+    if (found === undefined) throw errors.notFound(groupResource, name)
+    return found
+  }
+
+  #create(namespace: string, flunder: Flunder): Flunder {
+    const { name = '', generateName = '' } = flunder.metadata ?? {}
+    const given = name || (generateName && `${generateName}${this.#revision}`)
+    if (given === '') throw errors.badRequest('name or generateName is required')
+    if (this.#all.has(`${namespace}/${given}`)) throw errors.alreadyExists(groupResource, given)
+    if (this.#all.size >= flundersMax) throw errors.serviceUnavailable(`there are ${flundersMax} flunders`)
+    const { uid } = this.#process.pod
+    const creationTimestamp = formatTime(this.#process.nowMs)
+    const own = { uid: `${uid.slice(0, 24)}${this.#revision.toString(16).padStart(12, '0')}`, creationTimestamp }
+    return this.#write(namespace, given, { ...flunder, metadata: { ...flunder.metadata, ...own } })
+  }
+
+  #write(namespace: string, name: string, flunder: Flunder): Flunder {
+    const metadata = { ...flunder.metadata, name, namespace, resourceVersion: String(++this.#revision) }
+    const written = { kind: 'Flunder', apiVersion, metadata, spec: flunder.spec ?? {}, status: {} }
+    this.#all.set(`${namespace}/${name}`, written)
+    return written
+  }
+}
+
+function read(body: Uint8Array): Flunder {
+  try {
+    const given = JSON.parse(new TextDecoder().decode(body)) as Flunder | null
+    if (typeof given === 'object' && given !== null) return given
+  } catch {}
+  throw errors.badRequest('the body is no flunder in JSON')
+}

@@ -1,0 +1,81 @@
+// guestbook: the page of the guestbook tutorial. It keeps nothing itself: messages are in a Redis, written to its leader and read from a follower.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { joinHostPort, utf8Text } from '../../../runtime/std/index.js'
+import type { Answer, Image, Process, Running } from '../program.js'
+import { encodeCommand, showReply } from '../redis/protocol.js'
+import { answering, json, parametersOf, text } from './answers.js'
+
+export const guestbookPage: Image = {
+  repositories: [
+    'gcr.io/google-samples/gb-frontend',
+    'gcr.io/google_samples/gb-frontend',
+    'us-docker.pkg.dev/google-samples/containers/gke/gb-frontend'
+  ],
+  entrypoint: [],
+  cmd: ['apache2-foreground'],
+  stopSignal: 'SIGTERM',
+  program: { begin }
+}
+
+const redisPort = 6379
+/** What the Services of the tutorial are called; before version 5 they had other names. */
+const hostsOf = (image: string): readonly [leader: string, follower: string] =>
+  /:v?[1-4]$/.test(image) ? ['redis-master', 'redis-slave'] : ['redis-leader', 'redis-follower']
+
+function begin(process: Process): Running {
+  if (process.argv[0] !== 'apache2-foreground') {
+    process.shell(process.argv)
+    return {}
+  }
+  return answering(process, 80, request => {
+    process.out(`${request.remoteAddress} "${request.method} ${request.path}"`)
+    const [path] = request.path.split('?', 1)
+    if (path === '/' || path === '/index.html') return text(200, page, 'text/html; charset=utf-8')
+    return path === '/guestbook.php' ? ask(process, parametersOf(request.path)) : text(404, 'Not Found\n')
+  })
+}
+
+function* ask(process: Process, { cmd = '', key = 'messages', value = '' }: Readonly<Record<string, string>>): Flow<Answer> {
+  const [leader, follower] = hostsOf(process.image)
+  const isSet = cmd === 'set'
+  const named = isSet ? leader : follower
+  const variable = `${named.toUpperCase().replace('-', '_')}_SERVICE_HOST`
+  const host = process.env.GET_HOSTS_FROM === 'env' ? (process.env[variable] ?? named) : named
+  const command = encodeCommand(isSet ? ['set', key, bytesIn(value)] : ['get', key])
+  const answer = yield* process.exchange(
+    { transport: 'TCP', host, port: redisPort },
+    Uint8Array.from(command, char => char.charCodeAt(0))
+  )
+  const said = answer && showReply(Array.from(answer, byte => String.fromCharCode(byte)).join(''), false)
+  if (said === undefined) return text(500, `no answer from ${joinHostPort(host, redisPort)}\n`)
+  return json(isSet ? { message: 'Updated' } : { data: utf8Text(Uint8Array.from(said, char => char.charCodeAt(0))) })
+}
+
+/** A character for each byte. */
+const bytesIn = (value: string): string => Array.from(new TextEncoder().encode(value), byte => String.fromCharCode(byte)).join('')
+
+const page = `<!DOCTYPE html>
+<html>
+<head><title>Guestbook</title></head>
+<body>
+<h2>Guestbook</h2>
+<form id="form"><input id="message" placeholder="Messages"> <button>Submit</button></form>
+<div id="messages"></div>
+<script>
+const call = async query => (await fetch('guestbook.php?' + new URLSearchParams(query))).json()
+const show = text => {
+  const lines = text.split(',').filter(Boolean).map(line => Object.assign(document.createElement('div'), { textContent: line }))
+  document.getElementById('messages').replaceChildren(...lines)
+}
+let data = ''
+call({ cmd: 'get', key: 'messages' }).then(answer => show((data = answer.data)))
+document.getElementById('form').onsubmit = event => {
+  event.preventDefault()
+  data += ',' + document.getElementById('message').value
+  call({ cmd: 'set', key: 'messages', value: data }).then(() => show(data))
+}
+</script>
+</body>
+</html>
+`

@@ -1,0 +1,68 @@
+// python: what examples use Python for that need no program of one's own: `python -m http.server`, which shows the files of a directory. Any other
+// program is refused, with what runs one.
+
+import { formatTime } from '../../../kubernetes/object/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { Answer, Image, Process, Running } from '../program.js'
+import { text } from './answers.js'
+import { endingOf, typesByEnding } from './mime.js'
+import { requestPath } from './request-path.js'
+import { escapeHtml } from './welcome.js'
+
+export const python: Image = {
+  repositories: ['docker.io/library/python'],
+  entrypoint: [],
+  cmd: ['python3'],
+  stopSignal: 'SIGTERM',
+  commands: ['python', 'python3'],
+  program: { begin }
+}
+
+function begin(process: Process): Running {
+  const [program = '', ...args] = process.argv
+  const at = args.findIndex((arg, i) => arg === 'http.server' && args[i - 1] === '-m')
+  if (!/^(.*\/)?python[\d.]*$/.test(program)) process.shell(process.argv)
+  else if (args[0] === '--version' || args[0] === '-V') {
+    process.out(`Python ${/:(\d[\d.]*)/.exec(process.image)?.[1] ?? '3'}`)
+    process.exit(0)
+  } else if (at >= 0) return serve(process, args.slice(at + 1))
+  else {
+    process.err(
+      `python: this stand-in serves files (python -m http.server) and runs no programs: kabuki up --image ${process.image}=./program.mjs`
+    )
+    process.exit(1)
+  }
+  return {}
+}
+
+/** `[PORT] [--directory DIRECTORY] [--bind ADDRESS]` */
+function serve(process: Process, args: readonly string[]): Running {
+  const valueAfter = (...names: readonly string[]): string | undefined => args[args.findIndex(arg => names.includes(arg)) + 1]
+  const hasDirectory = args.includes('-d') || args.includes('--directory')
+  const root = hasDirectory ? `/${valueAfter('-d', '--directory')}` : process.cwd
+  const port = Number(args.find((arg, i) => /^\d+$/.test(arg) && !/^-/.test(args[i - 1] ?? '')) ?? 8000)
+  process.listenHttp(port)
+  process.out(`Serving HTTP on 0.0.0.0 port ${port} (http://0.0.0.0:${port}/) ...`)
+  return {
+    *http({ method, path, remoteAddress }): Flow<Answer> {
+      const answer = yield* fileAt(process, root.replaceAll(/\/{2,}/g, '/'), path)
+      process.err(`${remoteAddress} - - [${formatTime(process.nowMs)}] "${method} ${path} HTTP/1.1" ${answer.status} -`)
+      return answer
+    },
+    signal: signal => (signal === 'SIGINT' ? process.exit(0) : process.exit(143))
+  }
+}
+
+function* fileAt(process: Process, root: string, target: string): Flow<Answer> {
+  const path = requestPath(target)
+  const at = `${root}${path}`.replaceAll(/\/{2,}/g, '/').replace(/(.)\/$/, '$1')
+  const found = path === undefined ? null : yield* process.look(at)
+  if (path === undefined || found === null) return text(404, '<h1>Error response</h1>\n<p>Error code: 404</p>\n', 'text/html;charset=utf-8')
+  if (found.kind === 'file')
+    return { status: 200, contentType: typesByEnding.get(endingOf(path)) ?? 'application/octet-stream', body: found.bytes }
+  if (!path.endsWith('/')) return { ...text(301, ''), headers: { location: `${path}/` } }
+  if (found.names.includes('index.html')) return yield* fileAt(process, root, `${path}index.html`)
+  const items = found.names.map(name => `<li><a href="${encodeURIComponent(name)}">${escapeHtml(name)}</a></li>\n`).join('')
+  const title = `Directory listing for ${escapeHtml(path)}`
+  return text(200, `<!DOCTYPE HTML>\n<title>${title}</title>\n<h1>${title}</h1>\n<ul>\n${items}</ul>\n`, 'text/html; charset=utf-8')
+}

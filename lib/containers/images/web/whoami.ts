@@ -1,0 +1,74 @@
+// whoami: says who answered and what it was asked: the usual backend of examples of ingresses and load balancers.
+
+import { fieldValues } from '../../../io/sockets/index.js'
+import { Arguments } from '../arguments.js'
+import type { Image, Process, Running } from '../program.js'
+import { answering, json, parametersOf, text } from './answers.js'
+
+export const whoami: Image = {
+  repositories: ['docker.io/traefik/whoami', 'docker.io/containous/whoami', 'ghcr.io/traefik/whoami'],
+  entrypoint: ['/whoami'],
+  cmd: [],
+  stopSignal: 'SIGTERM',
+  program: { begin }
+}
+
+function begin(process: Process): Running {
+  const { argv, env, pod } = process
+  const flags = new Arguments(argv.slice(1), 'port name cert key cacert allowed-origins', 'verbose')
+  if (flags.text('cert') !== '') {
+    process.err('--cert is not supported by this stand-in: it speaks no TLS')
+    process.exit(1)
+    return {}
+  }
+  const port = flags.number('port', Number(env.WHOAMI_PORT_NUMBER ?? 80))
+  const name = flags.text('name', env.WHOAMI_NAME ?? '')
+  process.err(`Starting up on port ${port}`)
+  let health = 200
+  return answering(process, port, request => {
+    const { method, path, headers, body, remoteAddress } = request
+    const { host = '', ...others } = headers
+    const sent = Object.keys(others).flatMap(header => fieldValues(request, header).map(value => [titleCase(header), value] as const))
+    const showsEnv = parametersOf(path).env === 'true'
+    switch (path.split('?', 1)[0]) {
+      case '/health':
+        if (method === 'POST') health = Number(new TextDecoder().decode(body)) || 400
+        return text(method === 'POST' ? 200 : health, '')
+      case '/bench':
+        return text(200, '1')
+      case '/api': {
+        const seen = {
+          hostname: pod.hostname,
+          ip: ['127.0.0.1', pod.ip],
+          headers: Object.fromEntries(Object.keys(others).map(header => [titleCase(header), fieldValues(request, header)]))
+        }
+        return json({
+          ...seen,
+          url: path,
+          host,
+          method,
+          ...(name !== '' && { name }),
+          remoteAddr: remoteAddress,
+          ...(showsEnv && { environ: env })
+        })
+      }
+      default: {
+        const facts = [
+          `Hostname: ${pod.hostname}`,
+          'IP: 127.0.0.1',
+          `IP: ${pod.ip}`,
+          `RemoteAddr: ${remoteAddress}`,
+          `${method} ${path} HTTP/1.1`,
+          `Host: ${host}`
+        ]
+        const lines = [...(name === '' ? [] : [`Name: ${name}`]), ...facts, ...sent.map(([header, value]) => `${header}: ${value}`), '']
+        if (showsEnv) lines.push(...Object.entries(env).map(([variable, value]) => `${variable}=${value}`))
+        return text(200, `${lines.join('\n')}\n`)
+      }
+    }
+  })
+}
+
+/** As Go writes the names of headers. */
+export const titleCase = (header: string): string =>
+  header.replace(/(^|-)([a-z])/g, (_, before: string, letter: string) => before + letter.toUpperCase())

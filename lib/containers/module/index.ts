@@ -1,0 +1,11 @@
+// module: the protocol of the port that runs a JS module as a container.
+
+export {
+  type ModuleMount,
+  type ModuleOwner,
+  type ModuleProtocol,
+  type ModuleRun,
+  type ModuleVolume,
+  modulePort,
+  type PodIdentity
+} from './protocol.js'

@@ -1,0 +1,62 @@
+// ModuleDials: how a user's module reaches the cluster. It dials as any program does, by `fetch`, `node:http` or `node:net`; in its
+// thread, which is its alone, every connection to an address of the cluster goes through the table and from the pod's own address. A name is
+// looked up here: once Node has done it, nobody can say any more that the port is elsewhere.
+
+import * as net from 'node:net'
+import { isIP } from 'node:net'
+import { connectTimeoutMs, faultOf, type Network } from '../../../io/network/index.js'
+import type { SocketAddress } from '../../../io/sockets/index.js'
+import type { Find } from './names.js'
+
+interface Destination {
+  readonly host?: string
+  readonly port?: number | string
+  readonly localAddress?: string
+  readonly lookup?: unknown
+  /** What the cluster's own ports dial has been looked up. */
+  readonly located?: true
+}
+
+type Connect = (this: net.Socket, ...args: unknown[]) => net.Socket
+
+/** `node:net`, `node:http` and `fetch` all end in this one method. */
+export function routeDials(network: Network, podIp: string, find: Find): void {
+  const prototype = net.Socket.prototype as unknown as { connect: Connect }
+  const original = prototype.connect
+  prototype.connect = function connect(...args) {
+    // From inside Node it is called with the pair of options and callback, else as documented.
+    const [first, second, third] = args
+    const pair = Array.isArray(first) ? first : undefined
+    const options = (pair?.[0] ?? (typeof first === 'object' ? first : { port: first, host: second })) as Destination | null
+    const again = (changed: object): net.Socket => {
+      if (pair === undefined) return connect.call(this, { ...options, ...changed }, typeof first === 'object' ? second : third)
+      pair[0] = { ...options, ...changed }
+      return connect.call(this, pair)
+    }
+    const name = nameOf(options)
+    if (name !== undefined) {
+      Object.assign(this, { connecting: true }) // What is written until then waits.
+      void find(name).then(([address]) => this.destroyed || again(address === undefined ? { located: true } : { host: address }))
+      return this
+    }
+    const to = destinationOf(options)
+    if (to === undefined || !network.isOurs('TCP', to)) return original.apply(this, args)
+    const way = network.wayTo('TCP', { ...to, allowsHost: true }, podIp) // A module is trusted code: nothing could keep it in.
+    if (typeof way === 'string') {
+      setTimeout(() => this.destroy(faultOf(way, to)), way === 'dropped' ? connectTimeoutMs : 0)
+      return this
+    }
+    const local = options?.localAddress ?? way.localAddress
+    return again({ ...way, ...(local !== undefined && { localAddress: local }), located: true })
+  }
+}
+
+/** Undefined: it is none, or somebody else is to look it up. */
+const nameOf = (options: Destination | null): string | undefined =>
+  options === null || options.located === true || options.lookup !== undefined || isIP(options.host ?? '') !== 0 ? undefined : options.host
+
+/** Undefined: it is no address, or was located before. */
+function destinationOf(options: Destination | null): SocketAddress | undefined {
+  if (options === null || options.located === true || typeof options.host !== 'string' || isIP(options.host) === 0) return undefined
+  return { address: options.host, port: Number(options.port) }
+}

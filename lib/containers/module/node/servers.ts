@@ -1,0 +1,112 @@
+// ModuleServers: what a user's module serves on the address of its pod, and where that stands on the host.
+
+import * as http from 'node:http'
+import * as net from 'node:net'
+import type { AddressTable } from '../../../io/network/index.js'
+import { bind, type TryBind } from '../../../io/network/index.js'
+import type { ModuleOwner } from '../index.js'
+
+export type Serve = (request: Request) => Response | Promise<Response>
+
+interface Server {
+  readonly http: http.Server
+  readonly address: string
+  readonly port: number // As asked for.
+}
+
+const bodyBytesMax = 16 << 20
+
+export class ModuleServers {
+  readonly #addresses: AddressTable
+  readonly #moved: (moved: Parameters<ModuleOwner['modulePortMoved']>[0]) => void
+  readonly #servers = new Set<Server>()
+  readonly #opening: Promise<unknown>[] = []
+
+  constructor(addresses: AddressTable, moved: (moved: Parameters<ModuleOwner['modulePortMoved']>[0]) => void) {
+    this.#addresses = addresses
+    this.#moved = moved
+  }
+
+  listen(address: string, port: number, serve: Serve): Promise<{ readonly port: number; close(): void }> {
+    const opening = this.#listen(address, port, serve)
+    this.#opening.push(opening)
+    return opening
+  }
+
+  /** As with a stand-in image, what is served from the start is up before the container counts as started. */
+  async opened(): Promise<void> {
+    await Promise.allSettled(this.#opening)
+  }
+
+  close(): void {
+    for (const server of this.#servers) {
+      this.#close(server)
+      server.http.closeAllConnections()
+    }
+  }
+
+  async #listen(address: string, port: number, serve: Serve): Promise<{ readonly port: number; close(): void }> {
+    const open: TryBind<http.Server> = (at, port) => openHttp(at, port, (request, response) => void answer(request, response, serve))
+    const { socket, moved, ...at } = await bind(this.#addresses, { transport: 'TCP', address, port }, open)
+    const server = { http: socket, address, port: port === 0 ? at.port : port }
+    this.#servers.add(server)
+    if (moved) this.#moved({ from: port, to: at })
+    return { port: server.port, close: () => this.#close(server) }
+  }
+
+  #close(server: Server): void {
+    if (!this.#servers.delete(server)) return
+    this.#addresses.note('TCP', server.address, server.port, null)
+    server.http.close()
+  }
+}
+
+type Listen = (this: net.Server, ...args: unknown[]) => net.Server
+
+/** What a module serves by itself, by `node:net` or `node:http`: an IPv6 address of its pod is a name, and the system has the address behind it. */
+export function routeListens(addresses: AddressTable): void {
+  const prototype = net.Server.prototype as unknown as { listen: Listen }
+  const original = prototype.listen
+  const own = (host: unknown): unknown => (typeof host === 'string' && net.isIPv6(host) ? addresses.standIn(host) : host)
+  prototype.listen = function listen(...args) {
+    const [first, second, ...rest] = args
+    if (typeof first !== 'object' || first === null) return original.call(this, first, own(second), ...rest)
+    return original.call(this, 'host' in first ? { ...first, host: own(first.host) } : first, second, ...rest)
+  }
+}
+
+function openHttp(address: string, port: number, serve: http.RequestListener): Promise<{ socket: http.Server; port: number }> {
+  return new Promise((resolve, reject) => {
+    const server = http.createServer(serve)
+    server.once('error', reject)
+    server.listen({ host: address, port, exclusive: true }, () => {
+      server.off('error', reject)
+      resolve({ socket: server, port: (server.address() as net.AddressInfo).port })
+    })
+  })
+}
+
+async function answer(request: http.IncomingMessage, response: http.ServerResponse, serve: Serve): Promise<void> {
+  try {
+    const { method = 'GET', url = '/', headers } = request
+    const chunks: Buffer[] = []
+    let bytes = 0
+    for await (const chunk of request) {
+      bytes += (chunk as Buffer).length
+      if (bytes > bodyBytesMax) throw new Error(`the body is over ${bodyBytesMax} bytes`)
+      chunks.push(chunk as Buffer)
+    }
+    const pairs = Object.entries(headers).flatMap(([name, value]) =>
+      value === undefined ? [] : [[name, String(value)] as [string, string]]
+    )
+    const body = method === 'GET' || method === 'HEAD' ? null : Buffer.concat(chunks)
+    const result = await serve(new Request(`http://${headers.host ?? 'localhost'}${url}`, { method, headers: pairs, body }))
+    response.writeHead(result.status, [...result.headers].flat()) // Each cookie is a field of its own.
+    response.end(Buffer.from(await result.arrayBuffer()))
+  } catch (error) {
+    response.writeHead(500, { 'content-type': 'text/plain' })
+    response.end(text(error))
+  }
+}
+
+const text = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,0 +1,34 @@
+// Looks: single files of a run, read and written for its owner, with the run's own rights.
+
+import { type Refusal, refuse } from '../../../runtime/actor/index.js'
+import type { FileView } from '../../filesystem/index.js'
+import { FileFault, faultTexts } from '../../filesystem/index.js'
+import type { ShellEntry, ShellWrite } from '../index.js'
+
+export const readFrom = async (fs: FileView | undefined, path: string): Promise<Uint8Array | null> =>
+  fs === undefined ? null : await fs.readFileBuffer(path).catch(() => null)
+
+export async function lookAt(fs: FileView, path: string): Promise<ShellEntry | Refusal> {
+  try {
+    const { isDirectory, mode, uid, gid } = await fs.stat(path)
+    if (isDirectory) return { kind: 'directory', names: (await fs.readdir(path)).sort(), mode, uid, gid }
+    return { kind: 'file', bytes: await fs.readFileBuffer(path), mode, uid, gid }
+  } catch (error) {
+    return refusalOf(error, path)
+  }
+}
+
+export async function writeTo(fs: FileView, { path, bytes, mode }: ShellWrite): Promise<undefined | Refusal> {
+  try {
+    const isNew = !(await fs.exists(path))
+    await fs.writeFile(path, bytes)
+    if (isNew) await fs.chmod(path, mode)
+    return undefined
+  } catch (error) {
+    return refusalOf(error, path)
+  }
+}
+
+/** As Go's os package words it. */
+const refusalOf = (error: unknown, path: string): Refusal =>
+  refuse('failed', `open ${path}: ${error instanceof FileFault ? faultTexts[error.code] : String(error)}`)

@@ -1,0 +1,167 @@
+// Invocation: `sh` and `bash` as programs: they run the text of `-c`, a file, or the lines that they read, with a prompt at a terminal.
+
+import { baseName, decoded, encoded } from '../system/bytes.js'
+import { defaultPath, findExecutable } from '../system/executables.js'
+import { Failure } from '../system/failures.js'
+import type { Program } from '../system/process.js'
+import { readFile, readLine } from '../system/readers.js'
+import { unlessAborted } from '../system/streams.js'
+import { completionsOf } from '../terminal/completion.js'
+import { define } from './compound-commands.js'
+import { withTilde } from './directories.js'
+import { Interpreter } from './interpreter.js'
+import { Interrupt } from './jumps.js'
+import { Parser } from './parser.js'
+import { applyOptions } from './settings.js'
+import { type Dialect, type List, ScriptSyntaxError } from './syntax.js'
+
+const drainMs = 1000
+const bashVersion = ['5', '2', '15', '1', 'release', 'x86_64-pc-linux-gnu']
+
+const shellOf =
+  (dialect: Dialect): Program =>
+  async (process, args) => {
+    if (dialect === 'bash' && args[0] === '--version')
+      return process.print("GNU bash, version 5.2.15(1)-release (kabuki's simulated shell)\n")
+    const shell = new Interpreter(process, dialect)
+    shell.name = process.argv[0] ?? 'sh'
+    inherit(shell)
+    const main = (body: () => Promise<number>): Promise<number> => shell.main(body).finally(() => drain(shell))
+    // There are no profiles to read.
+    const start = args.findIndex(arg => !['--login', '--noprofile', '--norc'].includes(arg))
+    const { operands, letters } = applyOptions(shell, start < 0 ? [] : args.slice(start), 'cisl')
+    const [first, ...rest] = operands
+    if (letters.includes('c')) {
+      if (first === undefined) throw new Failure('-c requires an argument', 2)
+      Object.assign(shell, { name: rest[0] ?? shell.name, args: rest.slice(1) })
+      return main(() => shell.runText(first, 1, true))
+    }
+    if (first === undefined || letters.includes('s')) {
+      shell.args = operands
+      shell.isInteractive = letters.includes('i') || process.files.get(0)?.terminal !== undefined
+      return main(() => runInput(shell))
+    }
+    const file = (await process.stat(first)) === undefined ? ((await findExecutable(process, first)) ?? first) : first
+    const text = await readFile(process, file, dialect === 'bash' ? 127 : 2)
+    Object.assign(shell, { name: first, args: rest })
+    shell.options.add('file')
+    if (dialect === 'bash') shell.variables.setArray('BASH_SOURCE', [first])
+    return main(() => shell.runText(text))
+  }
+
+/** After `exec > >(tee log)` the last lines are still in the pipe when the script ends, and the end of a container would lose them. */
+async function drain({ process, jobs }: Interpreter): Promise<void> {
+  const readers = jobs.substitutions()
+  if (readers.length === 0) return
+  for (const fd of [...process.files.keys()]) process.setFile(fd, undefined)
+  await unlessAborted(Promise.all(readers.map(({ exited }) => exited)), AbortSignal.timeout(drainMs))
+}
+
+export const shells: Readonly<Record<string, Program>> = {
+  sh: shellOf('ash'),
+  ash: shellOf('ash'),
+  dash: shellOf('ash'),
+  bash: shellOf('bash')
+}
+
+/** Variables whose names no script can spell, such as `data-1`, are passed on to programs all the same. */
+function inherit(shell: Interpreter): void {
+  const { process, variables, dialect } = shell
+  const exported = (name: string, value: string): void => {
+    variables.set(name, value)
+    variables.declare(name).flags = 'x'
+  }
+  exported('SHLVL', '')
+  exported('PWD', '')
+  for (const [name, value] of process.env) {
+    const [, functionName] = (dialect === 'bash' && /^BASH_FUNC_([\w.:@+-]+)%%$/.exec(name)) || []
+    const definition =
+      functionName === undefined ? undefined : new Parser(`${functionName} ${value}`, dialect).all()[0]?.pipelines[0]?.commands[0]
+    if (definition?.kind !== 'function') exported(name, value)
+    else {
+      define(shell, definition)
+      shell.functions.set(definition.name, { ...definition, isExported: true })
+    }
+  }
+  exported('SHLVL', String((Number(process.env.get('SHLVL')) || 0) + 1))
+  exported('PWD', process.cwd)
+  const { uid = 0, hostname } = process.host.run
+  const own = { IFS: ' \t\n', OPTIND: '1', PPID: String(process.parent?.pid ?? 0) }
+  const ofBash = {
+    BASH: '/bin/bash',
+    BASH_VERSION: '5.2.15(1)-release',
+    UID: String(uid),
+    EUID: String(uid),
+    OSTYPE: 'linux-gnu',
+    HOSTTYPE: 'x86_64'
+  }
+  for (const [name, value] of Object.entries(own)) variables.set(name, value)
+  for (const [name, value] of Object.entries({ PATH: defaultPath, PS4: '+ ', HOSTNAME: hostname, ...(dialect === 'bash' && ofBash) }))
+    if (variables.get(name) === undefined) variables.set(name, value)
+  if (dialect === 'bash') variables.setArray('BASH_VERSINFO', bashVersion)
+}
+
+/** Reads no further than the command that it runs next: the rest of the input is that command's. */
+async function runInput(shell: Interpreter): Promise<number> {
+  if (shell.isInteractive) {
+    const { session } = shell.process
+    session.prompts = [...session.prompts.filter(({ exitCode }) => exitCode === undefined), shell.process]
+    shell.setTrap('INT', undefined)
+  }
+  for (let line = 1; ; ) {
+    try {
+      const next = await nextCommands(shell, line)
+      if (next === undefined) return shell.status
+      line += next.lines
+      await shell.runLine(next.list)
+    } catch (error) {
+      if (!shell.isInteractive) throw error
+      shell.status = error instanceof Interrupt ? 130 : await shell.reportError(error)
+    }
+  }
+}
+
+async function nextCommands(shell: Interpreter, firstLine: number): Promise<{ list: List; lines: number } | undefined> {
+  let text = ''
+  for (let lines = 1; ; lines++) {
+    const line = await nextLine(shell, text === '' ? promptOf(shell) : '> ')
+    if (line === undefined && text === '') return undefined
+    text += line ?? ''
+    shell.process.afford(text.length * 16)
+    if (line?.endsWith('\\\n') && !/(^|[^\\])(\\\\)+\n$/.test(line)) continue
+    try {
+      const parser = new Parser(text, shell.dialect, firstLine)
+      const list = parser.all()
+      if (!parser.hasOpenDocument || line === undefined) return { list, lines }
+    } catch (error) {
+      if (!(error instanceof ScriptSyntaxError && error.isUnfinished) || line === undefined) throw error
+    }
+  }
+}
+
+async function nextLine({ process, isInteractive, pending }: Interpreter, prompt: string): Promise<string | undefined> {
+  const input = process.file(0)
+  const { terminal } = input
+  if (terminal === undefined) {
+    if (isInteractive) await process.warn(prompt)
+    return readLine(process, input)
+  }
+  pending.delete('INT')
+  terminal.complete = before => completionsOf({ fs: process.view, cwd: decoded(process.cwd) }, before)
+  const line = await terminal.line(decoded(prompt), process.signal)
+  process.check()
+  return line === undefined ? undefined : encoded(line)
+}
+
+/** PS1, or the prompt that BusyBox and Debian's bash have. */
+function promptOf(shell: Interpreter): string {
+  const { process } = shell
+  const { uid = 0, hostname } = process.host.run
+  const place = withTilde(shell, process.cwd)
+  const parts: Readonly<Record<string, string>> = {
+    ...{ u: uid === 0 ? 'root' : String(uid), h: hostname, H: hostname, w: place, W: baseName(place), $: uid === 0 ? '#' : '$' },
+    ...{ n: '\r\n', s: shell.name, '[': '', ']': '', e: '\x1b' }
+  }
+  const wanted = shell.variables.get('PS1') ?? (shell.dialect === 'bash' ? '\\u@\\h:\\w\\$ ' : '\\w \\$ ')
+  return wanted.replace(/\\([a-zA-Z$[\]])/g, (all, letter: string) => parts[letter] ?? all)
+}

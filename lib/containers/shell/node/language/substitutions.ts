@@ -1,0 +1,67 @@
+// Substitutions: commands within a word: `$(...)`, whose output becomes text, and `<(...)`, which becomes the name of a pipe.
+
+import { reasonOf } from '../system/failures.js'
+import { copy, readAll } from '../system/readers.js'
+import { Pipe } from '../system/streams.js'
+import type { Interpreter } from './interpreter.js'
+import { redirected } from './redirections.js'
+import type { List } from './syntax.js'
+
+const firstPipeFd = 63 // As bash counts them, downwards.
+
+export async function substituteCommand(shell: Interpreter, body: List): Promise<string> {
+  const { process } = shell
+  const pipe = new Pipe()
+  const reader = pipe.reader().hold()
+  try {
+    const child = shell.subshell(
+      sub => {
+        if (!sub.options.has('inherit_errexit') && !sub.options.has('posix')) sub.options.delete('errexit')
+        sub.traceDepth++
+        return readsFile(sub, body) ?? sub.runLast(body)
+      },
+      child => child.setFile(1, pipe.writer())
+    )
+    const output = await readAll(process, reader)
+    shell.status = await process.wait(child.exited)
+    shell.substitutionStatus = shell.status
+    let end = output.length
+    while (output[end - 1] === '\n') end--
+    return output.slice(0, end).replaceAll('\0', '')
+  } finally {
+    reader.release()
+  }
+}
+
+/** bash's `$(<file)`. */
+function readsFile(shell: Interpreter, body: List): Promise<number> | undefined {
+  const command = body.length === 1 ? body[0]?.pipelines[0]?.commands[0] : undefined
+  if (shell.dialect !== 'bash' || command?.kind !== 'simple' || command.words.length + command.assignments.length > 0) return undefined
+  if (command.redirections[0]?.operator !== '<') return undefined
+  const { process } = shell
+  return redirected(shell, command.redirections, () =>
+    copy(process, process.file(0), process.file(1)).then(
+      () => 0,
+      error => shell.complain(reasonOf(error)).then(() => 1)
+    )
+  )
+}
+
+/** The descriptor stays open until the command is over that the word belongs to. */
+export function substituteProcess(shell: Interpreter, body: List, isInput: boolean): string {
+  const { process } = shell
+  const pipe = new Pipe()
+  const child = shell.subshell(
+    sub => sub.runLast(body),
+    child => {
+      for (const fd of shell.pipeFds) child.setFile(fd, undefined)
+      child.setFile(isInput ? 1 : 0, isInput ? pipe.writer() : pipe.reader())
+    }
+  )
+  let fd = firstPipeFd
+  while (process.files.has(fd)) fd--
+  process.setFile(fd, isInput ? pipe.reader() : pipe.writer())
+  shell.pipeFds.push(fd)
+  shell.jobs.add(child, undefined)
+  return `/dev/fd/${fd}`
+}

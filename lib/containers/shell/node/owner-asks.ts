@@ -1,0 +1,42 @@
+// OwnerAsks: what a run of the shell asks the owner of its port: names, and the processes of other containers.
+
+import type { DnsAnswer, DnsQuestion } from '../../../io/dns/index.js'
+import type { ContainerNeighbour } from '../index.js'
+import { unsupported } from './system/failures.js'
+import { toldSignals } from './system/signals.js'
+
+type Ask = (type: string, body: object) => Promise<unknown>
+
+export class OwnerAsks {
+  readonly #ask: Ask
+  readonly #seesOthers: boolean
+
+  constructor(ask: Ask, seesOthers = false) {
+    this.#ask = ask
+    this.#seesOthers = seesOthers
+  }
+
+  async lookup(question: DnsQuestion): Promise<DnsAnswer> {
+    try {
+      return (await this.#ask('shellResolve', question)) as DnsAnswer
+    } catch (error) {
+      throw Object.assign(error as Error, { code: 'EAI_AGAIN' })
+    }
+  }
+
+  async neighbours(): Promise<readonly ContainerNeighbour[]> {
+    if (!this.#seesOthers) return []
+    return (await this.#ask('shellNeighbours', {}).catch(() => [])) as readonly ContainerNeighbour[]
+  }
+
+  /** Sends a signal to the image's program. False: its owner is gone. */
+  async signalProgram(signal: string): Promise<boolean> {
+    if (!toldSignals.includes(signal)) throw unsupported(`sending SIG${signal} to the image's program`)
+    return (await this.#ask('shellProgramSignal', { signal: `SIG${signal}` }).catch(() => false)) !== false
+  }
+
+  /** False: there is none. */
+  async signal(pid: number, signal: string): Promise<boolean> {
+    return this.#seesOthers && (await this.#ask('shellNeighbourSignal', { pid, signal: `SIG${signal}` }).catch(() => false)) === true
+  }
+}

@@ -1,0 +1,117 @@
+// AwkFunctions: the functions that awk has built in.
+
+import { lowerCase, upperCase } from '../../system/bytes.js'
+import { spawn } from '../../system/executables.js'
+import { Failure, unsupported } from '../../system/failures.js'
+import { formatTime } from '../date.js'
+import type { Expression } from './parser.js'
+import { type AwkState, numberOf, type Value } from './state.js'
+
+export interface Place {
+  get(): Value
+  set(value: Value): void
+}
+
+interface Evaluator {
+  values(args: readonly Expression[]): Promise<Value[]>
+  text(expression: Expression): Promise<string>
+  /** The text of a regular expression. */
+  source(expression: Expression): Promise<string>
+  /** Without an expression it is the whole record. */
+  place(expression: Expression | undefined): Promise<Place>
+}
+
+const ofNumbers: Readonly<Record<string, (one: number, other: number) => number>> = {
+  ...{ int: Math.trunc, sqrt: Math.sqrt, exp: Math.exp, log: Math.log, sin: Math.sin, cos: Math.cos, atan2: Math.atan2 }
+}
+
+export class AwkFunctions {
+  readonly #state: AwkState
+  readonly #evaluator: Evaluator
+  #seed = 0
+  #random = 1
+
+  constructor(state: AwkState, evaluator: Evaluator) {
+    this.#state = state
+    this.#evaluator = evaluator
+  }
+
+  /** The functions that take an expression, an array or a place. */
+  async call(name: string, args: readonly Expression[]): Promise<Value> {
+    const state = this.#state
+    const [first, second, third] = args
+    if (name === 'length' && first?.kind === 'variable' && state.cell(first.name).elements.size > 0)
+      return state.cell(first.name).elements.size
+    if (!/^(split|g?sub|match)$/.test(name)) return this.#function(name, await this.#evaluator.values(args))
+    if (first === undefined || second === undefined) throw new Failure(`too few arguments to ${name}`, 2)
+    if (name === 'match') {
+      if (third !== undefined) throw unsupported('the third argument of match')
+      const [text, source] = [await this.#evaluator.text(first), await this.#evaluator.source(second)]
+      const { start = -1, end = -2 } = state.regex(source).find(text) ?? {}
+      state.set('RSTART', start + 1)
+      state.set('RLENGTH', end - start)
+      return start + 1
+    }
+    if (name === 'split') {
+      if (second.kind !== 'variable') throw new Failure('the second argument of split is no array', 2)
+      const fields = state.split(
+        await this.#evaluator.text(first),
+        third ? await this.#evaluator.source(third) : state.text(state.get('FS')),
+        third?.kind === 'regex'
+      )
+      state.remove(state.cell(second.name))
+      for (const [at, input] of fields.entries()) state.store(state.element(state.cell(second.name), String(at + 1)), { input })
+      return fields.length
+    }
+    const [regex, template, place] = [
+      state.regex(await this.#evaluator.source(first)),
+      await this.#evaluator.text(second),
+      await this.#evaluator.place(third)
+    ]
+    const text = state.text(place.get())
+    let [result, from, count] = ['', 0, 0]
+    for (const { start, end, groups } of regex.all(text)) {
+      result += text.slice(from, start) + template.replace(/\\([\\&])|&/g, (_, char?: string) => char ?? groups[0] ?? '')
+      from = end
+      state.process.afford(result.length + ++count * 64)
+      if (name === 'sub') break
+      await state.process.breathe()
+    }
+    if (count > 0) place.set(result + text.slice(from))
+    return count
+  }
+
+  async #function(name: string, values: readonly Value[]): Promise<Value> {
+    const [state, process] = [this.#state, this.#state.process]
+    const [text = state.text(state.field(0)), other = ''] = values.map(value => state.text(value))
+    const [first, second, third = Number.POSITIVE_INFINITY] = values.map(numberOf)
+    const nowSeconds = Math.floor(process.host.clusterMs() / 1000)
+    const start = Math.max(1, Math.trunc(second ?? 1)) - 1
+    const functions: Readonly<Record<string, () => Value | Promise<Value>>> = {
+      length: () => text.length,
+      substr: () => text.slice(start, start + Math.max(0, Math.trunc(third))),
+      index: () => text.indexOf(other) + 1,
+      sprintf: () => state.format(text, values.slice(1)),
+      tolower: () => lowerCase(text),
+      toupper: () => upperCase(text),
+      system: () => process.wait(spawn(process, ['/bin/sh', '-c', text]).exited),
+      close: () => state.close(text),
+      fflush: () => 0, // Nothing is held back.
+      systime: () => nowSeconds,
+      strftime: () => formatTime(first === undefined ? '%a %b %e %T %Z %Y' : text, (second ?? nowSeconds) * 1000, process.env.get('TZ')),
+      rand: () => {
+        this.#random = (Math.imul(this.#random ^ (this.#random >>> 15), 0x2c1b3c6d) + 0x9e3779b9) >>> 0
+        return this.#random / 2 ** 32
+      },
+      srand: () => {
+        const before = this.#seed
+        this.#seed = first ?? nowSeconds
+        this.#random = this.#seed >>> 0
+        return before
+      }
+    }
+    const value = Object.hasOwn(functions, name) ? functions[name]?.() : ofNumbers[name]?.(first ?? 0, second ?? 0)
+    if (value === undefined) throw unsupported(`the function ${name}`)
+    return value
+  }
+}

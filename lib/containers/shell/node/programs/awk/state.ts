@@ -1,0 +1,225 @@
+// AwkState: the values of a program of awk: variables and arrays, the record with its fields, and the files and commands that are open.
+
+import { detached } from '../../system/bytes.js'
+import { spawn } from '../../system/executables.js'
+import { Failure, unsupported } from '../../system/failures.js'
+import { conversionForm, conversionOf, formatFloat, formatInteger, formatText } from '../../system/formats.js'
+import { type Process, stringBytes } from '../../system/process.js'
+import { readLine } from '../../system/readers.js'
+import { Regex, withControlEscapes } from '../../system/regex.js'
+import { Pipe, type Stream } from '../../system/streams.js'
+
+/** What came from the input counts as a number if it looks like one. So does a variable that was never set. */
+export type Value = string | number | { readonly input: string }
+
+/** A variable. It is used either as a value or as an array. */
+export interface Cell {
+  value: Value
+  readonly elements: Map<string, Cell>
+}
+
+export const unset: Value = { input: '' }
+const regexesMax = 256
+const fieldsMax = 32_767
+const cellBytes = 8 * stringBytes
+
+export const numberOf = (value: Value): number =>
+  typeof value === 'number'
+    ? value
+    : Number(/^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?/.exec(typeof value === 'string' ? value : value.input)?.[0] ?? 0)
+export const isNumeric = (value: Value): boolean =>
+  typeof value === 'number' ||
+  value === unset ||
+  (typeof value === 'object' && /^\s*[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?\s*$/.test(value.input))
+export const isTrue = (value: Value): boolean =>
+  isNumeric(value) ? numberOf(value) !== 0 : (typeof value === 'object' ? value.input : value) !== ''
+const bytesOf = (value: Value): number => (typeof value === 'number' ? 0 : typeof value === 'string' ? value.length : value.input.length)
+
+export class AwkState {
+  readonly process: Process
+  /** The parameters of the function that runs. */
+  locals: ReadonlyMap<string, Cell> = new Map()
+  readonly #globals = new Map<string, Cell>()
+  readonly #regexes = new Map<string, Regex>()
+  readonly #open = new Map<string, { readonly stream: Stream; readonly child?: Process }>()
+  #record = ''
+  #fields: string[] = []
+
+  constructor(process: Process) {
+    this.process = process
+    const given = {
+      FS: ' ',
+      OFS: ' ',
+      ORS: '\n',
+      RS: '\n',
+      SUBSEP: '\x1c',
+      CONVFMT: '%.6g',
+      OFMT: '%.6g',
+      NR: 0,
+      FNR: 0,
+      RSTART: 0,
+      RLENGTH: -1
+    }
+    for (const [name, value] of Object.entries(given)) this.set(name, value)
+    for (const [name, input] of process.env) this.store(this.element(this.cell('ENVIRON'), name), { input })
+  }
+
+  cell(name: string): Cell {
+    const known = this.locals.get(name) ?? this.#globals.get(name)
+    if (known !== undefined) return known
+    const made = { value: unset, elements: new Map() }
+    this.#globals.set(name, made)
+    return made
+  }
+
+  element({ elements }: Cell, key: string): Cell {
+    const known = elements.get(key)
+    if (known !== undefined) return known
+    this.process.charge(key.length + cellBytes)
+    const made = { value: unset, elements: new Map() }
+    elements.set(detached(key), made)
+    return made
+  }
+
+  /** Without a key all elements go. */
+  remove({ elements }: Cell, key?: string): void {
+    for (const one of key === undefined ? [...elements.keys()] : [key]) {
+      const old = elements.get(one)
+      if (old !== undefined) this.process.charge(-one.length - cellBytes - bytesOf(old.value))
+      elements.delete(one)
+    }
+  }
+
+  store(cell: Cell, value: Value): void {
+    this.process.charge(bytesOf(value) - bytesOf(cell.value))
+    cell.value = typeof value === 'string' ? detached(value) : value
+  }
+
+  get(name: string): Value {
+    return name === 'NF' ? this.#fields.length : this.cell(name).value
+  }
+
+  set(name: string, value: Value): void {
+    if (name === 'NF') this.#rebuild(numberOf(value))
+    else this.store(this.cell(name), value)
+  }
+
+  text(value: Value, format = 'CONVFMT'): string {
+    if (typeof value !== 'number') return typeof value === 'string' ? value : value.input
+    return Number.isInteger(value) && Math.abs(value) < 1e18 ? String(value) : this.format(String(this.get(format)), [value])
+  }
+
+  format(format: string, args: readonly Value[]): string {
+    let [text, at] = ['', 0]
+    for (let rest = format; ; ) {
+      const found = conversionForm.exec(rest)
+      if (found === null) return text + rest
+      const conversion = conversionOf(found, () => numberOf(args[at++] ?? 0))
+      const { letter } = conversion
+      const value = letter === '%' ? '' : (args[at++] ?? '')
+      const number = numberOf(value)
+      this.process.afford(text.length + conversion.width + (conversion.precision ?? 0))
+      text += rest.slice(0, found.index)
+      rest = rest.slice(found.index + found[0].length)
+      if (letter === '%') text += '%'
+      else if (letter === 's') text += formatText(conversion, this.text(value))
+      else if (letter === 'c')
+        text += formatText(conversion, isNumeric(value) ? String.fromCharCode(number & 255) : this.text(value).charAt(0))
+      else if (/^[diuoxX]$/.test(letter) && Number.isFinite(number)) text += formatInteger(conversion, BigInt(Math.trunc(number)))
+      else if (/^[fFeEgGdi]$/.test(letter)) text += formatFloat(conversion, number)
+      else throw unsupported(`the conversion %${letter}`)
+    }
+  }
+
+  regex(source: string): Regex {
+    if (this.#regexes.size >= regexesMax) this.#regexes.clear()
+    // Unlike POSIX's other programs, awk reads a backslash in brackets as an escape.
+    const plain = (): string =>
+      withControlEscapes(source).replace(/\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]])*\]/gs, part => (part.startsWith('[') ? bracket(part) : part))
+    const regex = this.#regexes.get(source) ?? new Regex(plain(), 'extended')
+    this.#regexes.set(source, regex)
+    return regex
+  }
+
+  split(text: string, separator: string, isRegex = false): string[] {
+    if (text === '') return []
+    this.process.afford(text.length * 16)
+    if (separator === ' ' && !isRegex) return text.match(/[^ \t\n]+/g) ?? []
+    if (separator.length <= 1 && !isRegex) return text.split(separator)
+    const fields: string[] = []
+    let from = 0
+    for (const { start, end } of this.regex(separator).all(text)) {
+      if (end === start) continue
+      fields.push(text.slice(from, start))
+      from = end
+    }
+    return [...fields, text.slice(from)]
+  }
+
+  field(index: number): Value {
+    if (index < 0) throw new Failure('access to a negative field', 2)
+    return { input: index === 0 ? this.#record : (this.#fields[index - 1] ?? '') }
+  }
+
+  setField(index: number, text: string): void {
+    if (index === 0) {
+      this.#record = text
+      this.#fields = this.split(text, this.text(this.get('FS')))
+      return
+    }
+    this.#rebuild(Math.max(index, this.#fields.length))
+    this.#fields[index - 1] = text
+    this.#rebuild(this.#fields.length)
+  }
+
+  #rebuild(length: number): void {
+    if (!(length >= 0 && length <= fieldsMax)) throw new Failure(`a record may have ${fieldsMax} fields`, 2)
+    this.#fields = Array.from({ length }, (_, at) => this.#fields[at] ?? '')
+    this.#record = this.#fields.join(this.text(this.get('OFS')))
+    this.process.afford(this.#record.length)
+  }
+
+  async readRecord(stream: Stream): Promise<string | undefined> {
+    const end = this.text(this.get('RS'))
+    if (end.length !== 1) throw unsupported('an RS that is not one character')
+    const line = await readLine(this.process, stream, end)
+    return line?.endsWith(end) ? line.slice(0, -1) : line
+  }
+
+  /** The file or command of a redirection, which is opened when it is first used. */
+  async stream(name: string, how: 'read' | 'write' | 'append' | 'from' | 'to'): Promise<Stream> {
+    const { process } = this
+    let open = this.#open.get(name)
+    if (open === undefined && (how === 'from' || how === 'to')) {
+      const pipe = new Pipe()
+      const stream = (how === 'from' ? pipe.reader() : pipe.writer()).hold()
+      open = {
+        stream,
+        child: spawn(process, ['/bin/sh', '-c', name], child =>
+          child.setFile(how === 'from' ? 1 : 0, how === 'from' ? pipe.writer() : pipe.reader())
+        )
+      }
+    }
+    open ??= { stream: name === '-' ? process.file(how === 'read' ? 0 : 1).hold() : await process.open(name, how as 'read') }
+    this.#open.set(name, open)
+    return open.stream
+  }
+
+  async close(name: string): Promise<number> {
+    const open = this.#open.get(name)
+    this.#open.delete(name)
+    open?.stream.release()
+    return open === undefined ? -1 : ((await open.child?.exited) ?? 0)
+  }
+
+  async closeAll(): Promise<void> {
+    await Promise.all([...this.#open.keys()].map(name => this.close(name)))
+  }
+}
+
+/** Takes the backslashes out of a bracket expression; `]` goes to its front and `-` to its end. */
+function bracket(source: string): string {
+  const head = source.startsWith('[^') ? '[^' : '['
+  const inside = source.slice(head.length, -1).replace(/\\(.)/gs, (_, char: string) => (char === ']' || char === '-' ? '' : char))
+  return `${head}${source.includes('\\]') ? ']' : ''}${inside}${source.includes('\\-') ? '-' : ''}]`
+}

@@ -1,0 +1,207 @@
+// Streaming: programs that pass their input on as it comes, or count it: cat, tee, head, tail and wc.
+
+import { reasonOf } from '../../system/failures.js'
+import { FileStream } from '../../system/open-files.js'
+import { type Options, parseOptions, parseSize } from '../../system/options.js'
+import type { Process, Program } from '../../system/process.js'
+import { copy, eachInput, eachOperand, pieces, readAll, readLine } from '../../system/readers.js'
+import type { Stream } from '../../system/streams.js'
+
+const followEveryMs = 250
+
+const cat: Program = (process, args) => {
+  const options = parseOptions(args, 'n|number A|show-all E|show-ends e T|show-tabs v|show-nonprinting u')
+  const output = process.files.get(1)
+  let number = 0
+  return eachInput(process, options.operands, async (stream, name) => {
+    if (stream instanceof FileStream && output instanceof FileStream && stream.node.id === output.node.id && stream.size > 0)
+      return process.complain(`${name}: input file is output file`).then(() => 1)
+    if (!options.has('n', 'A', 'E', 'e', 'T', 'v')) return copy(process, stream, process.file(1))
+    for (let line = await readLine(process, stream); line !== undefined; line = await readLine(process, stream)) {
+      let shown = options.has('A', 'e', 'v') ? line.replace(/[^\t\n -~]/g, visible) : line
+      if (options.has('A', 'T')) shown = shown.replaceAll('\t', '^I')
+      if (options.has('A', 'E', 'e')) shown = shown.replace('\n', '$$\n')
+      await process.print(options.has('n') ? `${String(++number).padStart(6)}\t${shown}` : shown)
+    }
+  })
+}
+
+function visible(char: string): string {
+  const code = char.charCodeAt(0) & 127
+  return (char > '\x7f' ? 'M-' : '') + (code < 32 || code === 127 ? `^${String.fromCharCode(code ^ 64)}` : String.fromCharCode(code))
+}
+
+const tee: Program = async (process, args) => {
+  const options = parseOptions(args, 'a|append i|ignore-interrupts')
+  if (options.has('i')) process.handlers.set('INT', 'ignore')
+  const outputs = [process.file(1)]
+  let code = await eachOperand(process, options.operands, async name =>
+    outputs.push(process.keep(await process.open(name, options.has('a') ? 'append' : 'write')))
+  )
+  for await (const piece of pieces(process, process.file(0))) {
+    for (const output of [...outputs]) {
+      await process.write(output, piece).catch(async error => {
+        code = await process.report(error)
+        outputs.splice(outputs.indexOf(output), 1)
+      })
+    }
+  }
+  return code
+}
+
+/** `head -5` is `head -n 5`. */
+const withCount = (args: readonly string[]): readonly string[] =>
+  args.flatMap((arg, at) => {
+    const [, count, follows] = (!/^-[ncs]$/.test(args[at - 1] ?? '') && /^-(\d+)(f?)$/.exec(arg)) || []
+    return count === undefined ? [arg] : [`-n${count}`, ...(follows ? ['-f'] : [])]
+  })
+
+function amountOf(options: Options): { readonly sign: string; readonly count: number; readonly isBytes: boolean } {
+  const unit = options.last('n', 'c') ?? 'n'
+  const [, sign = '', size = ''] = /^([-+]?)(.*)$/s.exec(options.value(unit) ?? '10') ?? []
+  return { sign, count: parseSize(size), isBytes: unit === 'c' }
+}
+
+/** Prints the name of a file before what comes of it, if there are several. */
+function headings(process: Process, options: Options): (name: string, isNew?: boolean) => Promise<void> {
+  let last: string | undefined
+  return async (name, isNew = false) => {
+    if ((name === last && !isNew) || options.has('q') || (options.operands.length < 2 && !options.has('v'))) return
+    await process.print(`${last === undefined ? '' : '\n'}==> ${name === '-' ? 'standard input' : name} <==\n`)
+    last = name
+  }
+}
+
+/** Takes so many lines or bytes from the stream, and no more. */
+async function takeFirst(process: Process, stream: Stream, count: number, isBytes: boolean, to?: Stream): Promise<void> {
+  for (let left = count; left > 0; ) {
+    const piece = await process.read(stream)
+    if (piece === undefined) return
+    let end = isBytes ? Math.min(left, piece.length) : 0
+    left -= end
+    while (left > 0 && end < piece.length) {
+      const next = piece.indexOf('\n', end) + 1
+      end = next || piece.length
+      if (next > 0) left--
+    }
+    stream.unread(piece.slice(end))
+    if (to !== undefined) await process.write(to, piece.slice(0, end))
+  }
+}
+
+/** Where the last lines or bytes of a text begin. */
+function startOfLast(text: string, count: number, isBytes: boolean): number {
+  if (isBytes || count === 0) return Math.max(0, text.length - count)
+  let at = text.length - 1
+  for (let left = count; left > 0 && at >= 0; left--) at = at === 0 ? -1 : text.lastIndexOf('\n', at - 1)
+  return at + 1
+}
+
+const head: Program = (process, args) => {
+  const options = parseOptions(withCount(args), 'n|lines= c|bytes= q|quiet|silent v|verbose')
+  const { sign, count, isBytes } = amountOf(options)
+  const heading = headings(process, options)
+  return eachInput(process, options.operands, async (stream, name) => {
+    await heading(name, true)
+    if (sign !== '-') return takeFirst(process, stream, count, isBytes, process.file(1))
+    const all = await readAll(process, stream)
+    await process.print(all.slice(0, startOfLast(all, count, isBytes)))
+  })
+}
+
+const tail: Program = async (process, args) => {
+  const given = withCount(args).map((arg, at) => (at === 0 && /^\+\d+$/.test(arg) ? `-n${arg}` : arg))
+  const options = parseOptions(given, 'n|lines= c|bytes= q|quiet|silent v|verbose f follow? F retry s|sleep-interval= pid=')
+  const { sign, count, isBytes } = amountOf(options)
+  const heading = headings(process, options)
+  const followed = new Map<string, FileStream | undefined>()
+  let isEndless = options.has('F', 'retry')
+  const code = await eachInput(process, options.operands, async (stream, name) => {
+    await heading(name, true)
+    let kept = ''
+    if (sign === '+') await takeFirst(process, stream, count - 1, isBytes)
+    else if (isBytes && stream instanceof FileStream) stream.position = Math.max(stream.position, stream.size - count)
+    for await (const piece of pieces(process, stream)) {
+      kept += piece
+      process.afford(kept.length)
+      if (sign === '+') await process.print(kept)
+      kept = sign === '+' ? '' : kept.slice(startOfLast(kept, count, isBytes))
+    }
+    await process.print(kept)
+    if (stream instanceof FileStream) followed.set(name, stream)
+    isEndless ||= name !== '-' || stream instanceof FileStream
+  })
+  if (!options.has('f', 'F', 'follow') || !isEndless) return code
+  const isByName = options.has('F') || options.value('follow') === 'name'
+  if (isByName) for (const name of options.operands) followed.set(name, followed.get(name))
+  const pid = options.number('pid')
+  const delayMs = followed.size === 0 && pid === undefined ? Number.POSITIVE_INFINITY : (options.number('s') ?? 0) * 1000 || followEveryMs
+  for (let isOver = false; !isOver; ) {
+    isOver = pid !== undefined && process.table.get(pid) === undefined
+    if (!isOver) await process.sleep(delayMs)
+    for (const [name, stream] of followed) followed.set(name, await follow(process, name, stream, isByName, heading))
+  }
+  return code
+}
+
+/** Prints what is new in a file, and answers the stream to go on with. */
+async function follow(
+  process: Process,
+  name: string,
+  before: FileStream | undefined,
+  isByName: boolean,
+  heading: (name: string) => Promise<void>
+) {
+  const drain = async (stream: FileStream): Promise<FileStream> => {
+    if (stream.size < stream.position) stream.position = 0
+    for await (const piece of pieces(process, stream)) await heading(name).then(() => process.print(piece))
+    return stream
+  }
+  // A file that was removed from a volume on disk cannot be read any more.
+  if (before !== undefined) await drain(before).catch(reasonOf)
+  const found = isByName ? await process.stat(name) : undefined
+  if (found?.isFile !== true || found.inode === before?.node.id) return before
+  return process.using(name, 'read', async stream => (stream instanceof FileStream ? drain(stream) : undefined))
+}
+
+const wc: Program = async (process, args) => {
+  const options = parseOptions(args, 'l|lines w|words c|bytes m|chars L|max-line-length')
+  const columns =
+    options.given.length === 0 ? (['l', 'w', 'c'] as const) : (['l', 'w', 'm', 'c', 'L'] as const).filter(one => options.has(one))
+  const { operands } = options
+  const rows: (readonly [counts: Counts, name: string])[] = []
+  let isOfFiles = true
+  const code = await eachInput(process, operands, async (stream, name) => {
+    isOfFiles &&= stream instanceof FileStream
+    rows.push([await countsOf(process, stream, options.has('c') && columns.length === 1), operands.length === 0 ? '' : ` ${name}`])
+  })
+  const sum = (key: keyof Counts): number => rows.reduce((all, [counts]) => (key === 'L' ? Math.max(all, counts.L) : all + counts[key]), 0)
+  const total = { l: sum('l'), w: sum('w'), m: sum('m'), c: sum('c'), L: sum('L') }
+  const isSingle = columns.length === 1 && operands.length < 2
+  const width = isSingle ? 0 : process.isBusyBox ? 9 : isOfFiles ? String(total.c).length : 7
+  for (const [counts, name] of operands.length > 1 ? [...rows, [total, ' total'] as const] : rows)
+    await process.print(`${columns.map(key => String(counts[key]).padStart(width)).join(' ')}${name}\n`)
+  return code
+}
+
+type Counts = Record<'l' | 'w' | 'm' | 'c' | 'L', number>
+
+async function countsOf(process: Process, stream: Stream, isSizeOnly: boolean): Promise<Counts> {
+  const counts = { l: 0, w: 0, m: 0, c: 0, L: 0 }
+  let [isInWord, length] = [false, 0]
+  for await (const piece of pieces(process, stream)) {
+    counts.c += piece.length
+    for (let at = 0; at < piece.length && !isSizeOnly; at++) {
+      const code = piece.charCodeAt(at)
+      const isBlank = code === 32 || (code >= 9 && code <= 13)
+      if (!isBlank && !isInWord) counts.w++
+      isInWord = !isBlank
+      length = code === 10 ? 0 : length + 1
+      counts.L = Math.max(counts.L, length)
+      if (code === 10) counts.l++
+    }
+  }
+  return { ...counts, m: counts.c }
+}
+
+export const streamingPrograms: Readonly<Record<string, Program>> = { cat, tee, head, tail, wc }

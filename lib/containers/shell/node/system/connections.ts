@@ -1,0 +1,166 @@
+// Connections: how programs reach the network: through the sockets of the cluster, from the pod's own address. The owner of the port looks up names.
+
+import * as net from 'node:net'
+import { type DnsAnswer, type DnsQuestion, namesToTry, readResolvConf } from '../../../../io/dns/index.js'
+import { bind, connectTimeoutMs, loopback } from '../../../../io/network/index.js'
+import type { SocketAddress, Transport } from '../../../../io/sockets/index.js'
+import { exchange, type Work } from '../../../../io/sockets/node/index.js'
+import { fromBuffer, toBuffer } from './bytes.js'
+import { systemError } from './failures.js'
+import type { Process } from './process.js'
+import { Condition, Device, pieceBytes, Stream, unlessAborted } from './streams.js'
+
+const backlogMax = 128
+
+/** The addresses of a name, of /etc/hosts before all others. */
+export async function resolve(process: Process, name: string): Promise<{ name: string; addresses: readonly string[] }> {
+  const bare = name.replace(/^\[(.*)\]$/, '$1') // As URLs have IPv6 addresses.
+  if (net.isIP(bare) !== 0) return { name, addresses: [bare] }
+  if (name === 'localhost') return { name, addresses: [loopback] }
+  const hosts = await process.fs.readFile('/etc/hosts').catch(() => '')
+  const known = hosts.split('\n').map(line => line.replace(/#.*/, '').trim().split(/\s+/))
+  const named = known.filter(([address = '', ...names]) => net.isIP(address) !== 0 && names.includes(name)).map(([address = '']) => address)
+  const own = named.find(net.isIPv4) ?? named[0]
+  if (own !== undefined) return { name, addresses: [own] }
+  const four = await search(process, { name, type: 'A' })
+  const isNone = four.answer.status === 'NOERROR' && !four.answer.records.some(record => 'address' in record)
+  const found = isNone ? await search(process, { name, type: 'AAAA' }) : four
+  return { name: found.name, addresses: found.answer.records.flatMap(record => ('address' in record ? [record.address] : [])) }
+}
+
+/** Tries the names that resolv.conf makes of this one. */
+export async function search(process: Process, { name, type }: DnsQuestion): Promise<{ name: string; answer: DnsAnswer }> {
+  const conf = await process.fs.readFile('/etc/resolv.conf').catch(() => '')
+  let answer: DnsAnswer = { status: 'NXDOMAIN', records: [], additional: [] }
+  for (const candidate of namesToTry(name, readResolvConf(conf))) {
+    const next = await process.wait(process.host.owner.lookup({ name: candidate, type }))
+    if (next.records.length > 0) return { name: candidate, answer: next }
+    if (next.status === 'NOERROR') answer = next // The name is there, without such a record: what is asked next may know more.
+  }
+  return { name: name.replace(/\.$/, ''), answer }
+}
+
+export async function addressOf(process: Process, host: string, port: number): Promise<SocketAddress & { readonly from?: string }> {
+  if (!Number.isInteger(port) || port < 1 || port > 65_535) throw systemError('EINVAL')
+  const [address] = (await resolve(process, host)).addresses
+  if (address === undefined) throw systemError('ENOTFOUND')
+  const { podIp } = process.host.run
+  return { address, port, ...(podIp !== undefined && { from: podIp }) }
+}
+
+/** Does work of the sockets, and gives it up when the process ends. */
+export async function perform<T>(process: Process, work: Work<T>): Promise<T> {
+  let cancel = (): void => undefined
+  const done = new Promise<T>((resolve, reject) => {
+    cancel = work((error, value) => (error === undefined ? resolve(value as T) : reject(error)))
+  })
+  return process.wait(done).finally(() => (process.signal.aborted ? cancel() : undefined))
+}
+
+export async function openConnection(
+  process: Process,
+  transport: Transport,
+  host: string,
+  port: number,
+  timeoutMs = connectTimeoutMs
+): Promise<Stream> {
+  const { network, machine } = process.host
+  const at = await addressOf(process, host, port)
+  if (transport === 'TCP') {
+    const connect: Work<Connection> = done => {
+      const socket = network.connect(at, at.from, machine, timeoutMs, error => done(error, new Connection(socket)))
+      return () => socket.destroy()
+    }
+    return perform(process, connect)
+  }
+  // Each datagram leaves from a port of its own, and a read takes the answer to the last.
+  let answer: Promise<Uint8Array | undefined> = Promise.resolve(undefined)
+  let cancel = (): void => undefined
+  const write = async (text: string): Promise<void> => {
+    const cancelBefore = cancel
+    answer = new Promise(resolve => {
+      const request = { ...at, transport, bytes: toBuffer(text), timeoutMs, bodyBytesMax: pieceBytes }
+      cancel = exchange(network, machine, request)((_, bytes) => resolve(bytes))
+    })
+    await new Promise(resolve => setTimeout(resolve, 1)) // By then it has left.
+    cancelBefore()
+  }
+  const read = async (signal: AbortSignal): Promise<string | undefined> => {
+    const bytes = await unlessAborted(answer, signal)
+    if (bytes !== undefined) answer = Promise.resolve(undefined)
+    return bytes && fromBuffer(bytes)
+  }
+  return new Device({ read, write, close: () => void setTimeout(cancel, 10) })
+}
+
+export class Connection extends Stream {
+  readonly #socket: net.Socket
+  readonly #changed = new Condition()
+
+  constructor(socket: net.Socket) {
+    super()
+    this.#socket = socket
+    for (const event of ['readable', 'end', 'close', 'drain', 'error']) socket.on(event, () => this.#changed.notify())
+  }
+
+  /** Says that nothing more is sent. */
+  shutdown(): void {
+    this.#socket.end()
+  }
+
+  override async write(bytes: string, signal: AbortSignal): Promise<void> {
+    const socket = this.#socket
+    if (!socket.writable) throw systemError('EPIPE')
+    socket.write(bytes, 'latin1')
+    while (socket.writableNeedDrain && !socket.destroyed && !signal.aborted) await this.#changed.wait(signal)
+  }
+
+  protected override async next(signal: AbortSignal): Promise<string | undefined> {
+    const socket = this.#socket
+    while (!signal.aborted) {
+      const bytes: Buffer | null = socket.read()
+      if (bytes !== null) return fromBuffer(bytes)
+      if (socket.readableEnded || socket.destroyed) break
+      await this.#changed.wait(signal)
+    }
+    return undefined
+  }
+
+  /** What was written still leaves. What comes is dropped, since unread bytes would make the close a reset. */
+  protected override close(): void {
+    const socket = this.#socket
+    socket.removeAllListeners('readable').resume().end()
+    const timer = setTimeout(() => socket.destroy(), connectTimeoutMs).unref()
+    socket.once('close', () => clearTimeout(timer))
+  }
+}
+
+/** Listens on the pod's address until the process ends. Answers a function that waits for the next connection. */
+export async function listen(process: Process, port: number): Promise<() => Promise<Connection>> {
+  const { addresses } = process.host.network.services
+  const address = process.host.run.podIp || loopback
+  const waiting: net.Socket[] = []
+  const came = new Condition()
+  const open = (host: string, port: number): Promise<{ socket: net.Server; port: number }> =>
+    new Promise((resolve, reject) => {
+      const server = net.createServer({ allowHalfOpen: true }, socket => {
+        if (waiting.length >= backlogMax) socket.destroy()
+        else waiting.push(socket.on('error', () => undefined))
+        came.notify()
+      })
+      server.on('error', reject)
+      server.listen({ host, port, exclusive: true }, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
+    })
+  const { socket: server } = await bind(addresses, { transport: 'TCP', address, port }, open)
+  const close = (): void => {
+    for (const socket of waiting) socket.destroy()
+    server.close()
+    addresses.note('TCP', address, port, null)
+  }
+  if (process.signal.aborted) close()
+  else process.signal.addEventListener('abort', close)
+  return async () => {
+    for (process.check(); waiting.length === 0; process.check()) await came.wait(process.signal)
+    return new Connection(waiting.shift() as net.Socket)
+  }
+}

@@ -1,0 +1,129 @@
+// OpenFiles: open(2): the stream that a path leads to: a file, a named pipe, a device, or a descriptor of a process.
+//
+// An open file stays the same file when it is renamed, and in memory also when it is removed. Every write reaches the filesystem before it returns, and so does its error.
+
+import { randomBytes } from 'node:crypto'
+import { type FileNode, FileTree, HostTree, type Inode } from '../../../filesystem/index.js'
+import { fromBuffer, toBuffer } from './bytes.js'
+import { systemError } from './failures.js'
+import type { Process } from './process.js'
+import { Device, nullStream, Pipe, pieceBytes, Stream } from './streams.js'
+
+/** `write` empties the file; `update` keeps it, and reads and writes from its beginning. */
+export type OpenMode = 'read' | 'write' | 'append' | 'update'
+
+const removedBytesMax = 32 << 20
+const ignore = (): void => undefined
+const noise = (): Stream => new Device({ read: () => fromBuffer(randomBytes(4096)), write: ignore })
+const devices: Readonly<Record<string, () => Stream>> = {
+  '/dev/null': nullStream,
+  '/dev/zero': () => new Device({ read: () => '\0'.repeat(pieceBytes), write: ignore }),
+  '/dev/full': () => new Device({ read: () => '\0'.repeat(pieceBytes), write: () => Promise.reject(systemError('ENOSPC')) }),
+  '/dev/random': noise,
+  '/dev/urandom': noise
+}
+const standardPaths = ['/dev/stdin', '/dev/stdout', '/dev/stderr']
+const namedPipes = new WeakMap<Inode, Pipe>()
+
+/** The stream is held: whoever opens it releases it. */
+export async function openFile(process: Process, name: string, mode: OpenMode): Promise<Stream> {
+  const path = process.path(name)
+  const special = specialFile(process, path) ?? specialFile(process, await process.fs.realpath(path).catch(() => path))
+  if (special !== undefined) return special.hold()
+  const { fs } = process
+  const before = fs.nodeAt(path)
+  if (mode === 'read') await fs.readAt(path, 0, 0)
+  else if (mode === 'write' && (before?.kind !== 'file' || before.special === undefined)) await fs.writeFile(path, '')
+  else await fs.appendFile(path, '')
+  const spot = fs.spotOf(path)
+  if (spot?.node.kind !== 'file') throw systemError('EISDIR')
+  if (spot.node.special === 'socket') throw systemError('ENXIO')
+  if (spot.node.special === 'pipe') return openPipe(process, spot.node, mode)
+  return new FileStream(spot.node, spot.mount.tree, mode).hold()
+}
+
+/** Whether the path names a descriptor, which no filesystem has. */
+export const isDescriptorPath = (path: string): boolean => descriptorOf(path) !== undefined
+
+function descriptorOf(path: string): { readonly pid: number | undefined; readonly fd: number } | undefined {
+  if (standardPaths.includes(path)) return { pid: undefined, fd: standardPaths.indexOf(path) }
+  const [, pid, fd] = /^\/(?:dev|proc\/self|proc\/(\d+))\/fd\/(\d+)$/.exec(path) ?? []
+  return fd === undefined ? undefined : { pid: pid === undefined ? undefined : Number(pid), fd: Number(fd) }
+}
+
+function specialFile(process: Process, path: string): Stream | undefined {
+  if (path === '/dev/tty') {
+    if (process.session.terminal === undefined) throw systemError('ENXIO')
+    return process.session.terminal
+  }
+  const descriptor = descriptorOf(path)
+  if (descriptor === undefined) return devices[path]?.()
+  const owner = descriptor.pid === undefined ? process : process.table.get(descriptor.pid)
+  const stream = owner?.files.get(descriptor.fd)
+  if (stream === undefined) throw systemError('ENOENT')
+  return stream
+}
+
+async function openPipe(process: Process, node: Inode, mode: OpenMode): Promise<Stream> {
+  const pipe = namedPipes.get(node) ?? new Pipe()
+  namedPipes.set(node, pipe)
+  if (mode === 'update') {
+    const [reader, writer] = [pipe.reader().hold(), pipe.writer().hold()]
+    const close = (): void => {
+      reader.release()
+      writer.release()
+    }
+    return new Device({ read: signal => reader.read(signal), write: (bytes, signal) => writer.write(bytes, signal), close }).hold()
+  }
+  const stream = (mode === 'read' ? pipe.reader() : pipe.writer()).hold()
+  await pipe.meet(mode === 'read' ? 'writer' : 'reader', process.signal)
+  if (process.signal.aborted) stream.release()
+  process.check()
+  return stream
+}
+
+export class FileStream extends Stream {
+  position = 0
+  readonly node: FileNode
+  /** Called when the file is closed. */
+  onClose: (() => void) | undefined
+  readonly #tree: FileTree
+  #apart: FileTree | undefined
+  readonly #mode: OpenMode
+
+  constructor(node: FileNode, tree: FileTree, mode: OpenMode) {
+    super()
+    this.node = node
+    this.#tree = tree
+    this.#mode = mode
+  }
+
+  get size(): number {
+    return this.node.deviceBytes ?? this.node.size
+  }
+
+  override async write(text: string): Promise<void> {
+    if (this.#mode === 'read') throw systemError('EBADF')
+    // A filesystem has counted a removed file as free, so what is still written to it is counted apart.
+    if (this.node.links === 0 && !(this.#tree instanceof HostTree)) this.#apart ??= new FileTree(removedBytesMax, this.#tree.nowMs)
+    const isAppended = this.#mode === 'append' || (this.#mode === 'write' && this.node.deviceBytes === undefined)
+    const tree = this.#apart ?? this.#tree
+    tree.writeAt(this.node, isAppended ? this.size : this.position, toBuffer(text), 'write')
+    this.position += text.length
+  }
+
+  sync(): Promise<void> {
+    return this.#tree.sync()
+  }
+
+  protected override async next(): Promise<string | undefined> {
+    if (this.#mode === 'write' || this.#mode === 'append') throw systemError('EBADF')
+    const bytes = fromBuffer(this.#tree.readAt(this.node, this.position, pieceBytes))
+    this.position += bytes.length
+    return bytes === '' ? undefined : bytes
+  }
+
+  protected override close(): void {
+    this.onClose?.()
+  }
+}

@@ -1,0 +1,301 @@
+// Process: a process of a container: its descriptors, directory and environment, the signals that it takes, and its end.
+//
+// Guarantee: a process that a deadly signal reaches has ended at once, for everybody else. Its code is unwound by `Killed` at its next read,
+// write or wait, so it changes nothing more.
+
+import { setMaxListeners } from 'node:events'
+import type { FileStat, FileView } from '../../../filesystem/index.js'
+import { baseName, decoded, encoded } from './bytes.js'
+import { codeOf, Failure, Killed, reasonOf, systemError } from './failures.js'
+import { type OpenMode, openFile } from './open-files.js'
+import type { ProcessHost, ProcessTable, Session } from './process-table.js'
+import { harmlessSignals, signalNumber } from './signals.js'
+import { type Stream, unlessAborted } from './streams.js'
+
+/** Resolves to its exit code; to nothing for 0. */
+export type Program = (process: Process, args: readonly string[]) => Promise<number | void>
+
+interface Inherited {
+  readonly table: ProcessTable
+  readonly session: Session
+  readonly view: FileView
+  readonly cwd: string
+  readonly env: ReadonlyMap<string, string>
+  readonly argv: readonly string[]
+}
+
+const pathBytesMax = 4095 // As Linux, which also allows 255 bytes for each name in it.
+const longestNapMs = 2 ** 31 - 1
+/** What a string costs beside its bytes. */
+export const stringBytes = 32
+
+export class Process {
+  readonly pid: number
+  readonly table: ProcessTable
+  readonly session: Session
+  readonly files = new Map<number, Stream>()
+  readonly handlers = new Map<string, (() => void) | 'ignore'>()
+  readonly exited: Promise<number>
+  /** Aborts when it has ended. */
+  readonly signal: AbortSignal
+  parent: Process | undefined
+  view: FileView
+  cwd: string
+  env: Map<string, string>
+  argv: readonly string[]
+  umask = 0o022
+  /** The limits that `ulimit` has set, by their letters. */
+  limits: Readonly<Record<string, string>> = {}
+  exitCode: number | undefined
+  /** The signal that ended it. */
+  killedBy: string | undefined
+  heldBytes = 0
+  readonly #abort = new AbortController()
+  #tellExit: (code: number) => void = () => undefined
+
+  constructor({ table, session, view, cwd, env, argv }: Inherited) {
+    this.table = table
+    this.session = session
+    this.view = view
+    this.cwd = cwd
+    this.env = new Map(env)
+    this.argv = argv
+    this.signal = this.#abort.signal
+    setMaxListeners(0, this.signal) // Each belongs to a wait that is under way, and goes with it.
+    this.exited = new Promise(resolve => {
+      this.#tellExit = resolve
+    })
+    this.pid = table.add(this)
+  }
+
+  get host(): ProcessHost {
+    return this.table.host
+  }
+
+  /** Where the programs of BusyBox and of GNU answer differently, the image says which it has. */
+  get isBusyBox(): boolean {
+    return this.table.isBusyBox
+  }
+
+  get name(): string {
+    return baseName(this.argv[0] ?? '')
+  }
+
+  isWithin(other: Process): boolean {
+    return this === other || this.parent?.isWithin(other) === true
+  }
+
+  // Life -----------------------------------------------------------------------------------------------
+
+  /** A child that does not run yet. */
+  fork(): Process {
+    this.check()
+    const child = new Process(this)
+    Object.assign(child, { parent: this, umask: this.umask, limits: this.limits })
+    for (const [fd, stream] of this.files) child.setFile(fd, stream)
+    for (const [signal, handler] of this.handlers) if (handler === 'ignore') child.handlers.set(signal, handler)
+    return child
+  }
+
+  start(body: () => Promise<number | void>): this {
+    const run = async (): Promise<number> => {
+      await undefined // Its parent goes on first, and knows of it when it begins.
+      try {
+        return (await body()) ?? 0
+      } catch (error) {
+        return error instanceof Killed ? 0 : this.report(error).catch(() => 1)
+      }
+    }
+    void run().then(code => this.exit(code))
+    return this
+  }
+
+  /** Says what ended a program, and answers its exit code. */
+  async report(error: unknown, name = this.name): Promise<number> {
+    if (error instanceof Killed) throw error
+    const message = codeOf(error) === undefined ? (error as Error).message : reasonOf(error)
+    await this.warn(`${name}: ${message}\n`)
+    return error instanceof Failure ? error.exitCode : 1
+  }
+
+  exit(code: number): void {
+    if (this.exitCode !== undefined) return
+    this.exitCode = code & 255
+    this.#abort.abort()
+    for (const fd of [...this.files.keys()]) this.setFile(fd, undefined)
+    this.table.account(this, -this.heldBytes)
+    this.heldBytes = 0
+    for (const child of this.table.all()) if (child.parent === this) child.parent = this.parent
+    this.table.remove(this)
+    this.#tellExit(this.exitCode)
+  }
+
+  kill(signal: string): void {
+    if (this.exitCode !== undefined) return
+    const handler = signal === 'KILL' ? undefined : this.handlers.get(signal)
+    if (typeof handler === 'function') handler()
+    if (handler !== undefined || harmlessSignals.has(signal)) return
+    this.killedBy = signal
+    this.exit(128 + signalNumber(signal))
+  }
+
+  check(): void {
+    if (this.exitCode !== undefined) throw new Killed()
+  }
+
+  /** Lets other containers run. Every loop whose length a script decides must call it. */
+  async breathe(): Promise<void> {
+    await this.table.rest()
+    this.check()
+  }
+
+  async wait<T>(work: Promise<T>): Promise<T> {
+    const value = await unlessAborted(work, this.signal)
+    this.check()
+    return value as T
+  }
+
+  async sleep(delayMs: number, signal = this.signal): Promise<void> {
+    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; leftMs -= longestNapMs)
+      await this.host.nap(Math.min(leftMs, longestNapMs), signal)
+    this.check()
+  }
+
+  /** Runs the work with a signal that aborts when the process ends, or after that time of the cluster. */
+  async within<T>(delayMs: number, work: (signal: AbortSignal, abort: () => void) => Promise<T>): Promise<T> {
+    const controller = new AbortController()
+    const abort = (): void => controller.abort()
+    this.signal.addEventListener('abort', abort)
+    if (Number.isFinite(delayMs)) void this.host.nap(Math.min(delayMs, longestNapMs), controller.signal).then(abort)
+    try {
+      this.check()
+      const value = await work(controller.signal, abort)
+      this.check()
+      return value
+    } finally {
+      this.signal.removeEventListener('abort', abort)
+      abort()
+    }
+  }
+
+  // Memory ---------------------------------------------------------------------------------------------
+
+  /** Counts bytes that it holds from now on; below zero, that it holds no longer. */
+  charge(bytes: number): void {
+    if (this.exitCode === undefined) {
+      this.heldBytes += bytes
+      this.table.account(this, bytes)
+    }
+    if (bytes > 0) this.check()
+  }
+
+  /** To be called before so many bytes are made that are not kept. */
+  afford(bytes: number): void {
+    this.charge(Math.min(bytes, 2 ** 40))
+    this.charge(-Math.min(bytes, 2 ** 40))
+  }
+
+  // Files ----------------------------------------------------------------------------------------------
+
+  /** The processes of a container share the view, so the mask is set for each use. */
+  get fs(): FileView {
+    this.check()
+    this.view.umask = this.umask
+    return this.view
+  }
+
+  /** The path that the filesystem takes for that name. */
+  path(name: string): string {
+    if (name === '') throw systemError('ENOENT')
+    if (name.length > pathBytesMax || /[^/]{256}/.test(name)) throw systemError('ENAMETOOLONG')
+    return decoded(name.startsWith('/') ? name : `${this.cwd === '/' ? '' : this.cwd}/${name}`)
+  }
+
+  /** Undefined: nothing is there, or it cannot be reached. */
+  async stat(name: string, follows = true): Promise<FileStat | undefined> {
+    const { fs } = this
+    const lookUp = async (): Promise<FileStat> => (follows ? fs.stat(this.path(name)) : fs.lstat(this.path(name)))
+    const found = await lookUp().catch(() => undefined)
+    return name.endsWith('/') && found?.isDirectory === false ? undefined : found
+  }
+
+  async list(name: string): Promise<string[]> {
+    await this.breathe()
+    return (await this.fs.readdir(this.path(name))).map(encoded).sort()
+  }
+
+  /** The stream is held: whoever opens it releases it. */
+  open(name: string, mode: OpenMode): Promise<Stream> {
+    return openFile(this, name, mode)
+  }
+
+  async using<T>(name: string, mode: OpenMode, work: (stream: Stream) => Promise<T>): Promise<T> {
+    const stream = name === '-' && mode === 'read' ? this.file(0).hold() : await this.open(name, mode)
+    try {
+      return await work(stream)
+    } finally {
+      stream.release()
+    }
+  }
+
+  /** Takes over a stream that was just opened, until the process ends. */
+  keep(stream: Stream): Stream {
+    let fd = 3
+    while (this.files.has(fd)) fd++
+    this.setFile(fd, stream)
+    stream.release()
+    return stream
+  }
+
+  file(fd: number): Stream {
+    this.check()
+    const stream = this.files.get(fd)
+    if (stream === undefined) throw systemError('EBADF')
+    return stream
+  }
+
+  setFile(fd: number, stream: Stream | undefined): void {
+    const old = this.files.get(fd)
+    stream?.hold()
+    if (stream === undefined || this.exitCode !== undefined) {
+      this.files.delete(fd)
+      stream?.release()
+    } else this.files.set(fd, stream)
+    old?.release()
+  }
+
+  async read(stream: Stream, signal = this.signal): Promise<string | undefined> {
+    await this.breathe()
+    const bytes = await stream.read(signal)
+    this.check()
+    return bytes
+  }
+
+  async write(stream: Stream, bytes: string): Promise<void> {
+    await this.breathe()
+    if (bytes === '') return
+    try {
+      await stream.write(bytes, this.signal)
+    } catch (error) {
+      if (codeOf(error) === 'EPIPE') this.kill('PIPE')
+      this.check()
+      throw new Failure(`write error: ${reasonOf(error)}`)
+    }
+    this.check()
+  }
+
+  async print(bytes: string): Promise<void> {
+    if (bytes !== '') await this.write(this.file(1), bytes)
+  }
+
+  /** Writes to standard error. If that fails there is nobody to tell. */
+  async warn(bytes: string): Promise<void> {
+    const stream = this.files.get(2)
+    if (stream !== undefined) await this.write(stream, bytes).catch(() => undefined)
+    this.check()
+  }
+
+  complain(message: string): Promise<void> {
+    return this.warn(`${this.name}: ${message}\n`)
+  }
+}

@@ -1,0 +1,234 @@
+// shell: a port that runs the command lines of stand-in containers in a simulated shell. Nothing runs on the host.
+//
+// A run is a process with a root filesystem of its own, volumes that it may share with other runs of the thread,
+// an environment, a host name and a pod address. What it writes is told as it is written; sleeps are on the cluster
+// clock; wget, nc and nslookup go out through the sockets of the cluster, from the pod's own address.
+//
+// Guarantee: `shellExit` comes exactly once for each accepted run, after all its output. Output over the rate a run
+// may write at slows the script down and is never dropped. A script that takes too much memory is killed, and no other.
+
+import type { DnsAnswer, DnsQuestion } from '../../io/dns/index.js'
+import type { ConversationRef } from '../../io/http/index.js'
+import type { PortKind, Stream } from '../../runtime/actor/index.js'
+
+export const shellPort: PortKind<ShellProtocol> = { name: 'shell' }
+
+export type ShellSignal = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2'
+
+export interface ShellProtocol {
+  /** Makes a volume, or replaces the content of one. Volumes are known by name to every run of the thread. */
+  volume(volume: ShellVolume): void
+  /** As `volume`, for one that lasts. Refused with what is damaged, and what to do. */
+  openVolume(volume: ShellVolume): OpenedVolume
+  removeVolume(volume: { readonly name: string }): void
+  /** Makes the volume, if there is none, and sees to what is to be at that path of it. Refused: something else is there, or nothing. */
+  provide(place: ProvidedPlace): void
+  /** Makes a directory at a subPath if nothing is there. False: links lead from it to what is not below `base`, where the volume begins. */
+  provideSubPath(place: { readonly volume: ShellVolume; readonly base: string; readonly subPath: string }): boolean
+  /** How many bytes these volumes hold. */
+  measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
+  /** Starts a process. Refused with `invalid`, `exists` (the id), `not found` (a volume, or the command) or `overloaded`. */
+  run(run: ShellRun): void
+  /** A command beside a run, in its filesystem and environment: what exec probes and `kubectl exec` do. `not found`: no such run. */
+  exec(command: ShellExec): ShellResult
+  /**
+   * A command that somebody talks with while it runs. Its one item is the exit code. Refused with `not found`: no such run, or no such command.
+   * Whoever closes it, or hangs up, ends the command.
+   */
+  converse(talk: ShellTalk): Stream<{ readonly code: number }>
+  /** As kill(2): handlers set by `trap` run; otherwise the process ends with 128 + the signal's number. False: no such run. */
+  signal(signal: { readonly id: number; readonly signal: ShellSignal }): boolean
+  /** A file of a run; null if there is none, or no such run. */
+  readFile(file: { readonly id: number; readonly path: string }): Uint8Array | null
+  /** How many bytes a run has added to its own root filesystem: what is in no volume. 0 if there is no such run. */
+  written(run: { readonly id: number }): number
+  /** What is at a path of a run, as it is at this moment and as its user sees it. Refused with what is wrong, as Go says it. */
+  look(at: { readonly id: number; readonly path: string }): ShellEntry
+  write(file: ShellWrite): void
+  /** A program that a run called is over. What it wrote is its output, unless the owner has taken it already. */
+  programEnded(end: ProgramEnd): void
+  /** Whether this shell knows the command: `sh`, `sleep`, `cat`, ... */
+  knows(command: { readonly name: string }): boolean
+}
+
+/** Absolute path (in a volume: relative to its root) -> content. With a slash at its end it is a directory. */
+export type ShellFiles = Readonly<Record<string, Uint8Array | string>>
+
+export type ShellEntry = (
+  | { readonly kind: 'file'; readonly bytes: Uint8Array }
+  | { readonly kind: 'directory'; readonly names: readonly string[] } // Sorted.
+) & { readonly mode: number; readonly uid: number; readonly gid: number }
+
+/** A program's own write: by the run's user, with exactly that mode if the file is new. */
+export interface ShellWrite {
+  readonly id: number
+  readonly path: string
+  readonly bytes: Uint8Array
+  readonly mode: number
+}
+
+export interface ShellVolume {
+  readonly name: string // Unique in the thread: pod uid and volume name.
+  readonly files: ShellFiles
+  readonly modes?: Readonly<Record<string, number>> // Permission bits by path; default: 0644.
+  readonly rootMode?: number // Of the directory itself; default: everybody may write into it.
+  readonly owners?: Readonly<Record<string, number>> // Users by path; default: root.
+  /** Everything in it is that group's, which may write what is not projected. */
+  readonly group?: number
+  readonly groupAt?: string // Only what is at that path is.
+  /** Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit. */
+  readonly bytesMax?: number
+  /** Where the node has it, if anybody looks at its files. */
+  readonly nodePath?: string
+  /** The root of the machine, in which it mounts what it needs at its start. */
+  readonly isNode?: boolean
+  /** What /proc/mounts calls it; default: ext4, as a disk has it. */
+  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2'
+  /** It is on the machine's disk: there again after a restart, until it is removed. `files` are only what it begins with. */
+  readonly lasts?: boolean
+  /** It lasts, and another thread of the machine has opened it: this one sees its directory as it sees a `folder`. */
+  readonly isOfOtherThread?: boolean
+  /** A directory of the host whose files it shows, and changes. A file of the host is a block device, and all that the volume is. */
+  readonly folder?: string
+  /** Block devices that are in it from the start: how many bytes each has, by path. */
+  readonly devices?: Readonly<Record<string, number>>
+  /** If there is one of that name already, it stays as it is. */
+  readonly ifAbsent?: boolean
+  /** Its files stand behind a link, `..data`, and are replaced all at once, as kubelet's atomic writer does it. */
+  readonly isProjected?: boolean
+}
+
+/** What was found of a volume on disk. */
+export interface OpenedVolume {
+  /** `lost`: it had been there, and is made anew. `new`: nothing tells of an earlier one. */
+  readonly was: 'there' | 'lost' | 'new'
+  readonly missingCount: number // Of files that it had, and that no run has removed.
+  readonly missing: readonly string[] // The paths of the first of them.
+}
+
+export interface ProvidedPlace {
+  readonly volume: ShellVolume
+  readonly path: string
+  /** As a hostPath has it; or of a filesystem: a block device is to be there, which is formatted if nobody has done that yet. */
+  readonly type: string
+  /** Where that filesystem is mounted. */
+  readonly mountAt?: string
+}
+
+export interface ShellMount {
+  readonly path: string
+  readonly volume: string
+  readonly subPath?: string
+  readonly readOnly?: boolean
+  readonly isDeeplyReadOnly?: boolean // With all that is mounted below.
+  /** Whether it follows what is mounted there later, or also tells of what the run mounts. Default: neither. */
+  readonly propagation?: 'slave' | 'shared'
+}
+
+export interface ShellRun {
+  readonly id: number // Chosen by the owner; may be used again once its exit was told.
+  readonly argv: readonly string[] // `['sh', '-c', script, ...]`, or any command the shell knows.
+  /** What its first process is called, if it only keeps the place of a program that is no run. */
+  readonly standsFor?: readonly string[]
+  readonly env: Readonly<Record<string, string>>
+  readonly cwd: string
+  readonly hostname: string
+  readonly podIp?: string // Bound by what it dials; default: any local address.
+  readonly files?: ShellFiles
+  readonly mounts?: readonly ShellMount[]
+  /** The root filesystem cannot be written; what is mounted can, and /dev and /proc. */
+  readonly readOnlyRoot?: boolean
+  readonly readOnlyPaths?: readonly string[] // Of its root filesystem.
+  /** The path of a file of its own, empty at first. What is in it at the end is told with the exit. */
+  readonly lastWordsPath?: string
+  /** The container's limit. The shell has one of its own, which holds if this is higher or absent. */
+  readonly memoryBytesMax?: number
+  readonly uid?: number
+  readonly gid?: number
+  readonly groups?: readonly number[] // Beside its own.
+  readonly programs?: readonly string[] // Commands that are the owner's: `shellProgram` runs them.
+  readonly seesOthers?: boolean // Its owner knows processes of other containers that it sees.
+  readonly stdin?: boolean // It is open: who reads it waits for whoever talks with the run. Default: it is at its end.
+  readonly stdinOnce?: boolean // Until the first who talked with it has gone.
+  readonly tty?: boolean
+}
+
+export interface ShellExec {
+  readonly id: number // Of the run.
+  readonly argv: readonly string[]
+  readonly stdin?: Uint8Array
+  readonly timeoutMs: number // Real milliseconds; over it the command is killed, code 137 and `timedOut`.
+}
+
+export interface ShellTalk {
+  readonly id: number // Of the run.
+  /** Absent: the run itself; what it writes from now on is told, and what is said it reads. */
+  readonly argv?: readonly string[]
+  readonly tty: boolean
+  readonly stdin: boolean // Otherwise it is at its end.
+  readonly stdout: boolean
+  readonly stderr: boolean
+  readonly with: ConversationRef
+}
+
+export interface ShellResult {
+  readonly code: number
+  readonly stdout: Uint8Array // Each cut at `execOutputBytesMax`.
+  readonly stderr: Uint8Array
+  readonly timedOut: boolean
+}
+
+export interface ProgramCall {
+  readonly id: number // Of the run.
+  readonly call: number
+}
+
+export interface CalledProgram {
+  readonly argv: readonly string[]
+  readonly cwd: string
+  readonly env: Readonly<Record<string, string>> // What the shell has exported.
+  readonly isExec: boolean // Somebody waits for what it writes.
+}
+
+export interface ProgramEnd extends ProgramCall {
+  readonly code: number
+  readonly stdout?: string
+  readonly stderr?: string
+}
+
+export interface ShellExit {
+  readonly id: number
+  readonly code: number
+  readonly signal?: ShellSignal
+  readonly isOutOfMemory?: boolean
+  readonly lastWords?: Uint8Array // The end of that file, `lastWordsBytesMax` at most.
+}
+
+/** What the owner must accept. Output and exit come as tells, `shellResolve` as an ask. */
+export interface ShellOwner {
+  shellOutput(output: { readonly id: number; readonly stream: 'stdout' | 'stderr'; readonly bytes: Uint8Array }): void
+  /** `signal`: it was ended by one it did not handle. */
+  shellExit(exit: ShellExit): void
+  /** A command of `ShellRun.programs`, until `programEnded`. */
+  shellProgram(call: ProgramCall & CalledProgram): void
+  /** Whoever called it gave it up: it is to end. */
+  shellProgramStopped(call: ProgramCall): void
+  /** A signal for the program that a run `standsFor`. */
+  shellProgramSignal(to: { readonly id: number; readonly signal: ShellSignal }): void
+  /** A fully qualified name (no final dot), looked up by run `id`. */
+  shellResolve(query: DnsQuestion & { readonly id: number }): DnsAnswer
+  /** Of a run that `seesOthers`. */
+  shellNeighbours(of: { readonly id: number }): readonly ContainerNeighbour[]
+  /** False: there is no such process. */
+  shellNeighbourSignal(to: { readonly id: number; readonly pid: number; readonly signal: ShellSignal }): boolean
+}
+
+/** A process of another container. */
+export interface ContainerNeighbour {
+  readonly pid: number
+  readonly uid: number
+  readonly command: string
+}
+
+export const execOutputBytesMax = 1 << 20
+export const lastWordsBytesMax = 4096

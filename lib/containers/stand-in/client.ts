@@ -1,0 +1,74 @@
+// ContainerClient: how a program reaches others: by name, as resolv.conf has names searched, and from the address of its pod.
+
+import { namesToTry, readResolvConf } from '../../io/dns/index.js'
+import type { FetchResponse, SentHeaders, SocketsProtocol, Transport } from '../../io/sockets/index.js'
+import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
+
+export interface ProgramRequest {
+  readonly scheme?: 'http' | 'https' // Certificates are not verified.
+  readonly host: string // A name or an address.
+  readonly port: number
+  readonly method: string
+  readonly path: string
+  readonly headers: SentHeaders
+  readonly body?: Uint8Array
+  readonly timeoutMs: number
+  /** The answer is cut there, and given at once. */
+  readonly bodyBytesMax?: number
+}
+
+const bodyBytesMaxDefault = 8 << 20
+const exchangeTimeoutMs = 5_000
+const isAddress = (name: string): boolean => /^\d+\.\d+\.\d+\.\d+$/.test(name) || name.includes(':')
+
+export class ContainerClient {
+  readonly #sockets: Ref<SocketsProtocol>
+  readonly #podIp: string
+  readonly #resolvConf: string
+  readonly #lookup: (name: string) => Flow<readonly string[]>
+
+  /** `lookup`: the addresses of a fully qualified name. */
+  constructor(sockets: Ref<SocketsProtocol>, podIp: string, resolvConf: string, lookup: (name: string) => Flow<readonly string[]>) {
+    this.#sockets = sockets
+    this.#podIp = podIp
+    this.#resolvConf = resolvConf
+    this.#lookup = lookup
+  }
+
+  /** None: no such name. */
+  *resolve(asked: string): Flow<readonly string[]> {
+    const name = asked.replace(/^\[(.*)\]$/, '$1') // As URLs have IPv6 addresses.
+    if (['localhost', '127.0.0.1', '::1'].includes(name)) return [this.#podIp] // The containers of a pod share it.
+    if (isAddress(name)) return [name]
+    for (const candidate of namesToTry(name, readResolvConf(this.#resolvConf))) {
+      const addresses = yield* this.#lookup(candidate)
+      if (addresses.length > 0) return addresses
+    }
+    return []
+  }
+
+  /** Undefined: nobody answered. */
+  *fetch({ host, timeoutMs, ...request }: ProgramRequest): Flow<FetchResponse | undefined> {
+    const [address] = yield* this.resolve(host)
+    if (address === undefined) return undefined
+    const to = {
+      scheme: 'http' as const,
+      ...request,
+      address,
+      from: this.#podIp,
+      timeoutMs,
+      bodyBytesMax: request.bodyBytesMax ?? bodyBytesMaxDefault
+    }
+    const answer: Outcome<FetchResponse> = yield* ask(this.#sockets, timeoutMs + 1000, 'fetch', to)
+    return answer.ok ? answer.value : undefined
+  }
+
+  /** Undefined: nobody answered. */
+  *exchange({ host, ...to }: { transport: Transport; host: string; port: number }, bytes: Uint8Array): Flow<Uint8Array | undefined> {
+    const [address] = yield* this.resolve(host)
+    if (address === undefined) return undefined
+    const request = { ...to, address, from: this.#podIp, bytes, timeoutMs: exchangeTimeoutMs, bodyBytesMax: bodyBytesMaxDefault }
+    const answer = yield* ask(this.#sockets, exchangeTimeoutMs + 1000, 'exchange', request)
+    return answer.ok ? answer.value : undefined
+  }
+}

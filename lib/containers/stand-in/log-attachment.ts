@@ -1,0 +1,23 @@
+// LogAttachment: what somebody hears who is attached to a program that is no shell: all that it writes from now on, until it ends.
+
+import type { ContainerProtocol, ContainerTalk } from '../../kubernetes/kubelet/index.js'
+import { ask, type Flow, type Outcome, open, type Ref, type Source } from '../../runtime/actor/index.js'
+
+const openTimeoutMs = 10_000
+const sayTimeoutMs = 3_600_000 // Whoever does not read for an hour is gone.
+const windowItems = 16
+
+export function* attachToLog(container: Ref<ContainerProtocol>, { with: { port, id }, stdout }: ContainerTalk): Flow<void> {
+  const opened: Outcome<Source<Uint8Array>> = yield* open(container, openTimeoutMs, 'logs', { follow: true, tailLines: 0 }, windowItems)
+  if (!opened.ok) return
+  try {
+    for (;;) {
+      const batch = yield* opened.value.next()
+      if (batch.kind === 'end' || batch.kind === 'failed') return
+      if (batch.kind !== 'items' || !stdout) continue
+      for (const bytes of batch.items) if (!(yield* ask(port, sayTimeoutMs, 'say', { id, stream: 'stdout', bytes })).ok) return
+    }
+  } finally {
+    opened.value.close()
+  }
+}

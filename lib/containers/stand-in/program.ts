@@ -1,0 +1,150 @@
+// ContainerProgram: one program of an image in its container: the container's own, or one that its shell calls by name, as in
+// `sh -c "echo hello > index.html; nginx -g 'daemon off;'"`.
+//
+// It gathers what the program asks for while it begins, and does it before the program counts as started.
+
+import { type GrpcCall, type GrpcStatus, grpcCodes } from '../../io/grpc/index.js'
+import type { HttpRequest } from '../../io/http/index.js'
+import type { Flow } from '../../runtime/actor/index.js'
+import { type Answer, type Certificate, type Image, isFlow, type Process, type Running } from '../images/index.js'
+import type { ContainerClient } from './client.js'
+import { healthFrame, serviceOf } from './health-check.js'
+import type { ContainerPorts } from './ports.js'
+import type { ContainerShell } from './shell.js'
+
+/** The container that a program runs in. */
+export interface Surroundings {
+  readonly config: Pick<Process, 'env' | 'image' | 'pod'> & {
+    readonly name: string
+    readonly runAs: { readonly uid?: number }
+    readonly mayEscalate?: boolean
+    readonly cwd?: string | undefined
+    readonly mounts?: readonly { readonly path: string }[]
+    readonly kubeletCertificate?: Certificate | undefined
+    readonly ports?: readonly { readonly containerPort: number; readonly protocol: string; readonly name?: string }[]
+  }
+  readonly ports: ContainerPorts
+  readonly shell: ContainerShell
+  nowMs(): number
+  write(stream: 'stdout' | 'stderr', text: string): void
+  readonly client: ContainerClient
+  run(flow: Flow<void>): void
+  isSigned: Process['isSigned']
+  certificate: Process['certificate']
+  issue: Process['issue']
+  examine: Process['examine']
+  token: Process['token']
+  uses: Process['uses']
+  /** To the container's own program. */
+  signal(signal: string): void
+}
+
+export class ContainerProgram {
+  running: Running = {}
+  /** What it goes on as, if it is no program of its own. */
+  shell: readonly string[] | undefined
+  module: string | undefined
+  over = false
+  readonly #image: Image
+  readonly #argv: readonly string[]
+  readonly #in: Surroundings
+  readonly #exit: (code: number) => void
+  readonly #servers: { readonly kind: 'http' | 'grpc'; readonly port: number; readonly tls?: Parameters<Process['listenHttp']>[1] }[] = []
+  readonly #says: (readonly ['TCP' | 'UDP', number, Uint8Array | 'owner'])[] = []
+
+  /** `exit` is called once at most. */
+  constructor(image: Image, argv: readonly string[], surroundings: Surroundings, exit: (code: number) => void) {
+    this.#image = image
+    this.#argv = argv
+    this.#in = surroundings
+    this.#exit = exit
+  }
+
+  /** Once it is through, the program serves, unless it is over. */
+  *begin(): Flow<void> {
+    const begun = this.#image.program.begin(this.#process())
+    this.running = isFlow(begun) ? yield* begun : begun
+    for (const { kind, port, tls } of this.#servers) {
+      if (this.over) return
+      const fault = yield* this.#in.ports.serve(kind, port, tls)
+      if (fault === undefined || this.over) continue
+      this.#in.write('stderr', `bind() to 0.0.0.0:${port} failed (${fault})\n`)
+      this.#end(1)
+    }
+    for (const [transport, port, bytes] of this.#says) if (!this.over) yield* this.#in.ports.say(transport, port, bytes)
+  }
+
+  http(request: HttpRequest): Answer | Flow<Answer> {
+    const port = request.localPort === undefined ? undefined : this.#in.ports.askedFor(request.localPort)
+    return (
+      this.running.http?.(port === undefined || port === request.localPort ? request : { ...request, localPort: port }) ?? {
+        status: 503,
+        body: ''
+      }
+    )
+  }
+
+  /** What a call of gRPC is answered with: a frame, or a status. */
+  grpc({ id, message }: GrpcCall): { readonly id: number; readonly frame: Uint8Array } | ({ readonly id: number } & GrpcStatus) {
+    const isServing = this.running.health?.(serviceOf(message ?? new Uint8Array()))
+    return isServing === undefined ? { id, code: grpcCodes.notFound, text: 'unknown service' } : { id, frame: healthFrame(isServing) }
+  }
+
+  #end(code: number): void {
+    if (this.over) return
+    this.over = true
+    this.#exit(code)
+  }
+
+  #process(): Process {
+    const { config, shell, client, nowMs, write, signal, run } = this.#in
+    return {
+      argv: this.#argv,
+      env: config.env,
+      image: config.image,
+      pod: config.pod,
+      container: config.name,
+      mountPaths: (config.mounts ?? []).map(({ path }) => path),
+      declaredPorts: (config.ports ?? []).flatMap(({ containerPort: port, protocol, name = '' }) =>
+        protocol === 'TCP' ? [{ port, name }] : []
+      ),
+      get nowMs() {
+        return nowMs()
+      },
+      out: line => write('stdout', `${line}\n`),
+      err: line => write('stderr', `${line}\n`),
+      exit: code => this.#end(code),
+      listenHttp: (port, tls) => void this.#servers.push({ kind: 'http', port, tls }),
+      identify: (port, certificate) => this.#in.ports.identify(port, certificate),
+      listenGrpcHealth: port => void this.#servers.push({ kind: 'grpc', port }),
+      say: (...said) => void this.#says.push(said),
+      hear: (transport, port) => void this.#says.push([transport, port, 'owner']),
+      look: path => shell.look(path),
+      open: path => shell.open(path),
+      write: (path, bytes, mode) => shell.write(path, bytes, mode),
+      exec: (argv, timeoutMs, stdin) =>
+        shell.exec({ argv, timeoutMs, ...(stdin !== undefined && { stdin: new TextEncoder().encode(stdin) }) }),
+      resolve: name => client.resolve(name),
+      fetch: request => client.fetch(request),
+      exchange: (to, bytes) => client.exchange(to, bytes),
+      isSigned: this.#in.isSigned,
+      certificate: this.#in.certificate,
+      issue: this.#in.issue,
+      examine: this.#in.examine,
+      token: this.#in.token,
+      kubeletCertificate: config.kubeletCertificate,
+      uid: config.runAs.uid ?? 0,
+      cwd: config.cwd ?? this.#image.cwd ?? '/',
+      mayEscalate: config.mayEscalate !== false,
+      uses: this.#in.uses,
+      run,
+      signal,
+      shell: argv => {
+        this.shell = argv
+      },
+      module: url => {
+        this.module = url
+      }
+    }
+  }
+}

@@ -1,0 +1,30 @@
+// WorkMeter: how much processor time a program took of late, by what each thing that it did costs. Pure.
+
+import { usageWindowMs } from '../../kubernetes/client/index.js'
+
+const slotMs = 1_000
+const slots = usageWindowMs / slotMs
+
+export class WorkMeter {
+  readonly #msOf = new Float64Array(slots)
+  #slot = 0
+
+  add(cpuMs: number, nowMs: number): void {
+    this.#turn(nowMs)
+    const at = this.#slot % slots
+    this.#msOf[at] = (this.#msOf[at] as number) + cpuMs
+  }
+
+  /** On average, over the window. */
+  cores(nowMs: number): number {
+    this.#turn(nowMs)
+    return this.#msOf.reduce((sum, ms) => sum + ms, 0) / usageWindowMs
+  }
+
+  #turn(nowMs: number): void {
+    const now = Math.floor(nowMs / slotMs)
+    if (now - this.#slot >= slots) this.#msOf.fill(0)
+    else for (let slot = this.#slot + 1; slot <= now; slot++) this.#msOf[slot % slots] = 0
+    this.#slot = Math.max(this.#slot, now)
+  }
+}

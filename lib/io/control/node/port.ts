@@ -1,0 +1,27 @@
+// control: the real control port. It speaks to the control socket as commands do: the cluster answers both alike.
+
+import { type Actor, type AnyActor, type Later, type PortFactory, refuse } from '../../../runtime/actor/index.js'
+import type { ControlProtocol } from '../index.js'
+import { callControl } from './control-socket.js'
+
+interface ControlEvents {
+  answered(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+}
+
+export const control = (): PortFactory => (_owner, post) => {
+  const port: Actor<ControlProtocol & ControlEvents, undefined, null> = {
+    name: 'control',
+    guarded: true,
+    init: () => null,
+    on: {
+      request(ctx, _state, { socket, method, params, timeoutMs }) {
+        const later = ctx.defer()
+        const done = (outcome: unknown): void => post('answered', { later, outcome })
+        callControl(socket, { method, params }, timeoutMs).then(done, (error: Error) => done(refuse('refused', error.message)))
+        return later
+      },
+      answered: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
+    }
+  }
+  return port as AnyActor
+}

@@ -1,0 +1,16 @@
+// dns: the port that serves DNS and asks it.
+
+export {
+  addressOfReverse,
+  type DnsAnswer,
+  type DnsOwner,
+  type DnsProtocol,
+  type DnsQuestion,
+  type DnsRecord,
+  dnsPort,
+  dnsPriority,
+  dnsSoaTimes,
+  dnsTtlSeconds,
+  reverseNameOf
+} from './protocol.js'
+export { namesToTry, type Resolving, readResolvConf } from './resolv-conf.js'

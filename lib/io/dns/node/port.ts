@@ -1,0 +1,136 @@
+// dns: the real DNS port, on node:dgram and node:net. See lib/io/dns/protocol.ts.
+
+import type * as dgram from 'node:dgram'
+import type * as net from 'node:net'
+import { type Actor, type AnyActor, ask, type Flow, type Later, type Ref, Refusal } from '../../../runtime/actor/index.js'
+import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
+import { bind, refusalOf } from '../../network/index.js'
+import type { SocketAddress } from '../../sockets/index.js'
+import { openTcp, openUdp } from '../../sockets/node/index.js'
+import type { DnsAnswer, DnsOwner, DnsProtocol, DnsQuestion } from '../index.js'
+import { datagramBytesOf, messageBytesMax, type Query, readQuery, responseTo } from './message.js'
+
+const answerMs = 2_000 // Resolvers ask again after 5 s.
+const waitingMax = 4_096 // Questions of one owner; over it they are dropped, and asked again.
+const connectionsMax = 256
+const idleMs = 10_000 // Of a connection.
+const pipelinedMax = 16 // Questions of one connection that wait for their answers; the next is read after them.
+
+interface Asked {
+  readonly question: DnsQuestion
+  reply(answer: DnsAnswer | 'SERVFAIL'): void
+}
+
+/** Sends the response to a query, at once or later. False: there will be none. */
+type Answering = (query: Query, bytesMax: number, send: (response: Buffer) => void) => boolean
+
+interface DnsEvents {
+  asked(asked: Asked): void
+  opened(event: { readonly later: Later<unknown>; readonly outcome: (SocketAddress & { readonly moved: boolean }) | Refusal }): void
+}
+
+export const loadDns: PortLoader = async () => services => (owner, post) => {
+  const servers = new Set<{ close(): unknown }>()
+  let waiting = 0
+  const answering: Answering = (query, bytesMax, send) => {
+    const { asked } = query
+    if (waiting >= waitingMax) return false
+    if (typeof asked === 'string') send(responseTo(query, asked, bytesMax))
+    else {
+      waiting++
+      post('asked', { question: asked, reply: answer => send(responseTo(query, answer, bytesMax)) } satisfies Asked)
+    }
+    return true
+  }
+  const port: Actor<DnsProtocol & DnsEvents, undefined, undefined> = {
+    name: 'dns',
+    guarded: true,
+    mailboxMax: 2 * waitingMax,
+    init: () => undefined,
+    on: {
+      serve(ctx, _state, at) {
+        const later = ctx.defer()
+        open(services, at, servers, answering).then(
+          outcome => post('opened', { later, outcome }),
+          (error: Error) => {
+            const { code, detail } = refusalOf(error)
+            post('opened', { later, outcome: new Refusal(code, detail) })
+          }
+        )
+        return later
+      },
+      opened: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome),
+      *asked(_ctx, _state, { question, reply }): Flow<void> {
+        const answer = yield* ask(owner as Ref<DnsOwner>, answerMs, 'question', question)
+        waiting--
+        reply(answer.ok ? answer.value : 'SERVFAIL')
+      }
+    },
+    stopping() {
+      for (const server of servers) server.close()
+    }
+  }
+  return port as AnyActor
+}
+
+/** UDP and TCP at one place: that of the first holds for the second. */
+async function open({ addresses }: PortServices, at: SocketAddress, servers: Set<{ close(): unknown }>, answering: Answering) {
+  const { socket, ...place } = await bind(addresses, { ...at, transport: 'UDP' }, openUdp)
+  servers.add(closing(socket, () => addresses.note('UDP', at.address, at.port, null)))
+  socket.on('message', (bytes, client) => datagram(bytes, client, socket, answering))
+  const port = at.port === 0 ? place.port : at.port
+  const tcp = await bind(addresses, { ...at, port, transport: 'TCP' }, openTcp)
+  servers.add(closing(tcp.socket, () => addresses.note('TCP', at.address, at.port, null)))
+  const open = new Set<net.Socket>()
+  tcp.socket.maxConnections = connectionsMax
+  tcp.socket.on('connection', socket => {
+    open.add(socket)
+    socket.on('close', () => open.delete(socket))
+    connection(socket, answering)
+  })
+  servers.add({ close: () => open.forEach(socket => void socket.destroy()) })
+  return place
+}
+
+const closing = (socket: { close(): unknown }, closed: () => void) => ({
+  close() {
+    socket.close()
+    closed()
+  }
+})
+
+function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, answering: Answering): void {
+  const query = readQuery(bytes)
+  if (query === undefined || client.port === 0) return
+  answering(query, datagramBytesOf(query), response => socket.send(response, client.port, client.address, () => undefined))
+}
+
+/** Messages with their length before them (RFC 1035, 4.2.2). A client that has said all still gets its answers, and one that reads none waits. */
+function connection(socket: net.Socket, answering: Answering): void {
+  let length: number | undefined // Of the message that comes next.
+  let unanswered = 0
+  const send = (response: Buffer): void => {
+    socket.write(Buffer.concat([Buffer.of(response.length >> 8, response.length & 255), response]), () => {
+      unanswered--
+      read()
+    })
+  }
+  const read = (): void => {
+    while (unanswered < pipelinedMax && !socket.destroyed) {
+      const bytes: Buffer | null = socket.read(length ?? 2)
+      if (bytes === null) break
+      const isWhole = bytes.length === (length ?? 2) // At the end Node gives what there is.
+      const query = length === undefined ? undefined : readQuery(bytes)
+      if (isWhole && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
+      else if (isWhole && query !== undefined && answering(query, messageBytesMax, send)) {
+        length = undefined
+        unanswered++
+      } else socket.destroy()
+    }
+    if (unanswered === 0 && socket.readableEnded) socket.end()
+  }
+  socket.setTimeout(idleMs, () => socket.destroy())
+  socket.on('error', () => undefined)
+  socket.on('readable', read)
+  socket.on('end', read)
+}

@@ -1,0 +1,49 @@
+// folders: the real implementation of lib/io/folders/protocol.ts.
+
+import * as fs from 'node:fs'
+import { type Actor, type AnyActor, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import type { FoldersProtocol } from '../index.js'
+
+const mode = 0o750 // As a kubelet's.
+
+export const folders = (): PortFactory => () => {
+  const port: Actor<FoldersProtocol, undefined, undefined> = {
+    name: 'folders',
+    guarded: true,
+    init: () => undefined,
+    on: {
+      make: (_ctx, _state, { path }) => tried(() => void fs.mkdirSync(path, { recursive: true, mode })),
+      remove(_ctx, _state, { path }) {
+        try {
+          if (fs.lstatSync(path).isDirectory()) fs.rmdirSync(path)
+          else fs.unlinkSync(path)
+        } catch (error) {
+          return (error as NodeJS.ErrnoException).code === 'ENOENT'
+        }
+        return true
+      },
+      write: (_ctx, _state, { path, text }) =>
+        tried(() => {
+          fs.writeFileSync(`${path}.part`, text, { mode: 0o600 })
+          fs.renameSync(`${path}.part`, path)
+        }),
+      read(_ctx, _state, { path }) {
+        try {
+          return fs.readFileSync(path, 'utf8')
+        } catch {
+          return null
+        }
+      }
+    }
+  }
+  return port as AnyActor
+}
+
+function tried(act: () => void): Refusal | undefined {
+  try {
+    act()
+    return undefined
+  } catch (error) {
+    return refuse('io', (error as Error).message)
+  }
+}

@@ -1,0 +1,3 @@
+// grpc-health: the port that asks a gRPC server for its health.
+
+export { type GrpcHealthAnswer, type GrpcHealthProtocol, type GrpcHealthQuery, grpcChecksMax, grpcHealthPort } from './protocol.js'

@@ -1,0 +1,264 @@
+// Exchange: one request and its answer on a socket, the same over HTTP/1.1 and HTTP/2.
+//
+// It knows nothing of its owner: what happens is told to `events`. Bodies are read up to a limit and then thrown away.
+
+import type { EventEmitter } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { encoded, fieldsOf } from '../../network/index.js'
+import type { SentHeaders as Head } from '../../sockets/index.js'
+import type { HttpRequest } from '../index.js'
+import type { BodyQueue, Guest } from './body-queue.js'
+import type { IdleGc } from './idle-gc.js'
+import { type Bytes, Parts, pieceBytesMax } from './parts.js'
+
+export interface ExchangeEvents {
+  complete(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined): void
+  closed(exchange: Exchange): void
+}
+
+/** What is asked for, but for its body. */
+export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'>
+
+/** What all bodies that are not yet whole may take together. */
+export interface BodyBudget {
+  leftBytes: number
+  /** Where large ones wait for their turn; without it all come at once. */
+  readonly intake?: BodyQueue
+  readonly leftovers?: IdleGc
+}
+
+/** More than this makes a body a large one. Half of what a stream of HTTP/2 takes unasked. */
+export const largeBodyBytes = 64 << 10
+
+/** Where the pieces of an answer's body go. */
+export type BodyWriter = Pick<Exchange, 'write' | 'end' | 'onDrained' | 'bufferedBytes'>
+
+/** So many pieces of a body are joined: a client may send it byte by byte, and each piece is an object. */
+const loosePiecesMax = 256
+const none = new Uint8Array(0)
+
+export abstract class Exchange implements Guest {
+  readonly id: number
+  readonly asked: Asked
+  /** When its client could begin to send its body, to end those that never arrive. */
+  startedMs: number
+  /** Its body is a large one, whose turn has not come. */
+  isHeld = false
+  /** The whole request was handed over. */
+  complete = false
+  answered = false
+  closed = false
+  stalled = false
+  /** The exchange itself, unless its answer is compressed. */
+  writer: BodyWriter = this
+  readonly #events: ExchangeEvents
+  #leaving: (() => void)[] = []
+  readonly #bodyBytesMax: number
+  readonly #budget: BodyBudget
+  #chunks: Uint8Array[] = []
+  #joinedCount = 0
+  #bytes = 0
+  #isGuest = false
+
+  constructor(id: number, asked: Asked, bodyBytesMax: number, budget: BodyBudget, events: ExchangeEvents) {
+    this.id = id
+    this.asked = asked
+    this.#budget = budget
+    this.startedMs = performance.now()
+    this.#bodyBytesMax = bodyBytesMax
+    this.#events = events
+  }
+
+  abstract respond(status: number, headers: Head, body: Bytes): void
+  abstract begin(status: number, headers: Head): void
+  /** False: what was written waits for the client. */
+  abstract write(bytes: Uint8Array): boolean
+  abstract end(): void
+  abstract abort(): void
+  abstract get bufferedBytes(): number
+  abstract onDrained(drained: () => void): void
+
+  /** Once, when its client is gone or its answer is over. */
+  onGone(left: () => void): void {
+    this.#leaving.push(left)
+  }
+
+  protected announce(contentLength: string | undefined): void {
+    if (contentLength !== undefined && Number(contentLength) > this.#bodyBytesMax) this.received('too large')
+  }
+
+  protected chunk(bytes: Uint8Array): void {
+    if (this.complete) return // The rest of a body that is too large.
+    if (this.#bytes + bytes.length > this.#bodyBytesMax) return this.received('too large')
+    if (bytes.length > this.#budget.leftBytes) return this.abort()
+    this.#bytes += bytes.length
+    this.#budget.leftBytes -= bytes.length
+    this.#chunks.push(bytes)
+    if (this.#chunks.length - this.#joinedCount === loosePiecesMax)
+      this.#chunks.push(Buffer.concat(this.#chunks.splice(this.#joinedCount++)))
+    if (this.#bytes > largeBodyBytes && !this.#isGuest) this.#enter()
+  }
+
+  /** The rest of the body may come. */
+  goOn(): void {
+    this.isHeld = false
+    this.startedMs = performance.now()
+    this.readOn()
+  }
+
+  /** Lets the client go on where it was held. */
+  protected abstract readOn(): void
+  /** Lets the client wait. */
+  protected abstract hold(): void
+
+  #enter(): void {
+    const { intake, leftovers } = this.#budget
+    if (intake === undefined) return
+    this.#isGuest = true
+    const announced = Number(this.asked.headers['content-length'])
+    leftovers?.add(announced > 0 ? announced : this.#bytes)
+    if (intake.enter(this, announced > 0 ? announced : this.#bodyBytesMax)) return
+    this.isHeld = true
+    this.hold()
+  }
+
+  protected received(fault?: 'too large'): void {
+    if (this.complete || this.closed) return
+    this.complete = true
+    const chunks = this.#chunks
+    this.#forget()
+    const body = fault !== undefined || chunks.length === 0 ? none : chunks.length === 1 ? (chunks[0] as Uint8Array) : Buffer.concat(chunks)
+    this.#events.complete(this, body, fault)
+  }
+
+  protected gone(): void {
+    if (this.closed) return
+    this.closed = true
+    this.isHeld = false
+    if (this.#isGuest) this.#budget.intake?.leave(this)
+    this.#forget()
+    this.#events.closed(this)
+    for (const left of this.#leaving.splice(0)) left()
+  }
+
+  #forget(): void {
+    this.#budget.leftBytes += this.#bytes
+    this.#bytes = 0
+    this.#chunks = []
+  }
+}
+
+/** Once, and nothing of it stays: a watch whose client is slow waits again and again on one stream. */
+export function onceDrained(stream: Pick<EventEmitter, 'on' | 'off'>, drained: () => void): void {
+  const done = (): void => {
+    stream.off('drain', done)
+    stream.off('close', done)
+    drained()
+  }
+  stream.on('drain', done)
+  stream.on('close', done)
+}
+
+export class Http1Exchange extends Exchange {
+  readonly #request: IncomingMessage
+  readonly #response: ServerResponse
+
+  constructor(
+    id: number,
+    request: IncomingMessage,
+    response: ServerResponse,
+    bodyBytesMax: number,
+    budget: BodyBudget,
+    events: ExchangeEvents
+  ) {
+    super(id, { method: request.method ?? '', path: request.url ?? '', ...fieldsOf(request) }, bodyBytesMax, budget, events)
+    this.#request = request
+    this.#response = response
+    response.sendDate = false
+    response.on('error', () => undefined)
+    response.on('close', () => this.gone())
+    this.announce(request.headers['content-length'])
+    request.on('data', (chunk: Uint8Array) => this.chunk(chunk))
+    request.on('end', () => this.received())
+    request.on('error', () => this.gone())
+  }
+
+  get bufferedBytes(): number {
+    return this.#response.writableLength
+  }
+
+  respond(status: number, headers: Head, body: Bytes): void {
+    // Of an answer that may have no body the length would be that of another one.
+    const isBodiless = status === 204 || status === 304 || (this.asked.method === 'HEAD' && body.length === 0)
+    if (!this.#head(status, headers, isBodiless ? undefined : body.length)) return
+    if (body instanceof Parts) this.#sendFrom(body, 0)
+    else this.#response.end(body)
+  }
+
+  /** Each piece when the one before was taken. */
+  #sendFrom(body: Parts, from: number): void {
+    const response = this.#response
+    const to = Math.min(from + pieceBytesMax, body.length)
+    const parts: Uint8Array[] = []
+    body.visit(from, to, part => void parts.push(part))
+    const last = parts.pop() ?? new Uint8Array(0)
+    response.cork()
+    for (const part of parts) response.write(part)
+    if (to === body.length) response.end(last)
+    else response.write(last, error => void (error ?? this.#sendFrom(body, to)))
+    response.uncork()
+  }
+
+  begin(status: number, headers: Head): void {
+    if (this.#head(status, headers, undefined)) this.#response.flushHeaders()
+  }
+
+  write(bytes: Uint8Array): boolean {
+    return this.#response.destroyed || this.#response.writableEnded || this.#response.write(bytes)
+  }
+
+  end(): void {
+    if (!this.#response.destroyed) this.#response.end()
+  }
+
+  abort(): void {
+    this.#request.socket.destroy()
+  }
+
+  onDrained(drained: () => void): void {
+    onceDrained(this.#response, drained)
+  }
+
+  protected readOn(): void {
+    this.#request.resume()
+  }
+
+  protected hold(): void {
+    this.#request.pause()
+  }
+
+  #head(status: number, headers: Head, length: number | undefined): boolean {
+    const response = this.#response
+    if (response.destroyed || response.headersSent) return false
+    // A request that was not read to its end leaves its rest in the connection: it cannot be used again.
+    const close = this.#request.complete ? {} : { connection: 'close' }
+    if (!this.#request.complete) linger(this.#request.socket)
+    response.writeHead(status, { ...encoded(headers), ...close, ...(length === undefined ? {} : { 'content-length': String(length) }) })
+    return true
+  }
+}
+
+const lingerMs = 500
+
+/**
+ * Who closes a connection whose client still speaks resets it, and the client may never see its answer. So it is half closed, and what comes is read,
+ * for as long as Go's server does it.
+ */
+function linger(socket: Socket): void {
+  socket.destroySoon = () => {
+    socket.end()
+    const timer = setTimeout(() => socket.destroy(), lingerMs)
+    socket.once('close', () => clearTimeout(timer))
+  }
+}

@@ -1,0 +1,39 @@
+// GzippedBody: the body of an answer on its way through gzip. Node's pool of threads does the work, at the pace of the client.
+
+import { createGzip } from 'node:zlib'
+import { type BodyWriter, type Exchange, onceDrained } from './exchange.js'
+
+const level = 1 // As kube-apiserver: higher ones cost much time and save little.
+const chunkSize = 64 << 10
+
+export class GzippedBody implements BodyWriter {
+  readonly #gzip = createGzip({ level, chunkSize })
+
+  constructor(exchange: Exchange) {
+    const gzip = this.#gzip
+    gzip.on('data', (bytes: Buffer) => {
+      if (exchange.write(bytes)) return
+      gzip.pause()
+      exchange.onDrained(() => gzip.resume())
+    })
+    gzip.on('end', () => exchange.end())
+    gzip.on('error', () => exchange.abort())
+    exchange.onGone(() => gzip.destroy())
+  }
+
+  get bufferedBytes(): number {
+    return this.#gzip.writableLength
+  }
+
+  write(bytes: Uint8Array): boolean {
+    return this.#gzip.destroyed || this.#gzip.write(bytes)
+  }
+
+  end(): void {
+    if (!this.#gzip.destroyed) this.#gzip.end()
+  }
+
+  onDrained(drained: () => void): void {
+    onceDrained(this.#gzip, drained)
+  }
+}

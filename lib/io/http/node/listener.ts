@@ -1,0 +1,270 @@
+// Listener: one listening socket of the http port, with TLS or without, and the connections it accepted.
+//
+// Bounds: connections, time for the handshake, the head and the body of a request, idle time. Over them connections are closed.
+
+import { constants, X509Certificate } from 'node:crypto'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { createServer as createSecureServer, type Server as SecureServer } from 'node:https'
+import type { Socket } from 'node:net'
+import type { SecureContextOptions, TLSSocket } from 'node:tls'
+import { acceptedBy, closed, opened } from '../../network/index.js'
+import type { HttpListenOptions, HttpRequest } from '../index.js'
+import { BodyQueue } from './body-queue.js'
+import { isIssuedBy } from './certificate-chain.js'
+import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './exchange.js'
+import { Http2Connection, type Http2Host } from './http2/connection.js'
+import { IdleGc } from './idle-gc.js'
+import { UpgradeExchange } from './upgrade-exchange.js'
+import { offeringRequest } from './upgrade-offer.js'
+
+export interface ListenerEvents {
+  /** By which the cluster knows who has that address. */
+  nameOf(address: string): string
+  /** The next exchange's id. */
+  exchangeId(): number
+  request(exchange: Exchange, request: HttpRequest): void
+  closed(exchange: Exchange): void
+}
+
+const tlsConstants = constants as typeof constants & { readonly SSL_OP_NO_RENEGOTIATION: number } // Node's types lack it.
+
+const handshakeTimeoutMs = 10_000
+const headTimeoutMs = 32_000 // As kube-apiserver.
+/** Of a request's header fields, its path among them: as Go's server. */
+const headBytesMax = 1 << 20
+/** For a client to read why it was refused, while it still sends. */
+const lingerMs = 1000
+const bodyTimeoutMs = 60_000
+const bodiesBytesMax = 256 << 20 // Of all that are being received.
+/** Of the large ones among them, and of those that are not answered yet. */
+const largeBodiesBytesMax = 8 << 20
+const idleTimeoutMs = 90_000 // As Go's server there: connections without a request.
+const sweepMs = 5_000
+
+const refusals: Readonly<Record<string, string>> = {
+  HPE_HEADER_OVERFLOW: `431 Request Header Fields Too Large: the path and the header fields of a request have at most ${headBytesMax} bytes`,
+  ERR_HTTP_REQUEST_TIMEOUT: '408 Request Timeout: the request did not arrive in time'
+}
+
+type Client = HttpRequest['client']
+interface Peer {
+  readonly client: Client
+  readonly proxy: string | undefined
+  readonly refusedCertificate: boolean
+  readonly remoteAddress: string
+  readonly remotePort: number
+  readonly localAddress: string
+  readonly localPort: number
+  exchanges: number
+  readonly events: ExchangeEvents
+}
+
+export class HttpListener {
+  readonly server: Server | SecureServer
+  readonly #options: HttpListenOptions
+  readonly #events: ListenerEvents
+  readonly #sockets: ReadonlySet<Socket>
+  readonly #http2Connections = new Map<Http2Connection, string>() // With the address and port of its client.
+  readonly #incomplete = new Set<Exchange>()
+  readonly #leftovers = new IdleGc()
+  readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, intake: new BodyQueue(largeBodiesBytesMax), leftovers: this.#leftovers }
+  readonly #peers = new WeakMap<object, Peer>()
+  readonly #sweep: NodeJS.Timeout
+
+  constructor(options: HttpListenOptions, events: ListenerEvents) {
+    this.#options = options
+    this.#events = events
+    this.server = options.tls === undefined ? createServer({ IncomingMessage: offeringRequest() }) : secureServer(options.tls)
+    this.#sockets = acceptedBy(this.server)
+    this.#prepare()
+    this.#sweep = setInterval(() => {
+      this.#endSlow()
+      this.#leftovers.look()
+    }, sweepMs)
+    this.#sweep.unref()
+    opened(this)
+  }
+
+  identify({ certPem, keyPem }: { readonly certPem: string; readonly keyPem: string }): void {
+    const { tls } = this.#options
+    if (tls !== undefined) (this.server as SecureServer).setSecureContext(contextOf({ ...tls, certPem, keyPem }))
+  }
+
+  close(): void {
+    closed(this)
+    clearInterval(this.#sweep)
+    this.server.close()
+    // GOAWAY tells a client which requests it may send again. These connections end by themselves, when that has left.
+    for (const connection of this.#http2Connections.keys()) connection.close()
+    const leaving = new Set(this.#http2Connections.values())
+    for (const socket of this.#sockets) if (!leaving.has(clientAt(socket))) socket.destroy()
+  }
+
+  #prepare(): void {
+    const { server } = this
+    Object.assign(server, { headersTimeout: headTimeoutMs, requestTimeout: bodyTimeoutMs, keepAliveTimeout: idleTimeoutMs })
+    Object.assign(server, { maxHeaderSize: headBytesMax }) // Both kinds of server read it when a connection begins.
+    server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => this.#refuse(error.code, socket))
+    server.on('request', (request: IncomingMessage, response: ServerResponse) => this.#http1(request, response))
+    if (this.#options.upgrades)
+      server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => this.#upgrade(request, socket, head))
+    if (this.#options.tls === undefined) return
+    const [http1] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[]
+    server.removeAllListeners('secureConnection')
+    server.on('secureConnection', (socket: TLSSocket) => {
+      if (socket.alpnProtocol === 'h2') this.#http2(socket)
+      else http1?.call(server, socket)
+    })
+  }
+
+  /** Of HTTP/1.1, what is no request, or too long a one. */
+  #refuse(code: string | undefined, socket: Socket): void {
+    const why = refusals[code ?? ''] ?? '400 Bad Request'
+    // Among the answers to earlier requests it would be taken for one of them.
+    if (!socket.writable || (this.#peers.get(socket)?.exchanges ?? 0) > 0) {
+      socket.destroy()
+      return
+    }
+    const type = 'content-type: text/plain; charset=utf-8'
+    socket.end(`HTTP/1.1 ${why.split(':')[0]}\r\n${type}\r\ncontent-length: ${why.length}\r\nconnection: close\r\n\r\n${why}`)
+    socket.resume()
+    setTimeout(() => socket.destroy(), lingerMs).unref()
+  }
+
+  #http2(socket: TLSSocket): void {
+    const { exchangeId } = this.#events
+    const peer = this.#peer(socket)
+    const host: Http2Host = {
+      headBytesMax,
+      bodyBytesMax: this.#options.bodyBytesMax,
+      bodies: this.#bodies,
+      exchangeId,
+      began: exchange => {
+        peer.exchanges++
+        this.#began(exchange)
+      }
+    }
+    const connection = new Http2Connection(socket, host, peer.events)
+    this.#http2Connections.set(connection, clientAt(socket))
+    socket.on('close', () => this.#http2Connections.delete(connection))
+    socket.setTimeout(idleTimeoutMs, () => {
+      if (connection.isIdle) connection.close()
+    })
+  }
+
+  #http1(request: IncomingMessage, response: ServerResponse): void {
+    const peer = this.#peer(request.socket)
+    peer.exchanges++
+    const { events } = peer
+    this.#began(new Http1Exchange(this.#events.exchangeId(), request, response, this.#options.bodyBytesMax, this.#bodies, events))
+  }
+
+  #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
+    const peer = this.#peer(socket)
+    peer.exchanges++
+    new UpgradeExchange(this.#events.exchangeId(), request, socket, head, peer.events)
+  }
+
+  #began(exchange: Exchange): void {
+    if (!exchange.complete && !exchange.closed) this.#incomplete.add(exchange)
+  }
+
+  #eventsOf(peer: () => Peer): ExchangeEvents {
+    return {
+      complete: (exchange, body, fault) => {
+        this.#incomplete.delete(exchange)
+        this.#events.request(exchange, requestOf(exchange, body, fault, peer()))
+      },
+      closed: exchange => {
+        peer().exchanges--
+        this.#incomplete.delete(exchange)
+        this.#events.closed(exchange)
+      }
+    }
+  }
+
+  #peer(socket: Socket): Peer {
+    const known = this.#peers.get(socket)
+    if (known !== undefined) return known
+    const { tls } = this.#options
+    const asked = tls?.clientCaPem !== undefined
+    const peer: Peer = {
+      ...(asked ? shownBy(socket as TLSSocket, tls) : { client: null, proxy: undefined }),
+      refusedCertificate: asked && isRefused(socket as TLSSocket),
+      remoteAddress: this.#events.nameOf(socket.remoteAddress ?? ''),
+      remotePort: socket.remotePort ?? 0,
+      localAddress: this.#events.nameOf(socket.localAddress ?? ''),
+      localPort: socket.localPort ?? 0,
+      exchanges: 0,
+      events: this.#eventsOf(() => peer)
+    }
+    this.#peers.set(socket, peer)
+    return peer
+  }
+
+  #endSlow(): void {
+    const byMs = performance.now() - bodyTimeoutMs
+    for (const exchange of this.#incomplete) if (exchange.startedMs < byMs && !exchange.isHeld) exchange.abort()
+  }
+}
+
+const clientAt = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
+
+function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined, peer: Peer): HttpRequest {
+  const { method, path, headers, repeated } = exchange.asked
+  const { client, remoteAddress, remotePort, localAddress, localPort } = peer
+  const request = { id: exchange.id, method, path, headers, body, client, remoteAddress, remotePort, localAddress, localPort }
+  if (fault === undefined && !peer.refusedCertificate && peer.proxy === undefined && repeated === undefined) return request
+  return {
+    ...request,
+    ...(repeated !== undefined && { repeated }),
+    ...(peer.proxy !== undefined && { proxy: peer.proxy }),
+    ...(peer.refusedCertificate && { refusedCertificate: true }),
+    ...(fault !== undefined && { fault })
+  }
+}
+
+function secureServer(tls: NonNullable<HttpListenOptions['tls']>): SecureServer {
+  const server = createSecureServer({
+    IncomingMessage: offeringRequest(),
+    ALPNProtocols: ['h2', 'http/1.1'],
+    handshakeTimeout: handshakeTimeoutMs,
+    ...contextOf(tls),
+    ...(tls.clientCaPem !== undefined && { requestCert: true, rejectUnauthorized: false })
+  })
+  const { other } = tls
+  const names = other === undefined ? [] : (new X509Certificate(other.certPem).subjectAltName ?? '').matchAll(/DNS:([^,\s]+)/g)
+  for (const [, name = ''] of names) server.addContext(name, contextOf({ ...tls, ...other }))
+  return server
+}
+
+const contextOf = (tls: NonNullable<HttpListenOptions['tls']>): SecureContextOptions => ({
+  cert: tls.certPem,
+  key: tls.keyPem,
+  minVersion: 'TLSv1.2',
+  // A resumed session would bring no certificate, and HTTP/2 forbids to renegotiate (RFC 9113, 9.2.1).
+  secureOptions: tlsConstants.SSL_OP_NO_TICKET | tlsConstants.SSL_OP_NO_RENEGOTIATION,
+  ...(tls.clientCaPem !== undefined && { ca: [tls.clientCaPem, tls.proxyCaPem ?? []].flat() })
+})
+
+const isRefused = (socket: TLSSocket): boolean => !socket.authorized && Object.keys(socket.getPeerCertificate()).length > 0
+
+/** Whose certificate it is: a client's, a proxy's, or one that is both. */
+function shownBy(socket: TLSSocket, { clientCaPem, proxyCaPem }: NonNullable<HttpListenOptions['tls']>): Pick<Peer, 'client' | 'proxy'> {
+  const client = clientOf(socket)
+  if (client === null || proxyCaPem === undefined) return { client, proxy: undefined }
+  const shown = socket.getPeerX509Certificate()
+  const proxy = isIssuedBy(shown, proxyCaPem) ? client.commonName : undefined
+  return { client: isIssuedBy(shown, clientCaPem) ? client : null, proxy }
+}
+
+/** The subject of the client's certificate, if one of ours signed it. */
+function clientOf(socket: TLSSocket): Client {
+  if (!socket.authorized) return null
+  const certificate = socket.getPeerCertificate()
+  const subject = certificate.subject as { CN?: string | string[]; O?: string | string[] } | undefined
+  const commonName = [subject?.CN ?? ''].flat()[0] ?? ''
+  if (commonName === '') return null
+  const digest = certificate.fingerprint256.replaceAll(':', '').toLowerCase()
+  return { commonName, organizations: subject?.O === undefined ? [] : [subject.O].flat(), digest }
+}

@@ -1,0 +1,223 @@
+// http: the real http port, on node:http and an HTTP/2 of our own. What it promises stands with its protocol (lib/io/http/protocol.ts).
+
+import {
+  type Actor,
+  type AnyActor,
+  type Later,
+  machineOf,
+  type PortFactory,
+  type Ref,
+  type Refusal,
+  refuse
+} from '../../../runtime/actor/index.js'
+import type { PortServices } from '../../../runtime/threads/index.js'
+import { bind } from '../../network/listening.js'
+import type { SocketAddress } from '../../sockets/index.js'
+import {
+  bufferedBytesMax,
+  type HttpListenOptions,
+  type HttpOwner,
+  type HttpProtocol,
+  type HttpRequest,
+  type HttpResponse,
+  type HttpStreamsProtocol
+} from '../index.js'
+import type { Exchange } from './exchange.js'
+import { GzippedBody } from './gzipped-body.js'
+import { HttpListener } from './listener.js'
+import { bytesOf } from './parts.js'
+import { httpStreams } from './streams/http-streams.js'
+
+/** What sockets bring back, as messages of the port to itself. */
+interface HttpEvents {
+  began(event: { readonly exchange: Exchange; readonly request: HttpRequest }): void
+  gone(exchange: Exchange): void
+  listening(event: Listening): void
+  drained(event: Draining): void
+  settled(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+}
+interface Listening {
+  readonly later: Later<{ readonly port: number }>
+  readonly outcome: { readonly port: number } | Refusal
+}
+interface Draining {
+  readonly later: Later<void>
+  waiting: number
+}
+
+interface State {
+  readonly owner: Ref<HttpOwner>
+  readonly listeners: Map<string, HttpListener>
+  readonly exchanges: Map<number, Exchange>
+}
+
+/** Without services it knows no other servers, and relays nothing. */
+export const http =
+  (services?: PortServices): PortFactory =>
+  (owner, post) => {
+    let idLast = 0
+    const exchanges = new Map<number, Exchange>()
+    const streams = httpStreams(services, machineOf(owner), exchanges, settled => post('settled', settled))
+    const events = {
+      nameOf: (address: string) => services?.addresses.nameOf(address) ?? address,
+      exchangeId: () => ++idLast,
+      request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
+      closed: (exchange: Exchange) => (exchange.answered ? undefined : post('gone', exchange))
+    }
+    const port: Actor<HttpProtocol & HttpEvents, undefined, State> = {
+      name: 'http',
+      guarded: true,
+      init: () => ({ owner: owner as Ref<HttpOwner>, listeners: new Map(), exchanges }),
+      on: {
+        listen(ctx, state, options) {
+          const later = ctx.defer()
+          listen(state, options, events, outcome => post('listening', { later, outcome }))
+          return later
+        },
+        closeListener: (_ctx, { listeners }, at) => closeListener(listeners, keyOf(at)),
+        identify: (_ctx, { listeners }, at) => identify(listeners.get(keyOf(at)), at),
+        respond(ctx, state, response) {
+          const exchange = respond(state, response)
+          const isAwaited = exchange !== undefined && !exchange.closed && ctx.leftMs !== Number.POSITIVE_INFINITY
+          return isAwaited ? over(exchange, ctx.defer(), post) : undefined
+        },
+        begin(_ctx, state, head) {
+          begin(state.exchanges.get(head.id), head)
+        },
+        write(ctx, state, { ids, bytes }) {
+          if (ctx.leftMs !== Number.POSITIVE_INFINITY) return writeAsked(state, ids, bytes, ctx.defer(), post)
+          for (const stalled of writeTold(state, ids, bytes)) ctx.tell(state.owner, 'httpStalled', stalled)
+        },
+        end(_ctx, state, { ids }) {
+          for (const id of ids) {
+            const exchange = take(state, id)
+            if (exchange === undefined) continue
+            exchange.answered = true
+            exchange.writer.end()
+          }
+        },
+        abort(_ctx, state, { ids }) {
+          for (const id of ids) take(state, id)?.abort()
+        },
+        began(ctx, state, { exchange, request }) {
+          if (exchange.closed) return
+          state.exchanges.set(exchange.id, exchange)
+          ctx.tell(state.owner, 'httpRequest', request)
+        },
+        gone(ctx, state, { id }) {
+          if (state.exchanges.delete(id)) ctx.tell(state.owner, 'httpClosed', { id })
+        },
+        ...(streams as Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>),
+        settled: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome),
+        listening(ctx, state, { later, outcome }) {
+          ctx.answer(later, outcome)
+          if ('port' in outcome) ctx.show({ listeners: state.listeners.size })
+        },
+        drained(ctx, _state, draining) {
+          if (--draining.waiting === 0) ctx.answer(draining.later, undefined)
+        }
+      },
+      stopping(_ctx, state) {
+        for (const listener of state.listeners.values()) listener.close()
+      }
+    }
+    return port as AnyActor
+  }
+
+const keyOf = ({ address, port }: SocketAddress): string => `${address} ${port}`
+
+function closeListener(listeners: State['listeners'], key: string): void {
+  listeners.get(key)?.close()
+  listeners.delete(key)
+}
+
+/** What is no certificate is not shown. */
+function identify(listener: HttpListener | undefined, certificate: { readonly certPem: string; readonly keyPem: string }): void | Refusal {
+  try {
+    listener?.identify(certificate)
+  } catch (error) {
+    return refuse('invalid', (error as Error).message)
+  }
+}
+
+function listen(
+  state: State,
+  options: HttpListenOptions,
+  events: ConstructorParameters<typeof HttpListener>[1],
+  done: (outcome: { readonly port: number } | Refusal) => void
+): void {
+  const listener = new HttpListener(options, events)
+  bind(listener, options, outcome => {
+    if ('port' in outcome) state.listeners.set(keyOf({ ...options, port: outcome.port }), listener)
+    done(outcome)
+  })
+}
+
+function begin(exchange: Exchange | undefined, { status, headers, encoding }: Omit<HttpResponse, 'body'>): void {
+  if (exchange === undefined || encoding === undefined) return exchange?.begin(status, headers)
+  const vary = [headers.vary ?? [], 'Accept-Encoding'].flat()
+  exchange.begin(status, { ...headers, 'content-encoding': encoding, vary })
+  if (!exchange.closed) exchange.writer = new GzippedBody(exchange)
+}
+
+function respond(state: State, response: HttpResponse): Exchange | undefined {
+  const { id, status, headers, body, encoding } = response
+  const exchange = take(state, id)
+  if (exchange === undefined) return undefined
+  exchange.answered = true
+  if (encoding === undefined) exchange.respond(status, headers, bytesOf(body))
+  else {
+    begin(exchange, response)
+    for (const part of body instanceof Uint8Array ? [body] : body) exchange.writer.write(part)
+    exchange.writer.end()
+  }
+  return exchange
+}
+
+/** Answers once the client has all of it, or is gone. */
+function over(exchange: Exchange, later: Later<void>, post: (type: string, body: unknown) => void): Later<void> {
+  exchange.onGone(() => post('settled', { later, outcome: undefined }))
+  return later
+}
+
+/** Writes, and says who has too much waiting for him by now. */
+function writeTold(
+  state: State,
+  ids: readonly number[],
+  bytes: Uint8Array
+): readonly { readonly id: number; readonly bufferedBytes: number }[] {
+  const stalled: { readonly id: number; readonly bufferedBytes: number }[] = []
+  for (const id of ids) {
+    const exchange = state.exchanges.get(id)
+    if (exchange === undefined || exchange.writer.write(bytes) || exchange.writer.bufferedBytes <= bufferedBytesMax || exchange.stalled)
+      continue
+    exchange.stalled = true
+    stalled.push({ id, bufferedBytes: exchange.writer.bufferedBytes })
+  }
+  return stalled
+}
+
+/** Writes, and answers once every one of these streams has taken what it was given. */
+function writeAsked(
+  state: State,
+  ids: readonly number[],
+  bytes: Uint8Array,
+  later: Later<void>,
+  post: (type: string, body: unknown) => void
+): Later<void> | undefined {
+  const full: Exchange[] = []
+  for (const id of ids) {
+    const exchange = state.exchanges.get(id)
+    if (exchange !== undefined && !exchange.writer.write(bytes) && !exchange.closed) full.push(exchange)
+  }
+  const draining: Draining = { later, waiting: full.length }
+  if (full.length === 0) post('drained', Object.assign(draining, { waiting: 1 }))
+  for (const exchange of full) exchange.writer.onDrained(() => post('drained', draining))
+  return later
+}
+
+function take(state: State, id: number): Exchange | undefined {
+  const exchange = state.exchanges.get(id)
+  state.exchanges.delete(id)
+  return exchange
+}

@@ -1,0 +1,123 @@
+// Forwarding: connections of a client to ports of a pod: over SPDY/3.1 (itself, or within WebSocket) a pair of streams for each connection, over
+// plain WebSocket a pair of channels for each port that the request names (kubelet's pkg/cri/streaming/portforward).
+
+import type { Duplex } from 'node:stream'
+import type { WebSocket } from 'ws'
+import { onceDrained } from '../exchange.js'
+import { SpdySession, type SpdyStream } from './spdy.js'
+import { decoded, isBase64 } from './web-socket-conversation.js'
+
+export interface Forwarding {
+  readonly pod: string
+  readonly ports: readonly number[]
+  /** Rejects with the reason in the words of Go's dialler. */
+  dial(port: number): Promise<Duplex>
+}
+
+const connectionsMax = 512
+const normalClosure = 1000
+const policyViolation = 1008
+const waitingBytesMax = 1 << 20
+const messageBytes = 64 // What a message that waits costs besides its bytes.
+const channelPortsMax = 128 // Each has two channels, and a channel is a byte.
+
+const failure = (pod: string, port: number, error: unknown): string =>
+  `error forwarding port ${port} to pod ${pod}, uid : failed to execute portforward in network namespace: ${(error as Error).message}`
+
+interface Pair {
+  data?: SpdyStream
+  error?: SpdyStream
+}
+
+export function forwardStreams(wire: Duplex, { pod, dial }: Forwarding): void {
+  const pairs = new Map<string, Pair>()
+  const session = new SpdySession(
+    wire,
+    stream => {
+      const type = stream.headers.get('streamtype')
+      const port = Number(stream.headers.get('port'))
+      if ((type !== 'data' && type !== 'error') || !(port > 0 && port < 65_536) || pairs.size >= connectionsMax)
+        return void stream.destroy(new Error('no such stream'))
+      // Old clients do not say which streams belong together: the one for errors is opened first, the other right after it.
+      const id = stream.headers.get('requestid') ?? String(type === 'error' ? stream.id : stream.id - 2)
+      const pair = pairs.get(id) ?? {}
+      pairs.set(id, pair)
+      pair[type] = stream
+      if (pair.data === undefined || pair.error === undefined) return
+      pairs.delete(id)
+      void connect(pair.data, pair.error, port)
+    },
+    () => undefined
+  )
+  const connect = async (data: SpdyStream, error: SpdyStream, port: number): Promise<void> => {
+    error.resume()
+    try {
+      join(data, await dial(port))
+      data.on('close', () => error.end())
+    } catch (why) {
+      error.end(failure(pod, port, why))
+      data.resume().end()
+    }
+  }
+  void session
+}
+
+/** Both ways, with half-closes; when one side breaks, so does the other. */
+export function join(one: Duplex, other: Duplex): void {
+  one.pipe(other)
+  other.pipe(one)
+  for (const [from, to] of [
+    [one, other],
+    [other, one]
+  ] as const) {
+    from.on('error', () => to.destroy())
+    from.on('close', () => (from.readableEnded && from.writableFinished ? undefined : to.destroy()))
+  }
+}
+
+export async function forwardChannels(socket: WebSocket, { pod, ports, dial }: Forwarding): Promise<void> {
+  if (ports.length > channelPortsMax) return socket.close(policyViolation, `at most ${channelPortsMax} ports are forwarded at once`)
+  const send = (channel: number, bytes: Uint8Array): Promise<void> => {
+    const binary = !isBase64(socket)
+    const data = binary
+      ? Buffer.concat([Buffer.from([channel]), bytes])
+      : Buffer.from(String.fromCharCode(48 + channel) + Buffer.from(bytes).toString('base64'))
+    return new Promise(resolve => socket.send(data, { binary }, () => resolve()))
+  }
+  const connections: (Duplex | undefined)[] = []
+  const early = ports.map((): Buffer[] => [])
+  let earlyBytes = 0
+  socket.on('message', (data: Buffer) => {
+    const message = isBase64(socket) ? decoded(data) : data
+    const index = (message[0] as number) >> 1
+    const connection = connections[index]
+    const body = message.subarray(1)
+    if (body.length === 0) return
+    if (connection === undefined) {
+      earlyBytes += body.length + messageBytes
+      if (earlyBytes > waitingBytesMax) return socket.terminate()
+      early[index]?.push(body)
+    } else if (!connection.write(body) && !socket.isPaused) {
+      socket.pause()
+      onceDrained(connection, () => socket.resume())
+    }
+  })
+  socket.on('error', () => undefined)
+  socket.on('close', () => {
+    for (const connection of connections) connection?.destroy()
+  })
+  const one = async (port: number, index: number): Promise<void> => {
+    const told = Buffer.from([port & 255, port >> 8])
+    await Promise.all([send(2 * index, told), send(2 * index + 1, told)])
+    try {
+      const connection = await dial(port)
+      for (const bytes of early[index] ?? []) connection.write(bytes)
+      connections[index] = connection
+      for await (const chunk of connection) await send(2 * index, chunk as Buffer)
+    } catch (why) {
+      if (connections[index] === undefined) await send(2 * index + 1, Buffer.from(failure(pod, port, why)))
+    }
+  }
+  await Promise.all(ports.map(one))
+  socket.close(normalClosure)
+}

@@ -1,0 +1,96 @@
+// HttpStreams: the part of the http port that goes on where a request was an upgrade, or is for another server (lib/io/http/streams.ts).
+
+import type { Socket } from 'node:net'
+import { type Later, type Refusal, refuse } from '../../../../runtime/actor/index.js'
+import type { PortServices } from '../../../../runtime/threads/index.js'
+import { Network, refusalOf } from '../../../network/index.js'
+import type { SocketAddress } from '../../../sockets/index.js'
+import type { HttpStreamsProtocol } from '../../index.js'
+import type { Exchange } from '../exchange.js'
+import { relay } from '../relay.js'
+import { UpgradeExchange } from '../upgrade-exchange.js'
+import type { Conversation } from './conversation.js'
+import { converse, forward } from './upgrades.js'
+
+interface Turn {
+  defer(): Later<unknown>
+}
+type Handlers = { [K in keyof HttpStreamsProtocol]: (ctx: Turn, state: unknown, body: Parameters<HttpStreamsProtocol[K]>[0]) => unknown }
+
+const dialTimeoutMs = 5_000
+const conversationsMax = 1_024
+const notThere = (id: number): Refusal => refuse('not found', `no request ${id}`)
+
+/** `settle`: answers what was deferred. */
+export function httpStreams(
+  services: PortServices | undefined,
+  machine: string,
+  exchanges: ReadonlyMap<number, Exchange>,
+  settle: (settled: { readonly later: Later<unknown>; readonly outcome: unknown }) => void
+): Handlers {
+  const network = services && new Network(services)
+  const conversations = new Map<number, Conversation>()
+  const later = (ctx: Turn, work: Promise<unknown>): unknown => {
+    const answer = ctx.defer()
+    void work.catch((error: Error) => refuse('failed', error.message)).then(outcome => settle({ later: answer, outcome }))
+    return answer
+  }
+  const upgradeOf = (id: number): UpgradeExchange | undefined => {
+    const exchange = exchanges.get(id)
+    return exchange instanceof UpgradeExchange && !exchange.answered ? exchange : undefined
+  }
+  return {
+    relay(ctx, _, way) {
+      const exchange = exchanges.get(way.id)
+      if (exchange === undefined || network === undefined) return notThere(way.id)
+      const work = new Promise(resolve =>
+        relay(exchange, way, network, machine, outcome => {
+          const refusal = outcome instanceof Error ? refusalOf(outcome) : undefined
+          resolve(refusal ? refuse(refusal.code, refusal.detail) : outcome)
+        })
+      )
+      return later(ctx, work)
+    },
+    converse(ctx, _, wanted) {
+      const exchange = upgradeOf(wanted.id)
+      if (exchange === undefined) return notThere(wanted.id)
+      if (conversations.size >= conversationsMax) return refuse('overloaded', `${conversationsMax} conversations`)
+      const begin = async (): Promise<undefined | Refusal> => {
+        const conversation = await converse(exchange, wanted)
+        if (conversation === undefined) return refuse('invalid', 'the client opened no streams that are known here')
+        if (exchange.closed) return notThere(wanted.id)
+        conversations.set(wanted.id, conversation)
+        exchange.onGone(() => conversations.delete(wanted.id))
+        return undefined
+      }
+      return later(ctx, begin())
+    },
+    hear: (ctx, _, { id }) => {
+      const conversation = conversations.get(id)
+      return conversation === undefined ? { kind: 'gone' } : later(ctx, conversation.inbox.take())
+    },
+    say: (ctx, _, { id, stream, bytes }) => {
+      const conversation = conversations.get(id)
+      return conversation === undefined ? notThere(id) : later(ctx, conversation.say(stream, bytes))
+    },
+    conclude: (_ctx, _, { id, status, text }) => conversations.get(id)?.conclude(status, text),
+    forward(ctx, _, { id, address, pod, ports }) {
+      const exchange = upgradeOf(id)
+      if (exchange === undefined || network === undefined) return notThere(id)
+      const dial = (port: number): Promise<Socket> => dialPod(network, machine, { address, port })
+      return later(ctx, forward(exchange, { pod, ports, dial }))
+    }
+  }
+}
+
+const dialPod = (network: Network, machine: string, at: SocketAddress): Promise<Socket> =>
+  new Promise((resolve, reject) => {
+    const why = (error: NodeJS.ErrnoException): string =>
+      `failed to connect to localhost:${at.port}: dial tcp4 127.0.0.1:${at.port}: ${reasonOf(error)}`
+    network.connect(at, at.address, machine, dialTimeoutMs, (error, socket) =>
+      error === undefined ? resolve(socket) : reject(new Error(why(error)))
+    )
+  })
+
+const reasonOf = ({ code, message }: NodeJS.ErrnoException): string =>
+  code === 'ECONNREFUSED' ? 'connect: connection refused' : code === 'ETIMEDOUT' ? 'i/o timeout' : message

@@ -1,0 +1,10 @@
+// local-grpc: the port that speaks gRPC over Unix sockets.
+
+export {
+  type LocalGrpcCall,
+  type LocalGrpcProtocol,
+  type LocalSocket,
+  localAnswerBytesMax,
+  localGrpcPort,
+  localMessagesMax
+} from './protocol.js'

@@ -1,0 +1,258 @@
+// AddressTable: what every thread of a cluster must agree on about addresses, in shared memory: where a listener
+// really listens, which addresses are the cluster's, and on which machine they are.
+//
+// Any address of IPv4 and IPv6 can be noted. One that this host does not have is a name inside the cluster: who listens there listens on
+// a port of 127.0.0.1, and whoever dials from inside is led to it. An IPv6 address may have a twin of loopback (RangePlace): then it is served
+// there, and dialling either leads to the same place.
+//
+// Guarantee: what one thread noted, another finds at once, even if the first died since. No thread waits for another: a slot that one
+// is writing is passed over by all others, and one that dies in the midst of it costs no more than that slot.
+//
+// Everything the cluster listens on is noted, moved or not. What is not is none of its own: on Linux a program of the host
+// that listens on all addresses would answer for a pod that does not listen.
+
+import { formatIp, type Ip, type IpRange, ipAt, isFour, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import type { RangePlace, SocketAddress, Transport } from '../sockets/index.js'
+
+const listenersMax = 16_384 // 2^14: see `homeOf`.
+const listenerWords = 6 // Its state, the address, transport and port.
+// How far from its home an entry may be. Slots of closed listeners never become empty again, so nothing else ends a search;
+// with half the slots in use, an entry that finds no place within it is rarer than 1 in 10^9.
+const probesMax = 128
+const rangesMax = 2048
+const nameBytesMax = 60
+// What it is (0: not there yet), its first address, its bits, its twin, the length of its machine's name, and that name.
+const rangeWords = 8 + nameBytesMax / 4
+const rangesAt = listenersMax * listenerWords
+const rangesCountAt = rangesAt + rangesMax * rangeWords
+const confinedAt = rangesCountAt + 1
+const namedAt = confinedAt + 1
+export const addressTableBytes = (namedAt + 1) * 4
+
+const placed = 1
+const placedFirst = 2 // RangePlace.isFirst
+
+// The state of a slot: 0 if it was never used, else a number of its own for each use, what it says, and the port really bound.
+const portMask = 0xffff
+const elsewhere = 1 << 16 // Bound on 127.0.0.1, not on the address itself.
+const held = 1 << 17 // Somebody is writing it.
+const refusing = 1 << 18
+const useUnit = 1 << 19
+const usesMax = 4095
+
+/** The one loopback address that every system has. */
+export const loopback = '127.0.0.1'
+
+export class AddressTable {
+  readonly #words: Int32Array
+
+  constructor(shared: SharedArrayBuffer) {
+    this.#words = new Int32Array(shared)
+  }
+
+  /** This system has one loopback address (macOS): all others of the cluster are names for ports of that one. */
+  confine(): void {
+    Atomics.store(this.#words, confinedAt, 1)
+  }
+
+  /** The address on which that one is served, unless the table says otherwise. */
+  standIn(address: string): string {
+    const twin = this.twinOf(address)
+    return Atomics.load(this.#words, confinedAt) === 1 && isLoopback(twin) ? loopback : twin
+  }
+
+  /** The port really bound for that listener, as last noted. */
+  boundAt(transport: Transport, address: string, port: number): number | undefined {
+    return this.placeOf(transport, address, port)?.port
+  }
+
+  /** Where that listener really is, as last noted. */
+  placeOf(transport: Transport, address: string, port: number): SocketAddress | undefined {
+    const state = this.#stateOf(transport, address, port)
+    const bound = state & portMask
+    return bound === 0 ? undefined : { address: (state & elsewhere) === 0 ? this.twinOf(address) : loopback, port: bound }
+  }
+
+  /** Where whoever dials that address comes: it, or another of who has it, was noted. */
+  wayTo(transport: Transport, address: string, port: number): SocketAddress | undefined {
+    const own = this.placeOf(transport, address, port)
+    if (own !== undefined || (!address.includes(':') && Atomics.load(this.#words, namedAt) === 0)) return own
+    return this.placeOf(transport, this.twinOf(address), port) ?? this.placeOf(transport, this.nameOf(address), port)
+  }
+
+  /** Where somebody listens on that address, as it was asked for. */
+  portsOf(address: string): readonly { readonly transport: Transport; readonly port: number }[] {
+    const ip = (parseIp(address) ?? []).map(word => word | 0)
+    const found: { readonly transport: Transport; readonly port: number }[] = []
+    for (let at = 0; at < rangesAt; at += listenerWords) {
+      const state = Atomics.load(this.#words, at)
+      if ((state & portMask) === 0 || (state & held) !== 0 || !ip.every((word, index) => this.#words[at + 1 + index] === word)) continue
+      const last = this.#words[at + 5] as number
+      found.push({ transport: last >>> 16 === transports.UDP ? 'UDP' : 'TCP', port: last & portMask })
+    }
+    return found.sort((a, b) => a.port - b.port)
+  }
+
+  /** Whether it was noted that nobody is to be reached there. */
+  isRefused(transport: Transport, address: string, port: number): boolean {
+    return (this.#stateOf(transport, address, port) & refusing) !== 0
+  }
+
+  /**
+   * Notes the port really bound, and `on` which address; 'refused': dials are refused, wherever they would lead; null: the listener is
+   * closed. False: there is no room, or it is no address.
+   */
+  note(transport: Transport, address: string, port: number, bound: number | 'refused' | null, on = this.standIn(address)): boolean {
+    const key = keyOf(transport, address, port)
+    if (key === undefined) return false
+    const says = bound === 'refused' ? refusing : (bound ?? 0) | (on === this.twinOf(address) ? 0 : elsewhere)
+    const known = this.#find(key)
+    if (known !== undefined) {
+      const { at, state } = known
+      if (Atomics.compareExchange(this.#words, at, state, nextUse(state) | says) === state) return true
+    }
+    if (bound === null) return true
+    for (let i = 0, slot = homeOf(key); i < probesMax; i++, slot = (slot + 1) % listenersMax) {
+      const at = slot * listenerWords
+      const old = Atomics.load(this.#words, at)
+      if ((old & (portMask | held | refusing)) !== 0) continue // In use; a closed listener's slot is taken over.
+      if (Atomics.compareExchange(this.#words, at, old, nextUse(old) | held) !== old) continue // Another thread was faster.
+      key.forEach((word, index) => void Atomics.store(this.#words, at + 1 + index, word))
+      Atomics.store(this.#words, at, nextUse(old) | says)
+      return true
+    }
+    return false
+  }
+
+  /** Who places a range again changes where it is. False: it is no range, or the table is full. */
+  place({ range, machine = '', twin, isFirst = false }: RangePlace): boolean {
+    const parsed = parseIpRange(range)
+    const name = new TextEncoder().encode(machine)
+    const other = twin === undefined ? undefined : parseIpRange(twin)
+    if (parsed === undefined || name.length > nameBytesMax || (twin !== undefined && (other === undefined || !isFour(other.first))))
+      return false
+    const at = this.#rangeAt(parsed)
+    if (at === undefined) return false
+    const padded = new Uint8Array(nameBytesMax)
+    padded.set(name)
+    new Uint8Array(this.#words.buffer, (at + 8) * 4, nameBytesMax).set(padded)
+    this.#words.set([...parsed.first, parsed.bits, other?.first[3] ?? 0, name.length], at + 1)
+    Atomics.store(this.#words, at, isFirst ? placedFirst : placed)
+    if (isFirst) Atomics.store(this.#words, namedAt, 1)
+    return true
+  }
+
+  /** Whether all there is at that address is the cluster's. */
+  isPlaced(address: string): boolean {
+    return this.#nearest(address) !== undefined
+  }
+
+  machineOf(address: string): string | undefined {
+    const at = this.#nearest(address)
+    const length = at === undefined ? 0 : (this.#words[at + 7] as number)
+    if (at === undefined || length === 0) return undefined
+    return new TextDecoder().decode(new Uint8Array(this.#words.buffer, (at + 8) * 4, length).slice())
+  }
+
+  /** The address by which the cluster knows who has that one; most are their own. */
+  nameOf(address: string): string {
+    const twin = this.twinOf(address)
+    const ip = Atomics.load(this.#words, namedAt) === 0 ? undefined : parseIp(twin)
+    if (ip === undefined || !isFour(ip)) return twin
+    for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
+      const index = (ip[3] - ((this.#words[at + 6] as number) >>> 0)) >>> 0
+      if (Atomics.load(this.#words, at) !== placedFirst || index >= 2 ** (128 - (this.#words[at + 5] as number))) continue
+      const first = [1, 2, 3, 4].map(word => (this.#words[at + word] as number) >>> 0) as unknown as Ip
+      return formatIp(ipAt({ first, bits: 0 }, index))
+    }
+    return twin
+  }
+
+  /** The address that leads to the same place, and is served; most are their own. */
+  twinOf(address: string): string {
+    if (!address.includes(':')) return address
+    const at = this.#nearest(address)
+    const base = at === undefined ? 0 : (this.#words[at + 6] as number)
+    if (at === undefined || base === 0) return address
+    const [, , , last] = parseIp(address) as Ip
+    const index = (last - ((this.#words[at + 4] as number) >>> 0)) >>> 0
+    return formatIp([0, 0, 0xffff, ((base >>> 0) + index) >>> 0])
+  }
+
+  #stateOf(transport: Transport, address: string, port: number): number {
+    const key = keyOf(transport, address, port)
+    return (key === undefined ? undefined : this.#find(key)?.state) ?? 0
+  }
+
+  #find(key: Key): { readonly at: number; readonly state: number } | undefined {
+    for (let i = 0, slot = homeOf(key); i < probesMax; i++, slot = (slot + 1) % listenersMax) {
+      const at = slot * listenerWords
+      const state = Atomics.load(this.#words, at)
+      if (state === 0) return undefined
+      if ((state & held) !== 0 || !key.every((word, index) => Atomics.load(this.#words, at + 1 + index) === word)) continue
+      if (Atomics.load(this.#words, at) === state) return { at, state } // Else it was taken over while we read it.
+    }
+    return undefined
+  }
+
+  #rangeAt({ first, bits }: IpRange): number | undefined {
+    for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords)
+      if (this.#words[at + 5] === bits && this.#begins(at, first, bits)) return at
+    const index = Atomics.add(this.#words, rangesCountAt, 1)
+    return index < rangesMax ? rangesAt + index * rangeWords : undefined
+  }
+
+  #rangesEnd(): number {
+    return rangesAt + Math.min(Atomics.load(this.#words, rangesCountAt), rangesMax) * rangeWords
+  }
+
+  /** The smallest range that has it. */
+  #nearest(address: string): number | undefined {
+    const ip = parseIp(address)
+    if (ip === undefined) return undefined
+    let nearest: number | undefined
+    let most = -1
+    for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
+      const bits = this.#words[at + 5] as number
+      if (bits <= most || !this.#begins(at, ip, bits)) continue
+      nearest = at
+      most = bits
+    }
+    return nearest
+  }
+
+  /** Whether it shares that many bits with the range there. */
+  #begins(at: number, ip: Ip, bits: number): boolean {
+    if (Atomics.load(this.#words, at) === 0) return false
+    for (let index = 0, left = bits; left > 0; index++, left -= 32) {
+      const other = (this.#words[at + 1 + index] as number) ^ (ip[index] as number)
+      if ((left >= 32 ? other : other >>> (32 - left)) !== 0) return false
+    }
+    return true
+  }
+}
+
+/** The address, transport and port, as signed words. */
+type Key = readonly number[]
+
+const transports: Readonly<Record<Transport, number>> = { TCP: 0, UDP: 1 }
+
+function keyOf(transport: Transport, address: string, port: number): Key | undefined {
+  const ip = parseIp(address)
+  if (ip === undefined || port < 1 || port > 65_535) return undefined
+  return [...ip.map(word => word | 0), (transports[transport] << 16) | port]
+}
+
+// The top bits of multiplicative hashes: neighbouring pods listen on the same port, so the low bits of keys are alike.
+function homeOf(key: Key): number {
+  let hash = 0
+  for (const word of key) hash = Math.imul(hash ^ word ^ (hash >>> 15), 0x9e3779b1)
+  return hash >>> 18
+}
+
+const nextUse = (state: number): number => {
+  const use = Math.floor((state >>> 0) / useUnit)
+  return (use >= usesMax ? 1 : use + 1) * useUnit
+}
+
+export const isLoopback = (address: string): boolean => address.startsWith('127.') && parseIp(address) !== undefined

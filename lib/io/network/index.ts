@@ -1,0 +1,8 @@
+// network: what the real ports share of the network: addresses, binding, dialling, trust.
+
+export { AddressTable, addressTableBytes, loopback } from './address-table.js'
+export { bind, type TryBind } from './bind.js'
+export { encoded, fieldsOf } from './http-fields.js'
+export { acceptedBy, closed, opened, resetLimits } from './listening.js'
+export { connectTimeoutMs, faultOf, Network, noFinalStatus, refusalOf, socketError } from './network.js'
+export { distrustOf, trusting } from './trust.js'

@@ -1,0 +1,171 @@
+// Network: what one thread knows of the cluster's network: where moved ports are, which machines are cut off from
+// each other, and how a socket is bound to its owner's address.
+//
+// Guarantee: no way leads to a program of the host unless the destination allows it (`Destination`). `wayTo` is the one place that
+// decides this, and it judges the address that will really be dialled: however that was spelled, and whoever asks.
+
+import * as net from 'node:net'
+import { isClaimed } from '../../cluster/index.js'
+import { isNodeAddress } from '../../kubernetes/network/index.js'
+import type { Failure } from '../../runtime/actor/index.js'
+import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
+import type { PortServices } from '../../runtime/threads/index.js'
+import { type Destination, isKeptOut, noFirewall, type SocketAddress, type Transport } from '../sockets/index.js'
+import { isLoopback, loopback } from './address-table.js'
+import { isHostAddress, isLocalhost } from './host-addresses.js'
+import { isTakenEverywhere } from './wildcard.js'
+
+/** Of a dial; more are worth no wait on loopback. */
+export const connectTimeoutMs = 5000
+
+/** What to connect to, and from where, or why nobody comes there. `unknown`: it is a name, not an address. */
+export type Way =
+  | { readonly host: string; readonly port: number; readonly localAddress?: string }
+  | 'cut'
+  | 'refused'
+  | 'dropped'
+  | 'unknown'
+
+export class Network {
+  readonly services: PortServices
+
+  constructor(services: PortServices) {
+    this.services = services
+  }
+
+  /** Where that address is really served. */
+  locate(transport: Transport, { address, port }: SocketAddress): SocketAddress {
+    const { addresses } = this.services
+    return addresses.wayTo(transport, address, port) ?? { address: addresses.standIn(address), port }
+  }
+
+  /**
+   * How whoever is at `from` comes there; `machine` is where the dialler is if its address does not say. All who dial from inside the cluster
+   * ask this first.
+   */
+  wayTo(transport: Transport, asked: Destination, from: string | undefined, machine?: string): Way {
+    const { allowsHost = false } = asked
+    const to = allowsHost ? asked : this.#meant(transport, asked, from)
+    if (to === undefined) return 'unknown'
+    if (this.isCut(this.machineOf(from) ?? machine, this.machineOf(to.address))) return 'cut'
+    if (this.#isVacant(transport, to)) return 'refused'
+    const { fences, addresses } = this.services
+    if (fences !== noFirewall) {
+      const [client, known] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
+      if (isKeptOut(fences, transport, client, known)) return 'dropped'
+    }
+    // An administrator who names 127.0.0.1 means the program that has the port, not a pod that asked for it and was moved.
+    const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
+    const isOfCluster = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
+    if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
+    const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from)
+    return { host, port, ...(localAddress !== undefined && { localAddress }) }
+  }
+
+  /**
+   * The address in its one spelling, which policies and the table know. Localhost is the dialler's own pod or node; a node also finds there
+   * what the cluster serves on 127.0.0.1. Undefined: it is a name, which only the host could look up, and the host may answer anything.
+   */
+  #meant(transport: Transport, { address, port }: SocketAddress, from: string | undefined): SocketAddress | undefined {
+    const ip = parseIp(address.toLowerCase() === 'localhost' ? loopback : address)
+    if (ip === undefined) return undefined
+    if (from === undefined || !isLocalhost(ip) || this.machineOf(from) === undefined) return { address: formatIp(ip), port }
+    const isServed = isNodeAddress(from) && this.services.addresses.boundAt(transport, loopback, port) !== undefined
+    return { address: isServed ? loopback : from, port }
+  }
+
+  /**
+   * Whether nobody listens there, though a connection might be taken: a pod that does not listen refuses, and no program of the
+   * host that listens on all addresses answers in its place; what no Service has leaves the machine no more than what one has.
+   */
+  #isVacant(transport: Transport, { address, port }: SocketAddress): boolean {
+    const { addresses } = this.services
+    if (addresses.isRefused(transport, address, port)) return true
+    if (addresses.wayTo(transport, address, port) !== undefined) return false
+    const twin = addresses.twinOf(address)
+    if (isClaimed(twin)) return addresses.standIn(twin) !== twin || isTakenEverywhere(transport, port)
+    return addresses.isPlaced(twin)
+  }
+
+  /** Whether that is an address of the cluster, or somebody listens there for it. */
+  isOurs(transport: Transport, { address, port }: SocketAddress): boolean {
+    const { addresses } = this.services
+    if (isClaimed(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port)) return true
+    return addresses.placeOf(transport, address, port) !== undefined
+  }
+
+  /** What to bind before dialling: a loopback address can only be dialled from another, and the default needs no bind. */
+  localAddress(from: string | undefined): string | undefined {
+    const own = from === undefined ? loopback : this.services.addresses.standIn(from)
+    return isLoopback(own) && own !== loopback ? own : undefined
+  }
+
+  /** Who a socket's other end is, as the cluster knows him. */
+  clientOf({ remoteAddress = '', remotePort = 0 }: Pick<net.Socket, 'remoteAddress' | 'remotePort'>): SocketAddress {
+    return { address: this.services.addresses.nameOf(plainAddress(remoteAddress)), port: remotePort }
+  }
+
+  machineOf(address: string | undefined): string | undefined {
+    return address === undefined ? undefined : this.services.addresses.machineOf(address)
+  }
+
+  /** Whether bytes cannot pass between those machines: a connection needs both directions. */
+  isCut(from: string | undefined, to: string | undefined): boolean {
+    const { cut } = this.services.faults
+    if (cut.length === 0 || from === undefined || to === undefined) return false
+    return cut.includes(`${from}>${to}`) || cut.includes(`${to}>${from}`)
+  }
+
+  /** Opens a connection from `from`, through the table; `machine` is where the dialler is if its address does not say. */
+  connect(to: Destination, from: string | undefined, machine: string | undefined, timeoutMs: number, done: Connected): net.Socket {
+    const way = this.wayTo('TCP', to, from, machine)
+    const socket = new net.Socket({ allowHalfOpen: true })
+    let open = true
+    const finish = (error?: NodeJS.ErrnoException): void => {
+      if (!open) return
+      open = false
+      clearTimeout(timer)
+      socket.off('error', finish)
+      if (error !== undefined) {
+        socket.on('error', () => undefined)
+        socket.destroy()
+      }
+      done(error, socket)
+    }
+    const timer = setTimeout(
+      () => finish(socketError('ETIMEDOUT', `connect ${joinHostPort(to.address, to.port)}`)),
+      Math.min(timeoutMs, connectTimeoutMs)
+    )
+    socket.on('error', finish)
+    // What is dropped waits until its time is over.
+    if (typeof way === 'object') socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, () => finish())
+    else if (way !== 'dropped') setImmediate(() => finish(faultOf(way, to)))
+    return socket
+  }
+}
+
+export type Connected = (error: NodeJS.ErrnoException | undefined, socket: net.Socket) => void
+
+/** What a system says to who dials there. A cable that is cut swallows the first packet, and a policy every one: who waits longer is told later. */
+export function faultOf(way: Exclude<Way, object>, { address, port }: SocketAddress): NodeJS.ErrnoException {
+  const at = joinHostPort(address, port)
+  if (way === 'refused') return socketError('ECONNREFUSED', `connect ECONNREFUSED ${at}`)
+  if (way === 'unknown') return socketError('ENOTFOUND', `lookup ${address}: no such host`)
+  return socketError(way === 'cut' ? 'EHOSTUNREACH' : 'ETIMEDOUT', `connect ${at}`)
+}
+
+export function socketError(code: string, detail: string): NodeJS.ErrnoException {
+  return Object.assign(new Error(`${code}: ${detail}`), { code })
+}
+
+/** A pod may answer anything. Passed on, such a status would make Node throw, or leave the client waiting for another. */
+export const noFinalStatus = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
+
+/** As a definite failure: nothing was sent. */
+export function refusalOf(error: unknown): Pick<Failure, 'code' | 'detail'> {
+  const { code, message } = error as NodeJS.ErrnoException
+  return { code: code ?? 'failed', detail: message ?? String(error) }
+}
+
+/** IPv4 in the form the cluster uses, whatever form the socket gives. */
+const plainAddress = (address: string): string => address.replace(/^::ffff:/, '')

@@ -1,0 +1,34 @@
+// process: the real process port. What only Linux tells is read from /proc.
+
+import { readdirSync, readFileSync } from 'node:fs'
+import type { Actor, AnyActor, PortFactory } from '../../../runtime/actor/index.js'
+import type { ProcessProtocol, ProcessUsage } from '../index.js'
+
+export const processUsage = (): PortFactory => () => {
+  const port: Actor<ProcessProtocol, undefined, { readonly startedSeconds: number }> = {
+    name: 'process',
+    guarded: true,
+    init: () => ({ startedSeconds: Math.round(Date.now() / 10 - process.uptime() * 100) / 100 }),
+    on: {
+      usage(_ctx, { startedSeconds }) {
+        const { user, system } = process.cpuUsage()
+        return { cpuSeconds: (user + system) / 1e6, residentBytes: process.memoryUsage.rss(), startedSeconds, ...ofLinux() }
+      }
+    }
+  }
+  return port as AnyActor
+}
+
+function ofLinux(): Pick<ProcessUsage, 'virtualBytes' | 'openFiles' | 'openFilesMax'> {
+  try {
+    const [, virtualKib] = /^VmSize:\s+(\d+) kB/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? []
+    const [, openFilesMax] = /^Max open files\s+(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8')) ?? []
+    return {
+      ...(virtualKib === undefined ? {} : { virtualBytes: Number(virtualKib) * 1024 }),
+      openFiles: readdirSync('/proc/self/fd').length,
+      ...(openFilesMax === undefined ? {} : { openFilesMax: Number(openFilesMax) })
+    }
+  } catch {
+    return {}
+  }
+}

@@ -1,0 +1,3 @@
+// resources: the port that reads the files which the package ships.
+
+export { type ResourcesProtocol, resourcesPort } from './protocol.js'

@@ -1,0 +1,24 @@
+// FetchFault: why a request got no answer, as Go's client says it, since people look for those words.
+
+import type { Failure } from '../../runtime/actor/index.js'
+import { joinHostPort } from '../../runtime/std/index.js'
+import type { SocketAddress } from './protocol.js'
+
+export function fetchFault({ code, detail }: Failure, { address, port }: SocketAddress): string {
+  switch (code) {
+    case 'ETIMEDOUT':
+    case 'timeout':
+      return 'context deadline exceeded'
+    case 'ECONNREFUSED':
+      return `dial tcp ${joinHostPort(address, port)}: connect: connection refused`
+    case 'ENOTFOUND':
+    case 'EAI_AGAIN':
+      return `dial tcp: lookup ${address}: no such host`
+    case 'ECONNRESET':
+      return 'EOF'
+    case 'untrusted':
+      return `tls: failed to verify certificate: x509: ${detail}`
+    default:
+      return detail === '' ? code : detail
+  }
+}

@@ -1,0 +1,171 @@
+// What a socket does for one caller and then is over: dial, fetch, exchange. Each calls back exactly once.
+
+import * as dgram from 'node:dgram'
+import * as http from 'node:http'
+import * as https from 'node:https'
+import { joinHostPort } from '../../../runtime/std/index.js'
+import { distrustOf, encoded, faultOf, fieldsOf, type Network, noFinalStatus, socketError, trusting } from '../../network/index.js'
+import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../index.js'
+import { familyOf } from './udp.js'
+
+/** `cancel` gives the work up; nothing is called back then. */
+export type Work<T> = (done: (error: Error | undefined, value?: T) => void) => () => void
+
+export function dial(
+  network: Network,
+  machine: string,
+  options: Destination & { readonly from?: string; readonly timeoutMs: number }
+): Work<undefined> {
+  return done => {
+    const socket = network.connect(options, options.from, machine, options.timeoutMs, error => {
+      socket.destroy()
+      done(error)
+    })
+    return () => socket.destroy()
+  }
+}
+
+export function fetchOnce(network: Network, machine: string, request: FetchRequest): Work<FetchResponse> {
+  return once(request.timeoutMs, 'fetch', finish => {
+    const { scheme, method, path, headers, body, from, bodyBytesMax, trust } = request
+    const way = network.wayTo('TCP', request, from, machine)
+    if (typeof way === 'string') {
+      if (way !== 'dropped') finish(faultOf(way, request)) // Else when its time is over.
+      return () => undefined
+    }
+    const secure = scheme === 'https'
+    const options = {
+      ...way,
+      method,
+      path,
+      // Node says no length of its own for the body of a GET or a DELETE.
+      headers: {
+        host: hostHeader(request, secure),
+        ...encoded(headers),
+        ...(body && { 'content-length': body.length }),
+        connection: 'close'
+      },
+      agent: false,
+      ...(secure && trusting(trust)),
+      located: true
+    }
+    const call = (secure ? https : http).request(options)
+    call.on('error', error => finish(trust === undefined ? error : distrustOf(error)))
+    call.on('upgrade', (_, socket) => {
+      socket.destroy()
+      finish(noFinalStatus(101))
+    })
+    call.on('response', response => {
+      const { statusCode: status = 0 } = response
+      if (status < 200) return finish(noFinalStatus(status))
+      const chunks: Buffer[] = []
+      let left = bodyBytesMax
+      const complete = (): void => finish(undefined, { status, ...fieldsOf(response), body: joined(chunks) })
+      response.on('data', (chunk: Buffer) => {
+        chunks.push(chunk.subarray(0, left))
+        left -= chunk.length
+        if (left > 0) return
+        complete()
+        response.destroy()
+      })
+      response.on('end', complete)
+      response.on('error', finish)
+    })
+    call.end(body)
+    return () => call.destroy()
+  })
+}
+
+export function exchange(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
+  return request.transport === 'UDP' ? exchangeUdp(network, machine, request) : exchangeTcp(network, machine, request)
+}
+
+function exchangeTcp(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
+  return done => {
+    const chunks: Buffer[] = []
+    let left = request.bodyBytesMax
+    let over = false
+    const finish = (error?: Error): void => {
+      if (over) return
+      over = true
+      clearTimeout(timer)
+      socket.destroy()
+      if (error === undefined || chunks.length > 0) done(undefined, joined(chunks))
+      else done(error)
+    }
+    const timer = setTimeout(() => finish(), request.timeoutMs)
+    const socket = network.connect(request, request.from, machine, request.timeoutMs, error => {
+      if (error !== undefined) return finish(error)
+      socket.on('error', finish)
+      socket.on('data', (chunk: Buffer) => {
+        chunks.push(chunk.subarray(0, left))
+        left -= chunk.length
+        if (left <= 0) finish()
+      })
+      socket.on('end', () => finish())
+      socket.end(request.bytes)
+    })
+    return () => {
+      over = true
+      clearTimeout(timer)
+      socket.destroy()
+    }
+  }
+}
+
+function exchangeUdp(network: Network, machine: string, request: ExchangeRequest): Work<Uint8Array> {
+  return once(request.timeoutMs, 'no answer', finish => {
+    const way = network.wayTo('UDP', request, request.from, machine)
+    if (typeof way === 'string') return () => undefined // Lost on the way, or dropped as a firewall does.
+    const socket = dgram.createSocket(familyOf(way.host))
+    let closed = false
+    const close = (): void => {
+      if (closed) return
+      closed = true
+      socket.close()
+    }
+    socket.on('error', finish)
+    socket.on('message', bytes => finish(undefined, bytes.subarray(0, request.bodyBytesMax)))
+    socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
+      if (closed) return
+      socket.connect(way.port, way.host, (error?: Error) => {
+        if (error !== undefined) finish(error)
+        else if (!closed) socket.send(request.bytes)
+      })
+    })
+    return close
+  })
+}
+
+/** One call back, at most `timeoutMs` from now, and everything released by it. */
+function once<T>(timeoutMs: number, what: string, start: (finish: (error?: Error, value?: T) => void) => () => void): Work<T> {
+  return done => {
+    let over = false
+    let release: (() => void) | undefined
+    const end = (): void => {
+      over = true
+      clearTimeout(timer)
+      release?.()
+    }
+    const timer = setTimeout(() => finish(socketError('ETIMEDOUT', `${what} within ${timeoutMs} ms`)), timeoutMs)
+    const finish = (error?: Error, value?: T): void => {
+      if (over) return
+      end()
+      done(error, value)
+    }
+    try {
+      release = start(finish)
+    } catch (error) {
+      finish(error as Error) // Node throws at a path, a name of a field or a port that it cannot send.
+    }
+    if (over) release?.()
+    return () => {
+      if (!over) end()
+    }
+  }
+}
+
+const hostHeader = ({ address, port }: SocketAddress, secure: boolean): string =>
+  port === (secure ? 443 : 80) ? address : joinHostPort(address, port)
+
+const joined = (chunks: readonly Buffer[]): Uint8Array => new Uint8Array(Buffer.concat(chunks))

@@ -1,0 +1,134 @@
+// UdpListener: a UDP socket whose clients each have a session with one endpoint, as conntrack keeps it.
+//
+// A session ends after `sessionIdleMs` without a datagram, or when its endpoint refuses; the next datagram asks again.
+
+import * as dgram from 'node:dgram'
+import type { Network } from '../../network/index.js'
+import type { Destination, ListenOptions, SocketAddress } from '../index.js'
+import type { Hearing } from './hearing.js'
+
+export const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
+const waitingMax = 16 // Datagrams kept while nobody said yet where they go.
+
+export class UdpSession {
+  readonly client: SocketAddress
+  readonly listener: UdpListener
+  endpoint: SocketAddress | undefined
+  #socket: dgram.Socket | undefined
+  #waiting: Buffer[] | undefined = []
+  #timer: NodeJS.Timeout
+  #over = false
+
+  constructor(listener: UdpListener, client: SocketAddress) {
+    this.listener = listener
+    this.client = client
+    this.#timer = setTimeout(() => this.end(), sessionIdleMs).unref()
+  }
+
+  send(bytes: Buffer): void {
+    this.#timer.refresh()
+    if (this.#waiting === undefined) this.#socket?.send(bytes)
+    else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
+  }
+
+  /** UDP has no refusal to wait for, so the first endpoint is the one. */
+  connect(network: Network, endpoint: Destination | undefined, from: string, machine: string | undefined): void {
+    if (this.#over) return
+    const way = endpoint === undefined ? 'refused' : network.wayTo('UDP', endpoint, from, machine)
+    if (typeof way === 'string') return this.end()
+    this.endpoint = endpoint
+    const socket = dgram.createSocket(familyOf(way.host))
+    this.#socket = socket
+    socket.on('error', () => this.end())
+    socket.on('message', bytes => {
+      this.#timer.refresh()
+      this.listener.reply(bytes, this.client)
+    })
+    socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
+      if (this.#over) return
+      socket.connect(way.port, way.host, (error?: Error) => {
+        if (error !== undefined) return this.end()
+        if (this.#over) return
+        for (const bytes of this.#waiting ?? []) socket.send(bytes)
+        this.#waiting = undefined
+      })
+    })
+  }
+
+  end(): void {
+    if (this.#over) return
+    this.#over = true
+    clearTimeout(this.#timer)
+    this.#waiting = undefined
+    this.#socket?.close()
+    this.listener.forget(this)
+  }
+}
+
+export class UdpListener {
+  readonly asked: SocketAddress
+  readonly sessions = new Map<string, UdpSession>()
+  readonly #socket: dgram.Socket
+  readonly #ended: (session: UdpSession) => void
+
+  /** `begun` says whether a new client is taken. */
+  constructor(
+    socket: dgram.Socket,
+    asked: SocketAddress,
+    serves: ListenOptions['serves'],
+    hearing: Hearing,
+    begun: (session: UdpSession) => boolean,
+    ended: (session: UdpSession) => void
+  ) {
+    this.asked = asked
+    this.#socket = socket
+    this.#ended = ended
+    socket.on('error', () => undefined)
+    socket.on('message', (bytes, { address, port }) => {
+      const client = { address, port }
+      if (serves === 'owner') {
+        const piece = { listener: asked, client, bytes: new Uint8Array(bytes) }
+        return void hearing.datagram(piece, answer => this.reply(answer, client))
+      }
+      if (serves !== undefined) return this.reply(serves === 'echo' ? bytes : serves, client)
+      const key = `${address}:${port}`
+      let session = this.sessions.get(key)
+      if (session === undefined) {
+        session = new UdpSession(this, { address, port })
+        this.sessions.set(key, session)
+        if (!begun(session)) return session.end()
+      }
+      session.send(bytes)
+    })
+  }
+
+  reply(bytes: Uint8Array, client: SocketAddress): void {
+    this.#socket.send(bytes, client.port, client.address, () => undefined)
+  }
+
+  forget(session: UdpSession): void {
+    this.sessions.delete(`${session.client.address}:${session.client.port}`)
+    this.#ended(session)
+  }
+
+  close(): void {
+    for (const session of [...this.sessions.values()]) session.end()
+    this.#socket.close()
+  }
+}
+
+/** Not by `isIPv6`: compiling its pattern costs a thread several milliseconds. */
+export const familyOf = (address: string): 'udp4' | 'udp6' => (address.includes(':') ? 'udp6' : 'udp4')
+
+export const openUdp = (address: string, port: number) =>
+  new Promise<{ socket: dgram.Socket; port: number }>((resolve, reject) => {
+    const socket = dgram.createSocket(familyOf(address))
+    socket.once('error', error => {
+      socket.close()
+      reject(error)
+    })
+    socket.bind({ address, port, exclusive: true }, () => {
+      socket.removeAllListeners('error')
+      resolve({ socket, port: socket.address().port })
+    })
+  })

@@ -1,0 +1,179 @@
+// sockets: a port that dials, listens and pipes on real TCP and UDP sockets (loopback).
+//
+// Bytes do not pass through turns: the owner decides where a connection goes, and the port pipes. Every dial from
+// inside the cluster is bound to the dialler's own address and goes through the cluster's table of moved ports.
+//
+// Guarantee: what the port holds is closed before its owner's next life starts; a connection between machines that
+// are cut off from each other is refused, and an open one broken. A slow link does not slow bytes down.
+
+import type { PortKind } from '../../runtime/actor/index.js'
+import type { Firewall } from './firewall.js'
+import type { HeaderFields, SentHeaders } from './header-fields.js'
+
+export const socketsPort: PortKind<SocketsProtocol> = { name: 'sockets' }
+
+export type Transport = 'TCP' | 'UDP'
+
+export interface SocketAddress {
+  readonly address: string
+  readonly port: number
+}
+
+/**
+ * Where a connection goes. It comes to no program of the host, and a name is not looked up, unless `allowsHost` says so: who may create a pod
+ * names addresses in many places, and none of them has to think of it.
+ */
+export interface Destination extends SocketAddress {
+  /** An administrator named this place: in a flag, a webhook, an APIService, a Node, or Endpoints that stand for no pod. */
+  readonly allowsHost?: true
+}
+
+/** Of an endpoint of a Service. That of a pod has the address of the pod's status, which no administrator has written. */
+export const endpointAt = (address: string, port: number, targetRef: { readonly kind?: string } | undefined): Destination =>
+  targetRef?.kind === 'Pod' ? { address, port } : { address, port, allowsHost: true }
+
+export interface Listener extends SocketAddress {
+  readonly transport: Transport
+}
+
+export interface RangePlace {
+  /** One address, or a range as `127.9.2.0/24`. */
+  readonly range: string
+  /** Absent: on none, such as those of services. */
+  readonly machine?: string
+  /** An IPv4 range of as many addresses, one for one, where who has an address of `range` is served. */
+  readonly twin?: string
+  /** The cluster knows who is there by the address in `range`, not by its twin. */
+  readonly isFirst?: boolean
+}
+
+export interface SocketsProtocol {
+  /**
+   * Listens, and for each connection (or UDP session) asks the owner (`SocketsOwner.connection`) where it goes.
+   * host-port.ts says where it really listens, so that the cluster takes no port of the host's programs; the cluster's
+   * table remembers it, and the answer tells it. A port that is taken by this cluster is refused.
+   * Refused with `EADDRINUSE`, `EADDRNOTAVAIL`, `EACCES`, `invalid`, or `overloaded` if the table is full.
+   */
+  listen(options: ListenOptions): SocketAddress & { readonly moved: boolean }
+  /**
+   * Finds a place as `listen` does, notes it, and leaves it to somebody else to listen there at once. The note stays until
+   * `moved` takes it back.
+   */
+  reserve(listener: Listener & { readonly promised?: boolean }): SocketAddress & { readonly moved: boolean }
+  /** Open connections go on. */
+  closeListener(listener: Listener): void
+  /** Whether that very port could be bound now. */
+  probe(options: Listener): boolean
+  /** Where that port is really served, if it was moved; otherwise itself. */
+  locate(listener: Listener): SocketAddress
+  /**
+   * Notes that `from` is really served at that port, so that dials from inside find it; `refused`: whoever dials it from inside is refused, even
+   * if it is an address of others. Null: no longer.
+   */
+  moved(entry: { readonly from: Listener; readonly to: number | 'refused' | null }): void
+  /** Notes that these addresses are the cluster's, and on which machine: cuts between machines act on them, and what nobody serves is refused. */
+  place(place: RangePlace): void
+  /** From now on, all who dial in this cluster keep to these. */
+  fence(fences: Firewall): void
+  /** Opens and closes a TCP connection. Refused with `ECONNREFUSED`, `ETIMEDOUT`, ... */
+  dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
+  /**
+   * One HTTP request, redirects not followed. Refused as `dial` is, and with `untrusted` if the certificate is not that of `trust`; the body is cut
+   * at `bodyBytesMax`.
+   */
+  fetch(request: FetchRequest): FetchResponse
+  /**
+   * Sends bytes, half-closes, and collects what comes back until the peer closes, `bodyBytesMax` or `timeoutMs` passed.
+   * Over UDP: one datagram, and the first that comes back; `ETIMEDOUT` without one.
+   */
+  exchange(request: ExchangeRequest): Uint8Array
+  /** Breaks open connections between these two addresses (null: any), in either direction: what a cut cable does. */
+  sever(between: { readonly from: string | null; readonly to: string | null }): number
+  metrics(): SocketsMetrics
+}
+
+export interface ListenOptions extends Listener {
+  readonly mayMove?: boolean // Default: true. Otherwise it is that very port, or refused.
+  /** Programs of the host count on that port: it moves only if it cannot be bound. Always so on 127.0.0.1. */
+  readonly promised?: boolean
+  /**
+   * The port answers, and the owner is not asked where it goes: sends back what comes, or says this and hangs up. `owner`: what comes is
+   * told to the owner, a `SocketsHearer`, and what he answers is sent.
+   */
+  readonly serves?: 'echo' | 'owner' | Uint8Array
+}
+
+/** Of a connection: first that it is open, with no bytes; then what its client sends, a piece at a time. Or a datagram. */
+export interface HeardPiece {
+  readonly connection: number // Of a datagram 0.
+  readonly transport: Transport
+  readonly listener: SocketAddress // As asked for.
+  readonly client: SocketAddress
+  readonly bytes: Uint8Array
+  readonly isOver: boolean // Its client has nothing more to say.
+}
+
+export interface SocketsHearer {
+  /** `goesOnAfterMs`: it has more to say to a connection, and is asked again then, with no bytes. Until then nobody listens to the client. */
+  heard(piece: HeardPiece): { readonly bytes: Uint8Array; readonly hangsUp?: boolean | 'reset'; readonly goesOnAfterMs?: number }
+}
+
+export interface FetchRequest extends Destination {
+  readonly scheme: 'http' | 'https'
+  /** Who must answer over TLS. Absent: anybody. */
+  readonly trust?: Trust
+  readonly method: string
+  readonly path: string
+  readonly headers: SentHeaders
+  readonly body?: Uint8Array
+  readonly from?: string
+  readonly timeoutMs: number
+  readonly bodyBytesMax: number
+}
+
+export interface Trust {
+  /** The name or address that its certificate must be for. */
+  readonly serverName: string
+  /** Who signed the certificate, or the certificate itself. Empty: those whom the system trusts. Absent: nobody has to, and any name will do. */
+  readonly caPem?: string
+  /** What to show if a certificate is asked for. */
+  readonly client?: { readonly certPem: string; readonly keyPem: string }
+}
+
+export interface FetchResponse extends HeaderFields {
+  readonly status: number
+  readonly body: Uint8Array
+}
+
+export interface ExchangeRequest extends Destination {
+  readonly transport: Transport
+  readonly from?: string
+  readonly bytes: Uint8Array
+  readonly timeoutMs: number
+  readonly bodyBytesMax: number
+}
+
+/** What an owner that listens must accept. */
+export interface SocketsOwner {
+  /**
+   * Where a new connection goes: endpoints to try in turn, or an empty list to refuse it. `from`: dial from there, not from the client's
+   * address. `isFewest`: only the one that has the fewest connections of this port is tried.
+   */
+  connection(request: {
+    readonly transport: Transport
+    readonly listener: SocketAddress // As asked for, before any move.
+    readonly client: SocketAddress
+  }): { readonly endpoints: readonly Destination[]; readonly from?: string; readonly isFewest?: true }
+}
+
+export interface SocketsMetrics {
+  readonly connections: number // Open now: TCP connections and UDP sessions.
+  readonly accepted: number
+  readonly refused: number
+  readonly broken: number // By faults, or severed.
+}
+
+/** How long a connection waits for its owner to say where it goes. */
+export const decisionTimeoutMs = 10_000
+/** Of one port, waiting or piped, TCP and UDP each; over it new ones are refused. */
+export const connectionsMax = 8192

@@ -1,0 +1,71 @@
+// Attributes: a request as the configurations of webhooks and policies name it, in the version it came in and in those that show the same objects
+// (upstream's admission.Attributes and EquivalentResourceRegistry).
+
+import type { ApiObject } from '../../object/index.js'
+import type { Resource } from '../resources/catalogue.js'
+import type { Serving } from '../serving.js'
+import type { Admission } from './plugin.js'
+
+export interface GroupVersionResource {
+  readonly group: string
+  readonly version: string
+  readonly resource: string
+}
+
+export interface GroupVersionKind {
+  readonly group: string
+  readonly version: string
+  readonly kind: string
+}
+
+/** One way to name what is asked for. */
+export interface Named {
+  readonly resource: GroupVersionResource
+  readonly kind: GroupVersionKind
+  /** Objects have to be converted from the request's to be shown so. */
+  readonly view: Resource
+}
+
+export interface Attributes {
+  readonly admission: Admission
+  readonly asked: Named
+  readonly subresource: string
+  /** Of a namespace itself: its own name. */
+  readonly namespace: string
+  /** '' while it is to be generated, and for each object of a collection that is deleted. */
+  readonly name: string
+}
+
+export function attributesOf(admission: Admission): Attributes {
+  const { call, object } = admission
+  const { target, resource } = call
+  const { subresource } = target
+  const name = target.verb === 'deletecollection' ? '' : target.name || (object?.metadata.name ?? '')
+  const isNamespace = resource.kind.plural === 'namespaces' && resource.kind.group === ''
+  return { admission, asked: namedAs(resource, subresource), subresource, namespace: isNamespace ? name : target.namespace, name }
+}
+
+function namedAs(view: Resource, subresource: string): Named {
+  const { group, version, plural, kind, subresources } = view.kind
+  const own = subresources.find(one => one.name === subresource)
+  return {
+    view,
+    resource: { group, version, resource: plural },
+    kind: { group: own?.group ?? group, version: own?.version ?? version, kind: own?.kind ?? kind }
+  }
+}
+
+/** The other versions and groups under which the same objects are served. */
+export const equivalentsOf = ({ catalogue }: Serving, { asked: { view }, subresource }: Attributes): readonly Named[] =>
+  catalogue.all.flatMap(other => {
+    const isSame = other !== view && other.stored.storedUnder === view.stored.storedUnder
+    const hasPart = subresource === '' || other.kind.subresources.some(({ name }) => name === subresource)
+    return isSame && hasPart ? [namedAs(other, subresource)] : []
+  })
+
+/** Configurations of admission are not admitted by what they configure, so that a wrong one can always be mended. */
+export function isExempt({ asked: { resource } }: Attributes): boolean {
+  return resource.group === 'admissionregistration.k8s.io'
+}
+
+export const labelsOf = (object: ApiObject | undefined): Readonly<Record<string, string>> | undefined => object?.metadata?.labels

@@ -1,0 +1,37 @@
+// CertificateApproval and CertificateSigning: who decides of a certificate, or makes it, must be allowed to for its signer: the verbs `approve`
+// and `sign` of the resource `signers`.
+
+import type { CertificateSigningRequest } from '../../../kinds/index.js'
+import { errors, semanticEqual } from '../../../object/index.js'
+import { verdictOf } from '../../authorization/authorizer.js'
+import type { Serving } from '../../serving.js'
+import type { Admission, Plugin } from '../plugin.js'
+
+const group = 'certificates.k8s.io'
+const plural = 'certificatesigningrequests'
+
+export const certificateApproval: Plugin = {
+  name: 'CertificateApproval',
+  handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/approval`] }],
+  validate: (serving, admission) => requireSigner(serving, admission, 'approve')
+}
+
+export const certificateSigning: Plugin = {
+  name: 'CertificateSigning',
+  handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/status`] }],
+  validate(serving, admission) {
+    const [now, before] = [admission.object, admission.old].map(object => (object as CertificateSigningRequest).status)
+    if (now?.certificate === before?.certificate && semanticEqual(now?.conditions, before?.conditions)) return
+    requireSigner(serving, admission, 'sign')
+  }
+}
+
+/** For the signer itself, or for all of its domain. */
+function requireSigner(serving: Serving, { call, old }: Admission, verb: 'approve' | 'sign'): void {
+  const { signerName } = (old as CertificateSigningRequest).spec
+  const names = [signerName, `${signerName.split('/')[0]}/*`]
+  const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
+  if (names.some(name => verdictOf(serving, call.user, { ...attributes, name }).decision === 'allow')) return
+  const why = `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`
+  throw errors.forbidden(call.resource.groupResource, call.target.name, why)
+}

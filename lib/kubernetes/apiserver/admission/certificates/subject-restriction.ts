@@ -1,0 +1,22 @@
+// CertificateSubjectRestriction: nobody becomes an administrator by a certificate for clients of the API.
+
+import { type CertificateSigningRequest, parseRequest } from '../../../kinds/index.js'
+import { errors } from '../../../object/index.js'
+import { mastersGroup } from '../../authentication/user.js'
+import type { Plugin } from '../plugin.js'
+import { admittedName } from '../refusal.js'
+
+const clientSigner = 'kubernetes.io/kube-apiserver-client'
+
+export const certificateSubjectRestriction: Plugin = {
+  name: 'CertificateSubjectRestriction',
+  handles: [{ operations: ['CREATE'], group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }],
+  validate(_serving, { call, object }) {
+    const request = object as CertificateSigningRequest
+    if (request.spec.signerName !== clientSigner) return
+    const parsed = parseRequest(request.spec.request)
+    if (!parsed.ok || !parsed.organizations.includes(mastersGroup)) return
+    const why = `use of ${clientSigner} signer with ${mastersGroup} group is not allowed`
+    throw errors.forbidden(call.resource.groupResource, admittedName(request), why)
+  }
+}

@@ -1,0 +1,85 @@
+// Matching: whether a webhook or a policy is for a request: by its rules, and by the labels of the object and of its namespace (apiserver,
+// pkg/admission/plugin/webhook/predicates and policy/matching).
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type MatchRule, namespaceKind } from '../../kinds/index.js'
+import { errors, type LabelSelector, matchesLabels, type StatusError, selectorOf } from '../../object/index.js'
+import type { Serving } from '../serving.js'
+import { findEntry } from '../storage/lookup.js'
+import { type Attributes, equivalentsOf, labelsOf, type Named } from './attributes.js'
+
+export interface Criteria {
+  /** Absent: every request. */
+  readonly rules?: readonly MatchRule[] | undefined
+  readonly excluded?: readonly MatchRule[] | undefined
+  readonly matchPolicy?: string | undefined
+  readonly namespaceSelector?: LabelSelector | undefined
+  readonly objectSelector?: LabelSelector | undefined
+}
+
+/** How the request is named to whom it is for; undefined: it is not for him. Throws if its namespace is not there. */
+export function* matched(serving: Serving, attributes: Attributes, criteria: Criteria): Flow<Named | undefined> {
+  if (!selectsObject(criteria.objectSelector, attributes)) return undefined
+  if (ruled(serving, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
+  const named = criteria.rules === undefined ? attributes.asked : ruled(serving, attributes, criteria.rules, criteria.matchPolicy)
+  if (named === undefined || isEmpty(criteria.namespaceSelector)) return named
+  const isSelected = yield* selectsNamespace(serving, criteria.namespaceSelector as LabelSelector, attributes)
+  return isSelected ? named : undefined
+}
+
+const isEmpty = (selector: LabelSelector | undefined): boolean =>
+  Object.keys(selector?.matchLabels ?? {}).length === 0 && (selector?.matchExpressions ?? []).length === 0
+
+// Rules --------------------------------------------------------------------------------------------
+
+function ruled(serving: Serving, attributes: Attributes, rules: readonly MatchRule[], policy = 'Equivalent'): Named | undefined {
+  const { asked } = attributes
+  if (rules.some(rule => covers(rule, asked, attributes))) return asked
+  if (policy === 'Exact' || rules.length === 0) return undefined
+  const others = equivalentsOf(serving, attributes)
+  for (const rule of rules) {
+    const other = others.find(named => covers(rule, named, attributes))
+    if (other !== undefined) return other
+  }
+  return undefined
+}
+
+const includes = (given: readonly string[] | undefined, wanted: string): boolean =>
+  given !== undefined && (given.includes(wanted) || given.includes('*'))
+
+function covers(rule: MatchRule, { resource }: Named, { admission, subresource, namespace, name }: Attributes): boolean {
+  const { apiGroups, apiVersions, operations, resources = [], scope = '*', resourceNames = [] } = rule
+  if (!includes(operations, admission.operation) || !includes(apiGroups, resource.group) || !includes(apiVersions, resource.version))
+    return false
+  const isOfCluster = namespace === '' || (resource.group === '' && resource.resource === 'namespaces')
+  if (scope !== '*' && (scope === 'Cluster') !== isOfCluster) return false
+  if (resourceNames.length > 0 && !resourceNames.includes(name)) return false
+  return resources.some(text => {
+    const [plural, part = ''] = text.split('/')
+    return (plural === '*' || plural === resource.resource) && (part === '*' || part === subresource)
+  })
+}
+
+// Selectors ----------------------------------------------------------------------------------------
+
+function selectsObject(selector: LabelSelector | undefined, { admission: { object, old } }: Attributes): boolean {
+  if (isEmpty(selector)) return true
+  const asked = selectorOf(selector)
+  return [object, old].some(one => one?.metadata !== undefined && matchesLabels(asked, labelsOf(one)))
+}
+
+/** What is in no namespace is selected; a namespace goes by its own labels. */
+function* selectsNamespace(
+  serving: Serving,
+  selector: LabelSelector,
+  { admission, asked, subresource, namespace }: Attributes
+): Flow<boolean> {
+  if (namespace === '') return true
+  const isItself = asked.resource.resource === 'namespaces' && subresource === '' && ['CREATE', 'UPDATE'].includes(admission.operation)
+  if (isItself) return matchesLabels(selectorOf(selector), labelsOf(admission.object))
+  const entry = yield* findEntry(serving, namespaceKind, namespace)
+  if (entry === undefined) throw namespaceMissing(namespace)
+  return matchesLabels(selectorOf(selector), entry.selectable.labels)
+}
+
+const namespaceMissing = (name: string): StatusError => errors.notFound({ group: '', resource: 'namespaces' }, name)

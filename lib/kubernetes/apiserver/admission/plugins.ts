@@ -1,0 +1,72 @@
+// Plugins: all admission plugins, in upstream's order (pkg/kubeapiserver/options/plugins.go, AllOrderedPlugins). A new one is one line
+// here, above the last, so that lines of several branches merge by themselves (.gitattributes).
+
+import { definitionNames } from '../crd/crd-names.js'
+import { certificateApproval, certificateSigning } from './certificates/approval.js'
+import { certificateRequester } from './certificates/requester.js'
+import { certificateSignature } from './certificates/signature.js'
+import { certificateSubjectRestriction } from './certificates/subject-restriction.js'
+import type { Plugin } from './plugin.js'
+import { claimResize } from './plugins/claim-resize.js'
+import { objectLifecycle } from './plugins/crd-lifecycle.js'
+import { defaultIngressClass } from './plugins/default-ingress-class.js'
+import { defaultStorageClass } from './plugins/default-storage-class.js'
+import { defaultTolerationSeconds } from './plugins/default-toleration-seconds.js'
+import { deviceAdmin } from './plugins/device-admin.js'
+import { limitRanger } from './plugins/limit-ranger.js'
+import { namespaceLifecycle } from './plugins/namespace-lifecycle.js'
+import { nodeRestriction } from './plugins/node-restriction.js'
+import { ownerReferences } from './plugins/owner-references.js'
+import { podTopologyLabels } from './plugins/pod-topology-labels.js'
+import { priority } from './plugins/priority.js'
+import { resourceQuota } from './plugins/resource-quota.js'
+import { roleEscalation } from './plugins/role-escalation.js'
+import { runtimeClass } from './plugins/runtime-class.js'
+import { serviceAccount } from './plugins/service-account.js'
+import { storageProtection } from './plugins/storage-protection.js'
+import { taintNodesByCondition } from './plugins/taint-nodes.js'
+import { podSecurity } from './pod-security/pod-security.js'
+import { mutatingPolicies } from './policies/mutating.js'
+import { policyTypes } from './policies/type-checking.js'
+import { validatingPolicies } from './policies/validating.js'
+import { serviceAllocation } from './services/allocation.js'
+import { serviceEndpoints } from './services/endpoints.js'
+import { mutatingWebhooks } from './webhooks/mutating.js'
+import { validatingWebhooks } from './webhooks/validating.js'
+
+export const plugins: readonly Plugin[] = [
+  namespaceLifecycle,
+  limitRanger,
+  serviceAccount,
+  nodeRestriction,
+  taintNodesByCondition,
+  podSecurity,
+  priority,
+  defaultTolerationSeconds,
+  defaultStorageClass,
+  storageProtection,
+  ownerReferences,
+  claimResize,
+  runtimeClass,
+  certificateSignature,
+  certificateApproval,
+  certificateSigning,
+  certificateSubjectRestriction,
+  defaultIngressClass,
+  podTopologyLabels,
+  mutatingPolicies,
+  mutatingWebhooks,
+  // What upstream's registries do, between mutating and validating admission.
+  certificateRequester,
+  deviceAdmin,
+  validatingPolicies,
+  validatingWebhooks,
+  definitionNames,
+  policyTypes,
+  objectLifecycle,
+  roleEscalation,
+  serviceAllocation,
+  serviceEndpoints,
+  deviceAdmin,
+  resourceQuota
+]

@@ -1,0 +1,16 @@
+// DefaultIngressClass: an Ingress that names no class is of the one marked as the default.
+
+import { type Ingress, ingressClassKind } from '../../../kinds/index.js'
+import { defaultOf } from '../../storage/lookup.js'
+import type { Plugin } from '../plugin.js'
+
+export const defaultIngressClass: Plugin = {
+  name: 'DefaultIngressClass',
+  handles: [{ operations: ['CREATE'], group: 'networking.k8s.io', resources: ['ingresses'] }],
+  admit(serving, { object }) {
+    const { metadata, spec } = object as Ingress
+    if (spec.ingressClassName !== undefined || metadata.annotations?.['kubernetes.io/ingress.class'] !== undefined) return
+    const name = defaultOf(serving, ingressClassKind, ['ingressclass.kubernetes.io/is-default-class'])
+    if (name !== undefined) spec.ingressClassName = name
+  }
+}

@@ -1,0 +1,31 @@
+// DeviceAdmin: who asks for devices that others have (`adminAccess`) needs a namespace that is labelled for it (upstream's strategies of
+// ResourceClaim and ResourceClaimTemplate).
+
+import { namespaceKind, type ResourceClaim, type ResourceClaimTemplate } from '../../../kinds/index.js'
+import { type ApiObject, errors, field } from '../../../object/index.js'
+import { findEntry } from '../../storage/lookup.js'
+import type { Plugin } from '../plugin.js'
+
+const label = 'resource.kubernetes.io/admin-access'
+const kinds: Readonly<Record<string, string>> = { resourceclaims: 'ResourceClaim', resourceclaimtemplates: 'ResourceClaimTemplate' }
+
+export const deviceAdmin: Plugin = {
+  name: 'DeviceAdmin',
+  handles: [{ operations: ['CREATE'], group: 'resource.k8s.io', resources: Object.keys(kinds) }],
+  *validate(serving, { call, object }) {
+    const at = object === undefined ? -1 : asked(object)
+    if (object === undefined || at === -1) return
+    const namespace = yield* findEntry(serving, namespaceKind, object.metadata.namespace ?? '')
+    if (namespace?.object().metadata.labels?.[label] === 'true') return
+    const why = `admin access to devices requires the \`${label}: true\` label on the containing namespace`
+    const fault = field.forbidden(`spec.devices.requests[${at}].adminAccess`, why)
+    throw errors.invalid({ group: 'resource.k8s.io', kind: kinds[call.target.resource] ?? '' }, object.metadata.name ?? '', [fault])
+  }
+}
+
+/** The first request that asks for it; -1: none. */
+function asked(object: ApiObject): number {
+  const { spec } = object as ResourceClaim | ResourceClaimTemplate
+  const devices = 'spec' in spec ? spec.spec?.devices : (spec as ResourceClaim['spec']).devices
+  return devices?.requests?.findIndex(({ exactly }) => exactly?.adminAccess === true) ?? -1
+}

@@ -1,0 +1,146 @@
+// LimitRanger: pods and claims ask for no more and no less than their namespace's LimitRanges let them, and pods that do not say are given what
+// these say.
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import {
+  type Container,
+  type LimitRange,
+  type LimitRangeItem,
+  limitRangeKind,
+  type PersistentVolumeClaim,
+  type Pod,
+  type ResourceList
+} from '../../../kinds/index.js'
+import { compareQuantities, errors, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
+import { podLimits, podRequests } from '../../../usage/index.js'
+import type { Serving } from '../../serving.js'
+import { entriesOf } from '../../storage/lookup.js'
+import type { Admission, Plugin } from '../plugin.js'
+import { admittedName } from '../refusal.js'
+
+export const limitRanger: Plugin = {
+  name: 'LimitRanger',
+  handles: [
+    { operations: ['CREATE'], group: '', resources: ['pods'] },
+    { operations: ['UPDATE'], group: '', resources: ['pods/resize'] },
+    { operations: ['CREATE', 'UPDATE'], group: '', resources: ['persistentvolumeclaims'] }
+  ],
+  admit(serving, admission) {
+    if (admission.call.target.resource !== 'pods' || admission.old?.metadata.deletionTimestamp !== undefined) return
+    for (const { spec } of rangesOf(serving, admission)) fillIn(admission.object as Pod, spec.limits)
+  },
+  validate(serving, admission): Flow<void> | void {
+    const { call, object, old } = admission
+    if (object === undefined || old?.metadata.deletionTimestamp !== undefined) return
+    for (const { spec } of rangesOf(serving, admission)) {
+      const faults = spec.limits.flatMap(item =>
+        call.target.resource === 'pods' ? podFaults(object as Pod, item) : claimFaults(object as PersistentVolumeClaim, item)
+      )
+      const texts = [...new Set(faults)]
+      if (texts.length === 0) continue
+      throw errors.forbidden(
+        call.resource.groupResource,
+        admittedName(object),
+        texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`
+      )
+    }
+  }
+}
+
+const rangesOf = (serving: Serving, { call }: Admission): readonly LimitRange[] =>
+  entriesOf(serving, limitRangeKind, call.target.namespace).map(entry => entry.object() as LimitRange)
+
+// Filling in ---------------------------------------------------------------------------------------
+
+function fillIn(pod: Pod, limits: readonly LimitRangeItem[]): void {
+  const ofContainers = limits.filter(({ type }) => type === 'Container')
+  const requests: ResourceList = Object.assign({}, ...ofContainers.map(({ defaultRequest }) => defaultRequest))
+  const most: ResourceList = Object.assign({}, ...ofContainers.map(item => item.default))
+  const notes = [
+    ...pod.spec.containers.flatMap(container => fillInContainer(container, requests, most, 'container')),
+    ...(pod.spec.initContainers ?? []).flatMap(container => fillInContainer(container, requests, most, 'init container'))
+  ]
+  if (notes.length === 0) return
+  const note = `LimitRanger plugin set: ${notes.join('; ')}`
+  pod.metadata.annotations = { ...pod.metadata.annotations, 'kubernetes.io/limit-ranger': note }
+}
+
+/** What was set of it, in words. */
+function fillInContainer(container: Container, requests: ResourceList, limits: ResourceList, what: string): string[] {
+  const { resources = {} } = container
+  const missing = (defaults: ResourceList, given: ResourceList = {}): string[] =>
+    Object.keys(defaults)
+      .filter(name => !Object.hasOwn(given, name))
+      .sort()
+  const [ofRequests, ofLimits] = [missing(requests, resources.requests), missing(limits, resources.limits)]
+  if (ofRequests.length > 0) resources.requests = { ...requests, ...resources.requests }
+  if (ofLimits.length > 0) resources.limits = { ...limits, ...resources.limits }
+  if (ofRequests.length > 0 || ofLimits.length > 0) container.resources = resources
+  return [
+    ...(ofRequests.length > 0 ? [`${ofRequests.join(', ')} request for ${what} ${container.name}`] : []),
+    ...(ofLimits.length > 0 ? [`${ofLimits.join(', ')} limit for ${what} ${container.name}`] : [])
+  ]
+}
+
+// Limits -------------------------------------------------------------------------------------------
+
+type Amounts = ReadonlyMap<string, Quantity>
+
+const amountsOf = (list: ResourceList | undefined): Amounts =>
+  new Map(Object.entries(list ?? {}).map(([name, text]) => [name, quantity(text)]))
+
+function podFaults({ spec }: Pod, item: LimitRangeItem): string[] {
+  const all = [...spec.containers, ...(spec.initContainers ?? [])]
+  if (item.type === 'Container') {
+    return all.flatMap(({ resources }) => faultsOf(item, amountsOf(resources?.requests), amountsOf(resources?.limits)))
+  }
+  if (item.type !== 'Pod') return []
+  return faultsOf(item, wholeOf(podRequests(spec), spec.resources?.requests), wholeOf(podLimits(spec), spec.resources?.limits))
+}
+
+/** What a pod says of itself as a whole counts before the sum of its containers. */
+const wholeOf = (sums: Amounts, own: ResourceList | undefined): Amounts =>
+  new Map([...sums, ...[...amountsOf(own)].filter(([name]) => name === 'cpu' || name === 'memory')])
+
+function claimFaults({ spec }: PersistentVolumeClaim, item: LimitRangeItem): string[] {
+  if (item.type !== 'PersistentVolumeClaim') return []
+  const requests = amountsOf(spec.resources?.requests)
+  const most = [...amountsOf(item.max)].flatMap(([name, max]) => {
+    const limit = `maximum ${name} usage per ${item.type} is ${formatQuantity(max)}`
+    const request = requests.get(name)
+    if (request === undefined) return [`${limit}.  No request is specified`]
+    return compareQuantities(request, max) > 0 ? [`${limit}, but request is ${formatQuantity(request)}`] : []
+  })
+  return [...[...amountsOf(item.min)].flatMap(([name, min]) => minFault(item.type, name, min, requests, new Map()) ?? []), ...most]
+}
+
+const faultsOf = (item: LimitRangeItem, requests: Amounts, limits: Amounts): string[] => [
+  ...[...amountsOf(item.min)].flatMap(([name, min]) => minFault(item.type, name, min, requests, limits) ?? []),
+  ...[...amountsOf(item.max)].flatMap(([name, max]) => maxFault(item.type, name, max, requests, limits) ?? []),
+  ...[...amountsOf(item.maxLimitRequestRatio)].flatMap(([name, ratio]) => ratioFault(item.type, name, ratio, requests, limits) ?? [])
+]
+
+function minFault(type: string, name: string, min: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+  const bound = `minimum ${name} usage per ${type} is ${formatQuantity(min)}`
+  const [request, limit] = [requests.get(name), limits.get(name)]
+  if (request === undefined) return `${bound}.  No request is specified`
+  if (compareQuantities(request, min) < 0) return `${bound}, but request is ${formatQuantity(request)}`
+  return limit !== undefined && compareQuantities(limit, min) < 0 ? `${bound}, but limit is ${formatQuantity(limit)}` : undefined
+}
+
+function maxFault(type: string, name: string, max: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+  const bound = `maximum ${name} usage per ${type} is ${formatQuantity(max)}`
+  const [request, limit] = [requests.get(name), limits.get(name)]
+  if (limit === undefined) return `${bound}.  No limit is specified`
+  if (compareQuantities(limit, max) > 0) return `${bound}, but limit is ${formatQuantity(limit)}`
+  return request !== undefined && compareQuantities(request, max) > 0 ? `${bound}, but request is ${formatQuantity(request)}` : undefined
+}
+
+function ratioFault(type: string, name: string, most: Quantity, requests: Amounts, limits: Amounts): string | undefined {
+  const bound = `${name} max limit to request ratio per ${type} is ${formatQuantity(most)}`
+  const [request, limit] = [requests.get(name)?.nano ?? 0n, limits.get(name)?.nano ?? 0n]
+  if (request === 0n) return `${bound}, but no request is specified or request is 0`
+  if (limit === 0n) return `${bound}, but no limit is specified or limit is 0`
+  const ratio = Number(limit) / Number(request)
+  return ratio * 1e9 > Number(most.nano) ? `${bound}, but provided ratio is ${ratio.toFixed(6)}` : undefined
+}

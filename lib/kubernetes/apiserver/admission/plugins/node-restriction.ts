@@ -1,0 +1,119 @@
+// NodeRestriction: a kubelet changes its own node and the pods on it, and nothing else (upstream's plugin of that name). Nor does it say of its
+// node what would bring it pods that are not meant for it.
+
+import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import type { Node, Pod } from '../../../kinds/index.js'
+import { type ApiObject, errors, type StatusError, semanticEqual } from '../../../object/index.js'
+import { objectOf } from '../../authentication/service-account/tokens.js'
+import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
+import type { Serving } from '../../serving.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import type { Admission, Plugin } from '../plugin.js'
+import { refusedName } from '../refusal.js'
+
+const mirror = 'kubernetes.io/config.mirror'
+
+export const nodeRestriction: Plugin = {
+  name: 'NodeRestriction',
+  handles: [
+    { operations: ['CREATE', 'DELETE'], group: '', resources: ['pods'] },
+    { operations: ['UPDATE'], group: '', resources: ['pods/status'] },
+    { operations: ['CREATE'], group: '', resources: ['pods/eviction', 'serviceaccounts/token'] },
+    { operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['nodes'] },
+    { operations: ['UPDATE'], group: '', resources: ['nodes/status'] },
+    { operations: ['CREATE'], group: 'coordination.k8s.io', resources: ['leases'] }
+  ],
+  validate(serving, admission) {
+    const node = nodeOfUser(admission.call.user)
+    if (node === undefined) return
+    const { resource, subresource } = admission.call.target
+    if (subresource === 'eviction' || subresource === 'token') return judgeByPod(serving, admission, node)
+    const why = resource === 'pods' ? faultOfPod(admission, node) : faultOfOwn(admission, node)
+    if (why !== undefined) throw refusal(admission, why)
+  }
+}
+
+function faultOfPod({ operation, object, old }: Admission, node: string): string | undefined {
+  const quoted = JSON.stringify(node)
+  const { metadata, spec } = (old ?? object) as Pod
+  if (operation === 'CREATE' && metadata.annotations?.[mirror] === undefined)
+    return `pod does not have ${JSON.stringify(mirror)} annotation, node ${quoted} can only create mirror pods`
+  if (operation === 'UPDATE' && spec.nodeName === node)
+    return semanticEqual(object?.metadata.labels ?? {}, metadata.labels ?? {})
+      ? undefined
+      : `node ${quoted} cannot update labels through pod status`
+  if (spec.nodeName === node) return undefined
+  if (operation === 'UPDATE') return `node ${quoted} can only update pod status for pods with spec.nodeName set to itself`
+  return `node ${quoted} can only ${operation === 'CREATE' ? 'create' : 'delete'} pods with spec.nodeName set to itself`
+}
+
+/** A Node and its Lease are called alike. */
+function faultOfOwn({ call, operation, object, old }: Admission, node: string): string | undefined {
+  const { name, resource } = call.target
+  const wanted = name || (object?.metadata.name ?? '')
+  const quoted = JSON.stringify(node)
+  if (resource === 'leases') return wanted === node ? undefined : 'can only access node lease with the same name as the requesting node'
+  if (wanted !== node) return `node ${quoted} is not allowed to modify node ${JSON.stringify(wanted)}`
+  if (object === undefined) return undefined
+  const labels = foreignLabels(object.metadata.labels, old?.metadata.labels).join(', ')
+  if (operation === 'CREATE') return labels === '' ? undefined : `node ${quoted} is not allowed to set the following labels: ${labels}`
+  const [own, before] = [object, old] as [Node, Node]
+  if (!semanticEqual(own.spec?.taints ?? [], before.spec?.taints ?? [])) return `node ${quoted} is not allowed to modify taints`
+  if (!semanticEqual(own.metadata.ownerReferences ?? [], before.metadata.ownerReferences ?? []))
+    return `node ${quoted} is not allowed to modify ownerReferences`
+  return labels === '' ? undefined : `is not allowed to modify labels: ${labels}`
+}
+
+type Labels = Readonly<Record<string, string>>
+
+/** Labels that differ and are not a kubelet's to give: those of Kubernetes by which pods of others find their nodes. */
+function foreignLabels(labels: Labels = {}, before: Labels = {}): string[] {
+  const changed = Object.keys({ ...labels, ...before }).filter(key => labels[key] !== before[key])
+  return changed.filter(key => isWithin(key, ['kubernetes.io', 'k8s.io']) && !isKubelets(key)).sort()
+}
+
+const isKubelets = (key: string): boolean => kubeletLabels.has(key) || isWithin(key, ['kubelet.kubernetes.io', 'node.kubernetes.io'])
+
+function isWithin(key: string, domains: readonly string[]): boolean {
+  const own = key.includes('/') ? key.slice(0, key.indexOf('/')) : ''
+  return domains.some(domain => own === domain || own.endsWith(`.${domain}`))
+}
+
+const kubeletLabels = new Set([
+  'kubernetes.io/hostname',
+  'kubernetes.io/os',
+  'kubernetes.io/arch',
+  'beta.kubernetes.io/os',
+  'beta.kubernetes.io/arch',
+  'beta.kubernetes.io/instance-type',
+  'topology.kubernetes.io/zone',
+  'topology.kubernetes.io/region',
+  'failure-domain.beta.kubernetes.io/zone',
+  'failure-domain.beta.kubernetes.io/region'
+])
+
+interface TokenRequest extends ApiObject {
+  readonly spec?: { readonly boundObjectRef?: { readonly kind?: string; readonly name?: string; readonly uid?: string } }
+}
+
+function* judgeByPod(serving: Serving, admission: Admission, node: string): Flow<void> {
+  const { namespace, name, subresource } = admission.call.target
+  const isToken = subresource === 'token'
+  const bound = (admission.object as TokenRequest).spec?.boundObjectRef
+  if (isToken && (bound?.kind !== 'Pod' || !bound.name)) throw refusal(admission, 'node requested token not bound to a pod')
+  if (isToken && !bound?.uid) throw refusal(admission, 'node requested token with a pod binding without a uid')
+  const podName = isToken ? (bound?.name ?? '') : name
+  let pod = objectOf(serving, 'pods', namespace, podName) as Pod | undefined
+  if (pod?.spec.nodeName === undefined) {
+    // The cache may be a moment behind what the kubelet has seen.
+    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
+    pod = objectOf(serving, 'pods', namespace, podName) as Pod | undefined
+  }
+  if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, podName)
+  if (pod.spec.nodeName === node) return
+  if (isToken) throw refusal(admission, 'node requested token bound to a pod scheduled on a different node')
+  throw refusal(admission, `node ${node} can only evict pods with spec.nodeName set to itself`)
+}
+
+const refusal = ({ call, object }: Admission, why: string): StatusError =>
+  errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)

@@ -1,0 +1,42 @@
+// OwnerReferencesPermissionEnforcement: who makes an object depend on an owner must be allowed to: to delete the object, and to keep the owner
+// from going, which a reference that blocks its deletion does.
+
+import { errors, semanticEqual } from '../../../object/index.js'
+import { type Attributes, verdictOf } from '../../authorization/authorizer.js'
+
+import type { Plugin } from '../plugin.js'
+import { admittedName } from '../refusal.js'
+
+export const ownerReferences: Plugin = {
+  name: 'OwnerReferencesPermissionEnforcement',
+  isOptional: true,
+  handles: [{ operations: ['CREATE', 'UPDATE'], resources: ['*'] }],
+  validate(serving, { call, operation, object, old }) {
+    const refs = object?.metadata.ownerReferences ?? []
+    const before = old?.metadata.ownerReferences ?? []
+    if (object === undefined || semanticEqual(refs, before)) return
+    const { group, resource, namespace } = call.target
+    const refuse = (why: string): Error => errors.forbidden(call.resource.groupResource, admittedName(object), why)
+    const need = (attributes: Attributes, what: string): void => {
+      const { decision, reason = '' } = verdictOf(serving, call.user, attributes)
+      if (decision !== 'allow') throw refuse(`cannot set ${what}: ${reason}, <nil>`)
+    }
+    if (operation === 'UPDATE') {
+      const attributes = { verb: 'delete', group, resource, subresource: '', namespace, name: call.target.name }
+      need(attributes, "an ownerRef on a resource you can't delete")
+    }
+    for (const ref of refs) {
+      if (ref.blockOwnerDeletion !== true || before.some(one => one.uid === ref.uid && one.blockOwnerDeletion === true)) continue
+      const owner = serving.catalogue.ofKind(ref.apiVersion, ref.kind)?.kind
+      if (owner === undefined) {
+        const what = `APIVersion ${ref.apiVersion} Kind ${ref.kind}`
+        throw refuse(
+          `cannot set blockOwnerDeletion in this case because cannot find RESTMapping for ${what}: no matches for kind ${JSON.stringify(ref.kind)} in version ${JSON.stringify(ref.apiVersion)}`
+        )
+      }
+      const place = { group: owner.group, resource: owner.plural, namespace: owner.namespaced ? namespace : '' }
+      const attributes = { verb: 'update', ...place, subresource: 'finalizers', name: ref.name }
+      need(attributes, "blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on")
+    }
+  }
+}

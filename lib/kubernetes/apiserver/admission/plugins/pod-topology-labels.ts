@@ -1,0 +1,26 @@
+// PodTopologyLabels: a pod has the zone and the region of its node as labels, so that its containers can be told where they are
+// (plugin/pkg/admission/podtopologylabels).
+
+import { nodeKind, type Pod } from '../../../kinds/index.js'
+import type { ApiObject } from '../../../object/index.js'
+import { findEntry } from '../../storage/lookup.js'
+import type { Plugin } from '../plugin.js'
+
+const copied = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region']
+
+export const podTopologyLabels: Plugin = {
+  name: 'PodTopologyLabels',
+  gate: 'PodTopologyLabelsAdmission',
+  // Labels of a Binding come to its pod.
+  handles: [{ operations: ['CREATE'], group: '', resources: ['pods', 'pods/binding'] }],
+  *admit(serving, { object }) {
+    const { target, spec } = object as Partial<Pod> & { readonly target?: { readonly kind?: string; readonly name?: string } }
+    const name = target?.kind === 'Node' ? target.name : spec?.nodeName
+    if (object === undefined || name === undefined || name === '') return
+    const labels = (yield* findEntry(serving, nodeKind, name))?.object().metadata.labels ?? {}
+    const known = copied.filter(label => labels[label] !== undefined)
+    if (known.length === 0) return
+    const { metadata } = object as ApiObject
+    metadata.labels = { ...metadata.labels, ...Object.fromEntries(known.map(label => [label, labels[label] as string])) }
+  }
+}

@@ -1,0 +1,87 @@
+// Priority: what a pod's priority class comes to.
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
+import { errors } from '../../../object/index.js'
+import type { Serving } from '../../serving.js'
+import { entriesOf, findEntry } from '../../storage/lookup.js'
+import type { Admission, Plugin } from '../plugin.js'
+import { refusedPod } from '../refusal.js'
+
+const group = 'scheduling.k8s.io'
+
+type Class = Pick<PriorityClass, 'metadata' | 'value' | 'preemptionPolicy'>
+
+export const priority: Plugin = {
+  name: 'Priority',
+  handles: [
+    { operations: ['CREATE', 'UPDATE'], group: '', resources: ['pods'] },
+    { operations: ['CREATE', 'UPDATE', 'DELETE'], group, resources: ['priorityclasses'] }
+  ],
+  admit(serving, { call, object, old }) {
+    if (call.target.resource !== 'pods' || object === undefined) return undefined
+    if (old !== undefined) return keep(object as Pod, old as Pod)
+    const { priorityClassName = '' } = (object as Pod).spec
+    if (priorityClassName !== '') return resolve(serving, object as Pod, priorityClassName)
+    return fillIn(object as Pod, defaultClass(serving))
+  },
+  validate(serving, admission) {
+    if (admission.call.target.resource === 'priorityclasses') checkClass(serving, admission)
+  }
+}
+
+/** What was filled in at the creation stays when the client leaves it out. A manifest can so be sent again. */
+function keep({ spec }: Pod, { spec: before }: Pod): void {
+  if (before.priority !== undefined) spec.priority ??= before.priority
+  if (before.preemptionPolicy !== undefined) spec.preemptionPolicy ??= before.preemptionPolicy
+}
+
+function* resolve(serving: Serving, pod: Pod, name: string): Flow<void> {
+  const system = systemPriorityClasses.find(({ metadata }) => metadata.name === name)
+  const found = system ?? ((yield* findEntry(serving, priorityClassKind, name))?.object() as PriorityClass | undefined)
+  if (found === undefined) throw refusedPod(pod, `no PriorityClass with name ${name} was found`)
+  fillIn(pod, found)
+}
+
+/** Of several, which there may be for a moment, the one of the lowest value. */
+function defaultClass(serving: Serving): Class | undefined {
+  const marked = entriesOf(serving, priorityClassKind)
+    .map(entry => entry.object() as PriorityClass)
+    .filter(({ globalDefault }) => globalDefault === true)
+  return marked.sort((a, b) => a.value - b.value)[0]
+}
+
+const mismatch = (what: string, given: unknown, computed: unknown): string =>
+  `the ${what} (${given}) must not be provided in pod spec; priority admission controller computed ${computed} from the given PriorityClass name`
+
+function fillIn(pod: Pod, found: Class | undefined): void {
+  const { spec } = pod
+  const { value = 0, preemptionPolicy: policy = defaultPreemptionPolicy } = found ?? {}
+  if (found?.metadata.name !== undefined) spec.priorityClassName = found.metadata.name
+  if (spec.priority !== undefined && spec.priority !== value) {
+    throw refusedPod(pod, mismatch('integer value of priority', spec.priority, value))
+  }
+  if (spec.preemptionPolicy !== undefined && spec.preemptionPolicy !== policy) {
+    throw refusedPod(pod, mismatch('string value of PreemptionPolicy', spec.preemptionPolicy, policy))
+  }
+  spec.priority = value
+  spec.preemptionPolicy = policy
+}
+
+/** Those of the system stay, and only one is the default. */
+function checkClass(serving: Serving, { operation, call, object }: Admission): void {
+  const { groupResource } = call.resource
+  if (operation === 'DELETE') {
+    const { name } = call.target
+    if (!systemPriorityClasses.some(({ metadata }) => metadata.name === name)) return
+    throw errors.forbidden(groupResource, name, 'this is a system priority class and cannot be deleted')
+  }
+  const { metadata, globalDefault } = object as PriorityClass
+  const other = globalDefault === true ? defaultClass(serving)?.metadata.name : undefined
+  if (other === undefined || (operation === 'UPDATE' && other === metadata.name)) return
+  throw errors.forbidden(
+    groupResource,
+    metadata.name ?? '',
+    `PriorityClass ${other} is already marked as default. Only one default can exist`
+  )
+}

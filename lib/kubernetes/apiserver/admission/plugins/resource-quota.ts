@@ -1,0 +1,155 @@
+// ResourceQuota: nothing is made beyond what its namespace's quotas allow.
+//
+// What a quota has of it is written in the transaction that writes the object: however many ask at once, at however many apiservers, none
+// exceeds it, and what fails takes nothing. What is deleted or over gives back in the same way. A controller counts anew.
+
+import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
+import {
+  type ApiObject,
+  addQuantities,
+  compareQuantities,
+  errors,
+  formatQuantity,
+  quantity,
+  subtractQuantities
+} from '../../../object/index.js'
+import { countsFor, type Usage, unstated, usageOf } from '../../../usage/index.js'
+import type { Serving } from '../../serving.js'
+import { entriesOf } from '../../storage/lookup.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import type { Admission, Plugin, TxnPart } from '../plugin.js'
+import { admittedName } from '../refusal.js'
+
+export const resourceQuota: Plugin = {
+  name: 'ResourceQuota',
+  handles: [
+    { operations: ['CREATE', 'DELETE'], resources: ['*'], namespaced: true },
+    { operations: ['UPDATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumeclaims/status', 'services'] },
+    { operations: ['UPDATE'], group: '', resources: ['pods', 'pods/resize', 'pods/status'] }
+  ],
+  txnPart(serving, admission) {
+    const { resource, target } = admission.call
+    // What is given back is upstream's controller's to notice.
+    if (serving.settings.isPlain === true && !isDemand(admission)) return undefined
+    if (resource.kind.plural === 'events' || entriesOf(serving, resourceQuotaKind, target.namespace).length === 0) return undefined
+    return admission.dryRun ? tried(serving, admission) : counted(serving, admission)
+  }
+}
+
+function* tried(serving: Serving, admission: Admission): Flow<undefined> {
+  yield* plan(serving, admission)
+}
+
+function* counted(serving: Serving, admission: Admission): Flow<TxnPart | undefined> {
+  if (!takesAny(serving, admission)) return undefined
+  const { keyedQueue: turns } = serving
+  const ticket = yield* turns.take(`quotas of ${admission.call.target.namespace}`)
+  let rider: TxnPart | undefined
+  try {
+    const changes = yield* plan(serving, admission)
+    if (changes.length === 0) return undefined
+    rider = {
+      keys: [],
+      compares: changes.map(({ entry: { key, revision } }) => ({ key, target: 'mod', result: 'equal', operand: revision })),
+      ops: changes.map(({ entry: { key }, value }) => ({ type: 'put', key, value })),
+      settled: revision => turns.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
+    }
+    return rider
+  } finally {
+    if (rider === undefined) turns.leave(ticket, 0)
+  }
+}
+
+// What it takes ------------------------------------------------------------------------------------
+
+interface Change {
+  readonly entry: Entry
+  readonly value: Uint8Array
+}
+
+/** Refuses only by what the store confirms. */
+function* plan(serving: Serving, admission: Admission): Flow<readonly Change[]> {
+  try {
+    return changesOf(serving, admission)
+  } catch {
+    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
+    return changesOf(serving, admission)
+  }
+}
+
+const quotasOf = (serving: Serving, { call }: Admission): readonly Entry[] => {
+  const { namespace, name, resource } = call.target
+  // A quota that is itself being written or deleted cannot be written by the way.
+  return entriesOf(serving, resourceQuotaKind, namespace).filter(({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`))
+}
+
+/** A new pod may have to say more than it does, even if it takes nothing. */
+const takesAny = (serving: Serving, admission: Admission): boolean =>
+  isNewPod(admission) || quotasOf(serving, admission).some(entry => deltaOf(entry.object() as ResourceQuota, admission).size > 0)
+
+function changesOf(serving: Serving, admission: Admission): readonly Change[] {
+  const { format } = serving.cache.cacherOf(resourceQuotaKind)
+  return quotasOf(serving, admission).flatMap(entry => {
+    const quota = entry.object() as ResourceQuota
+    const delta = deltaOf(quota, admission)
+    if (isDemand(admission)) check(quota, delta, admission)
+    if (delta.size === 0) return []
+    const used = { ...quota.status?.used }
+    for (const [name, amount] of delta) {
+      const sum = addQuantities(quantity(used[name] ?? '0'), amount)
+      used[name] = formatQuantity(sum.nano < 0n ? { ...sum, nano: 0n } : sum)
+    }
+    return [{ entry, value: format.encode({ ...quota, status: { ...quota.status, used } } as ApiObject) }]
+  })
+}
+
+/** How much more of each limited resource it takes than before, or less. */
+function deltaOf(quota: ResourceQuota, { call, object, old }: Admission): Usage {
+  const { kind } = call.resource
+  const usage = (one: ApiObject | undefined): Usage =>
+    one !== undefined && countsFor(quota, kind, one) ? usageOf(kind, one) : new Map<never, never>()
+  const [after, before] = [usage(object), usage(old)]
+  const delta = new Map<string, ReturnType<typeof quantity>>()
+  const nothing = quantity('0')
+  for (const name in quota.status?.hard) {
+    const more = subtractQuantities(after.get(name) ?? nothing, before.get(name) ?? nothing)
+    if (more.nano !== 0n) delta.set(name, more)
+  }
+  return delta
+}
+
+// Refusals -----------------------------------------------------------------------------------------
+
+/** What only tells how things are is never refused. */
+function isDemand({ operation, call }: Admission): boolean {
+  const { resource, subresource } = call.target
+  return operation === 'CREATE' || (operation === 'UPDATE' && subresource === (resource === 'pods' ? 'resize' : ''))
+}
+
+const isNewPod = ({ operation, call }: Admission): boolean => operation === 'CREATE' && call.target.resource === 'pods'
+
+function check(quota: ResourceQuota, delta: Usage, admission: Admission): void {
+  const { call, object } = admission
+  const { hard = {}, used = {} } = quota.status ?? {}
+  const name = quota.metadata.name ?? ''
+  const refuse = (why: string): Error => errors.forbidden(call.resource.groupResource, admittedName(object as ApiObject), why)
+  if (isNewPod(admission) && countsFor(quota, call.resource.kind, object as ApiObject)) {
+    const faults = unstated(object as Parameters<typeof unstated>[0], Object.keys(hard))
+    if (faults !== undefined) throw refuse(`failed quota: ${name}: must specify ${faults}`)
+  }
+  const unknown = [...delta.keys()].filter(resource => used[resource] === undefined).sort()
+  if (unknown.length > 0) throw refuse(`status unknown for quota: ${name}, resources: ${unknown.join(',')}`)
+  const exceeded = [...delta].filter(([resource, more]) => {
+    const sum = addQuantities(quantity(used[resource] ?? '0'), more)
+    return more.nano > 0n && compareQuantities(sum, quantity(hard[resource] ?? '0')) > 0
+  })
+  if (exceeded.length === 0) return
+  exceeded.sort(([a], [b]) => (a < b ? -1 : 1))
+  const list = (amount: (entry: (typeof exceeded)[number]) => string): string =>
+    exceeded.map(entry => `${entry[0]}=${amount(entry)}`).join(',')
+  const requested = list(([, more]) => formatQuantity(more))
+  const taken = list(([resource]) => used[resource] ?? '0')
+  throw refuse(`exceeded quota: ${name}, requested: ${requested}, used: ${taken}, limited: ${list(([resource]) => hard[resource] ?? '0')}`)
+}

@@ -1,0 +1,59 @@
+// RuntimeClass: what a pod's runtime costs and where it is there become the pod's own.
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { type Pod, type RuntimeClass, runtimeClassKind } from '../../../kinds/index.js'
+import { field, semanticEqual } from '../../../object/index.js'
+import type { Serving } from '../../serving.js'
+import { findEntry } from '../../storage/lookup.js'
+import type { Plugin } from '../plugin.js'
+import { refusedPod } from '../refusal.js'
+
+export const runtimeClass: Plugin = {
+  name: 'RuntimeClass',
+  handles: [{ operations: ['CREATE'], group: '', resources: ['pods'] }],
+  admit(serving, { object }) {
+    const pod = object as Pod
+    return pod.spec.runtimeClassName ? fillIn(serving, pod) : undefined
+  },
+  // After webhooks, which may have changed the class or the overhead.
+  validate(serving, { object }) {
+    const pod = object as Pod
+    if (pod.spec.runtimeClassName) return checkOverhead(serving, pod)
+    if (pod.spec.overhead !== undefined) throw refusedPod(pod, overheadAlone)
+  }
+}
+
+const overheadAlone = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead'
+const overheadOther = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"
+
+function* classOf(serving: Serving, pod: Pod): Flow<RuntimeClass> {
+  const { runtimeClassName: name = '' } = pod.spec
+  const found = yield* findEntry(serving, runtimeClassKind, name)
+  if (found === undefined) throw refusedPod(pod, `pod rejected: RuntimeClass ${field.quote(name)} not found`)
+  return found.object() as RuntimeClass
+}
+
+function* checkOverhead(serving: Serving, pod: Pod): Flow<void> {
+  const { overhead } = yield* classOf(serving, pod)
+  if (!semanticEqual(pod.spec.overhead, overhead?.podFixed)) throw refusedPod(pod, overhead === undefined ? overheadAlone : overheadOther)
+}
+
+function* fillIn(serving: Serving, pod: Pod): Flow<void> {
+  const { overhead, scheduling } = yield* classOf(serving, pod)
+  const { spec } = pod
+  if (spec.overhead !== undefined && overhead !== undefined && !semanticEqual(spec.overhead, overhead.podFixed)) {
+    throw refusedPod(pod, overheadOther)
+  }
+  if (overhead?.podFixed !== undefined) spec.overhead = overhead.podFixed
+  for (const [key, value] of Object.entries(scheduling?.nodeSelector ?? {})) {
+    const own = spec.nodeSelector?.[key]
+    if (own !== undefined && own !== value) {
+      const why = `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own}`
+      throw refusedPod(pod, why)
+    }
+    spec.nodeSelector = { ...spec.nodeSelector, [key]: value }
+  }
+  const given = spec.tolerations ?? []
+  const added = (scheduling?.tolerations ?? []).filter(one => !given.some(other => semanticEqual(one, other)))
+  if (added.length > 0) spec.tolerations = [...given, ...added]
+}

@@ -1,0 +1,172 @@
+// ServiceAccount: a pod runs as an account that exists, `default` if it names none, and finds where its clients look for it what it needs to reach
+// the API: a token, the certificate of the cluster's authority, its namespace.
+
+import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type Volume } from '../../../kinds/index.js'
+import { cloneJson, generateName } from '../../../object/index.js'
+import { mountedSeconds } from '../../authentication/service-account/tokens.js'
+import type { Call, Serving } from '../../serving.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import type { Plugin } from '../plugin.js'
+import { refusedPod } from '../refusal.js'
+
+const defaultName = 'default'
+/** The account of that name is made by a controller, a moment after its namespace. Above the moments of a busy machine. */
+const defaultWaitMs = 5_000
+const retryMs = 100
+
+export const serviceAccount: Plugin = {
+  name: 'ServiceAccount',
+  handles: [
+    { operations: ['CREATE'], group: '', resources: ['pods'] },
+    { operations: ['UPDATE'], group: '', resources: ['pods/ephemeralcontainers'] }
+  ],
+  admit: (serving, { operation, call, object }) => (operation === 'CREATE' ? fillIn(serving, call, object as Pod) : undefined),
+  // Once more, since webhooks may have changed the account or added secrets.
+  *validate(serving, { operation, call, object }) {
+    const pod = object as Pod
+    if (operation === 'CREATE' && isMirror(pod)) return checkMirror(pod)
+    const { serviceAccountName: name = '' } = pod.spec
+    if (name === '') throw refusedPod(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
+    const account = yield* accountOf(serving, call, pod)
+    if (limitsSecrets(account)) checkSecrets(operation === 'CREATE' ? pod : onlyEphemeral(pod), account)
+  }
+}
+
+const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] } })
+
+/** Each is read once, not for each of its pods. */
+const accounts = new WeakMap<Entry, ServiceAccount>()
+
+function* accountOf(serving: Serving, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
+  const { serviceAccountName: name = '' } = pod.spec
+  const entry = yield* find(serving, namespace, name)
+  if (entry === undefined) {
+    throw refusedPod(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
+  }
+  if (!accounts.has(entry)) accounts.set(entry, entry.object() as ServiceAccount)
+  return accounts.get(entry) as ServiceAccount
+}
+
+function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
+  const { spec } = pod
+  if (isMirror(pod)) return checkMirror(pod)
+  spec.serviceAccountName ||= defaultName
+  spec.serviceAccount = spec.serviceAccountName
+  const account = yield* accountOf(serving, call, pod)
+  if (serving.signingKey !== undefined && (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true))
+    mountToken(spec, serving.ctx.random)
+  const { imagePullSecrets = [] } = account
+  if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets.length > 0) spec.imagePullSecrets = cloneJson(imagePullSecrets)
+  if (limitsSecrets(account)) checkSecrets(pod, account)
+}
+
+function* find(serving: Serving, namespace: string, name: string): Flow<Entry | undefined> {
+  const shelf = serving.cache.cacherOf(serviceAccountKind)
+  const key = `${shelf.prefix}${namespace}/${name}`
+  let entry = shelf.get(key)
+  if (entry === undefined) {
+    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
+    entry = shelf.get(key)
+  }
+  for (let waitedMs = 0; entry === undefined && name === defaultName && waitedMs < defaultWaitMs; waitedMs += retryMs) {
+    yield* sleep('real', retryMs)
+    entry = shelf.get(key)
+  }
+  return entry
+}
+
+// The token -----------------------------------------------------------------------------------------
+
+const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
+const volumePrefix = 'kube-api-access-'
+
+/** Into every container that has nothing else there. A volume whose name says that it is for this is used as it is. */
+function mountToken(spec: Pod['spec'], random: () => number): void {
+  const { volumes = [] } = spec
+  const own = volumes.find(({ name }) => name.startsWith(volumePrefix))
+  const name = own?.name ?? generateName(volumePrefix, random)
+  const containers = [...(spec.initContainers ?? []), ...spec.containers]
+  const without = containers.filter(({ volumeMounts = [] }) => volumeMounts.every(mount => mount.mountPath !== mountPath))
+  for (const container of without) {
+    container.volumeMounts = [...(container.volumeMounts ?? []), { name, readOnly: true, mountPath }]
+  }
+  if (own === undefined && without.length > 0) spec.volumes = [...volumes, { name, projected: tokenSources() }]
+}
+
+const tokenSources = (): NonNullable<Volume['projected']> => ({
+  sources: [
+    { serviceAccountToken: { expirationSeconds: mountedSeconds, path: 'token' } },
+    { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+    { downwardAPI: { items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }] } }
+  ],
+  defaultMode: 0o644
+})
+
+// Mirror pods -------------------------------------------------------------------------------------
+
+const isMirror = ({ metadata: { annotations } }: Pod): boolean =>
+  annotations !== undefined && Object.hasOwn(annotations, 'kubernetes.io/config.mirror')
+
+/** A kubelet's own pod, shown here: it runs without the API, so without anything of it. */
+function checkMirror(pod: Pod): void {
+  const { serviceAccountName, imagePullSecrets = [], volumes = [] } = pod.spec
+  if (serviceAccountName) throw refusedPod(pod, 'a mirror pod may not reference service accounts')
+  const fromVariables = containersOf(pod).some(([, container]) => variableSecrets(container).length > 0)
+  if (imagePullSecrets.length > 0 || fromVariables || volumes.some(hasSecret)) {
+    throw refusedPod(pod, 'a mirror pod may not reference secrets')
+  }
+  if (volumes.some(({ projected }) => projected?.sources?.some(source => source.serviceAccountToken !== undefined))) {
+    throw refusedPod(pod, 'a mirror pod may not use ServiceAccountToken volume projections')
+  }
+}
+
+/** Sources name their secrets differently. */
+function hasSecret({ projected, ...volume }: Volume): boolean {
+  if (projected?.sources?.some(({ secret }) => secret !== undefined)) return true
+  return Object.values(volume).some(
+    source =>
+      typeof source === 'object' && source !== null && ('secretName' in source || 'secretRef' in source || 'nodePublishSecretRef' in source)
+  )
+}
+
+// Mountable secrets -------------------------------------------------------------------------------
+
+const truths = ['1', 't', 'T', 'true', 'TRUE', 'True']
+
+const limitsSecrets = ({ metadata: { annotations } }: ServiceAccount): boolean =>
+  truths.includes(annotations?.['kubernetes.io/enforce-mountable-secrets'] ?? '')
+
+/** Such an account lets its pods use but the secrets it names. */
+function checkSecrets(pod: Pod, account: ServiceAccount): void {
+  const own = new Set((account.secrets ?? []).map(({ name }) => name))
+  const reason = `is not allowed because service account ${account.metadata.name} does not reference that`
+  for (const { secret } of pod.spec.volumes ?? []) {
+    if (secret === undefined || own.has(secret.secretName)) continue
+    throw refusedPod(pod, `volume with secret.secretName="${secret.secretName}" ${reason} secret`)
+  }
+  for (const [what, container] of containersOf(pod)) {
+    for (const { by, name } of variableSecrets(container)) {
+      if (!own.has(name))
+        throw refusedPod(pod, `${what} ${container.name} with ${by} referencing secret.secretName="${name}" ${reason} secret`)
+    }
+  }
+  const pulled = new Set((account.imagePullSecrets ?? []).map(({ name }) => name))
+  for (const [index, { name }] of (pod.spec.imagePullSecrets ?? []).entries()) {
+    if (!pulled.has(name)) throw refusedPod(pod, `imagePullSecrets[${index}].name="${name}" ${reason} imagePullSecret`)
+  }
+}
+
+const containersOf = ({ spec }: Pod): readonly (readonly [string, Container])[] => [
+  ...(spec.initContainers ?? []).map(one => ['init container', one] as const),
+  ...(spec.containers ?? []).map(one => ['container', one] as const),
+  ...(spec.ephemeralContainers ?? []).map(one => ['ephemeral container', one] as const)
+]
+
+const variableSecrets = ({ env = [], envFrom = [] }: Container): readonly { readonly by: string; readonly name: string | undefined }[] => [
+  ...env.flatMap(({ name, valueFrom }) =>
+    valueFrom?.secretKeyRef === undefined ? [] : [{ by: `envVar ${name}`, name: valueFrom.secretKeyRef.name }]
+  ),
+  ...envFrom.flatMap(({ secretRef }) => (secretRef === undefined ? [] : [{ by: 'envFrom', name: secretRef.name }]))
+]

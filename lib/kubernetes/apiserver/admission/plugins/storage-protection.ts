@@ -1,0 +1,22 @@
+// StorageObjectInUseProtection: what pods, claims or volumes use stays until they are gone. The storage protection controller lets it go then.
+
+import type { Plugin } from '../plugin.js'
+
+const finalizers: Readonly<Record<string, string>> = {
+  persistentvolumeclaims: 'kubernetes.io/pvc-protection',
+  persistentvolumes: 'kubernetes.io/pv-protection',
+  volumeattributesclasses: 'kubernetes.io/vac-protection'
+}
+
+export const storageProtection: Plugin = {
+  name: 'StorageObjectInUseProtection',
+  handles: [
+    { operations: ['CREATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumes'] },
+    { operations: ['CREATE'], group: 'storage.k8s.io', resources: ['volumeattributesclasses'] }
+  ],
+  admit(_serving, { call, object }) {
+    const finalizer = finalizers[call.target.resource]
+    if (object === undefined || finalizer === undefined || object.metadata.finalizers?.includes(finalizer)) return
+    object.metadata.finalizers = [...(object.metadata.finalizers ?? []), finalizer]
+  }
+}

@@ -1,0 +1,142 @@
+// PodSecurity: pods as safe as their namespace wants them, by its labels `pod-security.kubernetes.io/…`.
+//
+// A pod that is not is refused, or warned of; of a Deployment and its like whoever writes it is warned, since only its pods would be refused.
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { namespaceKind, type Pod, type PodTemplateSpec, podKind } from '../../../kinds/index.js'
+import { type ApiObject, errors } from '../../../object/index.js'
+import { type Call, type Serving, warn } from '../../serving.js'
+import { entriesOf, findEntry } from '../../storage/lookup.js'
+import type { Admission, Plugin } from '../plugin.js'
+import { admittedName } from '../refusal.js'
+import { baselineChecks } from './baseline.js'
+import type { Check, Fault } from './check.js'
+import { formatStandard, isStricter, type Policy, policyOf, type Standard } from './policy.js'
+import { restrictedChecks } from './restricted.js'
+
+const operations = ['CREATE', 'UPDATE'] as const
+const annotationPrefix = 'pod-security.kubernetes.io/'
+
+export const podSecurity: Plugin = {
+  name: 'PodSecurity',
+  handles: [
+    { operations, group: '', resources: ['namespaces', 'pods', 'pods/ephemeralcontainers', 'podtemplates', 'replicationcontrollers'] },
+    { operations, group: 'apps', resources: ['daemonsets', 'deployments', 'replicasets', 'statefulsets'] },
+    { operations, group: 'batch', resources: ['cronjobs', 'jobs'] }
+  ],
+  validate(serving, admission) {
+    const { call, object, old } = admission
+    if (object === undefined) return undefined
+    if (call.target.resource === 'namespaces') return checkNamespace(serving, admission, object)
+    const isPod = call.target.resource === 'pods'
+    if (isPod && old !== undefined && !changesImages(object as Pod, old as Pod)) return undefined
+    return checkPod(serving, call, object, isPod)
+  }
+}
+
+function* checkPod(serving: Serving, call: Call, object: ApiObject, isPod: boolean): Flow<void> {
+  const namespace = yield* findEntry(serving, namespaceKind, call.target.namespace)
+  const policy = policyOf(namespace?.selectable.labels)
+  const pod = policy === undefined ? undefined : podOf(object)
+  const { audited } = call
+  if (isPod)
+    audited?.annotate(`${annotationPrefix}enforce-policy`, policy === undefined ? 'privileged:latest' : formatStandard(policy.enforce))
+  if (policy === undefined || pod === undefined) return
+  const noted = audited === undefined ? none : faultsOf(policy.audit, pod)
+  if (noted.length > 0) {
+    const why = `would violate PodSecurity ${JSON.stringify(formatStandard(policy.audit))}: ${texts(noted)}`
+    audited?.annotate(`${annotationPrefix}audit-violations`, why)
+  }
+  if (isPod) {
+    const faults = faultsOf(policy.enforce, pod)
+    if (faults.length > 0) {
+      const why = `violates PodSecurity ${JSON.stringify(formatStandard(policy.enforce))}: ${texts(faults)}`
+      throw errors.forbidden(call.resource.groupResource, admittedName(object), why)
+    }
+  }
+  const doubts = faultsOf(policy.warn, pod)
+  if (doubts.length > 0) warn(call, [`would violate PodSecurity ${JSON.stringify(formatStandard(policy.warn))}: ${texts(doubts)}`])
+}
+
+interface WithTemplate {
+  readonly template?: PodTemplateSpec
+  readonly spec?: {
+    readonly template?: PodTemplateSpec
+    readonly jobTemplate?: { readonly spec?: { readonly template?: PodTemplateSpec } }
+  }
+}
+
+/** The pod itself, or the template of those to come. */
+function podOf(object: ApiObject): PodTemplateSpec | undefined {
+  if (object.kind === 'Pod') return object as Pod
+  const { template, spec } = object as WithTemplate
+  return template ?? spec?.template ?? spec?.jobTemplate?.spec?.template
+}
+
+/** Of what may change of a pod, only images count. */
+function changesImages({ spec }: Pod, { spec: old }: Pod): boolean {
+  const images = ({ containers, initContainers = [], ephemeralContainers = [] }: Pod['spec']): string =>
+    JSON.stringify([containers, initContainers, ephemeralContainers].map(list => list.map(({ name, image }) => [name, image])))
+  return images(spec) !== images(old)
+}
+
+// Rules --------------------------------------------------------------------------------------------
+
+const idOf = ({ id }: Check): string => id
+const byId = (a: Check, b: Check): number => (idOf(a) < idOf(b) ? -1 : 1)
+const baseline = [...baselineChecks].sort(byId)
+const restricted = [...restrictedChecks].sort(byId)
+
+function faultsOf({ level, minor }: Standard, pod: PodTemplateSpec): readonly Fault[] {
+  if (level === 'privileged') return none
+  const counts = ({ since = 0, until }: Check): boolean => since <= minor && (until === undefined || minor < until)
+  const above = level === 'restricted' ? restricted.filter(counts) : []
+  const replaced = new Set(above.flatMap(({ replaces = [] }) => replaces))
+  const checks = [...baseline.filter(check => counts(check) && !replaced.has(check.id)), ...above]
+  return checks.flatMap(({ check }) => check(pod, minor) ?? [])
+}
+
+const none: readonly Fault[] = []
+
+const texts = (faults: readonly Fault[]): string =>
+  faults.map(({ reason, detail }) => (detail === '' ? reason : `${reason} (${detail})`)).join(', ')
+
+// Namespaces ---------------------------------------------------------------------------------------
+
+const podsCheckedMax = 3_000
+
+/** Labels must be right; whoever makes a namespace stricter is told which of its pods would not come in any more. */
+function checkNamespace(serving: Serving, { call, old }: Admission, namespace: ApiObject): void {
+  const policy = policyOf(namespace.metadata.labels)
+  const before = old === undefined ? undefined : policyOf(old.metadata.labels)
+  if (policy === undefined) return
+  if (policy.faults.length > 0 && JSON.stringify(policy.faults) !== JSON.stringify(before?.faults ?? [])) {
+    throw errors.invalid(call.resource.groupKind, namespace.metadata.name ?? '', policy.faults)
+  }
+  if (old !== undefined && isRaised(policy, before)) warn(call, violations(serving, namespace.metadata.name ?? '', policy.enforce))
+}
+
+function isRaised({ enforce }: Policy, before: Policy | undefined): boolean {
+  if (enforce.level === 'privileged') return false
+  return before === undefined || isStricter(enforce, before.enforce) || enforce.minor !== before.enforce.minor
+}
+
+function violations(serving: Serving, namespace: string, standard: Standard): string[] {
+  const entries = entriesOf(serving, podKind, namespace)
+  const names = new Map<string, string[]>() // By what is wrong with them.
+  for (const entry of entries.slice(0, podsCheckedMax)) {
+    const pod = entry.object() as Pod
+    const why = faultsOf(standard, pod)
+      .map(({ reason }) => reason)
+      .join(', ')
+    if (why !== '') names.set(why, [...(names.get(why) ?? []), pod.metadata.name ?? ''])
+  }
+  const lines = [...names].map(([why, [first = '', ...others]]) => {
+    const more = others.length === 0 ? '' : ` (and ${others.length} other ${others.length === 1 ? 'pod' : 'pods'})`
+    return `${first}${more}: ${why}`
+  })
+  const unseen = entries.length - podsCheckedMax
+  const partial = `new PodSecurity enforce level only checked against the first ${podsCheckedMax} of ${entries.length} existing pods`
+  const head = `existing pods in namespace ${JSON.stringify(namespace)} violate the new PodSecurity enforce level ${JSON.stringify(formatStandard(standard))}`
+  return [...(unseen > 0 ? [partial] : []), ...(lines.length > 0 ? [head, ...lines.sort()] : [])]
+}

@@ -1,0 +1,95 @@
+// Policy: a ValidatingAdmissionPolicy with its bindings, compiled once for each of its revisions.
+
+import { type Compiled, Environment } from '../../../cel/index.js'
+import {
+  type Kind,
+  type ValidatingAdmissionPolicy,
+  type ValidatingAdmissionPolicyBinding,
+  validatingAdmissionPolicyBindingKind,
+  validatingAdmissionPolicyKind
+} from '../../../kinds/index.js'
+import type { Serving } from '../../serving.js'
+import { entriesOf } from '../../storage/lookup.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import { type Condition, conditionsOf } from '../expressions.js'
+
+export interface Rule {
+  readonly expression: string
+  readonly compiled: Compiled | string
+  /** Says what is wrong, of the object it is wrong with. */
+  readonly spoken: Compiled | string | undefined
+  readonly message: string
+  readonly reason: string
+}
+
+export interface Policy {
+  readonly name: string
+  readonly spec: ValidatingAdmissionPolicy['spec']
+  readonly environment: Environment
+  readonly conditions: readonly Condition[]
+  readonly rules: readonly Rule[]
+  /** For the audit log. What fails of them refuses, too. */
+  readonly annotations: readonly (Condition & { readonly key: string })[]
+}
+
+export interface Bound<P, B> {
+  readonly policy: P
+  readonly bindings: readonly B[]
+}
+
+export type BoundPolicy = Bound<Policy, ValidatingAdmissionPolicyBinding>
+
+const read = new WeakMap<Entry, unknown>()
+
+/** Those that hold somewhere, by name; each revision is read once. */
+export function boundPolicies<P extends { readonly name: string }, B extends { readonly spec: { readonly policyName?: string } }>(
+  serving: Serving,
+  policyKind: Kind,
+  bindingKind: Kind,
+  make: (entry: Entry) => P
+): readonly Bound<P, B>[] {
+  const all = entriesOf(serving, bindingKind).map(entry => kept(entry, () => entry.object() as unknown as B))
+  if (all.length === 0) return []
+  return entriesOf(serving, policyKind).flatMap(entry => {
+    const policy = kept(entry, make)
+    const bindings = all.filter(({ spec }) => spec.policyName === policy.name)
+    return bindings.length === 0 ? [] : [{ policy, bindings }]
+  })
+}
+
+export const policiesOf = (serving: Serving): readonly BoundPolicy[] =>
+  boundPolicies(serving, validatingAdmissionPolicyKind, validatingAdmissionPolicyBindingKind, readPolicy)
+
+function kept<T>(entry: Entry, make: (entry: Entry) => T): T {
+  const made = (read.get(entry) as T | undefined) ?? make(entry)
+  read.set(entry, made)
+  return made
+}
+
+function readPolicy(entry: Entry): Policy {
+  const { metadata, spec } = entry.object() as ValidatingAdmissionPolicy
+  const hasParams = spec.paramKind !== undefined
+  const environment = new Environment({ hasParams })
+  const ofMessages = new Environment({ hasParams, hasAuthorizer: false })
+  for (const { name = '', expression = '' } of spec.variables ?? []) {
+    ofMessages.defined.push({ name, compiled: environment.define(name, expression) })
+  }
+  return {
+    name: metadata.name ?? '',
+    spec,
+    environment,
+    conditions: conditionsOf(spec.matchConditions, environment),
+    rules: (spec.validations ?? []).map(({ expression = '', message = '', messageExpression = '', reason = 'Invalid' }) => ({
+      expression,
+      compiled: environment.compile(expression, ['bool']),
+      spoken: messageExpression === '' ? undefined : ofMessages.compile(messageExpression, ['string']),
+      message: message.trim(),
+      reason
+    })),
+    annotations: (spec.auditAnnotations ?? []).map(({ key = '', valueExpression: expression = '' }) => ({
+      key,
+      expression,
+      compiled: environment.compile(expression, ['string', 'null'])
+    }))
+  }
+}

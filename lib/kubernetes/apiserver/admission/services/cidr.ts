@@ -1,0 +1,33 @@
+// Cidr: a range of addresses, of which services take theirs.
+
+import { formatIp, type IpRange, ipAt, isFour, isInRange, isSame, parseIp, parseIpRange } from '../../../../runtime/std/index.js'
+
+export interface Cidr extends IpRange {
+  readonly family: 'IPv4' | 'IPv6'
+  /** How many addresses are used of it at most. */
+  readonly size: number
+  /** Whether a service may have that address. */
+  contains(address: string): boolean
+}
+
+const indexBits = 32
+
+export function parseCidr(text: string): Cidr {
+  const range = parseIpRange(text)
+  if (range === undefined) throw new Error(`not a range of addresses: ${text}`)
+  const family = isFour(range.first) ? 'IPv4' : 'IPv6'
+  const size = 2 ** Math.min(indexBits, 128 - range.bits)
+  // The first address is the network's, and of IPv4 the last is for all.
+  const last = ipAt(range, size - 1)
+  return {
+    ...range,
+    family,
+    size,
+    contains: other => {
+      const ip = parseIp(other)
+      return ip !== undefined && isInRange(range, ip) && !isSame(ip, range.first) && !(family === 'IPv4' && isSame(ip, last))
+    }
+  }
+}
+
+export const addressAt = (range: IpRange, index: number): string => formatIp(ipAt(range, index))

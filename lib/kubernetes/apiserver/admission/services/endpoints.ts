@@ -1,0 +1,23 @@
+// ServiceEndpoints: the Endpoints of a Service go with it, also those that were written by hand. Upstream's API server does that itself
+// (pkg/registry/core/service/storage, afterDelete), so that a new Service of the name never leads to the old addresses.
+
+import { endpointsKind } from '../../../kinds/index.js'
+import { keyOf } from '../../resources/catalogue.js'
+import { decideDeletion } from '../../resources/deletion-rules.js'
+import type { Plugin } from '../plugin.js'
+
+export const serviceEndpoints: Plugin = {
+  name: 'ServiceEndpoints',
+  handles: [{ operations: ['DELETE'], group: '', resources: ['services'] }],
+  txnPart({ catalogue, cache, ctx }, { call: { target }, old }) {
+    const resource = catalogue.of(endpointsKind)
+    const shelf = cache.cacherOf(endpointsKind)
+    const key = keyOf(resource, target.namespace, old?.metadata.name ?? '')
+    const entry = shelf.get(key)
+    const decision = entry && decideDeletion(resource, {}, entry.object(), entry.revision, ctx.clusterMs)
+    if (entry === undefined || decision?.kind !== 'store') return { keys: [], compares: [], ops: [{ type: 'delete', key }] }
+    // Finalizers hold them.
+    const compares = [{ key, target: 'mod', result: 'equal', operand: entry.revision }] as const
+    return { keys: [], compares, ops: [{ type: 'put', key, value: shelf.format.encode(decision.object) }] }
+  }
+}

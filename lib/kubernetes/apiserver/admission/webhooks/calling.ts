@@ -1,0 +1,173 @@
+// Calling: which webhooks there are, whether one is for a request, and what it says.
+//
+// A webhook that is slow, gone or wrong costs its timeout, and its failure policy decides. Nothing that keeps the cluster itself going waits
+// for one (`mayBeAsked`).
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { Environment } from '../../../cel/index.js'
+import type { Kind, Webhook, WebhookConfiguration } from '../../../kinds/index.js'
+import { errors, parseJson, StatusError, writeJson } from '../../../object/index.js'
+import { callWebhook } from '../../remote/call.js'
+import { statusFault } from '../../remote/following.js'
+import { shownAs } from '../../request/conversion.js'
+import { makeUid } from '../../resources/uid.js'
+import { type Serving, warn } from '../../serving.js'
+import { entriesOf } from '../../storage/lookup.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import { type Attributes, isExempt, type Named } from '../attributes.js'
+import { type Condition, conditionsOf, holds, type Shown, subjectOf } from '../expressions.js'
+import { matched } from '../matching.js'
+import { type Judgement, judgementOf, reviewOf, reviewVersion } from './review.js'
+
+export interface Hook<T extends Webhook = Webhook> {
+  readonly webhook: T
+  /** Among all of its kind. */
+  readonly id: string
+  readonly configuration: string
+  readonly conditions: readonly Condition[]
+}
+
+/** A webhook and how it names the request. */
+export interface Invocation<T extends Webhook = Webhook> {
+  readonly hook: Hook<T>
+  readonly named: Named
+}
+
+const known = new WeakMap<Entry, readonly Hook[]>()
+const environment = new Environment({})
+
+/** In the order of their configurations' names. */
+export const hooksOf = <T extends Webhook>(serving: Serving, kind: Kind): readonly Hook<T>[] =>
+  entriesOf(serving, kind).flatMap(entry => {
+    const hooks = known.get(entry) ?? read(entry)
+    known.set(entry, hooks)
+    return hooks as readonly Hook<T>[]
+  })
+
+const read = (entry: Entry): readonly Hook[] =>
+  ((entry.object() as WebhookConfiguration<Webhook>).webhooks ?? []).map((webhook, index) => ({
+    webhook,
+    id: `${entry.key} ${index}`,
+    configuration: entry.name,
+    conditions: conditionsOf(webhook.matchConditions, environment)
+  }))
+
+const ownNamespaces = ['kube-system', 'kube-node-lease']
+const ownUser = 'system:apiserver'
+
+/**
+ * Webhooks are not asked about what this server does itself, nor about what the cluster's own parts do in the system's namespaces, where their
+ * leases are: else one that is gone could keep the cluster from ever starting again. They are asked about every new pod, and every client.
+ */
+export function mayBeAsked(attributes: Attributes): boolean {
+  const { call, operation } = attributes.admission
+  const isNewPod = operation === 'CREATE' && call.target.resource === 'pods' && attributes.subresource === ''
+  const isUpkeep = call.inside && ownNamespaces.includes(attributes.namespace) && !isNewPod
+  return !isExempt(attributes) && !isUpkeep && call.user.name !== ownUser
+}
+
+export function* invocationOf<T extends Webhook>(serving: Serving, attributes: Attributes, hook: Hook<T>): Flow<Invocation<T> | undefined> {
+  const { webhook, conditions } = hook
+  const { rules = [], matchPolicy, namespaceSelector, objectSelector, failurePolicy } = webhook
+  const named = yield* matched(serving, attributes, { rules, matchPolicy, namespaceSelector, objectSelector })
+  if (named === undefined) return undefined
+  if (conditions.length === 0) return { hook, named }
+  const result = holds(conditions, environment, subjectOf(serving, attributes, named, yield* shownTo(serving, attributes, named)))
+  if (result === true) return { hook, named }
+  if (result === false || failurePolicy === 'Ignore') return undefined
+  throw errors.forbidden(attributes.admission.call.resource.groupResource, attributes.name, result)
+}
+
+/** The objects of a request in the version in which a webhook or policy wants to see them. */
+export function* shownTo(serving: Serving, { admission, asked, subresource }: Attributes, { view }: Named): Flow<Shown> {
+  const { object, old } = admission
+  if (view === asked.view || (subresource !== '' && (object ?? old)?.kind !== asked.view.kind.kind)) return { object, old }
+  return {
+    object: object && (yield* shownAs(serving, object, asked.view, view)),
+    old: old && (yield* shownAs(serving, old, asked.view, view))
+  }
+}
+
+// The call -----------------------------------------------------------------------------------------
+
+const secondMs = 1000
+const timeoutSecondsDefault = 10
+const encoder = new TextEncoder()
+const decoder = new TextDecoder()
+
+/** Throws what the client is to be told if it says no. Undefined: it could not be asked, and that does not matter. */
+export function* ask(
+  serving: Serving,
+  attributes: Attributes,
+  { hook: { webhook }, named }: Invocation,
+  shown: Shown,
+  mutates: boolean
+): Flow<Judgement | undefined> {
+  const { admission } = attributes
+  const { name = '', sideEffects } = webhook
+  if (admission.dryRun && sideEffects !== 'None' && sideEffects !== 'NoneOnDryRun')
+    throw errors.badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`)
+  const said = yield* judgementFor(serving, attributes, webhook, named, shown, mutates)
+  if (typeof said === 'string') {
+    const why = `failed calling webhook ${JSON.stringify(name)}: ${said}`
+    if (serving.ctx.nowMs >= admission.call.deadlineMs) throw errors.timeout('request did not complete within requested timeout')
+    if (webhook.failurePolicy !== 'Ignore') throw errors.internalError(why)
+    serving.ctx.log('webhook ignored', { why })
+    return undefined
+  }
+  warn(admission.call, said.warnings)
+  for (const [key, value] of Object.entries(said.annotations)) admission.call.audited?.annotate(`${name}/${key}`, value)
+  if (!said.allowed) throw refusalOf(name, said)
+  return said
+}
+
+/** A text says why it could not be asked. */
+function* judgementFor(
+  serving: Serving,
+  attributes: Attributes,
+  webhook: Webhook,
+  named: Named,
+  { object, old }: Shown,
+  mutates: boolean
+): Flow<Judgement | string> {
+  const { ctx } = serving
+  const version = reviewVersion(webhook.admissionReviewVersions)
+  if (version === undefined)
+    return 'could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)'
+  const uid = makeUid(ctx)
+  const { timeoutSeconds = timeoutSecondsDefault } = webhook
+  const timeoutMs = Math.max(1, Math.min(timeoutSeconds * secondMs, attributes.admission.call.deadlineMs - ctx.nowMs))
+  const called = yield* callWebhook(serving, webhook.clientConfig ?? {}, {
+    method: 'POST',
+    query: `?timeout=${Math.ceil(timeoutMs / secondMs)}s`,
+    headers: { 'content-type': 'application/json', accept: 'application/json, */*', 'user-agent': 'kube-apiserver-admission' },
+    body: encoder.encode(writeJson(reviewOf(version, uid, attributes, named, object, old))),
+    timeoutMs
+  })
+  if (!called.ok) return `failed to call webhook: ${called.why}`
+  const fault = statusFault(called.response)
+  if (fault !== undefined) return `failed to call webhook: ${fault}`
+  let answer: unknown
+  try {
+    answer = parseJson(decoder.decode(called.response.body))
+  } catch (error) {
+    return `failed to call webhook: ${error instanceof Error ? error.message : String(error)}`
+  }
+  return judgementOf(answer, version, uid, mutates)
+}
+
+/** What it says is passed on, as a refusal in any case. */
+function refusalOf(name: string, { status = {} }: Judgement): StatusError {
+  const denied = `admission webhook ${JSON.stringify(name)} denied the request`
+  const { code = 0, message, reason } = status
+  const why = message || reason
+  return new StatusError({
+    ...status,
+    kind: 'Status',
+    apiVersion: 'v1',
+    metadata: {},
+    status: 'Failure',
+    message: why ? `${denied}: ${why}` : `${denied} without explanation`,
+    code: code >= 400 && code <= 599 ? code : 400
+  })
+}

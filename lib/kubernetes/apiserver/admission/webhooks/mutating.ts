@@ -1,0 +1,135 @@
+// MutatingAdmissionWebhook: lets others change an object before it is validated, one after the other.
+//
+// As upstream: when one has changed it, all plugins look at it once more, and of the webhooks those that wish so (`reinvocationPolicy: IfNeeded`) and
+// were asked before the change.
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { apiVersionOf, type MutatingWebhook, mutatingWebhookConfigurationKind } from '../../../kinds/index.js'
+import { type ApiObject, applyJsonPatch, cloneJson, deepEqual, errors, type Json, StatusError, writeJson } from '../../../object/index.js'
+import { shownAs } from '../../request/conversion.js'
+import { checkObject, type Expected, expectedOf } from '../../request/decoding.js'
+import type { Serving } from '../../serving.js'
+import { type Attributes, attributesOf, type Named } from '../attributes.js'
+import type { Plugin } from '../plugin.js'
+import { ask, type Hook, hooksOf, invocationOf, mayBeAsked, shownTo } from './calling.js'
+import type { Judgement } from './review.js'
+
+/** What happened to an object in the first round. */
+interface Round {
+  readonly asked: Set<string>
+  /** To be asked once more. */
+  readonly wanted: Set<string>
+  output: string
+}
+
+const rounds = new WeakMap<ApiObject, Round>()
+
+export const mutatingWebhooks: Plugin = {
+  name: 'MutatingAdmissionWebhook',
+  handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
+  admit(serving, admission) {
+    const hooks = hooksOf<MutatingWebhook>(serving, mutatingWebhookConfigurationKind)
+    if (hooks.length === 0) return undefined
+    const attributes = attributesOf(admission)
+    return mayBeAsked(attributes) ? askEach(serving, attributes, hooks) : undefined
+  }
+}
+
+function* askEach(serving: Serving, attributes: Attributes, hooks: readonly Hook<MutatingWebhook>[]): Flow<'again' | undefined> {
+  const { object } = attributes.admission
+  const before = object === undefined ? undefined : rounds.get(object)
+  const round = before ?? { asked: new Set(), wanted: new Set(), output: '' }
+  const needAll = (): void => {
+    for (const id of round.asked) round.wanted.add(id)
+    round.asked.clear()
+  }
+  if (before !== undefined && writeJson(object) !== before.output) needAll()
+  let isChanged = false
+  for (const [index, hook] of hooks.entries()) {
+    const invocation = yield* invocationOf(serving, attributes, hook)
+    if (invocation === undefined || (before !== undefined && !round.wanted.has(hook.id))) continue
+    const shown = yield* shownTo(serving, attributes, invocation.named)
+    const said = yield* ask(serving, attributes, invocation, shown, true)
+    const place = `round_${before === undefined ? 0 : 1}_index_${index}`
+    const isOther = said?.patch !== undefined && (yield* patched(serving, attributes, invocation.named, shown.object, said.patch, hook))
+    note(attributes, hook, place, said, isOther)
+    if (isOther) {
+      isChanged = true
+      needAll()
+    }
+    if (hook.webhook.reinvocationPolicy === 'IfNeeded') round.asked.add(hook.id)
+  }
+  if (object !== undefined) rounds.set(object, { ...round, output: writeJson(object) })
+  return isChanged && before === undefined ? 'again' : undefined
+}
+
+/** For the audit log: what came of the call, and what it changed. */
+function note(
+  { admission }: Attributes,
+  { configuration, webhook: { name = '' } }: Hook,
+  place: string,
+  said: Judgement | undefined,
+  mutated: boolean
+): void {
+  const { audited } = admission.call
+  if (audited === undefined) return
+  const key = `mutation.webhook.admission.k8s.io/${place}`
+  if (said === undefined) audited.annotate(`failed-open.${key}`, name)
+  audited.annotate(key, JSON.stringify({ configuration, webhook: name, mutated }))
+  if (said?.patch === undefined || !audited.wants('Request')) return
+  const patch = { configuration, webhook: name, patch: said.patch, patchType: 'JSONPatch' }
+  audited.annotate(`patch.webhook.admission.k8s.io/${place}`, writeJson(patch))
+}
+
+/** True: it is another now. */
+function* patched(
+  serving: Serving,
+  attributes: Attributes,
+  named: Named,
+  shown: ApiObject | undefined,
+  patch: Json[],
+  { webhook: { name = '' } }: Hook
+): Flow<boolean> {
+  const { object } = attributes.admission
+  if (object === undefined || shown === undefined) {
+    const why = `admission webhook ${JSON.stringify(name)} attempted to modify the object, which is not supported for this operation`
+    throw errors.internalError(why)
+  }
+  const result = applyJsonPatch(shown as unknown as Json, patch)
+  if (!result.ok) throw errors.internalError(result.why ?? result.error.message)
+  return yield* replaced(serving, attributes, named, result.value)
+}
+
+/** Puts what was made of an object, in the version of `named`, in its place. True: it is another now. */
+export function* replaced(
+  serving: Serving,
+  { admission, asked, subresource }: Attributes,
+  { view, kind }: Named,
+  value: Json
+): Flow<boolean> {
+  const object = admission.object as ApiObject
+  const isWhole = subresource === '' || object.kind === asked.view.kind.kind
+  const made = isWhole ? decoded(serving, expectedOf(view.kind), value) : decodedPart(serving, kind, value, object)
+  if (isWhole) view.kind.defaults(made)
+  const next = isWhole ? yield* shownAs(serving, made, view, asked.view) : made
+  if (deepEqual(next, object)) return false
+  for (const field of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[field]
+  Object.assign(object, next)
+  return true
+}
+
+/** Read as if a client had sent it: what its kind does not know is dropped. */
+function decoded(serving: Serving, expected: Expected, value: Json): ApiObject {
+  try {
+    return checkObject(cloneJson(value), expected, 'Ignore', serving.decoders, [])
+  } catch (error) {
+    throw error instanceof StatusError ? errors.internalError(error.message) : error
+  }
+}
+
+/** The same of what a subresource takes. The options of a connection have no metadata, and get none. */
+function decodedPart(serving: Serving, { group, version, kind }: Named['kind'], value: Json, before: Partial<ApiObject>): ApiObject {
+  const schemaName = `io.k8s.api.${group.split('.', 1)[0] || 'core'}.${version}.${kind}`
+  const { metadata, ...rest } = decoded(serving, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
+  return (before.metadata === undefined ? rest : { ...rest, metadata }) as ApiObject
+}

@@ -1,0 +1,143 @@
+// Forwarding: a request that another server answers, as kube-aggregator sends it on (kube-aggregator, pkg/apiserver/handler_proxy.go).
+//
+// Who asks was decided here: the other server is told in header fields, and believes them for the sake of the certificate that this one shows. So
+// whatever a client writes into these fields is taken out.
+
+import { httpPort } from '../../../io/http/index.js'
+import { endToEnd, fetchFault, type SentHeaders, type Trust } from '../../../io/sockets/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { joinHostPort } from '../../../runtime/std/index.js'
+import { errors, StatusError } from '../../object/index.js'
+import type { User } from '../authentication/user.js'
+import { type Called, callRemote, placeBehind, type RemoteRequest, trusting } from '../remote/call.js'
+import type { Place } from '../remote/service-place.js'
+import type { Marks } from '../request/heads.js'
+import type { Incoming } from '../request/incoming.js'
+import type { Reply, Serving } from '../serving.js'
+import type { Remote } from './remotes.js'
+
+const unavailable = 'service unavailable'
+const answerTimeoutMs = 60_000
+const documentTimeoutMs = 10_000
+const encoder = new TextEncoder()
+const none = new Uint8Array(0)
+
+export interface Relayed {
+  readonly reply: Reply
+  /** The client has it already, from the other server: here is only its head. */
+  readonly isSent: boolean
+}
+
+/** Sends it on over HTTP; an answer may be of any length, and an upgrade. */
+export function* relayRemote(serving: Serving, remote: Remote, incoming: Incoming, id: number, marks: Marks): Flow<Relayed> {
+  const refused = (why: string): Relayed => ({ reply: plain(503, why), isSent: false })
+  if (!remote.isAvailable) return refused(unavailable)
+  let place: Place
+  try {
+    place = placeBehind(serving, remote.service)
+  } catch (error) {
+    if (error instanceof StatusError) return refused(unavailable)
+    throw error
+  }
+  const { method, url: path, body } = incoming
+  const relayed = yield* trusting(serving, configOf(remote), trustOf(serving, remote), trust =>
+    ask(serving.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', {
+      ...place,
+      id,
+      scheme: 'https',
+      method,
+      path,
+      headers: {
+        ...endToEnd(incoming, name => said.test(name)),
+        ...identityOf(incoming.user as User),
+        host: joinHostPort(place.address, place.port)
+      },
+      body,
+      trust,
+      marks,
+      timeoutMs: answerTimeoutMs
+    })
+  )
+  if (!relayed.ok) return refused(`error trying to reach service: ${fetchFault(relayed.error, place)}`)
+  return { reply: { status: relayed.value.status, contentType: '', body: none }, isSent: true }
+}
+
+/** Of a component, which wants the whole answer. */
+export function* askRemote(serving: Serving, remote: Remote, incoming: Incoming): Flow<Reply> {
+  const { method, url, body, contentType, timeoutMs, user } = incoming
+  if (!remote.isAvailable) throw errors.serviceUnavailable(unavailable)
+  const called = yield* call(serving, remote, {
+    method,
+    path: url,
+    headers: { accept: 'application/json', 'content-type': contentType ?? 'application/json', ...identityOf(user as User) },
+    ...(body.length > 0 && { body }),
+    timeoutMs
+  })
+  if (!called.ok) throw errors.serviceUnavailable(`error trying to reach service: ${called.why}`)
+  const { status, headers, body: answer } = called.response
+  const isDiscovery = status === 200 && url === `/apis/${remote.group}/${remote.version}`
+  return { status, contentType: headers['content-type'] ?? '', body: isDiscovery ? unwatched(answer) : answer }
+}
+
+/** A component cannot watch what comes from elsewhere, and is told so before it tries. */
+const unwatched = (list: Uint8Array): Uint8Array =>
+  encoder.encode(
+    JSON.stringify(JSON.parse(new TextDecoder().decode(list)), (key, value: unknown) =>
+      key === 'verbs' && Array.isArray(value) ? value.filter(verb => verb !== 'watch') : value
+    )
+  )
+
+/** What it says of itself in OpenAPI of version 2; undefined: nothing. */
+export function* documentOfRemote(serving: Serving, remote: Remote): Flow<Readonly<Record<string, unknown>> | undefined> {
+  const headers = { accept: 'application/json', ...identityOf(aggregator) }
+  const called = yield* call(serving, remote, { method: 'GET', path: '/openapi/v2', headers, timeoutMs: documentTimeoutMs })
+  if (!called.ok || called.response.status !== 200) return undefined
+  try {
+    const document: unknown = JSON.parse(new TextDecoder().decode(called.response.body))
+    return typeof document === 'object' && document !== null ? (document as Readonly<Record<string, unknown>>) : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const call = (serving: Serving, remote: Remote, request: RemoteRequest): Flow<Called> =>
+  callRemote(serving, configOf(remote), {
+    ...request,
+    trustsAnybody: remote.spec.insecureSkipTLSVerify === true,
+    ...(serving.frontProxy && { client: serving.frontProxy })
+  })
+
+export const configOf = ({ service, spec: { caBundle } }: Remote) => ({ service, ...(caBundle !== undefined && { caBundle }) })
+
+function trustOf({ frontProxy }: Serving, { service, spec: { caBundle = '', insecureSkipTLSVerify } }: Remote): Trust {
+  const serverName = `${service.name}.${service.namespace}.svc`
+  return { serverName, ...(insecureSkipTLSVerify !== true && { caPem: atob(caBundle) }), ...(frontProxy && { client: frontProxy }) }
+}
+
+/** As Go answers what is no object. */
+const plain = (status: number, text: string): Reply => ({
+  status,
+  contentType: 'text/plain; charset=utf-8',
+  headers: { 'x-content-type-options': 'nosniff' },
+  body: encoder.encode(`${text}\n`)
+})
+
+// Who asks ---------------------------------------------------------------------------------------------
+
+/** This server itself, where no client asks. */
+export const aggregator = { name: 'system:kube-aggregator', groups: ['system:masters'] }
+
+const said = /^(?:authorization$|impersonate-|x-remote-(?:user|uid|group)$|x-remote-extra-)/
+
+/** Header fields as requestheader-client-ca-file has them believed (client-go, transport/round_trippers.go). */
+export function identityOf({ name, uid = '', groups, extra = {} }: Pick<User, 'name' | 'uid' | 'groups' | 'extra'>): SentHeaders {
+  const fields = Object.entries(extra).map(([key, values]) => [`x-remote-extra-${escaped(key)}`, values] as const)
+  return { 'x-remote-user': name, ...(uid !== '' && { 'x-remote-uid': uid }), 'x-remote-group': groups, ...Object.fromEntries(fields) }
+}
+
+/** What no name of a field may have. */
+const escaped = (key: string): string =>
+  [...encoder.encode(key)]
+    .map(byte => String.fromCharCode(byte))
+    .map(one => (/[!#$&'*+\-.^_`|~\w]/.test(one) ? one : `%${one.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`))
+    .join('')

@@ -1,0 +1,125 @@
+// Remotes: the versions of API groups that other servers serve, as APIServices with a `service` say, and what was last heard of each.
+//
+// Read from the cache when somebody asks after a change. While there are none, a request is not held up by them.
+
+import { type ApiService, type ApiServiceSpec, apiServiceKind } from '../../kinds/index.js'
+import { type ApiObject, isConditionTrue } from '../../object/index.js'
+import type { Catalogue } from '../resources/catalogue.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import type { WatchCache } from '../storage/watch-cache/watch-cache.js'
+import type { VirtualResource } from '../virtual/virtual-resources.js'
+import { type Order, orderOf } from './local-api-services.js'
+import type { DiscoveredResource } from './resources.js'
+
+export interface Remote {
+  /** Of its APIService: `v1alpha1.wardle.example.com`. */
+  readonly name: string
+  readonly group: string
+  readonly version: string
+  readonly service: NonNullable<ApiServiceSpec['service']>
+  readonly spec: ApiServiceSpec
+  /** By the condition of its APIService, whoever looked. */
+  readonly isAvailable: boolean
+}
+
+export interface Heard {
+  /** Undefined: nothing yet. */
+  readonly resources: readonly DiscoveredResource[] | undefined
+  /** Where its OpenAPI document of version 3 is: `/openapi/v3/apis/wardle.example.com/v1alpha1?hash=…`. Undefined: it has none. */
+  readonly document: string | undefined
+  /** The last time it was asked, it answered. */
+  readonly isCurrent: boolean
+}
+
+const nothing: Heard = { resources: undefined, document: undefined, isCurrent: false }
+/** Its documents are its own to answer, too. */
+const versionPath = /^(?:\/openapi\/v3)?\/apis\/([^/?]+)\/([^/?]+)/
+
+export class Remotes {
+  readonly #cache: WatchCache
+  readonly #catalogue: Catalogue
+  readonly #virtuals: readonly VirtualResource[]
+  readonly #read = new WeakMap<Entry, ApiService>()
+  readonly #heard = new Map<string, Heard>()
+  #isStale = true
+  #all = new Map<string, Remote>() // By `GROUP/VERSION`, as the next.
+  #orders = new Map<string, Order>()
+
+  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly VirtualResource[]) {
+    this.#virtuals = virtuals
+    this.#cache = cache
+    this.#catalogue = catalogue
+    cache.follow(apiServiceKind, () => {
+      this.#isStale = true
+    })
+  }
+
+  get all(): Iterable<Remote> {
+    this.#catchUp()
+    return this.#all.values()
+  }
+
+  get(group: string, version: string): Remote | undefined {
+    this.#catchUp()
+    return this.#all.get(`${group}/${version}`)
+  }
+
+  /** Who serves that path. What this server knows itself it serves while the other one does not. */
+  serving(path: string): Remote | undefined {
+    this.#catchUp()
+    if (this.#all.size === 0) return undefined
+    const [, group = '', version = ''] = versionPath.exec(path) ?? []
+    const remote = this.#all.get(`${group}/${version}`)
+    return remote === undefined || remote.isAvailable || !this.#isKnownHere(group, version) ? remote : undefined
+  }
+
+  /** Where discovery names a version. */
+  order(group: string, version: string): Order {
+    this.#catchUp()
+    return this.#orders.get(`${group}/${version}`) ?? orderOf(group, version, false)
+  }
+
+  heard({ name }: Pick<Remote, 'name'>): Heard {
+    return this.#heard.get(name) ?? nothing
+  }
+
+  /** Undefined: it did not answer; what it said before still stands. */
+  hear(name: string, said: Omit<Heard, 'isCurrent'> | undefined): void {
+    const { resources, document } = said ?? this.heard({ name })
+    this.#heard.set(name, { resources, document, isCurrent: said !== undefined })
+  }
+
+  #isKnownHere(group: string, version: string): boolean {
+    return (
+      this.#catalogue.versions(group)?.includes(version) === true ||
+      this.#virtuals.some(one => one.group === group && one.version === version)
+    )
+  }
+
+  #catchUp(): void {
+    if (!this.#isStale) return
+    this.#isStale = false
+    this.#all = new Map()
+    this.#orders = new Map()
+    if (this.#catalogue.get(apiServiceKind.group, apiServiceKind.version, apiServiceKind.plural) === undefined) return
+    const shelf = this.#cache.cacherOf(apiServiceKind)
+    shelf.visit(shelf.prefix, '', entry => {
+      const known = this.#read.get(entry) ?? (entry.object() as ApiService & ApiObject)
+      this.#read.set(entry, known)
+      this.#add(known)
+      return undefined
+    })
+    const names = new Set([...this.#all.values()].map(({ name }) => name))
+    for (const name of this.#heard.keys()) if (!names.has(name)) this.#heard.delete(name)
+  }
+
+  #add({ metadata, spec, status }: ApiService): void {
+    const { group = '', version = '', groupPriorityMinimum, versionPriority, service } = spec
+    const at = `${group}/${version}`
+    this.#orders.set(at, { group: groupPriorityMinimum, version: versionPriority })
+    // Without the core group there is no cluster: it stays here.
+    if (service === undefined || group === '') return
+    const isAvailable = isConditionTrue(status?.conditions, 'Available')
+    this.#all.set(at, { name: metadata.name ?? '', group, version, service, spec, isAvailable })
+  }
+}

@@ -1,0 +1,114 @@
+// Versions: who owns what of an object whose managers speak several versions of its kind. An entry names fields as its own version has them,
+// so the object is converted to that version to see what a write does to them (merge/update.go of sigs.k8s.io/structured-merge-diff).
+//
+// Nearly all objects have entries of one version, and nothing here runs for them.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import {
+  type ApiObject,
+  type Application,
+  type Conflict,
+  changesOf,
+  cloneJson,
+  difference,
+  type FieldSet,
+  fieldsStated,
+  intersection,
+  type ManagedFieldsEntry,
+  settle,
+  type TypedBy,
+  withoutFields
+} from '../../object/index.js'
+import { convertedAs } from '../request/conversion.js'
+import type { Resource } from '../resources/catalogue.js'
+import type { Serving } from '../serving.js'
+
+type Fields = Record<string, unknown>
+
+/** What somebody owns, in the version in which it is named. */
+export type Owned = Pick<ManagedFieldsEntry, 'apiVersion' | 'fieldsV1'>
+
+export const hasOtherVersions = (entries: readonly Owned[], apiVersion: string): boolean =>
+  entries.some(entry => entry.apiVersion !== apiVersion)
+
+export class Versions {
+  readonly #serving: Serving
+  /** That of the request. */
+  readonly #resource: Resource
+
+  constructor(serving: Serving, resource: Resource) {
+    this.#serving = serving
+    this.#resource = resource
+  }
+
+  /** The entries after a write, and what it takes from them. Those of the request's version are left alone; those of none that is known go. */
+  *settled(given: readonly ManagedFieldsEntry[], before: Fields, after: Fields, reset: FieldSet): Flow<Omit<Application, 'object'>> {
+    const own = this.#resource
+    let entries = given.filter(({ apiVersion }) => this.#viewOf(apiVersion) !== undefined)
+    const conflicts: Conflict[] = []
+    for (const apiVersion of new Set(entries.map(entry => entry.apiVersion ?? ''))) {
+      if (apiVersion === own.apiVersion) continue
+      const view = this.#viewOf(apiVersion) as Resource
+      const changes = changesOf(yield* this.#as(before, own, view), yield* this.#as(after, own, view), this.#typed(view), reset)
+      const settled = settle(entries, apiVersion, changes)
+      entries = settled.entries
+      for (const conflict of settled.conflicts) conflicts.push(conflict)
+    }
+    return { entries, conflicts }
+  }
+
+  /**
+   * `merged` without what the applier owned `last` and none of the `owners` has now. That is taken away in the version in which it was owned,
+   * and the owners of each other version then get back what they have lost by it.
+   */
+  *pruned(merged: Fields, last: Owned | undefined, owners: readonly Owned[]): Flow<Fields> {
+    const first = this.#viewOf(last?.apiVersion)
+    if (first === undefined) return merged
+    const setsOf = (view: Resource): FieldSet[] =>
+      owners.flatMap(one => (this.#viewOf(one.apiVersion) === view ? (one.fieldsV1 ?? {}) : []))
+    const whole = yield* this.#as(merged, this.#resource, first)
+    let rest = withoutFields(whole, last?.fieldsV1 ?? {}, setsOf(first), this.#typed(first))
+    if (rest === whole) return merged
+    let at = first
+    for (const view of new Set(owners.flatMap(({ apiVersion }) => this.#viewOf(apiVersion) ?? []))) {
+      if (view === first) continue
+      const typed = this.#typed(view)
+      const all = yield* this.#as(merged, this.#resource, view)
+      const left = fieldsStated(yield* this.#as(rest, at, view), typed)
+      rest = withoutFields(all, difference(fieldsStated(all, typed), left), [left, ...setsOf(view)], typed)
+      at = view
+    }
+    // A conversion may lose more than the applier ever owned.
+    const typed = this.#typed(first)
+    const left = fieldsStated(yield* this.#as(rest, at, first), typed)
+    const lost = intersection(difference(fieldsStated(whole, typed), left), last?.fieldsV1 ?? {})
+    return yield* this.#as(withoutFields(whole, lost, [left], typed), first, this.#resource)
+  }
+
+  /** A version that its definition lists but does not serve has no view of its own: it counts as the request's. */
+  #viewOf(apiVersion = ''): Resource | undefined {
+    const { catalogue, definitions } = this.#serving
+    const own = this.#resource
+    if (apiVersion === own.apiVersion) return own
+    const view = catalogue.ofKind(apiVersion, own.kind.kind)
+    if (view?.kind.group === own.kind.group) return view // As upstream, not between the two groups of Events.
+    return definitions.of(own.kind)?.versions.some(name => `${own.kind.group}/${name}` === apiVersion) ? own : undefined
+  }
+
+  #typed({ kind }: Resource): TypedBy {
+    return { schemas: this.#serving.schemas, schemaName: kind.schemaName }
+  }
+
+  *#as(object: Fields, from: Resource, to: Resource): Flow<Fields> {
+    if (from === to) return object
+    const given = from.kind.schema === undefined ? this.#decoded(object, from) : object
+    return (yield* convertedAs(this.#serving, given as unknown as ApiObject, from, to)) as unknown as Fields
+  }
+
+  /** Built-in kinds convert what Go could hold: no nulls, and every struct, even if all of it was taken away. */
+  #decoded(object: Fields, { kind: { schemaName } }: Resource): Fields {
+    const { decoders, schemas } = this.#serving
+    const decoded = (decoders.get(schemaName)?.(cloneJson(object)).object ?? object) as Fields
+    return { ...Object.fromEntries((schemas.get(schemaName)?.structs ?? []).map(name => [name, {}])), ...decoded }
+  }
+}

@@ -1,0 +1,85 @@
+// AuditLog: writes down what requests its policy wants, wherever the flags say: to a file, to a webhook, or to both.
+//
+// Requests do not wait for it unless the mode says so (event-queue.ts).
+
+import type { HttpRequest } from '../../../io/http/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { User } from '../authentication/user.js'
+import { attributesOf } from '../authorization/authorizer.js'
+import { parseTarget } from '../request/request-info.js'
+import { makeUid } from '../resources/uid.js'
+import type { ServerContext } from '../serving.js'
+import { AuditedRequest, type Sink } from './audited-request.js'
+import { type AuditEvent, EventQueue } from './event-queue.js'
+import { type LogSettings, logOutlet } from './log-outlet.js'
+import { type AuditPolicy, rulingOf } from './policy.js'
+import { type WebhookSettings, webhookOutlet } from './webhook-outlet.js'
+
+export interface AuditSettings {
+  readonly policy: AuditPolicy
+  readonly log?: LogSettings | undefined
+  readonly webhook?: WebhookSettings | undefined
+}
+
+/** A request as it comes. */
+export interface Received {
+  readonly method: string
+  readonly url: string
+  readonly agent: string
+  /** Where it comes from, the client first. */
+  readonly addresses: readonly string[]
+  /** That its client gave it; '': none. */
+  readonly id: string
+  readonly user: User | undefined
+}
+
+export class AuditLog implements Sink {
+  readonly #ctx: ServerContext
+  readonly #policy: AuditPolicy
+  readonly queues: readonly EventQueue[]
+
+  constructor(ctx: ServerContext, { policy, log, webhook }: AuditSettings) {
+    this.#ctx = ctx
+    this.#policy = policy
+    this.queues = [
+      ...(log === undefined ? [] : [new EventQueue(ctx, log.delivery, logOutlet(ctx, log))]),
+      ...(webhook === undefined ? [] : [new EventQueue(ctx, webhook.delivery, webhookOutlet(ctx, webhook))])
+    ]
+  }
+
+  get nowMs(): number {
+    return this.#ctx.clusterMs
+  }
+
+  receiveHttp({ method, path, headers, remoteAddress }: HttpRequest, user: User | undefined): AuditedRequest | undefined {
+    const { 'user-agent': agent = '', 'audit-id': id = '', 'x-forwarded-for': forwarded = '', 'x-real-ip': real = '' } = headers
+    const told = [...forwarded.split(','), real].map(address => address.trim()).filter(address => address !== '')
+    return this.receive({ method, url: path, agent, addresses: [...new Set([...told, remoteAddress])], id, user })
+  }
+
+  /** Undefined: the policy wants nothing of it. */
+  receive({ method, url, agent, addresses, id, user }: Received): AuditedRequest | undefined {
+    let target: ReturnType<typeof parseTarget>
+    try {
+      target = parseTarget(method, url)
+    } catch {
+      return undefined // Such a path names nothing, and is refused.
+    }
+    const attributes = attributesOf(method, target)
+    const ruling = rulingOf(this.#policy, user, attributes)
+    if (ruling.level === 'None') return undefined
+    const version = target.resource?.version ?? ''
+    return new AuditedRequest(this, ruling, { id: id || makeUid(this.#ctx), uri: url, attributes, version, addresses, agent, user })
+  }
+
+  write(event: AuditEvent): void {
+    for (const queue of this.queues) queue.add(event)
+  }
+
+  /** Until what was told is written down, where requests wait for that. False: it was lost, and nothing may happen without. */
+  *settled(): Flow<boolean> {
+    let isKept = true
+    for (const queue of this.queues) isKept = (yield* queue.settled()) && isKept
+    return isKept
+  }
+}

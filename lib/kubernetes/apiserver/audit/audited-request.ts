@@ -1,0 +1,183 @@
+// AuditedRequest: what the audit log says of one request, as it is known by now: an Event of audit.k8s.io/v1, once for each stage
+// (apiserver, pkg/audit/request.go and endpoints/filters/audit.go).
+//
+// Whoever serves the request notes what he knows; only what its level wants is kept. `over` may be said any number of times.
+
+import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
+import { type User, userInfoOf } from '../authentication/user.js'
+import type { Attributes } from '../authorization/authorizer.js'
+import type { Reply } from '../serving.js'
+import type { AuditEvent } from './event-queue.js'
+import { levels, type Ruling, type Stage } from './policy.js'
+
+/** What is known when it arrives. */
+export interface Arrival {
+  readonly id: string
+  readonly uri: string
+  readonly attributes: Attributes
+  readonly version: string
+  readonly addresses: readonly string[]
+  readonly agent: string
+  /** Undefined: who asks could not prove it. */
+  readonly user: User | undefined
+}
+
+/** Writes an event down. */
+export interface Sink {
+  readonly nowMs: number
+  write(event: AuditEvent): void
+}
+
+const agentCharactersMax = 1024 // As upstream.
+const decoder = new TextDecoder()
+
+export class AuditedRequest {
+  readonly #sink: Sink
+  readonly #ruling: Ruling
+  readonly #arrival: Arrival
+  readonly #receivedMs: number
+  readonly #annotations: Record<string, string> = {}
+  readonly #reference: Record<string, string> | undefined
+  #impersonated: User | undefined
+  #requestObject: unknown
+  #response: { readonly status: object; readonly object?: unknown } | undefined
+  #isStarted = false
+  #isOver = false
+
+  constructor(sink: Sink, ruling: Ruling, arrival: Arrival) {
+    this.#sink = sink
+    this.#ruling = ruling
+    this.#arrival = arrival
+    this.#receivedMs = sink.nowMs
+    const { path, resource, namespace, name, group, subresource } = arrival.attributes
+    if (path === undefined)
+      this.#reference = stated({ resource, namespace, name, apiGroup: group, apiVersion: arrival.version, subresource })
+    if (arrival.user !== undefined) this.#tell('RequestReceived')
+  }
+
+  get id(): string {
+    return this.#arrival.id
+  }
+
+  /** Whether what is asked and answered is wanted, too. */
+  wants(level: 'Request' | 'RequestResponse'): boolean {
+    return levels.indexOf(this.#ruling.level) >= levels.indexOf(level)
+  }
+
+  impersonates(user: User): void {
+    this.#impersonated = user
+  }
+
+  /** What was said first stays, as upstream has it. */
+  annotate(key: string, value: string): void {
+    this.#annotations[key] ??= value
+  }
+
+  /** The object that was sent, with its defaults, before anybody changes it. */
+  asksWith(object: ApiObject): void {
+    const { metadata } = object
+    const { name, namespace, uid, resourceVersion } = metadata ?? {}
+    for (const [key, value] of Object.entries({ namespace, name, uid, resourceVersion }))
+      if (value && this.#reference !== undefined) this.#reference[key] ||= value
+    if (this.wants('Request')) this.#requestObject ??= this.#kept(object)
+  }
+
+  /** A patch, as it was sent. */
+  patches(patch: unknown): void {
+    if (this.wants('Request')) this.#requestObject = structuredClone(patch)
+  }
+
+  /** The answer begins, and goes on for a while. */
+  begins(code: number): void {
+    if (this.#isStarted || this.#isOver) return
+    this.#isStarted = true
+    this.#response ??= { status: { metadata: {}, code } }
+    this.#tell('ResponseStarted')
+  }
+
+  answers({ status: code, contentType, body }: Reply): void {
+    if (this.#isOver) return
+    const isRead = contentType.startsWith('application/json') && (this.wants('RequestResponse') || isStatusText(body))
+    const object = isRead ? parsed(body) : undefined
+    const { kind, apiVersion, ...status } = (object ?? {}) as Partial<Status>
+    const isStatus = kind === 'Status' && apiVersion === 'v1'
+    const isShown = this.wants('RequestResponse') && object !== undefined && (isStatus || this.#reference !== undefined)
+    this.#response = {
+      status: isStatus ? { metadata: {}, ...status, code } : { metadata: {}, code },
+      ...(isShown && { object: this.#kept(object as ApiObject) })
+    }
+    this.over()
+  }
+
+  /** Nothing more is done for it. */
+  over(): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    this.#response ??= { status: { metadata: {}, status: 'Success', message: 'Connection closed early', code: 200 } }
+    // As upstream, who is not known has one stage alone.
+    this.#tell(this.#arrival.user === undefined ? 'ResponseStarted' : 'ResponseComplete')
+  }
+
+  #tell(stage: Stage): void {
+    const { omitStages, level } = this.#ruling
+    if (omitStages.includes(stage)) return
+    const { id, uri, attributes, user, addresses, agent } = this.#arrival
+    const receivedMs = this.#receivedMs
+    const response = this.#response
+    const annotations = this.#annotations
+    this.#sink.write({
+      kind: 'Event',
+      apiVersion: 'audit.k8s.io/v1',
+      level,
+      auditID: id,
+      stage,
+      requestURI: uri,
+      verb: attributes.verb,
+      user: user === undefined ? {} : userInfoOf(user),
+      ...(this.#impersonated && { impersonatedUser: userInfoOf(this.#impersonated) }),
+      sourceIPs: addresses,
+      userAgent: agent.length > agentCharactersMax ? `${agent.slice(0, agentCharactersMax)}...TRUNCATED` : agent,
+      ...(this.#reference && { objectRef: this.#reference }),
+      ...(response && { responseStatus: response.status }),
+      ...(this.#requestObject !== undefined && { requestObject: this.#requestObject }),
+      ...(response?.object !== undefined && { responseObject: response.object }),
+      requestReceivedTimestamp: formatMicroTime(receivedMs),
+      stageTimestamp: formatMicroTime(stage === 'RequestReceived' ? receivedMs : this.#sink.nowMs),
+      ...(Object.keys(annotations).length > 0 && { annotations })
+    })
+  }
+
+  /** A copy that nobody changes any more. */
+  #kept(object: ApiObject): unknown {
+    const copy = structuredClone(object)
+    if (this.#ruling.omitManagedFields) forgetManagers(copy)
+    return copy
+  }
+}
+
+const stated = (fields: Readonly<Record<string, string>>): Record<string, string> =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''))
+
+const statusHead = '{"kind":"Status"'
+const isStatusText = (body: Uint8Array): boolean => decoder.decode(body.subarray(0, statusHead.length)) === statusHead
+
+function parsed(body: Uint8Array): unknown {
+  try {
+    return readJson(decoder.decode(body))
+  } catch {
+    return undefined
+  }
+}
+
+interface MaybeMany {
+  readonly metadata?: { managedFields?: unknown }
+  readonly items?: readonly MaybeMany[]
+  readonly rows?: readonly { readonly object?: MaybeMany }[]
+}
+
+/** Of an object, of those of a list, and of those in a table. */
+function forgetManagers({ metadata, items, rows }: MaybeMany): void {
+  if (metadata !== undefined) delete metadata.managedFields
+  for (const item of items ?? []) forgetManagers(item)
+  for (const { object } of rows ?? []) if (object !== undefined) forgetManagers(object)
+}

@@ -1,0 +1,52 @@
+// BootstrapTokens: short tokens by which a machine that is to join asks for its certificate: `abcdef.0123456789abcdef`. Each is a Secret of
+// kube-system that runs out (plugin/pkg/auth/authenticator/token/bootstrap). They count with --enable-bootstrap-token-auth.
+
+import type { Secret } from '../../kinds/index.js'
+import { parseTime } from '../../object/index.js'
+import type { ApiserverSettings, ServerContext } from '../serving.js'
+import { entryAnew } from './service-account/tokens.js'
+import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
+import type { User } from './user.js'
+
+const form = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
+const group = 'system:bootstrappers'
+const groupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/
+
+export const bootstrapTokens = (_ctx: ServerContext, settings: ApiserverSettings): TokenAuthenticator | undefined =>
+  settings.bootstrapTokens === true ? secretTokens : undefined
+
+const secretTokens: TokenAuthenticator = {
+  name: 'bootstrap',
+  *holderOf(serving, token, audiences) {
+    const [, id, secret = ''] = form.exec(token) ?? []
+    if (id === undefined) return undefined
+    const entry = yield* entryAnew(serving, 'secrets', 'kube-system', { name: `bootstrap-token-${id}` })
+    const user = entry && bootstrapperOf(entry.object() as Secret, id, secret, serving.ctx.clusterMs)
+    return holderFor(serving, user, audiences)
+  }
+}
+
+export function bootstrapperOf({ metadata, type, data = {} }: Secret, id: string, secret: string, nowMs: number): User | undefined {
+  const of = (key: string): string => textOf(data[key] ?? '')
+  const isOver = of('expiration') !== '' && (parseTime(of('expiration')) ?? 0) <= nowMs
+  if (metadata.deletionTimestamp !== undefined || type !== 'bootstrap.kubernetes.io/token' || isOver) return undefined
+  if (!isSame(of('token-secret'), secret) || of('token-id') !== id || of('usage-bootstrap-authentication') !== 'true') return undefined
+  const more = of('auth-extra-groups') === '' ? [] : of('auth-extra-groups').split(',')
+  if (more.some(name => !groupForm.test(name))) return undefined
+  return { name: `system:bootstrap:${id}`, groups: [...new Set([group, ...more])].sort() }
+}
+
+function textOf(base64: string): string {
+  try {
+    return atob(base64)
+  } catch {
+    return ''
+  }
+}
+
+/** How long it takes says nothing of where they differ. */
+function isSame(a: string, b: string): boolean {
+  let difference = a.length ^ b.length
+  for (let index = 0; index < b.length; index++) difference |= a.charCodeAt(index) ^ b.charCodeAt(index)
+  return difference === 0
+}

@@ -1,0 +1,67 @@
+// Claims: what a token of an OpenID Connect provider says, and the user that it makes (apiserver, plugin/pkg/authenticator/token/oidc).
+
+import { compileSettingExpression, type SettingExpression } from '../../../cel/index.js'
+import type { IssuerSettings, Mapping } from '../configuration.js'
+import type { User } from '../user.js'
+
+export type Claims = Readonly<Record<string, unknown>>
+
+const expressions = new Map<string, SettingExpression | string>()
+const expressionsMax = 1024
+
+/** Throws an Error that says why there is none. */
+export function userOfClaims(settings: IssuerSettings, claims: Claims): User {
+  const name = partOf(settings.username, claims)
+  if (typeof name !== 'string' || name === '') throw new Error('no username')
+  const isEmail = 'claim' in settings.username && settings.username.claim === 'email'
+  if (isEmail && claims.email_verified !== undefined && claims.email_verified !== true) throw new Error('email not verified')
+  const uid = settings.uid === undefined ? '' : partOf(settings.uid, claims)
+  if (typeof uid !== 'string') throw new Error('uid is no text')
+  const jti = typeof claims.jti === 'string' && claims.jti !== '' ? [`JTI=${claims.jti}`] : []
+  const extra: Record<string, readonly string[]> = jti.length === 0 ? {} : { 'authentication.kubernetes.io/credential-id': jti }
+  for (const { key, expression } of settings.extra) {
+    const values = textsOf(evaluated(expression, 'claims', claims))
+    if (values.length > 0) extra[key] = values
+  }
+  const groups = settings.groups === undefined ? [] : textsOf(partOf(settings.groups, claims))
+  const user = { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) }
+  for (const { claim, value } of settings.requiredClaims) if (claims[claim] !== value) throw new Error(`required claim ${claim}`)
+  for (const { expression, message } of settings.claimRules)
+    if (evaluated(expression, 'claims', claims) !== true) throw new Error(message || expression)
+  const shown = { username: name, uid, groups, extra }
+  for (const { expression, message } of settings.userRules)
+    if (evaluated(expression, 'user', shown) !== true) throw new Error(message || expression)
+  return user
+}
+
+function partOf(mapping: Mapping, claims: Claims): unknown {
+  if ('expression' in mapping) return evaluated(mapping.expression, 'claims', claims)
+  const value = claims[mapping.claim]
+  if (typeof value === 'string') return mapping.prefix + value
+  return Array.isArray(value) ? value.map(one => mapping.prefix + textOf(one)) : value
+}
+
+function evaluated(expression: string, about: 'claims' | 'user', subject: object): unknown {
+  const name = `${about} ${expression}`
+  const compiled = expressions.get(name) ?? compileSettingExpression(expression, about)
+  if (expressions.size >= expressionsMax) expressions.clear()
+  expressions.set(name, compiled)
+  if (typeof compiled === 'string') throw new Error(compiled)
+  const result = compiled.evaluate(subject)
+  if ('fault' in result) throw new Error(result.fault)
+  return result.value
+}
+
+/** One, or many; nothing is none. */
+function textsOf(value: unknown): readonly string[] {
+  if (value === undefined || value === null || value === '') return []
+  return [value]
+    .flat()
+    .map(textOf)
+    .filter(text => text !== '')
+}
+
+function textOf(value: unknown): string {
+  if (typeof value !== 'string') throw new Error('a value is no text')
+  return value
+}

@@ -1,0 +1,62 @@
+// IssuedTokens: tokens of OpenID Connect providers: `--oidc-*`, or `jwt` of `--authentication-config` (apiserver, plugin/pkg/authenticator/token/oidc).
+//
+// Guarantee: nothing that a token says counts before its signature is known to be its issuer's.
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import type { ApiserverSettings, ServerContext, Serving } from '../../serving.js'
+import type { IssuerSettings } from '../configuration.js'
+import { type Holder, holderFor, type TokenAuthenticator } from '../token-authenticator.js'
+import { type Claims, userOfClaims } from './claims.js'
+import { Issuer } from './issuer.js'
+
+const leewaySeconds = 60 // Of a token that is not good yet, as upstream's library has it.
+const tokenLengthMax = 65_536
+
+export const oidcAuthenticator = (ctx: ServerContext, { authentication }: ApiserverSettings): OidcAuthenticator | undefined =>
+  authentication === undefined ? undefined : new OidcAuthenticator(ctx, authentication.issuers)
+
+export class OidcAuthenticator implements TokenAuthenticator {
+  readonly name = 'issued'
+  readonly #ctx: ServerContext
+  #issuers: ReadonlyMap<string, { readonly settings: IssuerSettings; readonly issuer: Issuer }> = new Map()
+
+  constructor(ctx: ServerContext, issuers: readonly IssuerSettings[]) {
+    this.#ctx = ctx
+    this.use(issuers)
+  }
+
+  use(issuers: readonly IssuerSettings[]): void {
+    this.#issuers = new Map(issuers.map(settings => [settings.url, { settings, issuer: new Issuer(this.#ctx, settings) }]))
+  }
+
+  *holderOf(serving: Serving, token: string, audiences: readonly string[]): Flow<Holder | undefined> {
+    if (this.#issuers.size === 0 || token.length > tokenLengthMax) return undefined
+    const [head = '', body = '', signature = '', ...more] = token.split('.')
+    const header = decoded(head)
+    const claims = decoded(body)
+    const { settings, issuer } = this.#issuers.get(String(claims?.iss)) ?? {}
+    if (header === undefined || claims === undefined || settings === undefined || issuer === undefined || more.length > 0) return undefined
+    const parts = { text: `${head}.${body}`, signature, algorithm: String(header.alg), keyId: header.kid as string | undefined }
+    if (!(yield* issuer.hasSigned(parts))) return undefined
+    const now = this.#ctx.clusterMs / 1000
+    const { exp, nbf = 0, aud } = claims
+    if (typeof exp !== 'number' || exp <= now || typeof nbf !== 'number' || nbf > now + leewaySeconds) return undefined
+    if (![aud].flat().some(one => settings.audiences.includes(String(one)))) return undefined
+    try {
+      return holderFor(serving, userOfClaims(settings, claims), audiences)
+    } catch (error) {
+      this.#ctx.log('token refused', { issuer: settings.url, why: (error as Error).message })
+      return undefined
+    }
+  }
+}
+
+function decoded(text: string): Claims | undefined {
+  try {
+    const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
+    const value: unknown = JSON.parse(new TextDecoder().decode(Uint8Array.from(binary, char => char.charCodeAt(0))))
+    return typeof value === 'object' && value !== null ? (value as Claims) : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,48 @@
+// SigningKey: the key that tokens of service accounts are signed with: that of the API's certificate, so that every apiserver of the cluster
+// knows them, also after a restart.
+//
+// A client shows the same token with each request: a signature that was found good is remembered, and nothing else of the token is.
+
+import { cryptoPort, type PublicKey } from '../../../../io/crypto/index.js'
+import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import type { ServerContext } from '../../serving.js'
+
+const timeoutMs = 5_000
+const knownMax = 4096
+
+export class SigningKey {
+  readonly #ctx: ServerContext
+  readonly #keyPem: string
+  readonly #known = new Set<string>()
+  #public: PublicKey | undefined
+
+  constructor(ctx: ServerContext, keyPem: string) {
+    this.#ctx = ctx
+    this.#keyPem = keyPem
+  }
+
+  /** Undefined: the key cannot be used. */
+  *publicKey(): Flow<PublicKey | undefined> {
+    if (this.#public !== undefined) return this.#public
+    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'publicKey', { keyPem: this.#keyPem })
+    if (answer.ok) this.#public = answer.value
+    return this.#public
+  }
+
+  /** The text, a dot, and its signature. */
+  *signed(text: string): Flow<string | undefined> {
+    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'sign', { keyPem: this.#keyPem, text })
+    return answer.ok ? `${text}.${answer.value}` : undefined
+  }
+
+  *isGenuine(token: string): Flow<boolean> {
+    if (this.#known.has(token)) return true
+    const at = token.lastIndexOf('.')
+    const order = { keyPem: this.#keyPem, text: token.slice(0, at), signature: token.slice(at + 1) }
+    const answer = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'isSigned', order)
+    if (!answer.ok || !answer.value) return false
+    if (this.#known.size >= knownMax) this.#known.clear()
+    this.#known.add(token)
+    return true
+  }
+}

@@ -1,0 +1,173 @@
+// Tokens: what a service account shows to say who it is: a JWT of this cluster. Claims, checks and wording are upstream's
+// (pkg/serviceaccount/claims.go). A server without a key issues none, takes none, and has none mounted.
+//
+// A token is as good as what it is bound to: when its account, pod, secret or node is gone, it is nobody's.
+
+import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { clusterDomain, type Pod } from '../../../kinds/index.js'
+import { type ApiObject, parseTime } from '../../../object/index.js'
+import { keyOf } from '../../resources/catalogue.js'
+import { makeUid } from '../../resources/uid.js'
+import type { Serving } from '../../serving.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import type { TokenAuthenticator } from '../token-authenticator.js'
+import { serviceAccount, type User } from '../user.js'
+
+/** Unless the server is told another. */
+export const issuerDefault = `https://kubernetes.default.svc.${clusterDomain}`
+/** What pods ask for unless told otherwise. As upstream, such a token of a pod's lasts a year, for clients that never read it again. */
+export const mountedSeconds = 3607
+const tokenLengthMax = 16_384
+/** Of clocks, and of what is being deleted. */
+const leewaySeconds = 60
+const form = /^[\w-]+\.[\w-]+\.[\w-]+$/
+
+interface Reference {
+  readonly name: string
+  readonly uid: string
+}
+
+export interface Claims {
+  readonly aud: readonly string[]
+  readonly exp: number // Seconds, as all times here.
+  readonly iat: number
+  readonly iss: string
+  readonly jti: string
+  readonly 'kubernetes.io': {
+    readonly namespace: string
+    readonly node?: Reference
+    readonly pod?: Reference
+    readonly secret?: Reference
+    readonly serviceaccount: Reference
+    /** From then on its holder should have had a newer one. */
+    readonly warnafter?: number
+  }
+  readonly nbf: number
+  readonly sub: string
+}
+
+export type Bound = Omit<Claims['kubernetes.io'], 'warnafter'>
+export type Grant = Pick<Claims, 'aud'> & { readonly bound: Bound; readonly seconds: number; readonly warnSeconds?: number | undefined }
+
+/** Undefined: there is no key, or it could not be used. */
+export function* issueToken(
+  { ctx, signingKey, issuers: [iss = ''] }: Serving,
+  { aud, bound, seconds, warnSeconds }: Grant
+): Flow<string | undefined> {
+  const key = yield* signingKey?.publicKey() ?? none()
+  if (signingKey === undefined || key === undefined) return undefined
+  const iat = Math.floor(ctx.clusterMs / 1000)
+  const sub = serviceAccount(bound.namespace, bound.serviceaccount.name).name
+  const own = warnSeconds === undefined ? bound : { ...bound, warnafter: iat + warnSeconds }
+  const claims: Claims = { aud, exp: iat + seconds, iat, iss, jti: makeUid(ctx), 'kubernetes.io': own, nbf: iat, sub }
+  return yield* signingKey.signed(`${encoded({ alg: key.algorithm, kid: key.id })}.${encoded(claims)}`)
+}
+
+// biome-ignore lint/correctness/useYield: a flow that never has to wait.
+function* none(): Flow<undefined> {
+  return undefined
+}
+
+export const accountTokens: TokenAuthenticator = {
+  name: 'accounts',
+  *holderOf(serving, token, audiences) {
+    const { ctx, signingKey } = serving
+    if (signingKey === undefined || token.length > tokenLengthMax || !form.test(token)) return undefined
+    if (!(yield* signingKey.isGenuine(token))) return undefined
+    const claims = decoded(token.split('.')[1] ?? '')
+    if (claims === undefined || !isCurrent(claims, serving.issuers, ctx.clusterMs / 1000)) return undefined
+    const meant = audiences.filter(one => claims.aud.includes(one))
+    if (meant.length === 0 || !(yield* stands(serving, claims['kubernetes.io']))) return undefined
+    return { ...accountOf(claims), audiences: meant }
+  }
+}
+
+/** What its signer wrote is an account's, and for now. */
+const isCurrent = ({ iss, exp, nbf, 'kubernetes.io': own }: Claims, issuers: readonly string[], now: number): boolean =>
+  issuers.includes(iss) && own?.serviceaccount !== undefined && exp + leewaySeconds > now && nbf <= now + leewaySeconds
+
+function accountOf({ jti, 'kubernetes.io': { namespace, serviceaccount: account, pod, node } }: Claims): User {
+  const extra: Record<string, readonly string[]> = { 'authentication.kubernetes.io/credential-id': [`JTI=${jti}`] }
+  for (const [what, reference] of Object.entries({ node, pod })) {
+    if (reference === undefined) continue
+    extra[`authentication.kubernetes.io/${what}-name`] = [reference.name]
+    extra[`authentication.kubernetes.io/${what}-uid`] = [reference.uid]
+  }
+  return { ...serviceAccount(namespace, account.name), uid: account.uid, extra }
+}
+
+/** Whether all is there that a token is bound to. The node of its pod may be gone. */
+function* stands(serving: Serving, { namespace, serviceaccount: account, pod, secret, node }: Bound): Flow<boolean> {
+  const lives = function* (plural: string, reference: Reference | undefined, within = namespace): Flow<boolean> {
+    return reference === undefined || (yield* entryAnew(serving, plural, within, reference)) !== undefined
+  }
+  if (!(yield* lives('serviceaccounts', account)) || !(yield* lives('secrets', secret))) return false
+  return pod === undefined ? yield* lives('nodes', node, '') : yield* lives('pods', pod)
+}
+
+/** The cache may be a moment behind whoever asked for the token: what it does not know is looked for once more when it knows all. */
+export function* entryAnew(
+  serving: Serving,
+  plural: string,
+  namespace: string,
+  { name, uid }: { readonly name: string; readonly uid?: string }
+): Flow<Entry | undefined> {
+  const find = (): Entry | undefined => {
+    const entry = entryOf(serving, plural, namespace, name)
+    if (entry === undefined) return undefined
+    const head = headOf(entry)
+    return isOver(head, serving.ctx.clusterMs) || (uid !== undefined && head.uid !== uid) ? undefined : entry
+  }
+  const found = find()
+  if (found !== undefined) return found
+  yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
+  return find()
+}
+
+const isOver = ({ deletionTimestamp }: Head, nowMs: number): boolean =>
+  deletionTimestamp !== undefined && (parseTime(deletionTimestamp) ?? 0) < nowMs - leewaySeconds * 1000
+
+type Head = Pick<ApiObject['metadata'], 'uid' | 'deletionTimestamp'>
+
+const heads = new WeakMap<Entry, Head>()
+
+/** Kept, since every request with a token asks for those of its account and pod. */
+function headOf(entry: Entry): Head {
+  const known = heads.get(entry)
+  if (known !== undefined) return known
+  const { uid, deletionTimestamp } = entry.object().metadata
+  const head = { ...(uid !== undefined && { uid }), ...(deletionTimestamp !== undefined && { deletionTimestamp }) }
+  heads.set(entry, head)
+  return head
+}
+
+function entryOf({ catalogue, cache }: Serving, plural: string, namespace: string, name: string): Entry | undefined {
+  const resource = catalogue.get('', 'v1', plural)
+  return resource && cache.cacherOf(resource.stored).get(keyOf(resource, namespace, name))
+}
+
+export const objectOf = (serving: Serving, plural: string, namespace: string, name: string): ApiObject | undefined =>
+  entryOf(serving, plural, namespace, name)?.object()
+
+/** The node of a pod, as a token of it names it. */
+export function nodeOf(serving: Serving, { spec }: Pod): Reference | undefined {
+  const entry = spec.nodeName === undefined ? undefined : entryOf(serving, 'nodes', '', spec.nodeName)
+  const uid = entry && headOf(entry).uid
+  return uid === undefined ? undefined : { name: spec.nodeName as string, uid }
+}
+
+const encoded = (value: object): string => {
+  let binary = ''
+  for (const byte of new TextEncoder().encode(JSON.stringify(value))) binary += String.fromCharCode(byte)
+  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+}
+
+function decoded(text: string): Claims | undefined {
+  try {
+    const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
+    return JSON.parse(new TextDecoder().decode(Uint8Array.from(binary, char => char.charCodeAt(0)))) as Claims
+  } catch {
+    return undefined
+  }
+}

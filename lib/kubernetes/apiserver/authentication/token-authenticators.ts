@@ -1,0 +1,24 @@
+// Authenticators: all that say whose a token is, in upstream's order. Each is there if its settings ask for it.
+
+import type { ApiserverSettings, ServerContext } from '../serving.js'
+import { bootstrapTokens } from './bootstrap-tokens.js'
+import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
+import { accountTokens } from './service-account/tokens.js'
+import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
+import { webhookTokens } from './token-webhook.js'
+
+/** `--token-auth-file` */
+const listedTokens: TokenAuthenticator = {
+  name: 'listed',
+  // biome-ignore lint/correctness/useYield: it never has to wait.
+  *holderOf(serving, token, audiences) {
+    return holderFor(serving, serving.listedTokens.get(token), audiences)
+  }
+}
+
+type Make = (ctx: ServerContext, settings: ApiserverSettings) => TokenAuthenticator | undefined
+
+const all: readonly Make[] = [() => listedTokens, () => accountTokens, bootstrapTokens, oidcAuthenticator, webhookTokens]
+
+export const authenticatorsOf = (ctx: ServerContext, settings: ApiserverSettings): readonly TokenAuthenticator[] =>
+  all.flatMap(make => make(ctx, settings) ?? [])

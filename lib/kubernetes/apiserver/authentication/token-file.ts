@@ -1,0 +1,57 @@
+// TokenFile: users who show a token that stands in a file: lines of `token,user,uid,"group1,group2"`, as upstream's --token-auth-file
+// (CSV as Go's encoding/csv reads it). Files are taken as people save them: with a byte order mark, and with the line ends of any system.
+
+import type { User } from './user.js'
+
+export interface ListedToken {
+  readonly token: string
+  readonly user: User
+}
+
+export type TokenFile = { readonly ok: true; readonly tokens: readonly ListedToken[] } | { readonly ok: false; readonly fault: string }
+
+const columnsMin = 3
+
+export function parseTokenFile(text: string): TokenFile {
+  const tokens: ListedToken[] = []
+  const rows = rowsOf(text.replace(/^\uFEFF/, ''))
+  if ('fault' in rows) return { ok: false, fault: rows.fault }
+  for (const { line, cells } of rows.rows) {
+    const [token = '', name = '', uid = '', groups] = cells
+    if (cells.length < columnsMin) {
+      const fault = `line ${line}: there must be at least ${columnsMin} columns (token, user name, user uid), found ${cells.length}`
+      return { ok: false, fault }
+    }
+    if (token === '') continue // As upstream.
+    const user = { name, groups: groups === undefined || groups === '' ? [] : groups.split(','), ...(uid !== '' && { uid }) }
+    tokens.push({ token, user }) // Of two that are the same the last counts.
+  }
+  return { ok: true, tokens }
+}
+
+interface Row {
+  readonly line: number
+  readonly cells: readonly string[]
+}
+
+/** A cell in quotes may hold commas, line ends, and quotes that are doubled. */
+function rowsOf(text: string): { readonly rows: readonly Row[] } | { readonly fault: string } {
+  const rows: Row[] = []
+  let cells: string[] = []
+  let line = 1
+  let begun = 1
+  const cell = /(?:"((?:[^"]|"")*)"|([^",\r\n][^,\r\n]*|))(,|\r\n|\r|\n|$)/y
+  while (cell.lastIndex < text.length || cells.length > 0) {
+    const found = cell.exec(text)
+    if (found === null) return { fault: `line ${line}: a quote is out of place` }
+    const [, quoted, plain = '', end] = found
+    if (quoted === undefined && plain.includes('"')) return { fault: `line ${line}: a quote is out of place` }
+    cells.push(quoted === undefined ? plain : quoted.replaceAll('""', '"'))
+    line += (quoted ?? '').split('\n').length - 1
+    if (end === ',') continue
+    if (cells.length > 1 || cells[0] !== '') rows.push({ line: begun, cells }) // An empty line is none.
+    cells = []
+    begun = ++line
+  }
+  return { rows }
+}

@@ -1,0 +1,49 @@
+// Authorizers: all that are asked, in their order.
+
+import { mastersGroup } from '../authentication/user.js'
+import type { ServerContext } from '../serving.js'
+import { type Authorizer, allowed, noOpinion } from './authorizer.js'
+import type { BuiltInAuthorizer } from './configuration.js'
+import { nodeAuthorizer } from './node/node-authorizer.js'
+import { rbacAuthorizer } from './rbac/rbac-authorizer.js'
+import { WebhookAuthorizer, type WebhookAuthorizerSettings } from './webhook-authorizer.js'
+
+/** As upstream's privileged group: it may do everything, whatever the others say. */
+const masters: Authorizer = {
+  name: 'SystemMasters',
+  decide: ({ groups }) => (groups.includes(mastersGroup) ? allowed : noOpinion)
+}
+
+/** Asked last: allows what nobody denied. */
+const alwaysAllow: Authorizer = {
+  name: 'AlwaysAllow',
+  decide: () => allowed,
+  rules: () => ({
+    resourceRules: [{ verbs: ['*'], apiGroups: ['*'], resources: ['*'] }],
+    nonResourceRules: [{ verbs: ['*'], nonResourceURLs: ['*'] }]
+  })
+}
+
+const alwaysDeny: Authorizer = { name: 'AlwaysDeny', decide: () => ({ decision: 'deny', reason: 'everything is forbidden.' }) }
+
+const builtIn: Readonly<Record<BuiltInAuthorizer, Authorizer>> = {
+  Node: nodeAuthorizer,
+  RBAC: rbacAuthorizer,
+  AlwaysAllow: alwaysAllow,
+  AlwaysDeny: alwaysDeny
+}
+
+/** One that is asked after `masters`. */
+export type AuthorizerSettings = { readonly type: BuiltInAuthorizer } | WebhookAuthorizerSettings
+
+interface Options {
+  readonly allowsAll?: boolean | undefined
+  readonly settings?: { readonly authorizers?: readonly AuthorizerSettings[] } | undefined
+}
+
+export function authorizersOf(ctx: ServerContext, { allowsAll = false, settings }: Options): readonly Authorizer[] {
+  const chosen = settings?.authorizers
+  if (chosen !== undefined)
+    return [masters, ...chosen.map(one => (one.type === 'Webhook' ? new WebhookAuthorizer(ctx, one) : builtIn[one.type]))]
+  return [masters, nodeAuthorizer, rbacAuthorizer, ...(allowsAll ? [alwaysAllow] : [])]
+}

@@ -1,0 +1,73 @@
+// Node: an authorizer of kubelets: upstream's rules of nodes, and of Leases only a node's own (plugin/pkg/auth/authorizer/node).
+//
+// It sees its own node and pods, and the Secrets, ConfigMaps, claims and service accounts that these name. A volume it may read by its name: it removes
+// a volume's directory once the volume is gone, long after its pods.
+
+import { nodesGroup, type User } from '../../authentication/user.js'
+import { type Attributes, type Authorizer, allowed, noOpinion, type Verdict } from '../authorizer.js'
+import { clusterRoleRows } from '../rbac/default-roles.js'
+import { allowsObject } from '../rbac/rule-match.js'
+import type { PodRelations, Related } from './pod-relations.js'
+
+const prefix = 'system:node:'
+const leases = 'kube-node-lease'
+const reading = ['get', 'list', 'watch']
+const rules = clusterRoleRows['system:node'] ?? []
+
+/** The node that a user is, as upstream's identifier has it; '' for one that does not say which. Undefined: it is none. */
+export function nodeOfUser({ name, groups }: User): string | undefined {
+  return groups.includes(nodesGroup) && name.startsWith(prefix) ? name.slice(prefix.length) : undefined
+}
+
+export const nodeAuthorizer: Authorizer = {
+  name: 'Node',
+  decide(user, attributes, { relations }) {
+    const node = nodeOfUser(user)
+    if (node === undefined || attributes.path !== undefined) return noOpinion
+    if (node === '') return { ...noOpinion, reason: `unknown node for user ${JSON.stringify(user.name)}` }
+    const { group, resource, subresource, verb } = attributes
+    const isShown = group === '' && (resource === 'secrets' || resource === 'configmaps')
+    if (isShown && !reading.includes(verb)) return { ...noOpinion, reason: 'can only read resources of this type' }
+    const named = subresource === '' ? resource : `${resource}/${subresource}`
+    if (!rules.some(rule => rule.resources?.includes(named) === true && allowsObject(rule, attributes))) return noOpinion
+    return judge(node, attributes, relations)
+  },
+  rules: user =>
+    nodeOfUser(user) === undefined ? { ...nothing } : { ...nothing, incomplete: 'node authorizer does not support user rule resolution' }
+}
+
+const nothing = { resourceRules: [], nonResourceRules: [] }
+
+/** Whether a refusal may be of a pod that this server has not heard of yet. */
+export const mayBeRelated = ({ message }: Error): boolean => message.includes(unrelated)
+
+const unrelated = 'no relationship found between node '
+
+function judge(node: string, attributes: Attributes, relations: PodRelations): Verdict {
+  const { group, resource, subresource, verb, namespace, name } = attributes
+  const refused = (reason: string): Verdict => ({ ...noOpinion, reason })
+  const related = (kind: Related): Verdict =>
+    relations.relates(node, kind, namespace, name) ? allowed : refused(`${unrelated}'${node}' and this object`)
+  if (group === '' && (resource === 'secrets' || resource === 'configmaps')) {
+    if (namespace === '') return refused('can only read namespaced object of this type')
+    return name === '' ? refused('No Object name found') : related(resource)
+  }
+  if (group === '' && resource === 'serviceaccounts') return related('serviceaccounts')
+  if (group === '' && resource === 'persistentvolumeclaims') return related('claims')
+  if (group === '' && subresource === '' && reading.includes(verb)) {
+    if (resource === 'nodes' && name !== node) {
+      return refused(`node '${node}' cannot read ${name === '' ? 'all nodes' : `'${name}'`}, only its own Node object`)
+    }
+    if (resource === 'pods' && !selectsNode(attributes, node)) {
+      if (name === '') return refused('can only list/watch pods with spec.nodeName field selector')
+      return relations.hosts(node, namespace, name) ? allowed : refused(`${unrelated}'${node}' and this object`)
+    }
+  }
+  if (resource !== 'leases') return allowed
+  if (namespace !== leases) return refused(`can only access leases in the "${leases}" system namespace`)
+  // Whose it is at its creation is the NodeRestriction plugin's to say.
+  return verb === 'create' || name === node ? allowed : refused('can only access node lease with the same name as the requesting node')
+}
+
+const selectsNode = ({ verb, selector = '' }: Attributes, node: string): boolean =>
+  verb !== 'get' && selector.split(',').some(one => /^spec\.nodeName==?(.*)$/.exec(one)?.[1] === node)

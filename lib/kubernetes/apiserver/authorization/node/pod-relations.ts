@@ -1,0 +1,120 @@
+// PodRelations: which Secrets, ConfigMaps and service accounts the pods of a node name: what its kubelet may see (upstream's graph of the node
+// authorizer, plugin/pkg/auth/authorizer/node/graph.go).
+//
+// It follows the watch cache when it is asked, which is for kubelets alone.
+
+import { type PersistentVolume, type Pod, persistentVolumeKind, podKind } from '../../../kinds/index.js'
+import { prefixOf } from '../../resources/catalogue.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import type { Cacher, WatchCache } from '../../storage/watch-cache/watch-cache.js'
+
+export type Related = 'secrets' | 'configmaps' | 'serviceaccounts' | 'claims'
+
+export class PodRelations {
+  readonly #cache: WatchCache
+  /** By node, then by the pod's key: `secrets NAMESPACE/NAME`, `claims …`. */
+  readonly #nodes = new Map<string, Map<string, ReadonlySet<string>>>()
+  readonly #placed = new Map<string, string>()
+  #known: number | undefined
+
+  constructor(cache: WatchCache) {
+    this.#cache = cache
+  }
+
+  /** Whether a pod on that node names that object. */
+  relates(node: string, kind: Related, namespace: string, name: string): boolean {
+    this.#catchUp()
+    return this.#names(node, `${kind} ${namespace}/${name}`) || (kind === 'secrets' && this.#unlocks(node, namespace, name))
+  }
+
+  #names(node: string, wanted: string): boolean {
+    for (const names of this.#nodes.get(node)?.values() ?? []) if (names.has(wanted)) return true
+    return false
+  }
+
+  /** Whether a driver needs that Secret for a volume that a pod on that node claims. */
+  #unlocks(node: string, namespace: string, name: string): boolean {
+    const shelf = this.#cache.cacherOf(persistentVolumeKind) as Cacher | undefined
+    let isFound = false
+    shelf?.visit(shelf.prefix, '', entry => {
+      const { csi, claimRef } = (entry.object() as PersistentVolume).spec
+      const refs = csi === undefined ? [] : [csi.nodePublishSecretRef, csi.nodeStageSecretRef, csi.nodeExpandSecretRef]
+      isFound =
+        refs.some(ref => ref?.name === name && ref.namespace === namespace) &&
+        this.#names(node, `claims ${claimRef?.namespace}/${claimRef?.name}`)
+      return !isFound
+    })
+    return isFound
+  }
+
+  /** Whether that pod is on that node. */
+  hosts(node: string, namespace: string, name: string): boolean {
+    this.#catchUp()
+    return this.#placed.get(`${prefixOf(podKind)}${namespace}/${name}`) === node
+  }
+
+  #catchUp(): void {
+    const shelf = this.#cache.cacherOf(podKind) as Cacher | undefined
+    if (shelf === undefined || shelf.lastRevision === this.#known) return
+    const events = this.#known === undefined ? undefined : shelf.eventsSince(this.#known)
+    if (events === undefined) {
+      this.#nodes.clear()
+      this.#placed.clear()
+      shelf.visit(shelf.prefix, '', entry => {
+        this.#place(entry)
+        return true
+      })
+    } else for (const { type, entry } of events) type === 'DELETED' ? this.#remove(entry.key) : this.#place(entry)
+    this.#known = shelf.lastRevision
+  }
+
+  #place(entry: Entry): void {
+    const node = entry.selectable.fields['spec.nodeName'] ?? ''
+    const { key } = entry
+    if (this.#placed.has(key) && this.#placed.get(key) !== node) this.#remove(key)
+    if (node === '') return
+    const pods = this.#nodes.get(node) ?? new Map<string, ReadonlySet<string>>()
+    this.#nodes.set(node, pods.set(key, namesIn(entry.object() as Pod)))
+    this.#placed.set(key, node)
+  }
+
+  #remove(key: string): void {
+    const node = this.#placed.get(key)
+    const pods = node === undefined ? undefined : this.#nodes.get(node)
+    pods?.delete(key)
+    if (pods?.size === 0) this.#nodes.delete(node as string)
+    this.#placed.delete(key)
+  }
+}
+
+/** Fields of a pod that name such an object by `name`, wherever they stand. */
+const naming: Readonly<Record<string, Related>> = {
+  secretRef: 'secrets',
+  secretKeyRef: 'secrets',
+  nodePublishSecretRef: 'secrets',
+  secret: 'secrets', // Of a projected volume.
+  imagePullSecrets: 'secrets',
+  configMapRef: 'configmaps',
+  configMapKeyRef: 'configmaps',
+  configMap: 'configmaps'
+}
+
+export function namesIn({ metadata: { namespace = '', name: own = '' }, spec }: Pod): ReadonlySet<string> {
+  const names = new Set<string>([`serviceaccounts ${namespace}/${spec.serviceAccountName ?? ''}`])
+  for (const { name, ephemeral, persistentVolumeClaim } of spec.volumes ?? []) {
+    const claim = persistentVolumeClaim?.claimName ?? (ephemeral === undefined ? undefined : `${own}-${name}`)
+    if (claim !== undefined) names.add(`claims ${namespace}/${claim}`)
+  }
+  const visit = (value: unknown, kind: Related | undefined): void => {
+    if (Array.isArray(value)) for (const one of value) visit(one, kind)
+    else if (typeof value === 'object' && value !== null) {
+      for (const [field, inner] of Object.entries(value)) {
+        if (typeof inner !== 'string') visit(inner, Object.hasOwn(naming, field) ? naming[field] : undefined)
+        else if (field === 'secretName') names.add(`secrets ${namespace}/${inner}`)
+        else if (field === 'name' && kind !== undefined) names.add(`${kind} ${namespace}/${inner}`)
+      }
+    }
+  }
+  visit(spec, undefined)
+  return names
+}

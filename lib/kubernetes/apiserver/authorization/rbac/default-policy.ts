@@ -1,0 +1,180 @@
+// Default policy: the roles and bindings that every cluster has from its start, as objects.
+//
+// The apiserver knows them before the store does: until they are written there, they count as they stand here (role-index.ts).
+
+import { type Binding, type ClusterRole, type PolicyRule, type Role, rbacGroup, type Subject } from '../../../kinds/index.js'
+import type { ApiObject } from '../../../object/index.js'
+import { controllerRows } from './controller-roles.js'
+import { aggregatedRows, clusterRoleRows, roleRows } from './default-roles.js'
+import { events, type RoleRows, rule } from './role-rows.js'
+
+export interface Policy {
+  readonly clusterRoles: readonly ClusterRole[]
+  readonly clusterRoleBindings: readonly Binding[]
+  readonly roles: readonly Role[]
+  readonly roleBindings: readonly Binding[]
+}
+
+/** `false` on a role or binding: it is not to be changed at the start (upstream's AutoUpdateAnnotationKey). */
+export const autoUpdate = 'rbac.authorization.kubernetes.io/autoupdate'
+const bootstrapping = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
+const version = `${rbacGroup}/v1`
+
+const user = (name: string): Subject => ({ apiGroup: rbacGroup, kind: 'User', name })
+const group = (name: string): Subject => ({ apiGroup: rbacGroup, kind: 'Group', name })
+const account = (name: string): Subject => ({ kind: 'ServiceAccount', name, namespace: 'kube-system' })
+const controllerPrefix = 'system:controller:'
+const ownPrefix = 'kabuki:controller:'
+
+/** By the ClusterRole, which is the binding's name, too. */
+const clusterSubjects: Readonly<Record<string, readonly Subject[]>> = {
+  'cluster-admin': [group('system:masters')],
+  'system:monitoring': [group('system:monitoring')],
+  'system:discovery': [group('system:authenticated')],
+  'system:basic-user': [group('system:authenticated')],
+  'system:public-info-viewer': [group('system:authenticated'), group('system:unauthenticated')],
+  'system:node-proxier': [user('system:kube-proxy')],
+  'system:kube-controller-manager': [user('system:kube-controller-manager')],
+  'system:kube-dns': [account('kube-dns')],
+  'system:kube-scheduler': [user('system:kube-scheduler')],
+  'system:volume-scheduler': [user('system:kube-scheduler')],
+  'system:node': [],
+  'system:service-account-issuer-discovery': [group('system:serviceaccounts')]
+}
+
+/** By the Role, and the binding's name where it is another. */
+const subjects: readonly (readonly [role: string, subjects: readonly Subject[], name?: string])[] = [
+  [
+    'kube-system/extension-apiserver-authentication-reader',
+    [user('system:kube-controller-manager'), user('system:kube-scheduler')],
+    'system::extension-apiserver-authentication-reader'
+  ],
+  [
+    'kube-system/system::leader-locking-kube-controller-manager',
+    [user('system:kube-controller-manager'), account('kube-controller-manager'), account('leader-election-controller')]
+  ],
+  ['kube-system/system::leader-locking-kube-scheduler', [user('system:kube-scheduler'), account('kube-scheduler')]],
+  ['kube-system/system:controller:bootstrap-signer', [account('bootstrap-signer')]],
+  ['kube-system/system:controller:cloud-provider', [account('cloud-provider')]],
+  ['kube-system/system:controller:token-cleaner', [account('token-cleaner')]],
+  ['kube-public/system:controller:bootstrap-signer', [account('bootstrap-signer')]]
+]
+
+const aggregationLabel = (name: string): string => `rbac.authorization.k8s.io/aggregate-to-${name}`
+
+/** What controllers need here beyond their roles upstream. */
+const ownRows: RoleRows = {
+  // One controller here, several upstream: slices and Endpoints; claims, volumes and their classes in use.
+  'endpointslice-controller': controllerRows['endpoint-controller'] ?? [],
+  'pvc-protection-controller': [
+    ...(controllerRows['pv-protection-controller'] ?? []),
+    ...(controllerRows['volumeattributesclass-protection-controller'] ?? [])
+  ],
+  // Upstream's controllers share the watches of the controller manager, which may list everything.
+  'node-controller': [rule('list watch', 'coordination.k8s.io', 'leases')],
+  'disruption-controller': [rule('list watch', 'core', 'pods')],
+  // The same, and it publishes the cluster's CA.
+  'service-account-controller': [
+    rule('list watch', 'core', 'namespaces serviceaccounts configmaps'),
+    ...(controllerRows['root-ca-cert-publisher'] ?? [])
+  ],
+  // Upstream's are add-ons with roles of their own.
+  'networkpolicy-controller': [
+    rule('list watch', 'networking.k8s.io', 'networkpolicies'),
+    rule('list watch', 'core', 'pods namespaces services'),
+    rule('list watch', 'discovery.k8s.io', 'endpointslices')
+  ],
+  'ingress-controller': [
+    rule('list watch', 'networking.k8s.io', 'ingresses ingressclasses'),
+    rule('update', 'networking.k8s.io', 'ingresses/status'),
+    rule('list watch', 'core', 'services secrets'),
+    rule('list watch', 'discovery.k8s.io', 'endpointslices'),
+    events
+  ],
+  // Upstream's shares the watches of the controller manager.
+  'resource-claim-controller': [rule('list watch', 'resource.k8s.io', 'resourceclaimtemplates')],
+  'node-devices-controller': [
+    rule('list watch', 'core', 'nodes'),
+    rule('read create update delete', 'resource.k8s.io', 'resourceslices'),
+    rule('create', 'resource.k8s.io', 'deviceclasses'),
+    events
+  ],
+  // Upstream's is part of a cloud-controller-manager, which has roles of its own.
+  'cloud-node-controller': [rule('read patch delete', 'core', 'nodes'), rule('patch', 'core', 'nodes/status'), events],
+  // It reads a quota once more before it writes what is used.
+  'resourcequota-controller': [rule('get', 'core', 'resourcequotas')]
+}
+
+/** Whether there is a controller of that name, whose roles its service account has. */
+export const hasController = (name: string): boolean =>
+  Object.hasOwn(controllerRows, name) ||
+  Object.hasOwn(ownRows, name) ||
+  subjects.some(([, all]) => all.some(one => one.kind === 'ServiceAccount' && one.name === name))
+
+/** Whether a role or its binding is a controller's. */
+export const isOfController = ({ metadata: { name = '' } }: ApiObject): boolean =>
+  name.startsWith(controllerPrefix) || name.startsWith(ownPrefix)
+
+let known: Policy | undefined
+
+export function defaultPolicy(): Policy {
+  known ??= makePolicy()
+  return known
+}
+
+/** As an API server has it where no controller runs: nobody aggregates roles, and kabuki's controllers need none. */
+export function plainPolicy(): Policy {
+  const { clusterRoles, clusterRoleBindings, ...rest } = defaultPolicy()
+  const isUpstreams = ({ metadata: { name = '' } }: ApiObject): boolean => !name.startsWith(ownPrefix)
+  const emptied = ({ rules: _, ...role }: ClusterRole): ClusterRole => role
+  return {
+    ...rest,
+    clusterRoles: clusterRoles.filter(isUpstreams).map(role => (role.aggregationRule === undefined ? role : emptied(role))),
+    clusterRoleBindings: clusterRoleBindings.filter(isUpstreams)
+  }
+}
+
+function makePolicy(): Policy {
+  const controllers = Object.entries(controllerRows).map(([name, rules]) => [`${controllerPrefix}${name}`, rules, account(name)] as const)
+  const own = Object.entries(ownRows).map(([name, rules]) => [`${ownPrefix}${name}`, rules, account(name)] as const)
+  return {
+    clusterRoles: clusterRoles([...Object.entries(clusterRoleRows), ...controllers, ...own]),
+    clusterRoleBindings: [
+      ...Object.entries(clusterSubjects).map(([name, who]) => binding('ClusterRole', name, who)),
+      ...[...controllers, ...own].map(([name, , who]) => binding('ClusterRole', name, [who]))
+    ],
+    roles: Object.entries(roleRows).map(([path, rules]) => ({ ...headOf('Role', path), rules: [...rules] })),
+    roleBindings: subjects.map(([path, who, name]) => binding('Role', path, who, name))
+  }
+}
+
+function clusterRoles(rows: readonly (readonly [name: string, rules: readonly PolicyRule[], ...rest: unknown[]])[]): ClusterRole[] {
+  const gatherers = new Map(Object.keys(aggregatedRows).map(name => [`system:aggregate-to-${name}`, name]))
+  const plain = rows.map(([name, rules]): ClusterRole => ({ ...headOf('ClusterRole', name, gatherers.get(name)), rules: [...rules] }))
+  const gathering = Object.entries(aggregatedRows).map(
+    ([name, { rules, gatheredBy }]): ClusterRole => ({
+      ...headOf('ClusterRole', name, gatheredBy),
+      aggregationRule: { clusterRoleSelectors: [{ matchLabels: { [aggregationLabel(name)]: 'true' } }] },
+      rules: [...rules]
+    })
+  )
+  return [...plain, ...gathering]
+}
+
+function headOf(kind: string, path: string, gatheredBy?: string): Role {
+  const [name = '', namespace] = path.split('/').reverse()
+  const labels = gatheredBy === undefined ? bootstrapping : { ...bootstrapping, [aggregationLabel(gatheredBy)]: 'true' }
+  const metadata = { name, ...(namespace === undefined ? {} : { namespace }), labels, annotations: { [autoUpdate]: 'true' } }
+  return { apiVersion: version, kind, metadata }
+}
+
+function binding(kind: 'Role' | 'ClusterRole', role: string, who: readonly Subject[], named?: string): Binding {
+  const head = headOf(`${kind}Binding`, role)
+  const { name = '' } = head.metadata
+  return {
+    ...head,
+    metadata: { ...head.metadata, name: named ?? name },
+    roleRef: { apiGroup: rbacGroup, kind, name },
+    ...(who.length === 0 ? {} : { subjects: [...who] })
+  }
+}

@@ -1,0 +1,260 @@
+// Role index: who may do what by the roles and bindings of the cluster, ready to be asked for every request.
+//
+// It follows the watch cache, change by change. What a subject may do is put together when it is first asked for after a change of its roles,
+// and found by the resource of the request: that takes a microsecond, with hundreds of roles, too.
+//
+// Until the store has the default roles they count as this program has them, so that no component waits for them at the start of a cluster.
+
+import {
+  type Binding,
+  type ClusterRole,
+  clusterRoleBindingKind,
+  clusterRoleKind,
+  type Kind,
+  type PolicyRule,
+  type Role,
+  type RoleRef,
+  roleBindingKind,
+  roleKind,
+  type Subject
+} from '../../../kinds/index.js'
+import type { ApiObject } from '../../../object/index.js'
+import { serviceAccount, type User } from '../../authentication/user.js'
+import type { Cacher, WatchCache } from '../../storage/watch-cache/watch-cache.js'
+import { type Attributes, allowed, type Verdict } from '../authorizer.js'
+import { defaultPolicy } from './default-policy.js'
+import { allowsObject, allowsPath } from './rule-match.js'
+
+/** Held in the store once all default roles are: it is among the last that are written. */
+const lastDefault = 'cluster-admin'
+const roleKinds: readonly Kind[] = [clusterRoleKind, roleKind]
+const bindingKinds: readonly Kind[] = [clusterRoleBindingKind, roleBindingKind]
+const followed = [...roleKinds, ...bindingKinds]
+
+/** One rule that a subject has, and the answer that it gives. */
+interface Grant {
+  readonly rule: PolicyRule
+  readonly verdict: Verdict
+}
+
+/** All that one subject may do in one scope. */
+interface Grants {
+  readonly all: readonly Grant[]
+  readonly byResource: ReadonlyMap<string, readonly Grant[]>
+  readonly onPaths: readonly Grant[]
+  /** Roles that it is bound to and that are not there. */
+  readonly missing: readonly string[]
+}
+
+/** Who is bound in the whole cluster (''), or in one namespace. */
+interface Scope {
+  readonly users: Map<string, Bound>
+  readonly groups: Map<string, Bound>
+}
+
+interface Bound {
+  bindings: readonly { readonly binding: Binding; readonly subject: Subject }[]
+  grants?: Grants | undefined // Put together when it is first needed.
+}
+
+export class RoleIndex {
+  readonly #cache: WatchCache
+  // By name, those of a namespace by `NAMESPACE/NAME`.
+  readonly #roles = new Map<string, Role | ClusterRole>()
+  readonly #bindings = new Map<string, Binding>()
+  readonly #scopes = new Map<string, Scope>()
+  /** Who is bound to a role: what they may do is put together anew when it changes. */
+  readonly #holders = new Map<string, Set<Bound>>()
+  /** As of which revision each kind is known; none while the default roles are not in the store. */
+  readonly #known = new Map<Kind, number>()
+  readonly #changed = new Set<Kind>(followed)
+
+  constructor(cache: WatchCache) {
+    this.#cache = cache
+    for (const kind of followed) cache.follow(kind, () => this.#changed.add(kind))
+  }
+
+  /** Before it is asked: what came in one turn is read at once, and nothing for nobody. */
+  #catchUp(): void {
+    if (this.#changed.size === 0) return
+    const changed = [...this.#changed]
+    this.#changed.clear()
+    if (!changed.every(kind => this.#follow(kind))) this.#readAll()
+  }
+
+  /** False: its history is not known. */
+  #follow(kind: Kind): boolean {
+    const shelf = this.#cache.cacherOf(kind) as Cacher | undefined // None once the kind is no longer served.
+    const known = this.#known.get(kind)
+    const events = known === undefined ? undefined : shelf?.eventsSince(known)
+    if (shelf === undefined || events === undefined) return false
+    for (const { type, entry } of events)
+      this.#set(kind, entry.key.slice(shelf.prefix.length), type === 'DELETED' ? undefined : entry.object())
+    this.#known.set(kind, shelf.lastRevision)
+    return true
+  }
+
+  #readAll(): void {
+    for (const map of [this.#roles, this.#bindings, this.#scopes, this.#holders]) map.clear()
+    const shelves = followed.flatMap(kind => {
+      const shelf = this.#cache.cacherOf(kind) as Cacher | undefined
+      return shelf === undefined ? [] : [{ kind, shelf }]
+    })
+    const isSettled =
+      this.#known.size > 0 ||
+      shelves.some(({ kind, shelf }) => kind === clusterRoleKind && shelf.get(shelf.prefix + lastDefault) !== undefined)
+    if (!isSettled) this.#addDefaults()
+    for (const { kind, shelf } of shelves) {
+      shelf.visit(shelf.prefix, '', entry => {
+        this.#set(kind, entry.key.slice(shelf.prefix.length), entry.object())
+        return true
+      })
+      if (isSettled) this.#known.set(kind, shelf.lastRevision)
+    }
+  }
+
+  #addDefaults(): void {
+    const { clusterRoles, roles, clusterRoleBindings, roleBindings } = defaultPolicy()
+    for (const object of [...clusterRoles, ...roles]) this.#set(clusterRoleKind, nameOf(object), object)
+    for (const object of [...clusterRoleBindings, ...roleBindings]) this.#set(clusterRoleBindingKind, nameOf(object), object)
+  }
+
+  #set(kind: Kind, name: string, object: ApiObject | undefined): void {
+    if (roleKinds.includes(kind)) {
+      if (object === undefined) this.#roles.delete(name)
+      else this.#roles.set(name, object)
+      for (const bound of this.#holders.get(name) ?? []) bound.grants = undefined
+      return
+    }
+    const old = this.#bindings.get(name)
+    if (old !== undefined) for (const subject of old.subjects ?? []) this.#unbind(old, subject)
+    const binding = object as Binding | undefined
+    // Whoever wrote it past the API may have left out what it is about.
+    if (binding?.roleRef === undefined) this.#bindings.delete(name)
+    else {
+      this.#bindings.set(name, binding)
+      for (const subject of binding.subjects ?? []) this.#bind(binding, subject)
+    }
+  }
+
+  #bind(binding: Binding, subject: Subject): void {
+    const { bounds, name } = this.#placeOf(binding, subject)
+    const bound = bounds.get(name) ?? { bindings: [] }
+    bounds.set(name, bound)
+    bound.bindings = [...bound.bindings, { binding, subject }]
+    bound.grants = undefined
+    const role = roleOf(binding)
+    const holders = this.#holders.get(role) ?? new Set()
+    this.#holders.set(role, holders.add(bound))
+  }
+
+  #unbind(binding: Binding, subject: Subject): void {
+    const { bounds, name } = this.#placeOf(binding, subject)
+    const bound = bounds.get(name)
+    if (bound === undefined) return
+    bound.bindings = bound.bindings.filter(one => one.binding !== binding)
+    bound.grants = undefined
+    if (bound.bindings.length === 0) bounds.delete(name)
+    const role = roleOf(binding)
+    if (bound.bindings.some(one => roleOf(one.binding) === role)) return
+    const holders = this.#holders.get(role)
+    holders?.delete(bound)
+    if (holders?.size === 0) this.#holders.delete(role)
+  }
+
+  #placeOf({ metadata: { namespace = '' } }: Binding, subject: Subject): { readonly bounds: Map<string, Bound>; readonly name: string } {
+    const scope = this.#scopes.get(namespace) ?? { users: new Map(), groups: new Map() }
+    this.#scopes.set(namespace, scope)
+    const name = subject.kind === 'ServiceAccount' ? serviceAccount(subject.namespace || namespace, subject.name).name : subject.name
+    return { bounds: subject.kind === 'Group' ? scope.groups : scope.users, name }
+  }
+
+  /** What allows it; without that, why not: roles that are named and are not there. */
+  decide(user: User, attributes: Attributes): Verdict | { readonly missing: readonly string[] } {
+    const missing: string[] = []
+    for (const grants of this.#grantsOf(user, attributes.namespace)) {
+      const grant = granting(grants, attributes)
+      if (grant !== undefined) return grant.verdict
+      for (const one of grants.missing) missing.push(one)
+    }
+    return { missing }
+  }
+
+  rulesOf(user: User, namespace: string): PolicyRule[] {
+    return [...this.#grantsOf(user, namespace)].flatMap(({ all }) => all.map(({ rule }) => rule))
+  }
+
+  /** The rules of a role as a binding in that namespace names it; undefined: there is none. */
+  rulesBehind(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
+    this.#catchUp()
+    return this.#rulesBehind(roleRef, namespace)
+  }
+
+  #rulesBehind(roleRef: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
+    const role = this.#roles.get(roleName(roleRef, namespace))
+    return role && (role.rules ?? [])
+  }
+
+  *#grantsOf({ name, groups }: User, namespace: string): Generator<Grants> {
+    this.#catchUp()
+    for (const scope of [this.#scopes.get(''), namespace === '' ? undefined : this.#scopes.get(namespace)]) {
+      if (scope === undefined) continue
+      const own = scope.users.get(name)
+      if (own !== undefined) yield this.#granted(own)
+      for (const group of groups) {
+        const shared = scope.groups.get(group)
+        if (shared !== undefined) yield this.#granted(shared)
+      }
+    }
+  }
+
+  #granted(bound: Bound): Grants {
+    bound.grants ??= this.#put(bound)
+    return bound.grants
+  }
+
+  #put({ bindings }: Bound): Grants {
+    const all: Grant[] = []
+    const byResource = new Map<string, Grant[]>()
+    const missing: string[] = []
+    for (const { binding, subject } of bindings) {
+      const { roleRef, metadata } = binding
+      const rules = this.#rulesBehind(roleRef, metadata.namespace ?? '')
+      if (rules === undefined)
+        missing.push(`${roleRef.kind.toLowerCase()}.rbac.authorization.k8s.io ${JSON.stringify(roleRef.name)} not found`)
+      const verdict = { ...allowed, reason: `RBAC: allowed by ${describe(binding, subject)}` }
+      for (const rule of rules ?? []) {
+        const grant = { rule, verdict }
+        all.push(grant)
+        for (const resource of new Set(rule.resources)) {
+          const known = byResource.get(resource)
+          if (known === undefined) byResource.set(resource, [grant])
+          else known.push(grant)
+        }
+      }
+    }
+    return { all, byResource, onPaths: all.filter(({ rule }) => (rule.nonResourceURLs ?? []).length > 0), missing }
+  }
+}
+
+const nameOf = ({ metadata: { namespace, name = '' } }: ApiObject): string => (namespace === undefined ? name : `${namespace}/${name}`)
+const roleName = ({ kind, name }: RoleRef, namespace: string): string => (kind === 'Role' ? `${namespace}/${name}` : name)
+const roleOf = ({ roleRef, metadata: { namespace = '' } }: Binding): string => roleName(roleRef, namespace)
+
+function granting({ byResource, onPaths }: Grants, attributes: Attributes): Grant | undefined {
+  const { path, verb, resource, subresource } = attributes
+  if (path !== undefined) return onPaths.find(({ rule }) => allowsPath(rule, verb, path))
+  const allows = ({ rule }: Grant): boolean => allowsObject(rule, attributes)
+  return (
+    byResource.get(subresource === '' ? resource : `${resource}/${subresource}`)?.find(allows) ??
+    byResource.get('*')?.find(allows) ??
+    (subresource === '' ? undefined : byResource.get(`*/${subresource}`)?.find(allows))
+  )
+}
+
+/** In upstream's words and order: `RoleBinding "name/namespace" of Role "a" to User "b"`. */
+function describe({ kind, metadata: { name, namespace }, roleRef }: Binding, subject: Subject): string {
+  const binding = `${kind} ${JSON.stringify(namespace === undefined ? name : `${name}/${namespace}`)}`
+  const who = subject.kind === 'ServiceAccount' ? `${subject.name}/${subject.namespace ?? namespace ?? ''}` : subject.name
+  return `${binding} of ${roleRef.kind} ${JSON.stringify(roleRef.name)} to ${subject.kind} ${JSON.stringify(who)}`
+}

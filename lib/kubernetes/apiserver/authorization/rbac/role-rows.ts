@@ -1,0 +1,31 @@
+// Role rows: how the default roles are written down: one row a rule, each list as words.
+
+import type { PolicyRule } from '../../../kinds/index.js'
+
+export type RoleRows = Readonly<Record<string, readonly PolicyRule[]>>
+
+const sets: Readonly<Record<string, readonly string[]>> = {
+  read: ['get', 'list', 'watch'],
+  write: ['create', 'delete', 'deletecollection', 'patch', 'update']
+}
+
+/** Sorted, as upstream has every list of its default roles. */
+const words = (text: string): string[] => text.split(' ').sort()
+const verbsOf = (text: string): string[] =>
+  text
+    .split(' ')
+    .flatMap(word => sets[word] ?? [word])
+    .sort()
+
+/** `rule('read patch', 'core apps', 'pods deployments/scale')`: verbs, groups, resources, and which objects if not all. */
+export function rule(verbs: string, groups: string, resources: string, names?: string): PolicyRule {
+  const apiGroups = words(groups)
+    .map(group => (group === 'core' ? '' : group))
+    .sort()
+  const resourceNames = names === undefined ? {} : { resourceNames: words(names) }
+  return { apiGroups, ...resourceNames, resources: words(resources), verbs: verbsOf(verbs) }
+}
+
+export const paths = (verbs: string, urls: string): PolicyRule => ({ nonResourceURLs: words(urls), verbs: verbsOf(verbs) })
+
+export const events = rule('create patch update', 'core events.k8s.io', 'events')

@@ -1,0 +1,92 @@
+// Rule match: whether a rule allows a request, and whether rules allow all that another one does (upstream's component-helpers/auth/rbac).
+
+import type { PolicyRule } from '../../../kinds/index.js'
+import type { Attributes } from '../authorizer.js'
+
+type ReadonlyRule = { readonly [Name in keyof PolicyRule]: readonly string[] }
+
+const none: readonly string[] = []
+const has = (list: readonly string[], one: string): boolean => list.includes('*') || list.includes(one)
+
+/** Of the rules that name the resource of the request, or all. */
+export function allowsObject(
+  { verbs = none, apiGroups = none, resourceNames = none }: ReadonlyRule,
+  { verb, group, name }: Attributes
+): boolean {
+  return has(verbs, verb) && has(apiGroups, group) && (resourceNames.length === 0 || resourceNames.includes(name))
+}
+
+export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRule, verb: string, path: string): boolean =>
+  has(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
+
+const coversUrl = (url: string, path: string): boolean =>
+  url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
+
+/** What `rules` ask for and `owned` do not allow, in rules of one verb and one resource each. */
+export function uncovered(owned: readonly PolicyRule[], rules: readonly PolicyRule[]): PolicyRule[] {
+  return rules.flatMap(broken).filter(part => !owned.some(rule => covers(rule, part)))
+}
+
+/** How many rules of one verb and one resource these stand for: four short lists can make billions. */
+export const combinationsOf = (rules: readonly PolicyRule[]): number =>
+  rules.reduce((sum, { verbs = none, apiGroups = none, resources = none, resourceNames = none, nonResourceURLs = none }) => {
+    const pairs = apiGroups.length * resources.length
+    return sum + pairs + verbs.length * (pairs * Math.max(1, resourceNames.length) + nonResourceURLs.length)
+  }, 0)
+
+function broken({ verbs = [], apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] }: PolicyRule): PolicyRule[] {
+  const parts: PolicyRule[] = []
+  for (const group of apiGroups) {
+    for (const resource of resources) {
+      for (const verb of verbs) {
+        const part = { apiGroups: [group], resources: [resource], verbs: [verb] }
+        if (resourceNames.length === 0) parts.push(part)
+        else for (const name of resourceNames) parts.push({ ...part, resourceNames: [name] })
+      }
+    }
+  }
+  for (const url of nonResourceURLs) for (const verb of verbs) parts.push({ nonResourceURLs: [url], verbs: [verb] })
+  return parts
+}
+
+/** Of a rule with one of each. */
+function covers(rule: PolicyRule, { verbs, apiGroups, resources, resourceNames, nonResourceURLs }: PolicyRule): boolean {
+  if (!has(rule.verbs ?? none, verbs?.[0] ?? '')) return false
+  const [url] = nonResourceURLs ?? none
+  if (url !== undefined) return rule.nonResourceURLs?.some(own => coversUrl(own, url)) === true
+  if (!has(rule.apiGroups ?? none, apiGroups?.[0] ?? '')) return false
+  const [resource = ''] = resources ?? none
+  const slash = resource.indexOf('/')
+  const owned = rule.resources ?? none
+  if (!has(owned, resource) && (slash < 0 || !owned.includes(`*${resource.slice(slash)}`))) return false
+  const [name] = resourceNames ?? none
+  const names = rule.resourceNames ?? none
+  return names.length === 0 || (name !== undefined && names.includes(name))
+}
+
+/** `{APIGroups:["apps"], Resources:["deployments"], Verbs:["get" "list"]}`: as upstream tells of what is missing, a line for each resource. */
+export function describeRules(parts: readonly PolicyRule[]): string {
+  const whole = new Map<string, PolicyRule>()
+  for (const part of parts) {
+    const key = JSON.stringify(part.nonResourceURLs === undefined ? [part.apiGroups, part.resources, part.resourceNames] : part)
+    const known = whole.get(key)
+    if (known === undefined) whole.set(key, { ...part, verbs: [...(part.verbs ?? none)] })
+    else if (part.nonResourceURLs === undefined) known.verbs?.push(...(part.verbs ?? none))
+  }
+  const texts = new Set([...whole.values()].map(describe))
+  return [...texts].sort().join('\n')
+}
+
+function describe({ apiGroups, resources, nonResourceURLs, resourceNames, verbs }: PolicyRule): string {
+  const parts = Object.entries({
+    APIGroups: apiGroups,
+    Resources: resources,
+    NonResourceURLs: nonResourceURLs,
+    ResourceNames: resourceNames,
+    Verbs: verbs
+  })
+  return `{${parts.flatMap(([name, list = []]) => (list.length === 0 ? [] : [`${name}:${quotedList(list)}`])).join(', ')}}`
+}
+
+/** Go's %q of a list. */
+export const quotedList = (list: readonly string[]): string => `[${list.map(text => JSON.stringify(text)).join(' ')}]`

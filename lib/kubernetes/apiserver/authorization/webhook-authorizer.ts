@@ -1,0 +1,169 @@
+// WebhookAuthorizer: another server says whether somebody may do something (apiserver, plugin/pkg/authorizer/webhook). What it says counts for a while.
+//
+// An authorizer answers at once. So one that has to ask first throws `Undecided`, and finds the answer when the request is served anew.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { compileSettingExpression, type SettingExpression } from '../../cel/index.js'
+import { type LabelOperator, parseLabelSelector } from '../../object/index.js'
+import type { User } from '../authentication/user.js'
+import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
+import type { ServerContext } from '../serving.js'
+import { type Attributes, type Authorizer, noOpinion, type Rules, type Verdict } from './authorizer.js'
+import type { AuthorizationWebhook } from './configuration.js'
+import { Undecided } from './undecided.js'
+
+export interface WebhookAuthorizerSettings extends AuthorizationWebhook {
+  readonly server: ConfiguredServer
+}
+
+interface Known {
+  readonly verdict: Verdict
+  readonly untilMs: number
+}
+
+interface ReviewStatus {
+  readonly allowed?: boolean
+  readonly denied?: boolean
+  readonly reason?: string
+}
+
+const knownMax = 8192
+/** Of all questions that are kept: anybody may ask one of megabytes by a review. */
+const knownCharactersMax = 16 << 20
+const triesMax = 5
+const retryMs = 500
+const growth = 1.5
+/** However short an answer counts, the request that asked finds it. */
+const keptMsMin = 1_000
+const decoder = new TextDecoder()
+
+export class WebhookAuthorizer implements Authorizer {
+  readonly name = 'Webhook'
+  readonly #ctx: ServerContext
+  readonly #settings: WebhookAuthorizerSettings
+  readonly #conditions: readonly SettingExpression[]
+  readonly #known = new Map<string, Known>()
+  #knownCharacters = 0
+
+  constructor(ctx: ServerContext, settings: WebhookAuthorizerSettings) {
+    this.#ctx = ctx
+    this.#settings = settings
+    this.#conditions = settings.conditions.map(text => {
+      const compiled = compileSettingExpression(text, 'request', 'bool')
+      if (typeof compiled === 'string') throw new Error(compiled)
+      return compiled
+    })
+  }
+
+  decide(user: User, attributes: Attributes): Verdict {
+    const spec = specOf(user, attributes)
+    const isMeant = this.#isMeant(spec)
+    if (isMeant === undefined) return this.#failed
+    if (!isMeant) return noOpinion
+    const question = JSON.stringify(spec)
+    const known = this.#known.get(question)
+    if (known !== undefined && known.untilMs > this.#ctx.nowMs) return known.verdict
+    throw new Undecided(() => this.#ask(spec, question))
+  }
+
+  rules(): Rules {
+    const incomplete = 'webhook authorizer does not support user rule resolution'
+    return { resourceRules: [], nonResourceRules: [], incomplete }
+  }
+
+  get #failed(): Verdict {
+    return this.#settings.onFailure === 'Deny' ? { decision: 'deny' } : noOpinion
+  }
+
+  /** One condition that is false decides, whatever is wrong with the others. Undefined: it cannot be told. */
+  #isMeant(spec: object): boolean | undefined {
+    const results = this.#conditions.map(condition => condition.evaluate(spec))
+    if (results.some(result => 'value' in result && result.value === false)) return false
+    return results.some(result => 'fault' in result) ? undefined : true
+  }
+
+  *#ask(spec: object, question: string): Flow<void> {
+    const { allowedMs, deniedMs, name } = this.#settings
+    const status = yield* this.#asked(spec)
+    if (typeof status === 'string') this.#ctx.log('authorization webhook failed', { name, why: status })
+    const { allowed = false, denied = false, reason } = typeof status === 'string' ? {} : status
+    const decision = denied ? 'deny' : allowed ? 'allow' : 'no opinion'
+    const verdict: Verdict = typeof status === 'string' ? this.#failed : { decision, ...(reason !== undefined && { reason }) }
+    const keptMs = typeof status === 'string' ? 0 : allowed ? allowedMs : deniedMs
+    if (this.#known.size >= knownMax || this.#knownCharacters >= knownCharactersMax) {
+      this.#known.clear()
+      this.#knownCharacters = 0
+    }
+    if (!this.#known.has(question)) this.#knownCharacters += question.length
+    this.#known.set(question, { verdict, untilMs: this.#ctx.nowMs + Math.max(keptMsMin, keptMs) })
+  }
+
+  /** A text says why there is no answer. */
+  *#asked(spec: object): Flow<ReviewStatus | string> {
+    const { server, version, timeoutMs } = this.#settings
+    const body = JSON.stringify({
+      kind: 'SubjectAccessReview',
+      apiVersion: `authorization.k8s.io/${version}`,
+      metadata: {},
+      ...specIn(spec, version)
+    })
+    for (let tries = 1; ; tries++) {
+      const said = yield* postConfigured(this.#ctx, server, body, timeoutMs)
+      if (typeof said !== 'string' && said.status < 300) return statusIn(said.body)
+      const isFinal = typeof said !== 'string' && said.status < 500 && said.status !== 429
+      if (isFinal || tries === triesMax) return typeof said === 'string' ? said : `it answers ${said.status}`
+      yield* sleep('real', retryMs * growth ** (tries - 1))
+    }
+  }
+}
+
+/** The old version has another name for groups. */
+function specIn(spec: object, version: string): object {
+  if (version === 'v1') return { spec, status: { allowed: false } }
+  const { groups, ...rest } = spec as { groups?: unknown }
+  return { spec: { ...rest, ...(groups !== undefined && { group: groups }) }, status: { allowed: false } }
+}
+
+function statusIn(body: Uint8Array): ReviewStatus | string {
+  try {
+    return (JSON.parse(decoder.decode(body)) as { status?: ReviewStatus }).status ?? {}
+  } catch {
+    return 'it answers no JSON'
+  }
+}
+
+/** The spec of a SubjectAccessReview. */
+function specOf({ name, groups, uid, extra }: User, attributes: Attributes): object {
+  const { path, verb } = attributes
+  const asked = path === undefined ? { resourceAttributes: resourceOf(attributes) } : { nonResourceAttributes: { path, verb } }
+  return { ...asked, user: name, groups, ...(extra !== undefined && { extra }), ...(uid !== undefined && { uid }) }
+}
+
+const operators: Readonly<Partial<Record<LabelOperator, string>>> = {
+  '=': 'In',
+  '==': 'In',
+  in: 'In',
+  '!=': 'NotIn',
+  notin: 'NotIn',
+  exists: 'Exists',
+  '!': 'DoesNotExist'
+}
+
+/** Requirements that are not known are left out: those that stay allow no more. */
+function resourceOf({ namespace, verb, group, version, resource, subresource, name, selector = '', labels = '' }: Attributes): object {
+  const told = Object.entries({ namespace, verb, group, version, resource, subresource, name }).filter(([, value]) => value)
+  const byField = selector.split(',').flatMap(part => {
+    const [, key, isNot, value = ''] = /^([^=!]+)(!?)==?(.*)$/.exec(part) ?? []
+    return key === undefined ? [] : [{ key, operator: isNot === '' ? 'In' : 'NotIn', values: [value] }]
+  })
+  const labelled = parseLabelSelector(labels)
+  const byLabel = (labelled.ok ? labelled.selector.requirements : []).flatMap(({ key, operator: by, values }) => {
+    const operator = operators[by]
+    return operator === undefined ? [] : [{ key, operator, ...(values.length > 0 && { values }) }]
+  })
+  return {
+    ...Object.fromEntries(told),
+    ...(byField.length > 0 && { fieldSelector: { requirements: byField } }),
+    ...(byLabel.length > 0 && { labelSelector: { requirements: byLabel } })
+  }
+}

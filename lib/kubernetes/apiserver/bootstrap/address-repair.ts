@@ -1,0 +1,47 @@
+// Address repair: every address of a Service has its IPAddress, and the first range is the server's. Upstream's repair loop; here only data of
+// before there were such objects lacks them, and only a cluster that had to move has another range.
+
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
+import { firstServiceRange } from '../../names/index.js'
+import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/addresses.js'
+import type { Serving } from '../serving.js'
+import { entriesOf } from '../storage/lookup.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
+import { firstRange, type Send } from './bootstrap.js'
+
+/** Where earlier releases kept a key for each address and port that was taken. */
+const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
+
+export function* repairAddresses(serving: Serving, send: Send): Flow<void> {
+  const { ctx, cache, store } = serving
+  yield* ask(ctx.self, freshTimeoutMs, 'fresh')
+  for (const entry of entriesOf(serving, serviceKind)) {
+    const service = entry.object() as Service
+    for (const address of service.spec.clusterIPs ?? []) {
+      if (address === 'None' || isAddressTaken(serving, address)) continue
+      const metadata = { name: address, labels: addressLabels(address) }
+      const object = { apiVersion: 'networking.k8s.io/v1', kind: 'IPAddress', metadata, spec: serviceReference(service) }
+      yield* send('POST', '/apis/networking.k8s.io/v1/ipaddresses', object)
+    }
+  }
+  yield* renewRange(serving, send)
+  if (![...cache.taken].some(key => formerPrefixes.some(prefix => key.startsWith(prefix)))) return
+  const former = formerPrefixes.map(key => ({ type: 'delete', key, end: prefixEnd(key) }) as const)
+  yield* store.txn({ compares: [], success: former, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
+}
+
+const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'
+
+/** Ranges cannot be changed: another takes its name. */
+function* renewRange(serving: Serving, send: Send): Flow<void> {
+  const { serviceCidrs } = serving.ranges
+  const known = entriesOf(serving, serviceCIDRKind).find(entry => entry.object().metadata.name === firstServiceRange)
+  const range = known?.object() as ServiceCIDR | undefined
+  if (range === undefined || range.spec.cidrs?.join() === serviceCidrs.join()) return
+  const { finalizers: _, resourceVersion: __, ...metadata } = range.metadata
+  yield* send('PUT', `${rangesPath}/${firstServiceRange}`, { ...range, metadata })
+  yield* send('DELETE', `${rangesPath}/${firstServiceRange}`, {})
+  yield* send('POST', rangesPath, firstRange(serviceCidrs, serving.ctx.clusterMs, serving.settings.isPlain))
+}

@@ -1,0 +1,169 @@
+// Bootstrap: what a cluster has before anybody made anything: upstream's system namespaces and priority classes, a class of
+// volumes, and the Service by which the API is reached from inside. Made by whichever apiserver comes first; the others find them there.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { familyOf, joinHostPort } from '../../../runtime/std/index.js'
+import { standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
+import { clusterDnsIndex, firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
+import { formatTime } from '../../object/index.js'
+import { addressAt, parseCidr } from '../admission/services/cidr.js'
+
+export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
+
+/** A request of the server's own, where PATCH applies an object; the status of the answer. */
+export type Send = (method: 'POST' | 'PATCH' | 'PUT' | 'DELETE', path: string, object: object) => Flow<number>
+
+const retryMs = 200
+const triesMax = 150 // Half a minute of a store that does not answer; each apiserver's start tries again.
+
+/** What it is made for. */
+export interface Surroundings {
+  readonly nowMs: number // By the cluster's clock.
+  /** Where this server is reached. */
+  readonly endpoint: { readonly address: string; readonly port: number }
+  /** By which address the cluster knows it. Default: that of `endpoint`. */
+  readonly advertised?: string | undefined
+  /** By which it is known. Absent: nobody is told. */
+  readonly rootCaPem?: string | undefined
+  readonly nameServers: readonly NameServer[]
+  /** Else no claim would ever get a volume, and there is no class of them. */
+  readonly hasNodes: boolean
+  readonly isPlain: boolean
+}
+
+/** Who answers the names of the cluster, on each node. */
+export interface NameServer {
+  readonly node: string
+  readonly address: string
+}
+
+const dnsPort = 53
+
+export function* bootstrap(send: Send, serviceCidrs: readonly string[], around: Surroundings): Flow<void> {
+  const [serviceCidr = ''] = serviceCidrs
+  const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServers, hasNodes } = around
+  for (const name of systemNamespaces)
+    yield* ensure(send, 'POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
+  for (const priority of systemPriorityClasses) {
+    const object = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', ...priority }
+    yield* ensure(send, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', object)
+  }
+  const standard = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...standardStorageClass }
+  if (hasNodes) yield* ensure(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
+  yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs, around.isPlain))
+  const labels = { component: 'apiserver', provider: 'kubernetes' }
+  const clusterIP = addressAt(parseCidr(serviceCidr), 1)
+  yield* ensure(send, 'POST', '/api/v1/namespaces/default/services', {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name: 'kubernetes', labels },
+    spec: {
+      type: 'ClusterIP',
+      clusterIP,
+      clusterIPs: [clusterIP],
+      ports: [{ name: 'https', port: 443, protocol: 'TCP', targetPort: endpoint.port }],
+      sessionAffinity: 'None'
+    }
+  })
+  // Applied, since the address may be another than at the last start. Of several apiservers the last to start is named.
+  const slice = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes?fieldManager=kube-apiserver&force=true'
+  yield* ensure(send, 'PATCH', slice, {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: { name: 'kubernetes', labels: { 'kubernetes.io/service-name': 'kubernetes' } },
+    addressType: familyOf(advertised),
+    endpoints: [{ addresses: [advertised], conditions: { ready: true } }],
+    ports: [{ name: 'https', port: endpoint.port, protocol: 'TCP' }]
+  })
+  yield* ensure(send, 'PATCH', '/api/v1/namespaces/default/endpoints/kubernetes?fieldManager=kube-apiserver&force=true', {
+    apiVersion: 'v1',
+    kind: 'Endpoints',
+    metadata: { name: 'kubernetes', labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+    subsets: [{ addresses: [{ ip: advertised }], ports: [{ name: 'https', port: endpoint.port, protocol: 'TCP' }] }]
+  })
+  if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers)
+  if (hasNodes && rootCaPem !== undefined) yield* ensure(send, 'PATCH', clusterInfoPath, clusterInfo(endpoint, rootCaPem))
+}
+
+const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver&force=true'
+
+/** How to reach the cluster, for who has a bootstrap token. As kubeadm makes it. */
+function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: string): object {
+  const kubeconfig = [
+    'apiVersion: v1',
+    'clusters:',
+    '- cluster:',
+    `    certificate-authority-data: ${btoa(rootCaPem)}`,
+    `    server: https://${joinHostPort(address, port)}`,
+    '  name: ""',
+    'contexts: null',
+    'current-context: ""',
+    'kind: Config',
+    'users: null',
+    ''
+  ]
+  const metadata = { name: 'cluster-info', namespace: 'kube-public' }
+  return { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: kubeconfig.join('\n') } }
+}
+
+/** Where addresses of services are from. It is made as its controller would leave it, who then need not start; a plain server has no controller. */
+export const firstRange = (cidrs: readonly string[], nowMs: number, isPlain = false): object => ({
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'ServiceCIDR',
+  metadata: { name: firstServiceRange, ...(!isPlain && { finalizers: [serviceRangeFinalizer] }) },
+  spec: { cidrs },
+  status: {
+    conditions: [
+      {
+        ...serviceRangeReady,
+        ...(isPlain && { message: 'Kubernetes default Service CIDR is ready' }),
+        lastTransitionTime: formatTime(nowMs)
+      }
+    ]
+  }
+})
+
+/** The names of services. A node asks its own server: `internalTrafficPolicy: Local`. */
+function* ensureClusterDns(send: Send, serviceCidr: string, nameServers: readonly NameServer[]): Flow<void> {
+  const clusterIP = addressAt(parseCidr(serviceCidr), clusterDnsIndex)
+  const namespace = 'kube-system'
+  yield* ensure(send, 'POST', `/api/v1/namespaces/${namespace}/services`, {
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: {
+      name: 'kube-dns',
+      labels: { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
+    },
+    spec: {
+      type: 'ClusterIP',
+      clusterIP,
+      clusterIPs: [clusterIP],
+      internalTrafficPolicy: 'Local',
+      ports: [
+        { name: 'dns', port: dnsPort, protocol: 'UDP', targetPort: dnsPort },
+        { name: 'dns-tcp', port: dnsPort, protocol: 'TCP', targetPort: dnsPort }
+      ],
+      sessionAffinity: 'None'
+    }
+  })
+  const slice = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices/kube-dns?fieldManager=kube-apiserver&force=true`
+  yield* ensure(send, 'PATCH', slice, {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: { name: 'kube-dns', labels: { 'kubernetes.io/service-name': 'kube-dns' } },
+    addressType: familyOf(serviceCidr),
+    endpoints: nameServers.map(({ node, address }) => ({ addresses: [address], nodeName: node, conditions: { ready: true } })),
+    ports: [
+      { name: 'dns', port: dnsPort, protocol: 'UDP' },
+      { name: 'dns-tcp', port: dnsPort, protocol: 'TCP' }
+    ]
+  })
+}
+
+function* ensure(send: Send, method: 'POST' | 'PATCH', path: string, object: object): Flow<void> {
+  for (let tries = 0; tries < triesMax; tries++) {
+    const status = yield* send(method, path, object)
+    if (status < 500 && status !== 404) return // Made, or there already, or refused for good.
+    yield* sleep('real', retryMs)
+  }
+}

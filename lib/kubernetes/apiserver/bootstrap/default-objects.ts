@@ -1,0 +1,128 @@
+// Default objects: what a cluster has that nobody waits for: flow control, and an APIService for each version of a group that is served. The latter follow
+// the kinds that come and go.
+//
+// Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
+
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { type ApiService, apiServiceKind, flowSchemaKind, priorityLevelConfigurationKind } from '../../kinds/index.js'
+import { type ApiObject, formatTime } from '../../object/index.js'
+import { hasLocalService, localService, managed, whileServed } from '../aggregation/local-api-services.js'
+import { flowSchemas, priorityLevels } from '../flowcontrol/default-configuration.js'
+import type { Serving } from '../serving.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { virtualResources } from '../virtual/virtual-resources.js'
+import { authenticationInfo, authenticationInfoPath } from './authentication-info.js'
+import type { Send } from './bootstrap.js'
+import { createAll, type Default, defaultsOf } from './first-write.js'
+
+const servicesPath = '/apis/apiregistration.k8s.io/v1/apiservices'
+const retryMs = 500
+const triesMax = 60
+
+export class DefaultObjects {
+  readonly #serving: Serving
+  readonly #send: Send
+  #isBegun = false
+  #isBusy = false
+  #isStale = false
+
+  constructor(serving: Serving, send: Send) {
+    this.#serving = serving
+    this.#send = send
+    serving.catalogue.follow(() => this.#changed())
+  }
+
+  *write(): Flow<void> {
+    const now = formatTime(this.#serving.ctx.clusterMs)
+    const ofFlow = [
+      ...defaultsOf(this.#serving, priorityLevelConfigurationKind, priorityLevels),
+      ...defaultsOf(this.#serving, flowSchemaKind, flowSchemas(now))
+    ]
+    const services = [...this.#served(false)].map(([, [group, version]]) => localService(group, version, false, now))
+    for (const all of [ofFlow, defaultsOf(this.#serving, apiServiceKind, services)]) {
+      if (all.length > 0 && !(yield* createAll(this.#serving, all))) yield* this.#createEach(all)
+    }
+    if (this.#serving.clientCaPem) yield* this.#applyAuthentication()
+    this.#isBegun = true
+    yield* this.#follow()
+  }
+
+  /** At each start: authorities may be others by now. */
+  *#applyAuthentication(): Flow<void> {
+    for (let tries = 1; tries <= triesMax; tries++) {
+      const path = `${authenticationInfoPath}?fieldManager=kube-apiserver&force=true`
+      if ((yield* this.#send('PATCH', path, authenticationInfo(this.#serving))) < 500) return
+      yield* sleep('real', retryMs)
+    }
+  }
+
+  *#createEach(all: readonly Default[]): Flow<void> {
+    let left = all
+    for (let tries = 1; left.length > 0 && tries <= triesMax; tries++) {
+      if (tries > 1) yield* sleep('real', retryMs)
+      const failed: Default[] = []
+      for (const one of left) if (!(yield* this.#create(one))) failed.push(one)
+      left = failed
+    }
+  }
+
+  /** False: the store does not answer. */
+  *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
+    const shelf = this.#serving.cache.cacherOf(stored)
+    if (shelf.get(`${shelf.prefix}${object.metadata.name}`) !== undefined) return true
+    return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
+  }
+
+  /** By the name of their APIService; `custom`: those that definitions make, or all others. */
+  #served(custom: boolean): Map<string, readonly [group: string, version: string]> {
+    const kinds = this.#serving.catalogue.all.filter(({ kind }) => (kind.schema !== undefined) === custom).map(({ kind }) => kind)
+    const all = custom ? kinds : [...kinds, ...virtualResources].filter(({ group }) => hasLocalService(group))
+    const named = all.filter(({ group }) => group !== apiServiceKind.group)
+    return new Map(named.map(({ group, version }) => [`${version}.${group}`, [group, version]]))
+  }
+
+  // Kinds that come and go --------------------------------------------------------------------------
+
+  #changed(): void {
+    this.#isStale = true
+    if (this.#isBegun && !this.#isBusy) this.#serving.ctx.run(this.#follow())
+  }
+
+  *#follow(): Flow<void> {
+    this.#isBusy = true
+    try {
+      for (let tries = 1; this.#isStale && tries <= triesMax; tries++) {
+        this.#isStale = false
+        if (!(yield* this.#reconcile())) {
+          this.#isStale = true
+          yield* sleep('real', retryMs)
+        }
+      }
+    } finally {
+      this.#isBusy = false
+    }
+  }
+
+  *#reconcile(): Flow<boolean> {
+    const { cache, ctx } = this.#serving
+    if (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) return false
+    const wanted = this.#served(true)
+    const shelf = cache.cacherOf(apiServiceKind)
+    const gone: string[] = []
+    const known = new Set<string>()
+    shelf.visit(shelf.prefix, '', entry => {
+      const { metadata } = entry.object() as ApiService & ApiObject
+      known.add(metadata.name ?? '')
+      if (metadata.labels?.[managed] === whileServed && !wanted.has(metadata.name ?? '')) gone.push(metadata.name ?? '')
+      return undefined
+    })
+    let isDone = true
+    for (const name of gone) isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
+    for (const [name, [group, version]] of wanted) {
+      if (known.has(name)) continue
+      const service = localService(group, version, true, formatTime(ctx.clusterMs))
+      isDone = (yield* this.#send('POST', servicesPath, service)) < 500 && isDone
+    }
+    return isDone
+  }
+}

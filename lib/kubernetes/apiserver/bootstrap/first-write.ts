@@ -1,0 +1,40 @@
+// Created: objects that every cluster has, written in one transaction if none of them is there yet.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { StoreCompare, StoreOp } from '../../../store/storage/index.js'
+import type { Kind } from '../../kinds/index.js'
+import { type ApiObject, formatTime } from '../../object/index.js'
+import { keyOf, type Resource } from '../resources/catalogue.js'
+import { makeUid } from '../resources/uid.js'
+import type { Serving } from '../serving.js'
+
+const writeTimeoutMs = 5_000
+
+export interface Default {
+  readonly resource: Resource
+  /** As it is to be stored, but for what is different in each cluster. */
+  readonly object: ApiObject
+}
+
+/** None of a kind that is not served. */
+export function defaultsOf({ catalogue }: Serving, kind: Kind, objects: readonly ApiObject[]): Default[] {
+  const resource = catalogue.get(kind.group, kind.version, kind.plural)
+  return resource === undefined ? [] : objects.map(object => ({ resource, object }))
+}
+
+/** False: some are there, or it cannot be known. */
+export function* createAll({ ctx, cache, store }: Serving, all: readonly Default[]): Flow<boolean> {
+  const compares: StoreCompare[] = []
+  const success: StoreOp[] = []
+  const creationTimestamp = formatTime(ctx.clusterMs)
+  for (const { resource, object } of all) {
+    const { name = '', namespace = '' } = object.metadata
+    const key = keyOf(resource, namespace, name)
+    const counted = resource.kind.generationChanged === undefined ? {} : { generation: 1 }
+    const metadata = { ...object.metadata, uid: makeUid(ctx), ...counted, creationTimestamp }
+    compares.push({ key, target: 'create', result: 'equal', operand: 0 })
+    success.push({ type: 'put', key, value: cache.cacherOf(resource.stored).format.encode(resource.withZeros({ ...object, metadata })) })
+  }
+  const { outcome } = yield* store.txn({ compares, success, failure: [] }, ctx.nowMs + writeTimeoutMs, false)
+  return outcome.ok && outcome.value.succeeded
+}

@@ -1,0 +1,42 @@
+// FirstFamily: of which family the first addresses of this cluster's Services are. They keep them for life, and components, nodes and pods
+// have addresses of the same: data of the one family cannot be served with a range of the other.
+
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { familyOf } from '../../../runtime/std/index.js'
+import { type Kind, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
+import { firstServiceRange } from '../../names/index.js'
+import type { ApiObject } from '../../object/index.js'
+import type { Serving } from '../serving.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+
+const retryMs = 200
+const triesMax = 10 // A store that does not answer for so long is told of by itself.
+
+/** What is wrong with this server's ranges for the objects that it found, once it has read them. */
+export function* awaitFamilyFault(serving: Serving): Flow<string | undefined> {
+  for (let tries = 0; tries < triesMax; tries++) {
+    const loaded = yield* ask(serving.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+    if (loaded.ok) break
+    yield* sleep('real', retryMs)
+  }
+  const found = <T extends ApiObject>(kind: Kind<T>, path: string): T | undefined => {
+    const shelf = serving.cache.cacherOf(kind as unknown as Kind)
+    return shelf.get(`${shelf.prefix}${path}`)?.object() as T | undefined
+  }
+  const service = found(serviceKind, 'default/kubernetes')
+  const range = found(serviceCIDRKind, firstServiceRange)
+  return familyFault(service?.spec.clusterIP, range?.spec.cidrs, serving.ranges.serviceCidrs)
+}
+
+/** `address`: of the API's own Service; `before`: the ranges it was made with, if that is known; `now`: those that the server was given. */
+export function familyFault(
+  address: string | undefined,
+  before: readonly string[] | undefined,
+  now: readonly string[]
+): string | undefined {
+  const [first = ''] = now
+  if (address === undefined || familyOf(address) === familyOf(first)) return undefined
+  const isChosen = before !== undefined && !before.some(range => range.startsWith('127.')) // Else kabuki chose it.
+  const how = isChosen ? `with --service-cluster-ip-range ${before.join()}` : 'without --service-cluster-ip-range'
+  return `the Services in this data have ${familyOf(address)} addresses first, and keep them: start it ${how}, or begin with another data directory`
+}

@@ -1,0 +1,88 @@
+// Role bootstrap: writes the default roles and bindings at the start of an apiserver. A new cluster gets them at once, in two transactions:
+// those of controllers and of namespaces, and then all others. One of etcd may hold 128 operations, and they are more. Where some are there
+// already, each is looked at.
+
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { clusterRoleBindingKind, clusterRoleKind, type Kind, roleBindingKind, roleKind } from '../../kinds/index.js'
+import type { ApiObject } from '../../object/index.js'
+import { defaultPolicy, isOfController, plainPolicy } from '../authorization/rbac/default-policy.js'
+import { type Correction, correctedBinding, correctedRole } from '../authorization/rbac/reconciliation.js'
+import { keyOf, type Resource } from '../resources/catalogue.js'
+import type { Serving } from '../serving.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import type { Send } from './bootstrap.js'
+import { type Default as Created, createAll, defaultsOf } from './first-write.js'
+
+const retryMs = 200
+const triesMax = 150 // Half a minute of a store that does not answer; each apiserver's start tries again.
+
+interface Default extends Created {
+  readonly correct: (existing: never, expected: never) => Correction
+}
+
+const rolesPath = '/apis/rbac.authorization.k8s.io/'
+const pauseMs = 10
+const pausesMax = 300
+
+export class RoleBootstrap {
+  #isDone = false;
+
+  *write(serving: Serving, send: Send): Flow<void> {
+    yield* bootstrapRoles(serving, send)
+    this.#isDone = true
+  }
+
+  /** Only who looks at the roles of a new cluster waits until they are written. */
+  *awaited(path: string): Flow<void> {
+    for (let tries = 0; !this.#isDone && tries < pausesMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pauseMs)
+  }
+}
+
+function* bootstrapRoles(serving: Serving, send: Send): Flow<void> {
+  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = serving.settings.isPlain === true ? plainPolicy() : defaultPolicy()
+  const defaults = (kind: Kind, objects: readonly ApiObject[], correct: Default['correct']): Default[] =>
+    defaultsOf(serving, kind, objects).map(one => ({ ...one, correct }))
+  const ofCluster = [
+    ...defaults(clusterRoleKind, clusterRoles, correctedRole),
+    ...defaults(clusterRoleBindingKind, clusterRoleBindings, correctedBinding)
+  ]
+  const ofNamespaces = [...defaults(roleKind, roles, correctedRole), ...defaults(roleBindingKind, roleBindings, correctedBinding)]
+  const ofControllers = ofCluster.filter(({ object }) => isOfController(object))
+  // The role by which the index knows that all are there is among the last (role-index.ts).
+  for (const all of [[...ofNamespaces, ...ofControllers], ofCluster.filter(one => !ofControllers.includes(one))]) {
+    if (all.length > 0 && !(yield* createAll(serving, all))) yield* reconcile(serving, send, all)
+  }
+}
+
+function* reconcile({ ctx, cache }: Serving, send: Send, all: readonly Default[]): Flow<void> {
+  let left = all
+  for (let tries = 1; left.length > 0 && tries <= triesMax; tries++) {
+    if (tries > 1) yield* sleep('real', retryMs)
+    const fresh = yield* ask(ctx.self, freshTimeoutMs, 'fresh')
+    if (!fresh.ok) continue
+    const failed: Default[] = []
+    for (const one of left) {
+      const { resource, object, correct } = one
+      const { name = '', namespace = '' } = object.metadata
+      const existing = cache
+        .cacherOf(resource.stored)
+        .get(keyOf(resource, namespace, name))
+        ?.object()
+      const correction = existing === undefined ? undefined : correct(existing as never, object as never)
+      if (existing !== undefined && correction === undefined) continue
+      const status = yield* write(send, resource, correction, object)
+      // Somebody else wrote it, or the store did not answer: it is looked at again.
+      if (status >= 500 || status === 409 || status === 404) failed.push(one)
+    }
+    left = failed
+  }
+}
+
+function* write(send: Send, { kind }: Resource, correction: Correction, object: ApiObject): Flow<number> {
+  const { name = '', namespace } = object.metadata
+  const collection = `/apis/${kind.group}/${kind.version}/${namespace === undefined ? '' : `namespaces/${namespace}/`}${kind.plural}`
+  const path = `${collection}/${encodeURIComponent(name)}`
+  if (correction?.how === 'update') return yield* send('PUT', path, correction.object)
+  if (correction?.how === 'replace') yield* send('DELETE', path, {})
+  return yield* send('POST', collection, object)
+}

@@ -1,0 +1,140 @@
+// Upkeep: what becomes of CustomResourceDefinitions after they were written: one that is deleted goes once its objects have gone, and a name
+// that is free is given to whoever wants it.
+//
+// Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
+
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import {
+  type CustomResourceDefinition,
+  cleanupFinalizer,
+  customResourceDefinitionKind,
+  type Kind,
+  withCondition
+} from '../../kinds/index.js'
+import { type Condition, formatTime } from '../../object/index.js'
+import type { Serving } from '../serving.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import type { Cacher } from '../storage/watch-cache/watch-cache.js'
+import { judged } from './crd-names.js'
+import type { Definition } from './crd-registry.js'
+
+/** A request of the server's own; the status of the answer. A PATCH is a merge patch. */
+export type Send = (method: 'DELETE' | 'PATCH', path: string, body?: object) => Flow<number>
+
+const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
+const firstWaitMs = 20
+const waitMaxMs = 1000 // For objects that somebody holds.
+
+/** A definition may be deleted while it is being named. */
+const task = (uid: string, goes: boolean): string => `${goes ? 'empty' : 'name'} ${uid}`
+
+export class CrdReconciler {
+  readonly #serving: Serving
+  readonly #send: Send
+  readonly #busy = new Set<string>()
+
+  constructor(serving: Serving, send: Send) {
+    this.#serving = serving
+    this.#send = send
+  }
+
+  /** Whenever definitions have changed. */
+  follow(shelf: Cacher): void {
+    this.#serving.definitions.follow(shelf)
+    for (const definition of this.#serving.definitions.all) {
+      const { isTerminating, holdsObjects, isContested } = definition
+      if (isTerminating ? holdsObjects : isContested) this.#start(definition, isTerminating)
+    }
+  }
+
+  #start({ name, uid }: Definition, goes: boolean): void {
+    if (this.#busy.has(task(uid, goes))) return
+    this.#busy.add(task(uid, goes))
+    this.#serving.ctx.run(this.#work(name, uid, goes))
+  }
+
+  *#work(name: string, uid: string, goes: boolean): Flow<void> {
+    try {
+      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+      if (goes) yield* this.#empty(name, uid)
+      else yield* this.#name(name)
+    } finally {
+      this.#busy.delete(task(uid, goes))
+    }
+  }
+
+  *#name(name: string): Flow<void> {
+    for (let round = 0; ; round++) {
+      const definition = this.#read(name)
+      if (definition === undefined) return
+      const status = judged(this.#serving, definition)
+      if (status === definition.status || (yield* this.#write(definition, { status })) < 300) return
+      yield* sleep('real', Math.min(waitMaxMs, firstWaitMs * 4 ** round))
+      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+    }
+  }
+
+  /** Deletes the objects of a definition, and then lets it go. */
+  *#empty(name: string, uid: string): Flow<void> {
+    for (let round = 0; ; round++) {
+      const found = this.#serving.definitions.get(name)
+      const definition = this.#read(name)
+      if (found?.uid !== uid || !found.holdsObjects || definition === undefined) return
+      // As it is stored: nobody else has to convert what only goes.
+      const kind = found.kinds.find(({ version, viewOf }) => viewOf?.kind.version === version) ?? found.kinds[0]
+      const places = kind === undefined ? [] : this.#placesOf(kind)
+      if (places.length === 0) {
+        const finalizers = (definition.metadata.finalizers ?? []).filter(one => one !== cleanupFinalizer)
+        const status = yield* this.#write(definition, {
+          metadata: { finalizers },
+          status: this.#told(definition, kind === undefined ? never : done)
+        })
+        if (status < 300 || status === 404) return
+      }
+      if (round === 2) yield* this.#write(definition, { status: this.#told(definition, underWay) })
+      for (const path of places) yield* this.#send('DELETE', path)
+      yield* sleep('real', Math.min(waitMaxMs, firstWaitMs * 4 ** round))
+      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+    }
+  }
+
+  /** Collections that are not empty. */
+  #placesOf(kind: Kind): string[] {
+    const { cache, catalogue } = this.#serving
+    const { stored } = catalogue.of(kind)
+    const shelf = cache.cacherOf(stored)
+    const namespaces = new Set<string>()
+    shelf.visit(shelf.prefix, '', ({ key }) => {
+      namespaces.add(kind.namespaced ? (key.slice(shelf.prefix.length).split('/', 1)[0] as string) : '')
+      return undefined
+    })
+    const root = `/apis/${kind.group}/${kind.version}`
+    return [...namespaces].map(namespace =>
+      namespace === '' ? `${root}/${kind.plural}` : `${root}/namespaces/${namespace}/${kind.plural}`
+    )
+  }
+
+  #told({ status = {} }: CustomResourceDefinition, condition: Condition): CustomResourceDefinition['status'] {
+    return withCondition(status, condition, formatTime(this.#serving.ctx.clusterMs))
+  }
+
+  #read(name: string): CustomResourceDefinition | undefined {
+    const shelf = this.#serving.cache.cacherOf(customResourceDefinitionKind as unknown as Kind)
+    return shelf.get(shelf.prefix + name)?.object() as CustomResourceDefinition | undefined
+  }
+
+  /** Only what was read is written over. */
+  #write({ metadata }: CustomResourceDefinition, change: { readonly metadata?: object; readonly status: unknown }): Flow<number> {
+    const { name = '', resourceVersion } = metadata
+    return this.#send('PATCH', `${definitionsPath}/${name}/status`, { ...change, metadata: { ...change.metadata, resourceVersion } })
+  }
+}
+
+const underWay: Condition = {
+  type: 'Terminating',
+  status: 'True',
+  reason: 'InstanceDeletionInProgress',
+  message: 'CustomResource deletion is in progress'
+}
+const done: Condition = { type: 'Terminating', status: 'False', reason: 'InstanceDeletionCompleted', message: 'removed all instances' }
+const never: Condition = { type: 'Terminating', status: 'False', reason: 'NeverEstablished', message: 'resource was never established' }

@@ -1,0 +1,186 @@
+// Discovery: which groups, versions, resources and verbs the server has, in upstream's plain and aggregated forms.
+//
+// Only what is really served is named: subresources of a kind that are not built are left out.
+
+import { Sha256 } from '../../../runtime/std/index.js'
+import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
+import { type MediaType, parseAccept } from '../request/negotiation.js'
+import type { Serving } from '../serving.js'
+import { handlerOf } from '../subresources/handlers.js'
+import { type VirtualResource, verbsOf, virtualsOf } from '../virtual/virtual-resources.js'
+
+const aggregated = { g: 'apidiscovery.k8s.io', v: 'v2', as: 'APIGroupDiscoveryList' }
+export const aggregatedType = `application/json;g=${aggregated.g};v=${aggregated.v};as=${aggregated.as}`
+
+export function wantsAggregated(accept: string | undefined): boolean {
+  if (accept === undefined || !accept.includes(aggregated.as)) return false
+  const first = parseAccept(accept).find(({ type }) => ['application/json', '*/*', 'application/*'].includes(type))
+  return first !== undefined && isAggregated(first)
+}
+
+const isAggregated = ({ parameters }: MediaType): boolean =>
+  parameters.as === aggregated.as && parameters.g === aggregated.g && parameters.v === aggregated.v
+
+/** `/api` (core) or `/apis`, aggregated. */
+export function aggregatedDiscovery(serving: Serving, core: boolean): object {
+  const groups = groupsOf(serving).filter(group => (group === '') === core)
+  const items = groups.map(group => ({
+    metadata: core ? { creationTimestamp: null } : { name: group, creationTimestamp: null },
+    versions: versionsOf(serving, group).map(version => discoveredVersion(serving, group, version))
+  }))
+  return { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2', metadata: {}, items }
+}
+
+function discoveredVersion(serving: Serving, group: string, version: string): object {
+  const remote = serving.remotes.serving(`/apis/${group}/${version}`)
+  if (remote !== undefined) {
+    const { resources, isCurrent } = serving.remotes.heard(remote)
+    return { version, freshness: isCurrent ? 'Current' : 'Stale', ...(resources !== undefined && { resources }) }
+  }
+  const virtuals = virtualOf(serving, group, version).map(one => ({
+    resource: one.plural,
+    responseKind: responseKindOf({ kind: one.kind }),
+    scope: one.namespaced ? 'Namespaced' : 'Cluster',
+    singularResource: one.singular,
+    verbs: verbsOf(one)
+  }))
+  const resources = [...virtuals, ...kindsOf(serving, group, version).map(discoveredKind)]
+  return { version, freshness: 'Current', resources: resources.sort((a, b) => (a.resource < b.resource ? -1 : 1)) }
+}
+
+function discoveredKind(kind: Kind): { readonly resource: string; readonly [name: string]: unknown } {
+  const subresources = servedOf(kind).map(subresource => ({
+    subresource: subresource.name,
+    responseKind: responseKindOf(subresource),
+    verbs: subresource.verbs
+  }))
+  return {
+    resource: kind.plural,
+    responseKind: responseKindOf({ kind: kind.kind }),
+    scope: kind.namespaced ? 'Namespaced' : 'Cluster',
+    singularResource: kind.singular,
+    verbs: kind.verbs,
+    ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
+    ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
+    ...(subresources.length === 0 ? {} : { subresources })
+  }
+}
+
+export const servedOf = (kind: Kind): readonly Subresource[] => kind.subresources.filter(one => handlerOf(kind, one) !== undefined)
+
+/** Empty: of the group and version that it stands in, as upstream writes it. */
+const responseKindOf = ({ group = '', version = '', kind }: Pick<Subresource, 'group' | 'version' | 'kind'>): object => ({
+  group,
+  version,
+  kind
+})
+
+/** `/api` */
+export const coreVersions = (): object => ({
+  kind: 'APIVersions',
+  versions: ['v1'],
+  serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: '127.0.0.1:6443' }]
+})
+
+/** `/apis` */
+export const groupList = (serving: Serving): object => ({
+  kind: 'APIGroupList',
+  apiVersion: 'v1',
+  groups: groupsOf(serving)
+    .filter(group => group !== '')
+    .map(group => groupOf(serving, group))
+})
+
+/** `/apis/apps`, `/apis/apps/v1` and all others. */
+export const groupPaths = (serving: Serving): string[] =>
+  groupsOf(serving)
+    .filter(group => group !== '')
+    .flatMap(group => [`/apis/${group}`, ...versionsOf(serving, group).map(version => `/apis/${group}/${version}`)])
+
+/** `/apis/apps`; undefined without such a group. */
+export function groupDocument(serving: Serving, group: string): object | undefined {
+  if (group === '' || !groupsOf(serving).includes(group)) return undefined
+  return { kind: 'APIGroup', apiVersion: 'v1', ...groupOf(serving, group) }
+}
+
+function groupOf(serving: Serving, name: string): object {
+  const versions = versionsOf(serving, name).map(version => ({ groupVersion: `${name}/${version}`, version }))
+  return { name, versions, preferredVersion: versions[0] }
+}
+
+/** `/api/v1`, `/apis/apps/v1`; undefined without such a version. */
+export function resourceList(serving: Serving, group: string, version: string): object | undefined {
+  if (!versionsOf(serving, group).includes(version)) return undefined
+  const entries = kindsOf(serving, group, version).flatMap(kind => [
+    {
+      name: kind.plural,
+      singularName: kind.singular,
+      namespaced: kind.namespaced,
+      kind: kind.kind,
+      verbs: kind.verbs,
+      ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
+      ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
+      // What nobody can make is not stored, either.
+      ...(kind.verbs.includes('create') ? { storageVersionHash: storageVersionHash(serving.catalogue.of(kind).stored) } : {})
+    },
+    ...servedOf(kind).map(subresource => ({
+      name: `${kind.plural}/${subresource.name}`,
+      singularName: '',
+      namespaced: kind.namespaced,
+      ...(subresource.group === undefined ? {} : { group: subresource.group, version: subresource.version }),
+      kind: subresource.kind,
+      verbs: subresource.verbs
+    }))
+  ])
+  const virtuals = virtualOf(serving, group, version).map(one => ({
+    name: one.plural,
+    singularName: one.singular,
+    namespaced: one.namespaced,
+    kind: one.kind,
+    verbs: verbsOf(one)
+  }))
+  const groupVersion = apiVersionOf({ group, version })
+  // Upstream names no version in the oldest of these documents.
+  return {
+    kind: 'APIResourceList',
+    ...(group !== '' && { apiVersion: 'v1' }),
+    groupVersion,
+    resources: [...virtuals, ...entries].sort(byName)
+  }
+}
+
+const byName = (a: { readonly name: string }, b: { readonly name: string }): number => (a.name < b.name ? -1 : 1)
+
+/** As upstream (endpoints/discovery/storageversionhash.go): of the group, version and kind that are stored. */
+function storageVersionHash({ group, version, kind }: Kind): string {
+  const digest = new Sha256().add(new TextEncoder().encode(`${group}/${version}/${kind}`)).digest()
+  return btoa(String.fromCharCode(...digest.subarray(0, hashBytes)))
+}
+
+const hashBytes = 8
+
+/** The groups that clients should look into first come first: by the priorities of their APIServices, as upstream. */
+function groupsOf({ catalogue, remotes, settings }: Serving): string[] {
+  const all = new Set([...catalogue.groups, ...virtualsOf(settings).map(one => one.group), ...[...remotes.all].map(one => one.group)])
+  const ranked = [...all].map(group => ({
+    group,
+    rank: Math.max(...servedVersions({ catalogue, remotes, settings }, group).map(version => remotes.order(group, version).group))
+  }))
+  return ranked.sort((a, b) => b.rank - a.rank || (a.group < b.group ? -1 : 1)).map(({ group }) => group)
+}
+
+function versionsOf(serving: Pick<Serving, 'catalogue' | 'remotes' | 'settings'>, group: string): string[] {
+  const rank = (version: string): number => serving.remotes.order(group, version).version
+  return servedVersions(serving, group).sort((a, b) => rank(b) - rank(a))
+}
+
+function servedVersions({ catalogue, remotes, settings }: Pick<Serving, 'catalogue' | 'remotes' | 'settings'>, group: string): string[] {
+  const others = [...virtualsOf(settings), ...remotes.all].filter(one => one.group === group).map(one => one.version)
+  return [...new Set([...(catalogue.versions(group) ?? []), ...others])]
+}
+
+const kindsOf = ({ catalogue }: Serving, group: string, version: string): Kind[] =>
+  catalogue.all.map(({ kind }) => kind).filter(kind => kind.group === group && kind.version === version)
+
+const virtualOf = ({ settings }: Serving, group: string, version: string): VirtualResource[] =>
+  virtualsOf(settings).filter(one => one.group === group && one.version === version)

@@ -1,0 +1,196 @@
+// OpenAPI documents: as the build made them, or as they are written here for kinds that came while the server runs; in the form a client asks
+// for, once for each client that keeps them.
+//
+// As upstream (kube-openapi, pkg/handler and pkg/handler3): the hash of a document is its ETag in every form, a document of version 3 that is
+// named with its hash never changes, and only that of version 2 is compressed.
+
+import { resourcesPort } from '../../../io/resources/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import type { Kind } from '../../kinds/index.js'
+import { errors, type Schema, writeJson } from '../../object/index.js'
+import {
+  buildIndex,
+  type CustomKind,
+  customDocuments,
+  type Json,
+  type Machinery,
+  OpenApiEncoder,
+  type Part,
+  partOfKind,
+  partOfOther
+} from '../../openapi/index.js'
+import { documentOfRemote } from '../aggregation/forwarding.js'
+import type { Remote } from '../aggregation/remotes.js'
+import type { Pieces } from '../request/list-pieces.js'
+import { jsonType, type MediaType, parseAccept } from '../request/negotiation.js'
+import type { Reply, ServerContext, Serving } from '../serving.js'
+import { type CustomDocument, customDocumentsOf, hashOf } from './crd-openapi.js'
+import type { PathRequest } from './paths.js'
+import { type Swagger, swaggerJson, swaggerProtobuf } from './swagger.js'
+
+const resourceTimeoutMs = 5_000
+const yearSeconds = 31_536_000
+const none = new Uint8Array(0)
+
+interface Form {
+  readonly extension: 'json' | 'pb'
+  readonly types: readonly string[]
+  /** What the answer says it is. */
+  readonly contentType: string
+}
+
+const json: Form = { extension: 'json', types: [jsonType], contentType: jsonType }
+/** The spelling with `@` is the older one, which kubectl still sends. */
+const protobufOf = (version: string): Form => {
+  const contentType = `application/com.github.proto-openapi.spec.${version}.v1.0+protobuf`
+  return { extension: 'pb', types: [`application/com.github.proto-openapi.spec.${version}@v1.0+protobuf`, contentType], contentType }
+}
+const formsOf: Readonly<Record<string, readonly Form[]>> = { v2: [json, protobufOf('v2')], v3: [json, protobufOf('v3')] }
+
+/** `/openapi/v2`, `/openapi/v3`, `/openapi/v3/apis/apps/v1`: `parts` are those after `openapi`. */
+export function* answerOpenApi(serving: Serving, { accept, headers, query }: PathRequest, parts: readonly string[]): Flow<Reply> {
+  const { ctx, catalogue, remotes } = serving
+  const name = parts.join('/')
+  const hashes = yield* readJson<Record<string, string>>(ctx, 'hashes.json')
+  const custom = customDocumentsOf(catalogue)
+  const others = [...remotes.all].flatMap(remote => (remote.isAvailable ? { remote, document: remotes.heard(remote).document } : []))
+  const isWritten = custom.size + others.length > 0 && (name === 'v2' || name === 'v3' || custom.has(name.slice('v3/'.length)))
+  const built = Object.hasOwn(hashes, name) ? hashes[name] : undefined
+  const hash = isWritten ? writtenHash(name, built, custom, others) : built
+  if (hash === undefined) throw errors.unknownPath()
+  // The index has one form, whatever is asked for.
+  const form = name === 'v3' ? json : negotiated(accept, formsOf[parts[0] as string] as readonly Form[])
+  const compressed = name === 'v2' && !isWritten && acceptsGzip(headers['accept-encoding'])
+  const asked = query.get('hash')
+  const isFixed = asked !== undefined && asked !== '' && name !== 'v2' && name !== 'v3'
+  if (isFixed && asked !== hash) {
+    return { status: 301, contentType: form.contentType, body: none, headers: { location: `/openapi/${name}?hash=${hash}` } }
+  }
+  const reply = {
+    status: 200,
+    contentType: form.contentType,
+    headers: {
+      etag: `"${hash}"`,
+      vary: name === 'v2' ? 'Accept, Accept-Encoding' : 'Accept',
+      ...(isFixed ? { 'cache-control': `public, immutable, max-age=${yearSeconds}` } : {}),
+      ...(compressed ? { 'content-encoding': 'gzip' } : {})
+    }
+  }
+  if (isKnown(headers['if-none-match'], hash)) return { ...reply, status: 304, body: none }
+  if (isWritten && name === 'v2') {
+    return { ...reply, body: none, pieces: yield* writtenSwagger(serving, form, custom, others) }
+  }
+  if (isWritten) return { ...reply, body: yield* written(serving, name, form, custom, others) }
+  // Large, and asked for seldom: read when needed, not kept.
+  const file = name === 'v3' ? 'index.json' : `${name}.${form.extension}${compressed ? '.gz' : ''}`
+  return { ...reply, body: yield* read(ctx, file) }
+}
+
+/** What another server says of itself. */
+interface Other {
+  readonly remote: Remote
+  /** Of version 3. */
+  readonly document: string | undefined
+}
+
+const writtenHash = (
+  name: string,
+  built: string | undefined,
+  custom: ReadonlyMap<string, CustomDocument>,
+  others: readonly Other[]
+): string | undefined =>
+  custom.get(name.slice('v3/'.length))?.hash ??
+  hashOf([built, ...[...custom.values()].map(({ hash }) => hash), ...others.map(({ remote, document }) => document ?? remote.name)].join())
+
+function* written(
+  serving: Serving,
+  name: string,
+  form: Form,
+  custom: ReadonlyMap<string, CustomDocument>,
+  others: readonly Other[]
+): Flow<Uint8Array> {
+  const { ctx } = serving
+  if (name === 'v3') {
+    const index = yield* readJson<{ readonly paths: Json }>(ctx, 'index.json')
+    const own = buildIndex(new Map([...custom].map(([document, { hash }]) => [document, hash]))) as typeof index
+    const theirs = others.flatMap(({ remote, document }) =>
+      document === undefined ? [] : [[`apis/${remote.group}/${remote.version}`, { serverRelativeURL: document }]]
+    )
+    return encoder.encode(JSON.stringify({ paths: { ...index.paths, ...own.paths, ...Object.fromEntries(theirs) } }))
+  }
+  const machinery = yield* readJson<Machinery>(ctx, 'machinery.json')
+  const { resources } = custom.get(name.slice('v3/'.length)) as CustomDocument
+  const document = customDocuments(
+    machinery,
+    resources.map(({ kind }) => statedBy(kind))
+  ).get(name.slice('v3/'.length))
+  if (document === undefined) throw errors.unknownPath()
+  return form.extension === 'pb' ? new OpenApiEncoder(3).encode(document) : encoder.encode(writeJson(document))
+}
+
+/** The one document of version 2 has all kinds, and so is written piece by piece. Whoever does not answer with a document is left out. */
+function* writtenSwagger(
+  serving: Serving,
+  { extension }: Form,
+  custom: ReadonlyMap<string, CustomDocument>,
+  others: readonly Other[]
+): Flow<Pieces> {
+  const { ctx } = serving
+  const built = yield* readJson<Swagger>(ctx, 'v2.json')
+  const machinery = yield* readJson<Machinery>(ctx, 'machinery.json')
+  const resources = [...custom.values()].flatMap(document => document.resources)
+  let definitions: Json = { ...built.definitions, ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}])) }
+  const theirs: Part[] = []
+  for (const { remote } of others) {
+    const document = yield* documentOfRemote(serving, remote)
+    if (document === undefined) continue
+    const part = partOfOther(definitions, document, `/apis/${remote.group}/${remote.version}/`)
+    definitions = { ...definitions, ...part.definitions }
+    theirs.push(part)
+  }
+  const parts = function* (): Generator<Part> {
+    yield* theirs
+    for (const { kind } of resources) yield partOfKind(machinery, statedBy(kind))
+  }
+  return extension === 'pb' ? swaggerProtobuf(yield* read(ctx, 'v2.pb'), parts()) : swaggerJson(built, parts())
+}
+
+const encoder = new TextEncoder()
+
+const text: Schema = { type: 'string' }
+const header: Schema = {
+  type: 'object',
+  properties: { apiVersion: text, kind: text, metadata: { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' } }
+}
+const anything: Json = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
+
+/** Its schema is compiled only where nobody has written the document. */
+function statedBy({ schema, openApi, ...kind }: Kind): CustomKind {
+  if (openApi !== undefined) return { ...kind, schema: header, openApi: openApi() ?? anything }
+  return schema === undefined ? kind : { ...kind, schema: schema() }
+}
+
+function* readJson<T>(ctx: ServerContext, name: string): Flow<T> {
+  return JSON.parse(new TextDecoder().decode(yield* read(ctx, name))) as T
+}
+
+function* read(ctx: ServerContext, name: string): Flow<Uint8Array> {
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: `openapi/${name}` })
+  if (!file.ok) throw errors.internalError(file.error.detail)
+  return file.value
+}
+
+function negotiated(accept: string | undefined, forms: readonly Form[]): Form {
+  for (const { type } of parseAccept(accept || '*/*')) {
+    const form = type === '*/*' || type === 'application/*' ? forms[0] : forms.find(({ types }) => types.includes(type))
+    if (form !== undefined) return form
+  }
+  throw errors.notAcceptable(forms.flatMap(({ types }) => types))
+}
+
+const acceptsGzip = (encodings: string | undefined): boolean =>
+  encodings !== undefined && parseAccept(encodings).some(({ type }: MediaType) => type === 'gzip' || type === '*')
+
+/** Whether a client says that it has this document. Tags are compared weakly, as for every GET (RFC 9110, 13.1.2). */
+export const isKnown = (tags: string | undefined, hash: string): boolean =>
+  tags?.split(',').some(tag => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === `"${hash}"`) ?? false

@@ -1,0 +1,90 @@
+// Paths: what the server answers outside resources: health, version, discovery, OpenAPI.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { crc32c } from '../../../runtime/std/index.js'
+import { errors } from '../../object/index.js'
+import { answerHealth, answerSlis, checkPaths } from '../monitoring/health.js'
+import { answerMetrics } from '../monitoring/metrics.js'
+import { serverVersion } from '../monitoring/version.js'
+import { jsonReply } from '../request/presentation.js'
+import type { Query } from '../request/request-info.js'
+import type { Reply, Serving } from '../serving.js'
+import { hashOf } from './crd-openapi.js'
+import {
+  aggregatedDiscovery,
+  aggregatedType,
+  coreVersions,
+  groupDocument,
+  groupList,
+  groupPaths,
+  resourceList,
+  wantsAggregated
+} from './discovery.js'
+import { answerOpenApi, isKnown } from './openapi.js'
+import { answerIssuer, discoveryPath, keysPath } from './service-account-issuer.js'
+
+const encoder = new TextEncoder()
+
+export interface PathRequest {
+  readonly method: string
+  readonly path: string
+  readonly query: Query
+  readonly accept: string | undefined
+  readonly headers: Readonly<Record<string, string>>
+}
+
+export function* answerPath(serving: Serving, request: PathRequest, hasBegun: boolean): Flow<Reply> {
+  const { path } = request
+  const [, first = '', ...rest] = path.replace(/\/$/, '').split('/')
+  if (request.method !== 'GET' && request.method !== 'HEAD') throw roots.has(first) ? errors.unknownMethod() : errors.unknownPath()
+  switch (first) {
+    case '':
+      return jsonReply({ paths: rootPaths(serving) })
+    case 'version':
+      return jsonReply(serverVersion)
+    case 'healthz':
+    case 'livez':
+    case 'readyz':
+      return yield* answerHealth(serving, first, rest.join('/'), request.query, hasBegun)
+    case 'api':
+    case 'apis':
+      return discovery(serving, request, first, rest)
+    case '.well-known':
+    case 'openid':
+      if (path !== discoveryPath && path !== keysPath) throw errors.unknownPath()
+      return yield* answerIssuer(serving, path, request.headers[':authority'] ?? request.headers.host ?? 'kubernetes.default.svc')
+    case 'metrics':
+      if (rest.length > 0 && path !== '/metrics/slis') throw errors.unknownPath()
+      return yield* rest.length > 0 ? answerSlis(serving, hasBegun) : answerMetrics(serving)
+    case 'openapi':
+      return yield* answerOpenApi(serving, request, rest)
+    default:
+      throw errors.unknownPath()
+  }
+}
+
+const roots = new Set(['', 'version', 'healthz', 'livez', 'readyz', 'api', 'apis', '.well-known', 'openid', 'metrics', 'openapi'])
+
+function discovery(serving: Serving, { accept, headers }: PathRequest, root: string, rest: readonly string[]): Reply {
+  const core = root === 'api'
+  if (rest.length === 0) {
+    if (!wantsAggregated(accept)) return jsonReply(core ? coreVersions() : groupList(serving))
+    const body = encoder.encode(JSON.stringify(aggregatedDiscovery(serving, core)))
+    // kubectl and client-go keep it, and ask whether it is still the same.
+    const hash = hashOf(`${body.length} ${crc32c(body)}`)
+    const reply = { contentType: aggregatedType, headers: { vary: 'Accept', etag: `"${hash}"`, 'cache-control': 'public' } }
+    return isKnown(headers['if-none-match'], hash) ? { ...reply, status: 304, body: new Uint8Array(0) } : { ...reply, status: 200, body }
+  }
+  const [group = '', version] = core ? ['', ...rest] : rest
+  const document = version === undefined ? groupDocument(serving, group) : resourceList(serving, group, version)
+  if (document === undefined || rest.length > (core ? 1 : 2)) throw errors.unknownPath()
+  return jsonReply(document)
+}
+
+const rootPaths = (serving: Serving): string[] =>
+  [
+    ...(serving.signingKey === undefined ? [] : [discoveryPath, keysPath]),
+    ...['/api', '/api/v1', '/apis', '/apis/', '/metrics', '/metrics/slis', '/openapi/v2', '/openapi/v3', '/openapi/v3/', '/version'],
+    ...groupPaths(serving),
+    ...checkPaths
+  ].sort()

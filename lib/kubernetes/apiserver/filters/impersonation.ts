@@ -1,0 +1,76 @@
+// Impersonation: a user who asks as another one (`kubectl --as`), as upstream's filter has it (endpoints/filters/impersonation.go).
+//
+// Whoever asks must be allowed to `impersonate` each thing it claims: the user, its groups, uid and extra fields. From there on it is that user.
+
+import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
+import { errors } from '../../object/index.js'
+import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from '../authentication/user.js'
+import { type Attributes, requireAllowed } from '../authorization/authorizer.js'
+import type { Serving } from '../serving.js'
+
+const prefix = 'impersonate-'
+const extraPrefix = 'impersonate-extra-'
+const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
+
+/** The user that a request is to be served as: `user` itself if it claims to be nobody else. */
+export function impersonated(serving: Serving, user: User, fields: HeaderFields): User {
+  const { headers } = fields
+  let claims = false
+  for (const name in headers) claims ||= name.startsWith(prefix)
+  if (!claims) return user
+  const [name = ''] = fieldValues(fields, 'impersonate-user')
+  const [uid = ''] = fieldValues(fields, 'impersonate-uid')
+  const groups = valuesOf(fields, 'impersonate-group')
+  const extra = extraOf(fields)
+  if (name === '') {
+    if (uid === '' && groups.length === 0 && extra === undefined) return user
+    throw errors.internalError('a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)')
+  }
+  const check = (attributes: Attributes): void => requireAllowed(serving, user, attributes)
+  const account = accountName.exec(name)
+  const [, namespace = '', accountOf = ''] = account ?? []
+  check(account === null ? claim('users', name) : { ...claim('serviceaccounts', accountOf), namespace })
+  for (const group of groups) check(claim('groups', group))
+  const group = 'authentication.k8s.io'
+  for (const [key, values] of Object.entries(extra ?? {})) {
+    for (const value of values) check({ ...claim('userextras', value), group, subresource: key })
+  }
+  if (uid !== '') check({ ...claim('uids', uid), group })
+  const own = groups.length > 0 || account === null ? groups : serviceAccount(namespace, accountOf).groups
+  return { name, groups: withLogin(name, own), ...(uid === '' ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
+}
+
+const claim = (resource: string, name: string): Attributes => ({
+  verb: 'impersonate',
+  group: '',
+  resource,
+  subresource: '',
+  namespace: '',
+  name
+})
+
+/** Everybody belongs to those who have logged in, or to those who have not, unless the groups given say which. */
+function withLogin(name: string, groups: readonly string[]): readonly string[] {
+  if (name === anonymous.name) return groups.includes(unauthenticated) ? groups : [...groups, unauthenticated]
+  return groups.includes(authenticated) || groups.includes(unauthenticated) ? groups : [...groups, authenticated]
+}
+
+function extraOf(fields: HeaderFields): Record<string, readonly string[]> | undefined {
+  let extra: Record<string, readonly string[]> | undefined
+  for (const name of Object.keys(fields.headers)) {
+    if (!name.startsWith(extraPrefix)) continue
+    extra ??= {}
+    extra[unescaped(name.slice(extraPrefix.length))] = valuesOf(fields, name)
+  }
+  return extra
+}
+
+const valuesOf = (fields: HeaderFields, name: string): readonly string[] => fieldValues(fields, name).filter(value => value !== '')
+
+function unescaped(key: string): string {
+  try {
+    return decodeURIComponent(key)
+  } catch {
+    return key // As upstream: a name that is not well escaped is kept as it is.
+  }
+}

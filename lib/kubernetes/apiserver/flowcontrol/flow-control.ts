@@ -1,0 +1,249 @@
+// Gate: how requests come in: as many at once as their priority level has seats, and of those who wait each flow in turn.
+//
+// What it decides is in `level.ts` and `shares.ts`. Here it is found out which level a request is of, and whoever has to wait is held up. A request
+// for which there are seats passes in the same turn.
+
+import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
+import type { Family } from '../../../runtime/std/index.js'
+import {
+  type FlowSchema,
+  flowSchemaKind,
+  type Kind,
+  type PriorityLevelConfiguration,
+  priorityLevelConfigurationKind
+} from '../../kinds/index.js'
+import type { User } from '../authentication/user.js'
+import { type Attributes, attributesOf } from '../authorization/authorizer.js'
+import type { Incoming } from '../request/incoming.js'
+import { parseTarget, type RequestTarget } from '../request/request-info.js'
+import type { Catalogue } from '../resources/catalogue.js'
+import type { ServerContext } from '../serving.js'
+import type { WatchCache } from '../storage/watch-cache/watch-cache.js'
+import { Counts, flowFamilies, type Refused } from './counts.js'
+import { type Entrant, Level, type Queuing } from './fair-queuing.js'
+import { distinguisherOf, matches } from './flow-schemas.js'
+import { configured, isOf } from './priority-levels.js'
+import { RetryAfter } from './retry-after.js'
+import { allotted, type Share, seatsTotal, sharesOf } from './shares.js'
+import { TooManyRequests } from './too-many-requests.js'
+import { widthOf } from './width.js'
+
+/** Of the time that a request has, as upstream. */
+const waitShare = 1 / 4
+const waitMsMax = 60_000
+/** Seats are borrowed when somebody has to wait, and no more often than this. */
+const borrowEveryMs = 10_000
+const widthMax = 100
+/** How much of the peak of a moment ago still counts after each. */
+const peakKept = 0.977
+const classesMax = 4096
+
+/** What a request is of. */
+interface Class {
+  readonly schema: FlowSchema
+  readonly level: OpenLevel
+  /** Says in each answer which they were. */
+  readonly headers: Readonly<Record<string, string>>
+  readonly counts: Counts
+}
+
+interface OpenLevel {
+  readonly name: string
+  readonly seats: Level
+  readonly retryAfter: RetryAfter
+  share: Share
+  /** Seats that it has now; those of an exempt level are only counted. */
+  limit: number
+  queuing: Queuing | undefined
+  widthMax: number
+  smoothed: number
+}
+
+/** Of one request; whoever has it must `leave`. */
+export interface Seat extends Entrant {
+  readonly id: number
+  readonly class: Class
+  later?: Later<void>
+}
+
+export class FlowControl {
+  readonly #ctx: ServerContext
+  readonly #cache: WatchCache
+  readonly #catalogue: Catalogue
+  #isStale = true
+  #schemas: readonly { readonly schema: FlowSchema; readonly of: Class }[] = []
+  #levels = new Map<string, OpenLevel>()
+  readonly #classes = new Map<string, Class>()
+  readonly #names = new WeakMap<User, string>() // With their groups.
+  readonly #waiting = new Map<number, Seat>()
+  #borrowedMs = Number.NEGATIVE_INFINITY
+  #lastId = 0
+
+  constructor(ctx: ServerContext, cache: WatchCache, catalogue: Catalogue) {
+    this.#ctx = ctx
+    this.#cache = cache
+    this.#catalogue = catalogue
+    for (const kind of [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly Kind[])
+      cache.follow(kind, () => {
+        this.#isStale = true
+      })
+  }
+
+  /** Once there are seats for it; undefined: it is not counted. Throws `TooManyRequests`, if there are none and too many wait, or if it would take too long. */
+  *enter(incoming: Incoming): Flow<Seat | undefined> {
+    const pass = this.#arrive(incoming)
+    if (pass?.state !== 'waiting') return pass
+    this.#waiting.set(pass.id, pass)
+    const { counts } = pass.class
+    counts.waiting++
+    let isIn = false
+    try {
+      const answer = yield* ask(this.#ctx.self, Math.min(waitMsMax, incoming.timeoutMs * waitShare), 'seat', { id: pass.id })
+      if (!answer.ok) throw this.#refusal(pass.class, 'time-out')
+      isIn = true
+      return pass
+    } finally {
+      this.#waiting.delete(pass.id)
+      counts.waiting--
+      if (!isIn) this.leave(pass) // Refused, or its client is gone.
+    }
+  }
+
+  #arrive({ user, method, url }: Incoming): Seat | undefined {
+    const target = parseTarget(method, url)
+    if (user === undefined || isLong(target)) return undefined
+    if (this.#isStale) this.#configure()
+    const attributes = attributesOf(method, target)
+    const found = this.#classOf(user, attributes)
+    const { level, schema } = found
+    const seats = level.share.isExempt ? 1 : widthOf({ cache: this.#cache, catalogue: this.#catalogue }, target, level.widthMax)
+    const flow = level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
+    const pass: Seat = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
+    found.counts.served++
+    if (level.seats.arrive(pass) && pass.state === 'served') return pass
+    this.#borrow()
+    if (pass.state === 'new' && !level.seats.arrive(pass))
+      throw this.#refusal(found, level.queuing === undefined ? 'concurrency-limit' : 'queue-full')
+    return pass
+  }
+
+  /** Answered when there are seats for it. */
+  announce(id: number, later: Later<void>): void {
+    const pass = this.#waiting.get(id)
+    if (pass?.state === 'waiting') pass.later = later
+    else this.#ctx.answer(later, undefined)
+  }
+
+  families(): readonly Family[] {
+    if (this.#isStale) this.#configure()
+    const levels = [...this.#levels.values()].map(({ name, share, limit }) => ({ ...share, name, limit }))
+    return flowFamilies(
+      this.#schemas.map(({ of }) => of.counts),
+      levels
+    )
+  }
+
+  /** How full a level is. */
+  stateOf(name: string): Pick<Level, 'seatsInUse' | 'waiting' | 'isIdle'> | undefined {
+    return this.#levels.get(name)?.seats
+  }
+
+  /** As often as one likes. */
+  leave(pass: Seat | undefined): void {
+    if (pass !== undefined) this.#call(pass.class.level.seats.leave(pass))
+  }
+
+  #call(served: readonly Entrant[]): void {
+    for (const { later } of served as readonly Seat[]) if (later !== undefined) this.#ctx.answer(later, undefined)
+  }
+
+  #refusal({ level, headers, counts }: Class, why: Refused): TooManyRequests {
+    counts.served--
+    counts.refuse(why)
+    return new TooManyRequests(headers, level.retryAfter.refuse(this.#ctx.nowMs))
+  }
+
+  #classOf(user: User, attributes: Attributes): Class {
+    const { verb, group, resource, subresource, namespace, path } = attributes
+    const asked = path ?? `${group}/${resource}/${subresource}/${namespace}`
+    const key = `${this.#nameOf(user)} ${verb} ${asked}`
+    let found = this.#classes.get(key)
+    if (found === undefined) {
+      // The last one takes everybody.
+      found = (this.#schemas.find(({ schema }) => matches(schema, user, attributes)) ?? this.#schemas.at(-1))?.of as Class
+      if (this.#classes.size >= classesMax) this.#classes.clear()
+      this.#classes.set(key, found)
+    }
+    return found
+  }
+
+  #nameOf(user: User): string {
+    let name = this.#names.get(user)
+    if (name === undefined) {
+      name = `${user.name} ${user.groups.join()}`
+      this.#names.set(user, name)
+    }
+    return name
+  }
+
+  // Levels ------------------------------------------------------------------------------------------
+
+  #configure(): void {
+    this.#isStale = false
+    const { schemas, levels } = configured({ cache: this.#cache, catalogue: this.#catalogue })
+    const shares = sharesOf(levels)
+    const open = levels.map((level, index) => this.#opened(level, shares[index] as Share))
+    this.#levels = new Map(open.map(level => [level.name, level]))
+    this.#classes.clear()
+    this.#schemas = schemas.map(schema => {
+      const index = levels.findIndex(level => isOf(schema, level))
+      const headers = {
+        'x-kubernetes-pf-flowschema-uid': schema.metadata.uid ?? '',
+        'x-kubernetes-pf-prioritylevel-uid': levels[index]?.metadata.uid ?? ''
+      }
+      const level = open[index] as OpenLevel
+      const known = this.#schemas.find(one => one.schema.metadata.name === schema.metadata.name && one.of.level === level)
+      const counts = known?.of.counts ?? new Counts(schema.metadata.name ?? '', level.name)
+      return { schema, of: { schema, level, headers, counts } }
+    })
+    this.#lend()
+    this.#borrowedMs = Number.NEGATIVE_INFINITY // That was for nobody's sake.
+  }
+
+  #opened({ metadata: { name = '' }, spec: { limited } }: PriorityLevelConfiguration, share: Share): OpenLevel {
+    const given = limited?.limitResponse?.queuing
+    const queuing = given && { queues: given.queues ?? 1, handSize: given.handSize ?? 1, queueLengthLimit: given.queueLengthLimit ?? 1 }
+    // As upstream: no request takes more than a seventh of its level, nor more than one of its flow's queues would have.
+    const most = queuing === undefined ? widthMax : Math.min(Math.ceil(share.nominal * 0.15), Math.floor(share.nominal / queuing.handSize))
+    const width = Math.min(widthMax, Math.max(1, most))
+    const known = this.#levels.get(name)
+    if (known !== undefined) return Object.assign(known, { share, queuing, widthMax: width })
+    const seats = new Level(this.#ctx, share.isExempt ? Number.POSITIVE_INFINITY : share.nominal, queuing)
+    return { name, seats, retryAfter: new RetryAfter(), share, limit: share.nominal, queuing, widthMax: width, smoothed: 0 }
+  }
+
+  #borrow(): void {
+    if (this.#ctx.nowMs - this.#borrowedMs >= borrowEveryMs) this.#lend()
+  }
+
+  /** Seats that one level does not need are another's for a while. */
+  #lend(): void {
+    this.#borrowedMs = this.#ctx.nowMs
+    const levels = [...this.#levels.values()]
+    const demands = levels.map(level => {
+      const peak = level.seats.takePeak()
+      level.smoothed = Math.max(peak, peakKept * level.smoothed + (1 - peakKept) * peak)
+      return { ...level.share, peak, smoothed: level.smoothed }
+    })
+    const limits = allotted(demands)
+    for (const [index, level] of levels.entries()) {
+      level.limit = limits[index] ?? seatsTotal
+      this.#call(level.seats.configure(level.share.isExempt ? Number.POSITIVE_INFINITY : level.limit, level.queuing))
+    }
+  }
+}
+
+const longParts = ['attach', 'exec', 'log', 'portforward', 'proxy']
+
+/** As upstream: what goes on for long is not counted, but for the beginning of a watch. */
+const isLong = ({ resource }: RequestTarget): boolean => resource !== undefined && longParts.includes(resource.subresource)

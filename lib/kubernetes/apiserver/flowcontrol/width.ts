@@ -1,0 +1,25 @@
+// Width: how many seats a request takes: one, but for lists, and watches that begin with one, by how much they read (apiserver,
+// pkg/util/flowcontrol/request/list_work_estimator.go).
+
+import type { RequestTarget } from '../request/request-info.js'
+import type { Serving } from '../serving.js'
+
+const seatBytes = 100_000
+/** A list is written piece by piece: no more than this of it is in memory at once. */
+const listBytesMax = 1_000_000
+
+export function widthOf(
+  { catalogue, cache }: Pick<Serving, 'catalogue' | 'cache'>,
+  { resource, query }: RequestTarget,
+  most: number
+): number {
+  if (resource === undefined || resource.name !== '') return 1
+  const isList = resource.verb === 'list' || (resource.verb === 'watch' && query.get('sendInitialEvents') === 'true')
+  const served = isList ? catalogue.get(resource.group, resource.version, resource.resource) : undefined
+  if (served === undefined) return 1
+  const { size, bytes } = cache.cacherOf(served.stored)
+  if (bytes <= seatBytes) return 1
+  const limit = Number(query.get('limit') ?? 0)
+  const read = limit > 0 && limit < size ? (bytes * limit) / size : bytes
+  return Math.max(1, Math.min(most, Math.ceil(Math.min(read, listBytesMax) / seatBytes)))
+}

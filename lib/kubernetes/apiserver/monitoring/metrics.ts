@@ -1,0 +1,241 @@
+// Metrics: what /metrics says, under upstream's names and labels. Only what is true here is said.
+//
+// Counted are requests that reach a resource, as upstream does, whether they come over HTTP or from a component by message. Labels are those of
+// served resources; beyond `seriesMax` combinations of them new ones are not counted.
+
+import { processPort } from '../../../io/process/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
+import type { Incoming } from '../request/incoming.js'
+import type { ResourceRequest } from '../request/request-info.js'
+import type { Resource } from '../resources/catalogue.js'
+import type { Reply, Serving } from '../serving.js'
+import { serverVersion } from './version.js'
+
+const seriesMax = 4096
+const inflightWindowMs = 1000
+const usageTimeoutMs = 1000
+
+/** Requests of one kind. */
+interface Series {
+  readonly labels: Labels
+  readonly codes: Map<number, number>
+  readonly durations: Durations
+  /** Watches, logs and connections that are open. */
+  open: number
+  isLong: boolean
+}
+
+export class Metrics {
+  readonly #requests = new Map<string, Series>()
+  readonly #store = new Map<string, { readonly labels: Labels; readonly durations: Durations }>()
+  readonly #watchEvents = new Map<string, { readonly labels: Labels; count: number }>()
+  readonly #checks = new Map<string, { readonly labels: Labels; value: number }>()
+  readonly #readOnly = new Inflight()
+  readonly #mutating = new Inflight()
+
+  /** A request is being answered, or no longer: counted by whether it may change something. */
+  inflight({ method }: Incoming, change: 1 | -1, nowMs: number): void {
+    const of = method === 'GET' || method === 'HEAD' ? this.#readOnly : this.#mutating
+    of.change(change, nowMs)
+  }
+
+  /** One that was answered with that code. */
+  request(incoming: Incoming, target: ResourceRequest, code: number, ms: number): void {
+    const series = this.#seriesOf(incoming, target)
+    if (series === undefined) return
+    series.codes.set(code, (series.codes.get(code) ?? 0) + 1)
+    series.durations.observe(ms)
+  }
+
+  /** A request that stays: +1 when it begins, -1 when it ends. */
+  long(incoming: Incoming, target: ResourceRequest, change: 1 | -1): void {
+    const series = this.#seriesOf(incoming, target)
+    if (series === undefined) return
+    series.isLong = true
+    series.open += change
+  }
+
+  stored(operation: string, { groupResource: { group, resource } }: Resource, ms: number): void {
+    const key = `${operation}\n${group}\n${resource}`
+    let series = this.#store.get(key)
+    if (series === undefined) {
+      if (this.#store.size >= seriesMax) return
+      series = { labels: { operation, group, resource }, durations: new Durations() }
+      this.#store.set(key, series)
+    }
+    series.durations.observe(ms)
+  }
+
+  watchEvents({ kind }: Resource, count: number): void {
+    const key = `${kind.group}\n${kind.version}\n${kind.plural}`
+    const events = this.#watchEvents.get(key)
+    if (events !== undefined) events.count += count
+    else if (this.#watchEvents.size < seriesMax) {
+      this.#watchEvents.set(key, { labels: { group: kind.group, version: kind.version, resource: kind.plural }, count })
+    }
+  }
+
+  /** A check of the server's health, of which there are few. */
+  checked(type: string, name: string, isWell: boolean): void {
+    const status = isWell ? 'success' : 'error'
+    const key = `${type} ${name} ${status}`
+    const known = this.#checks.get(key)
+    if (known === undefined) this.#checks.set(key, { labels: { name, status, type }, value: 1 })
+    else known.value++
+  }
+
+  checks = (): Sample[] => [...this.#checks.values()]
+
+  #seriesOf({ method, url, contentType }: Incoming, target: ResourceRequest): Series | undefined {
+    const { verb, group, version, resource, subresource, name, namespace } = target
+    const isDryRun = url.includes('dryRun=')
+    const scope = name !== '' || verb === 'create' ? 'resource' : namespace !== '' ? 'namespace' : 'cluster'
+    const said = connecting.has(subresource) ? 'CONNECT' : (reported[verb] ?? (contentType?.includes('apply-patch') ? 'APPLY' : method))
+    const key = `${said}\n${group}\n${version}\n${resource}\n${subresource}\n${scope}\n${isDryRun}`
+    const known = this.#requests.get(key)
+    if (known !== undefined || this.#requests.size >= seriesMax) return known
+    const labels = { verb: said, dry_run: isDryRun ? 'All' : '', group, version, resource, subresource, scope, component: 'apiserver' }
+    const series = { labels, codes: new Map(), durations: new Durations(), open: 0, isLong: false }
+    this.#requests.set(key, series)
+    return series
+  }
+
+  families(nowMs: number): Family[] {
+    const requests = [...this.#requests.values()]
+    const ended = requests.filter(({ codes }) => codes.size > 0)
+    const totals = ended.flatMap(({ labels, codes }) =>
+      [...codes].map(([code, value]): Sample => ({ labels: { ...labels, code: String(code) }, value }))
+    )
+    const long = requests.filter(({ isLong }) => isLong)
+    const inflight: Sample[] = [
+      { labels: { request_kind: 'mutating' }, value: this.#mutating.most(nowMs) },
+      { labels: { request_kind: 'readOnly' }, value: this.#readOnly.most(nowMs) }
+    ]
+    const stored = [...this.#store.values()].flatMap(({ labels, durations }) => durations.samples(labels))
+    return [
+      counter('apiserver_request_total', 'Requests by what they asked for and the code of their answer.', totals),
+      {
+        name: 'apiserver_request_duration_seconds',
+        type: 'histogram',
+        help: 'How long requests took.',
+        samples: ended.flatMap(({ labels, durations }) => durations.samples(labels))
+      },
+      gauge(
+        'apiserver_longrunning_requests',
+        'Watches, logs and connections that are open.',
+        long.map(({ labels: { dry_run: _, ...labels }, open }) => ({ labels, value: open }))
+      ),
+      gauge('apiserver_current_inflight_requests', 'The most requests that were served at once in the last second.', inflight),
+      counter(
+        'apiserver_watch_events_total',
+        'Events sent to those who watch.',
+        [...this.#watchEvents.values()].map(({ labels, count }) => ({ labels, value: count }))
+      ),
+      { name: 'etcd_request_duration_seconds', type: 'histogram', help: 'How long the store took to answer.', samples: stored }
+    ]
+  }
+}
+
+const reported: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' } // HEAD counts as GET.
+const connecting = new Set(['log', 'exec', 'portforward', 'attach', 'proxy'])
+
+/** Requests under way, and the most there were within a window of time. */
+class Inflight {
+  #now = 0
+  #most = 0
+  #before = 0 // The most of the window before.
+  #sinceMs = 0
+
+  change(change: 1 | -1, nowMs: number): void {
+    this.#turn(nowMs)
+    this.#now += change
+    if (this.#now > this.#most) this.#most = this.#now
+  }
+
+  most(nowMs: number): number {
+    this.#turn(nowMs)
+    return Math.max(this.#most, this.#before)
+  }
+
+  #turn(nowMs: number): void {
+    const passedMs = nowMs - this.#sinceMs
+    if (passedMs < inflightWindowMs) return
+    this.#before = passedMs < 2 * inflightWindowMs ? this.#most : this.#now
+    this.#most = this.#now
+    this.#sinceMs = nowMs
+  }
+}
+
+const counter = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'counter', help, samples })
+const gauge = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'gauge', help, samples })
+
+/** The document. */
+export function* answerMetrics(serving: Serving): Flow<Reply> {
+  const { ctx, flowControl: gate, metrics } = serving
+  const families = [
+    ...metrics.families(ctx.nowMs),
+    ...gate.families(),
+    ...objectsOf(serving),
+    ...auditOf(serving),
+    buildInfo,
+    ...(yield* processOf(serving))
+  ]
+  return { status: 200, contentType: expositionType, body: new TextEncoder().encode(formatFamilies(families)) }
+}
+
+function auditOf({ audit }: Serving): Family[] {
+  if (audit === undefined) return []
+  const lost = audit.queues.flatMap(queue => (queue.lost === 0 ? [] : [{ labels: { plugin: queue.plugin }, value: queue.lost }]))
+  const written = Math.max(...audit.queues.map(queue => queue.written))
+  return [
+    counter('apiserver_audit_event_total', 'Events written into the audit log.', [{ labels: {}, value: written }]),
+    counter('apiserver_audit_error_total', 'Events that the audit log has lost.', lost)
+  ]
+}
+
+function objectsOf({ cache }: Serving): Family[] {
+  const shelves = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
+  const named = shelves.map(({ group, resource, size }) => ({
+    labels: { resource: group === '' ? resource : `${resource}.${group}` },
+    value: size
+  }))
+  const grouped = shelves.map(({ group, resource, size }) => ({ labels: { group, resource }, value: size }))
+  return [
+    gauge('apiserver_storage_objects', 'Objects that are stored; deprecated upstream for apiserver_resource_objects.', named),
+    gauge('apiserver_resource_objects', 'Objects that are stored.', grouped)
+  ]
+}
+
+const buildInfo = gauge('kubernetes_build_info', 'The version that is served; always 1.', [
+  {
+    labels: {
+      build_date: serverVersion.buildDate,
+      compiler: serverVersion.compiler,
+      git_commit: serverVersion.gitCommit,
+      git_tree_state: serverVersion.gitTreeState,
+      git_version: serverVersion.gitVersion,
+      go_version: serverVersion.goVersion,
+      major: serverVersion.major,
+      minor: serverVersion.minor,
+      platform: serverVersion.platform
+    },
+    value: 1
+  }
+])
+
+/** Of the whole process: all machines of the cluster are in it. */
+function* processOf({ ctx }: Serving): Flow<Family[]> {
+  const asked = yield* ask(ctx.port(processPort), usageTimeoutMs, 'usage')
+  if (!asked.ok) return []
+  const { cpuSeconds, residentBytes, startedSeconds, virtualBytes, openFiles, openFilesMax } = asked.value
+  const one = (value: number | undefined): Sample[] => (value === undefined ? [] : [{ labels: {}, value }])
+  return [
+    counter('process_cpu_seconds_total', 'Processor time that the process used.', one(cpuSeconds)),
+    gauge('process_resident_memory_bytes', 'Memory that the process has.', one(residentBytes)),
+    gauge('process_virtual_memory_bytes', 'Addresses that the process has.', one(virtualBytes)),
+    gauge('process_start_time_seconds', 'When the process started, since 1970.', one(startedSeconds)),
+    gauge('process_open_fds', 'Files that are open.', one(openFiles)),
+    gauge('process_max_fds', 'Files that may be open.', one(openFilesMax))
+  ]
+}

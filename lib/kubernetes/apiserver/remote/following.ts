@@ -1,0 +1,102 @@
+// Following: what Go's clients do with an answer that sends them elsewhere, or asks them to come again (net/http; client-go, rest/with_retry.go).
+//
+// Guarantee: all requests of one call together end within its time.
+
+import type { FetchResponse } from '../../../io/sockets/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { isMap, readJson } from '../../object/index.js'
+import type { ServerContext } from '../serving.js'
+import { authorityOf, resolveUrl, type Url } from './url.js'
+
+/** One request. */
+export interface Hop {
+  readonly url: Url
+  readonly method: string
+  readonly body: Uint8Array | undefined
+  readonly timeoutMs: number
+}
+
+/** A text says why there is no answer. */
+export type Send = (hop: Hop) => Flow<FetchResponse | string>
+
+type Clock = Pick<ServerContext, 'nowMs'>
+
+const requestsMax = 10 // Of one chain of redirects, as Go.
+const retriesMax = 10
+const redirects = [301, 302, 303, 307, 308]
+/** After the others, a POST goes on as a GET. */
+const keepingBody = [307, 308]
+
+/** `Post "https://…": why`, as Go's client says it, since people look for those words. */
+export const failureText = ({ method, url }: Pick<Hop, 'method' | 'url'>, why: string): string => {
+  // The port of a Service is always told.
+  const authority = url.host.endsWith('.svc') ? `${url.host}:${url.port}` : authorityOf(url)
+  return `${method.charAt(0)}${method.slice(1).toLowerCase()} "${url.scheme}://${authority}${url.path}": ${why}`
+}
+
+export function* followRedirects(clock: Clock, first: Hop, send: Send): Flow<FetchResponse | string> {
+  const deadlineMs = clock.nowMs + first.timeoutMs
+  for (let [hop, requests] = [first, 1]; ; requests++) {
+    const answer = yield* send(hop)
+    if (typeof answer === 'string') return failureText({ ...first, url: hop.url }, answer)
+    const { location = '' } = answer.headers
+    if (!redirects.includes(answer.status) || location === '') return answer
+    const url = resolveUrl(hop.url, location)
+    if (url === undefined) return failureText({ ...first, url: hop.url }, `failed to parse Location header ${JSON.stringify(location)}`)
+    if (requests === requestsMax) return failureText({ ...first, url }, `stopped after ${requestsMax} redirects`)
+    const timeoutMs = deadlineMs - clock.nowMs
+    if (timeoutMs <= 0) return failureText({ ...first, url }, 'context deadline exceeded')
+    hop = keepingBody.includes(answer.status) ? { ...hop, url, timeoutMs } : { url, method: 'GET', body: undefined, timeoutMs }
+  }
+}
+
+/** The same, and again from the beginning after a 429 or a 5xx that says in seconds when. */
+export function* followRetries(clock: Clock, first: Hop, send: Send): Flow<FetchResponse | string> {
+  const deadlineMs = clock.nowMs + first.timeoutMs
+  for (let retries = 0; ; retries++) {
+    const answer = yield* followRedirects(clock, { ...first, timeoutMs: Math.max(1, deadlineMs - clock.nowMs) }, send)
+    if (typeof answer === 'string' || (answer.status !== 429 && answer.status < 500) || retries === retriesMax) return answer
+    const seconds = answer.headers['retry-after'] ?? ''
+    if (!/^[-+]?\d+$/.test(seconds)) return answer
+    yield* sleep('real', Math.max(0, Math.min(Number(seconds) * 1000, deadlineMs - clock.nowMs)))
+    if (clock.nowMs >= deadlineMs) return failureText(first, 'context deadline exceeded')
+  }
+}
+
+// Answers that are no success ---------------------------------------------------------------------------
+
+const textCharactersMax = 2048
+const meanings: Readonly<Record<number, string>> = {
+  400: 'the server rejected our request for an unknown reason',
+  401: 'the server has asked for the client to provide credentials',
+  404: 'the server could not find the requested resource',
+  405: 'the server does not allow this method on the requested resource',
+  409: 'the server reported a conflict',
+  422: 'the server rejected our request due to an error in our request',
+  429: 'the server has received too many requests and has asked us to try again later',
+  503: 'the server is currently unable to handle the request',
+  504: 'the server was unable to return a response in the time allotted, but may still be processing the request'
+}
+
+/** What client-go makes of it: the message of its Status, or the meaning of its code. Undefined: it is a success. */
+export function statusFault({ status, headers, body }: FetchResponse): string | undefined {
+  if (status >= 200 && status <= 206) return undefined
+  const text = new TextDecoder().decode(body)
+  const isText = (headers['content-type'] ?? 'text/').startsWith('text/')
+  const said = isText ? text.slice(0, textCharactersMax).trim() : 'unknown'
+  const known = messageOf(text) ?? meanings[status]
+  if (known !== undefined) return known
+  if (status === 403 || status === 406 || status === 415) return said
+  if (status >= 500) return `an error on the server (${JSON.stringify(said)}) has prevented the request from succeeding`
+  return `the server responded with the status code ${status} but did not return more information`
+}
+
+function messageOf(text: string): string | undefined {
+  try {
+    const value = readJson(text)
+    const isFailure = isMap(value) && value.kind === 'Status' && value.status === 'Failure'
+    return isFailure && typeof value.message === 'string' ? value.message : undefined
+  } catch {
+    return undefined
+  }
+}

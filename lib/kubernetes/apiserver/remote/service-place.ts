@@ -1,0 +1,70 @@
+// ServicePlace: where one of the pods behind a Service answers, for requests that this server makes itself.
+
+import { type Destination, endpointAt } from '../../../io/sockets/index.js'
+import { type EndpointSlice, type Endpoints, endpointSliceKind, type Service } from '../../kinds/index.js'
+import { type ApiObject, errors } from '../../object/index.js'
+import { keyOf } from '../resources/catalogue.js'
+import type { Serving } from '../serving.js'
+
+export type Place = Destination
+
+interface ServiceName {
+  readonly namespace: string
+  readonly name: string
+  /** A number, or the name of a port. */
+  readonly port: string
+}
+
+/** As the cache has it; undefined: there is none. */
+export function coreObject<T extends ApiObject>(serving: Serving, plural: string, namespace: string, name: string): T | undefined {
+  const resource = serving.catalogue.get('', 'v1', plural)
+  const shelf = resource && serving.cache.cacherOf(resource.stored)
+  return resource && (shelf?.get(keyOf(resource, namespace, name))?.object() as T | undefined)
+}
+
+export const portNumber = (text: string): number | undefined => (/^\d{1,5}$/.test(text) ? Number(text) : undefined)
+
+/** One of those that are ready, by chance. Throws a StatusError that says what is missing; `called`: how the client named the service. */
+export function placeOfService(serving: Serving, { namespace, name, port }: ServiceName, called = name): Place {
+  const found = placesOfService(serving, { namespace, name, port })
+  const place = found?.[Math.floor(serving.ctx.random() * found.length)]
+  if (place === undefined) throw errors.serviceUnavailable(`no endpoints available for service "${called}"`)
+  return place
+}
+
+/** All that are ready. Undefined: nobody has said yet who is behind it. Throws a StatusError: there is no such service, or port. */
+export function placesOfService(serving: Serving, { namespace, name, port }: ServiceName): readonly Place[] | undefined {
+  const service = coreObject<Service>(serving, 'services', namespace, name)
+  if (service === undefined) throw errors.notFound({ group: '', resource: 'services' }, name)
+  const number = portNumber(port)
+  const asked = (service.spec.ports ?? []).find(one => one.port === number)
+  if (number !== undefined && asked === undefined) throw errors.serviceUnavailable(`no service port ${number} found for service "${name}"`)
+  const portName = asked === undefined ? port : (asked.name ?? '')
+  const isMeant = (one: { readonly name?: string }): boolean => (one.name ?? '') === portName
+  const endpoints = coreObject<Endpoints>(serving, 'endpoints', namespace, name)
+  if (endpoints !== undefined)
+    return (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
+      ports.filter(isMeant).flatMap(one => addresses.map(({ ip, targetRef }) => endpointAt(ip, one.port, targetRef)))
+    )
+  const slices = slicesOf(serving, namespace, name)
+  if (slices.length === 0) return undefined
+  return slices.flatMap(({ endpoints: all = [], ports = [] }) => {
+    const ready = all.filter(({ conditions }) => conditions?.ready !== false)
+    return ports
+      .filter(isMeant)
+      .flatMap(one =>
+        one.port === undefined ? [] : ready.map(({ addresses, targetRef }) => endpointAt(addresses[0] ?? '', one.port as number, targetRef))
+      )
+  })
+}
+
+/** Whoever writes slices by hand has no Endpoints. */
+function slicesOf({ cache }: Serving, namespace: string, name: string): readonly EndpointSlice[] {
+  const shelf = cache.cacherOf(endpointSliceKind)
+  const found: EndpointSlice[] = []
+  shelf.visit(`${shelf.prefix}${namespace}/`, '', entry => {
+    if (entry.selectable.labels?.['kubernetes.io/service-name'] === name) found.push(entry.object() as EndpointSlice)
+    return undefined
+  })
+  return found
+}

@@ -1,0 +1,173 @@
+// Conversion: an object of one version as another one shows it. Most kinds convert by themselves; the objects of a definition with
+// `conversion: Webhook` are converted by whoever it names (apiextensions-apiserver, pkg/apiserver/conversion/webhook_converter.go).
+//
+// What was converted is kept with its entry, as long as the cache has that. So those who read wait once (`prepare`), and after that an entry is shown
+// at once, in every version (`entryAs`).
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { apiVersionOf } from '../../kinds/index.js'
+import { type ApiObject, cloneJson, errors, readJson, type StatusError, writeJson } from '../../object/index.js'
+import { callWebhook } from '../remote/call.js'
+import { statusFault } from '../remote/following.js'
+import type { Resource } from '../resources/catalogue.js'
+import { makeUid } from '../resources/uid.js'
+import type { Serving } from '../serving.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import type { Cacher } from '../storage/watch-cache/watch-cache.js'
+
+const timeoutMs = 30_000 // As upstream's client of these webhooks.
+/** Of one request. */
+const objectsMax = 500
+const versions = ['v1', 'v1beta1']
+
+const known = new WeakMap<Entry, Map<Resource, ApiObject>>()
+
+const versionOf = (entry: Entry, { stored }: Resource): string => entry.writtenAs ?? apiVersionOf(stored)
+
+/** Whether it can be shown in that version without asking anybody. */
+export const isAtHand = (resource: Resource, entry: Entry): boolean =>
+  resource.convert?.webhook === undefined ||
+  versionOf(entry, resource) === resource.apiVersion ||
+  convertedOf(resource, entry) !== undefined
+
+function convertedOf(resource: Resource, entry: Entry): ApiObject | undefined {
+  const own = known.get(entry)?.get(resource)
+  const before = own === undefined && entry.was !== undefined ? convertedOf(resource, entry.was) : undefined
+  return before === undefined ? own : { ...before, metadata: { ...before.metadata, resourceVersion: String(entry.revision) } }
+}
+
+/** As that version shows it: a copy. It has to be at hand. */
+export function entryAs(resource: Resource, entry: Entry): ApiObject {
+  const { convert } = resource
+  const object = entry.object()
+  if (convert === undefined) return object
+  if (convert.webhook === undefined || versionOf(entry, resource) === resource.apiVersion) return convert.fromStored(object)
+  const converted = convertedOf(resource, entry)
+  if (converted === undefined) throw errors.internalError(`${entry.key} was not converted to ${resource.apiVersion}`)
+  return cloneJson(converted)
+}
+
+/** What was just written is what its writer sent. */
+export function learn(resource: Resource, entry: Entry, object: ApiObject): void {
+  if (resource.convert?.webhook === undefined) return
+  const metadata = { ...object.metadata, resourceVersion: String(entry.revision) }
+  known.set(entry, (known.get(entry) ?? new Map<Resource, ApiObject>()).set(resource, { ...object, metadata }))
+}
+
+/** Brings these entries to hand. Throws if they cannot be converted. */
+export function* prepare(serving: Serving, resource: Resource, entries: readonly Entry[]): Flow<void> {
+  if (resource.convert?.webhook === undefined) return
+  const missing = entries.filter(entry => !isAtHand(resource, entry))
+  for (let at = 0; at < missing.length; at += objectsMax) {
+    const some = missing.slice(at, at + objectsMax)
+    const objects = some.map(entry => ({ ...entry.object(), apiVersion: versionOf(entry, resource) }))
+    const converted = yield* convertAll(serving, resource, objects, resource.apiVersion)
+    for (const [index, entry] of some.entries()) learn(resource, entry, resource.convert.fromStored(converted[index] as ApiObject))
+  }
+}
+
+/** All that are there, of which others may write more while it waits. */
+export function* prepareCacher(serving: Serving, resource: Resource, shelf: Cacher, prefix: string): Flow<void> {
+  if (resource.convert?.webhook === undefined) return
+  for (;;) {
+    const missing: Entry[] = []
+    shelf.visit(prefix, '', entry => (isAtHand(resource, entry) ? undefined : void missing.push(entry)))
+    if (missing.length === 0) return
+    yield* prepare(serving, resource, missing)
+  }
+}
+
+/** As it is to be stored. */
+export function* storedAs(serving: Serving, resource: Resource, object: ApiObject): Flow<ApiObject> {
+  const { convert, stored, apiVersion } = resource
+  if (convert === undefined) return resource.withZeros(object)
+  if (stored.schema === undefined) return serving.catalogue.of(stored).withZeros(convert.toStored(object))
+  const wanted = apiVersionOf(stored)
+  if (convert.webhook === undefined || apiVersion === wanted) return convert.toStored(object)
+  const [converted] = yield* convertAll(serving, resource, [{ ...object, apiVersion }], wanted)
+  return convert.toStored(converted as ApiObject)
+}
+
+/** The same object if it need not be converted. Both are views of one storage. */
+export function* shownAs(serving: Serving, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+  if (from === to) return object
+  if (to.convert?.webhook === undefined) {
+    const stored = from.convert?.toStored(object) ?? object
+    return to.convert?.fromStored(stored) ?? stored
+  }
+  const [converted] = yield* convertAll(serving, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  return to.convert.fromStored(converted as ApiObject)
+}
+
+/** As `shownAs`, but a custom object is not pruned and gets no defaults: a field that was taken away must stay away. */
+export function* convertedAs(serving: Serving, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+  if (to.kind.schema === undefined) return yield* shownAs(serving, object, from, to)
+  if (to.convert?.webhook === undefined) return { ...object, apiVersion: to.apiVersion }
+  const [converted] = yield* convertAll(serving, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  return converted as ApiObject
+}
+
+// The webhook --------------------------------------------------------------------------------------
+
+interface ReviewResponse {
+  readonly uid?: string
+  readonly convertedObjects?: readonly ApiObject[]
+  readonly result?: { readonly status?: string; readonly message?: string }
+}
+
+function* convertAll(serving: Serving, resource: Resource, objects: readonly ApiObject[], wanted: string): Flow<readonly ApiObject[]> {
+  const { clientConfig = {}, conversionReviewVersions = [] } = resource.convert?.webhook ?? {}
+  const version = conversionReviewVersions.find(one => versions.includes(one)) ?? 'v1'
+  const uid = makeUid(serving.ctx)
+  const review = {
+    kind: 'ConversionReview',
+    apiVersion: `apiextensions.k8s.io/${version}`,
+    request: { uid, desiredAPIVersion: wanted, objects }
+  }
+  const failed = (why: string): StatusError => {
+    const { apiVersion, kind } = objects[0] as ApiObject
+    return errors.unclassified(`conversion webhook for ${apiVersion}, Kind=${kind} failed: ${why}`)
+  }
+  const called = yield* callWebhook(serving, clientConfig, {
+    method: 'POST',
+    query: `?timeout=${timeoutMs / 1000}s`,
+    headers: { 'content-type': 'application/json', accept: 'application/json, */*' },
+    body: new TextEncoder().encode(writeJson(review)),
+    timeoutMs
+  })
+  if (!called.ok) throw failed(called.why)
+  const refused = statusFault(called.response)
+  const response = refused === undefined ? responseOf(called.response.body) : undefined
+  if (response === undefined) throw failed(refused ?? 'no response provided')
+  if (version === 'v1' && response.uid !== uid) {
+    throw failed(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`)
+  }
+  const { convertedObjects: converted = [], result } = response
+  if (result?.status !== 'Success') throw failed(result?.message || `response.result.status was '${result?.status ?? ''}', not 'Success'`)
+  if (converted.length !== objects.length) throw failed(`returned ${converted.length} objects, expected ${objects.length}`)
+  return converted.map((object, index) => {
+    const before = objects[index] as ApiObject
+    const fault = faultOf(object, before, wanted)
+    if (fault !== undefined) throw failed(`returned invalid converted object at index ${index}: ${fault}`)
+    const { labels, annotations } = object.metadata
+    const { labels: _labels, annotations: _annotations, ...metadata } = before.metadata
+    return { ...object, metadata: { ...metadata, ...(labels && { labels }), ...(annotations && { annotations }) } }
+  })
+}
+
+function responseOf(body: Uint8Array): ReviewResponse | undefined {
+  try {
+    return (readJson(new TextDecoder().decode(body)) as { response?: ReviewResponse | null }).response ?? undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** It is the same object; of its metadata only labels and annotations may change. */
+function faultOf(object: ApiObject | null, before: ApiObject, wanted: string): string | undefined {
+  if (object?.apiVersion !== wanted) return `invalid groupVersion (expected ${wanted}, received ${object?.apiVersion ?? ''})`
+  if (object.kind !== before.kind) return `invalid kind (expected ${before.kind}, received ${object.kind})`
+  if (typeof object.metadata !== 'object' || object.metadata === null) return 'missing metadata in converted object'
+  const other = (['name', 'namespace', 'uid'] as const).find(name => (object.metadata[name] ?? '') !== (before.metadata[name] ?? ''))
+  return other === undefined ? undefined : `must have the same ${other}: ${before.metadata[other] ?? ''} != ${object.metadata[other] ?? ''}`
+}

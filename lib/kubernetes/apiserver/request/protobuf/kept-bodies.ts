@@ -1,0 +1,28 @@
+// KeptBodies: stored objects as they were written in protobuf, for the next list or watch of them.
+//
+// An object that the cache forgets takes its body along. Bounded: once the younger half is full, the older one goes.
+
+import type { Entry } from '../../storage/watch-cache/entry.js'
+
+const halfBytesMax = 16 << 20
+
+export class KeptBodies {
+  #young = new WeakMap<Entry, Uint8Array>()
+  #old = new WeakMap<Entry, Uint8Array>()
+  #youngBytes = 0
+
+  get(entry: Entry): Uint8Array | undefined {
+    return this.#young.get(entry) ?? this.#old.get(entry)
+  }
+
+  keep(entry: Entry, body: Uint8Array): Uint8Array {
+    if (this.#youngBytes > halfBytesMax) {
+      this.#old = this.#young
+      this.#young = new WeakMap()
+      this.#youngBytes = 0
+    }
+    this.#young.set(entry, body)
+    this.#youngBytes += body.length
+    return body
+  }
+}

@@ -1,0 +1,212 @@
+// Protobuf: API objects in the form that upstream's own components speak: `k8s\0` and a runtime.Unknown, which says the kind and holds
+// the object (apimachinery's serializer/protobuf). Events of a watch are frames with their length before them.
+//
+// Everything here works on JSON; it is turned into this form, and back, at the door. Custom kinds and tables have no such form.
+
+import { resourcesPort } from '../../../../io/resources/index.js'
+import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { Reader, WireFault, Writer } from '../../../../runtime/protobuf/index.js'
+import { assert } from '../../../../runtime/std/index.js'
+import { errors, type Json, type ListMeta } from '../../../object/index.js'
+import type { ServerContext } from '../../serving.js'
+import type { Entry } from '../../storage/watch-cache/entry.js'
+import { fewer, type Pieces } from '../list-pieces.js'
+import { KeptBodies } from './kept-bodies.js'
+import { type Message, MessageTable, type WireMessages } from './messages.js'
+import { readMessage, readText } from './reading.js'
+import { endField, writeMessage } from './writing.js'
+
+const magic = Uint8Array.of(0x6b, 0x38, 0x73, 0x00)
+const frameHeadBytes = 4
+const resourceTimeoutMs = 5_000
+// Fields of runtime.Unknown, of the TypeMeta in it, and of metav1.WatchEvent.
+const unknown = { typeMeta: 1, raw: 2, contentEncoding: 3, contentType: 4 }
+const typeMeta = { apiVersion: 1, kind: 2 }
+const watchEvent = { type: 1, object: 2 }
+
+/** Made when it is first needed: many clients speak JSON alone. */
+export function* loadProtobuf(ctx: Pick<ServerContext, 'port'>): Flow<ProtobufForm> {
+  const file = yield* ask(ctx.port(resourcesPort), resourceTimeoutMs, 'read', { name: 'protobuf.json' })
+  if (!file.ok) throw errors.internalError(file.error.detail)
+  return new ProtobufForm(JSON.parse(new TextDecoder().decode(file.value)))
+}
+
+export interface Named {
+  readonly apiVersion: string
+  readonly kind: string
+}
+
+/** All of a list but its items. */
+export interface ListHead extends Named {
+  readonly metadata: ListMeta
+}
+
+type JsonObject = Readonly<Record<string, unknown>>
+
+/** Of a list, joined at once; it is only copied. */
+const pieceBytesMax = 4 << 20
+
+export class ProtobufForm {
+  readonly #messages: MessageTable
+  readonly #writer = new Writer()
+  readonly #kept = new KeptBodies()
+
+  constructor(messages: WireMessages) {
+    this.#messages = new MessageTable(messages)
+  }
+
+  /** The JSON of a body. Throws a BadRequest if it is no object of a kind we know. */
+  read(body: Uint8Array): Json {
+    if (!magic.every((byte, index) => body[index] === byte))
+      throw errors.badRequest('provided data does not appear to be a protobuf message, expected prefix [107 56 115 0]')
+    try {
+      const { apiVersion, kind, raw } = readEnvelope(new Reader(body.subarray(magic.length)))
+      const message = this.#messages.ofKind(apiVersion, kind)
+      if (message === undefined)
+        throw errors.badRequest(`no kind ${JSON.stringify(kind)} is registered for version ${JSON.stringify(apiVersion)}`)
+      return { apiVersion, kind, ...readMessage(new Reader(raw), message, raw.length) }
+    } catch (error) {
+      if (error instanceof WireFault) throw errors.badRequest(`the body is not a valid protobuf message: ${error.message}`)
+      throw error
+    }
+  }
+
+  /** The same as text. */
+  jsonOf = (body: Uint8Array): Uint8Array => new TextEncoder().encode(JSON.stringify(this.read(body)))
+
+  has({ apiVersion, kind }: Named): boolean {
+    return this.#messages.ofKind(apiVersion, kind) !== undefined
+  }
+
+  /** Undefined: its kind has no such form. */
+  write(object: object): Uint8Array | undefined {
+    const { apiVersion = '', kind = '' } = object as Partial<Named>
+    const message = this.#messages.ofKind(apiVersion, kind)
+    if (message === undefined) return undefined
+    return this.#written(0, () => this.#envelope({ apiVersion, kind }, () => writeMessage(this.#writer, message, object as JsonObject)))
+  }
+
+  /** The message alone, without what says of which kind it is: as it stands in lists. */
+  body(object: object): Uint8Array {
+    const message = this.#message(object as Named)
+    return this.#written(0, () => writeMessage(this.#writer, message, object as JsonObject))
+  }
+
+  /** Of a stored object that is shown as it is; kept for who asks next. */
+  bodyOf(entry: Entry): Uint8Array {
+    return this.#kept.get(entry) ?? this.#kept.keep(entry, this.body(entry.object()))
+  }
+
+  isKept(entry: Entry): boolean {
+    return this.#kept.get(entry) !== undefined
+  }
+
+  /** A frame of a watch. */
+  event(type: string, named: Named, body: Uint8Array): Uint8Array {
+    const frame = this.#written(frameHeadBytes, () => {
+      const writer = this.#writer
+      this.#envelope(named, () => writer.raw(body))
+      endField(writer, 1, 0) // RawExtension.raw
+      endField(writer, watchEvent.object, 0)
+      this.#text(watchEvent.type, type)
+    })
+    new DataView(frame.buffer).setUint32(0, frame.length - frameHeadBytes)
+    return frame
+  }
+
+  /** A list of objects that are written already, piece by piece; it returns the last. */
+  *list(head: ListHead, bodies: readonly Uint8Array[]): Pieces {
+    const message = this.#message(head)
+    const items = message.fields.find(({ name }) => name === 'items')
+    assert(items !== undefined, 'a list has no items', { kind: head.kind })
+    const itemHeads = bodies.map(body => this.#written(0, () => endField(this.#writer, items.number, -body.length)))
+    const itemsBytes = bodies.reduce((sum, body, index) => sum + body.length + (itemHeads[index] as Uint8Array).length, 0)
+    const opening = this.#written(0, () => {
+      writeMessage(this.#writer, message, { metadata: head.metadata })
+      this.#open(head, -itemsBytes)
+    })
+    let parts = [opening]
+    let bytes = 0
+    for (const [index, body] of bodies.entries()) {
+      parts.push(itemHeads[index] as Uint8Array, body)
+      bytes += body.length
+      if (bytes < pieceBytesMax) continue
+      yield fewer(parts)
+      parts = []
+      bytes = 0
+    }
+    parts.push(this.#written(0, () => this.#close()))
+    return fewer(parts)
+  }
+
+  #message(named: Named): Message {
+    const message = this.#messages.ofKind(named.apiVersion, named.kind)
+    if (message === undefined) throw new Error(`${named.apiVersion} ${named.kind} has no form in protobuf`)
+    return message
+  }
+
+  #written(reserve: number, write: () => void): Uint8Array {
+    try {
+      write()
+      return this.#writer.take(reserve)
+    } catch (error) {
+      this.#writer.reset()
+      throw error
+    }
+  }
+
+  /** Backwards, as the writer goes. */
+  #envelope(named: Named, write: () => void): void {
+    this.#close()
+    const before = this.#writer.length
+    write()
+    this.#open(named, before)
+  }
+
+  /** What follows the object. */
+  #close(): void {
+    this.#text(unknown.contentType, '')
+    this.#text(unknown.contentEncoding, '')
+  }
+
+  /** What stands before the object, which was begun when so many bytes were written. */
+  #open({ kind, apiVersion }: Named, objectBefore: number): void {
+    const writer = this.#writer
+    endField(writer, unknown.raw, objectBefore)
+    const before = writer.length
+    this.#text(typeMeta.kind, kind)
+    this.#text(typeMeta.apiVersion, apiVersion) // APIVersions have none.
+    endField(writer, unknown.typeMeta, before)
+    writer.raw(magic)
+  }
+
+  #text(number: number, text: string): void {
+    const before = this.#writer.length
+    this.#writer.text(text)
+    endField(this.#writer, number, before)
+  }
+}
+
+function readEnvelope(reader: Reader): Named & { readonly raw: Uint8Array } {
+  let apiVersion = ''
+  let kind = ''
+  let raw = new Uint8Array(0)
+  const { end } = reader
+  while (reader.at < end) {
+    const tag = reader.uint32()
+    if (tag === unknown.raw * 8 + 2) {
+      const rawEnd = reader.delimited()
+      raw = reader.bytes.slice(reader.at, rawEnd)
+      reader.at = rawEnd
+    } else if (tag === unknown.typeMeta * 8 + 2) {
+      const inner = reader.delimited()
+      while (reader.at < inner) {
+        const innerTag = reader.uint32()
+        if (innerTag === typeMeta.apiVersion * 8 + 2) apiVersion = readText(reader)
+        else if (innerTag === typeMeta.kind * 8 + 2) kind = readText(reader)
+        else reader.skip(innerTag & 7)
+      }
+    } else reader.skip(tag & 7)
+  }
+  return { apiVersion, kind, raw }
+}

@@ -1,0 +1,196 @@
+// Reading: a message of upstream's as the JSON that all else works on.
+//
+// Unknown fields are passed over, as protobuf wants it; what is damaged throws a WireFault.
+
+import { type Reader, WireFault } from '../../../../runtime/protobuf/index.js'
+import { formatMicroTime, formatTime, type Json, parseJson, setOwn } from '../../../object/index.js'
+import type { Field, Message } from './messages.js'
+
+type JsonObject = { [name: string]: Json }
+
+const depthMax = 320 // A custom kind's schema may be nested 100 levels deep, and each of them is three here.
+const dateMsMax = 8.64e15 // What a Date can hold.
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** The message that ends there, into an object. */
+export function readMessage(reader: Reader, { byNumber }: Message, end: number, depth = 0, into: JsonObject = {}): JsonObject {
+  if (depth > depthMax) throw new WireFault('it is nested too deeply')
+  within(reader, end, () => {
+    while (reader.at < end) {
+      const tag = reader.uint32()
+      const field = byNumber[tag >>> 3]
+      if (field === undefined) reader.skip(tag & 7)
+      else if (tag !== field.tag) throw new WireFault(`wire type ${tag & 7} where ${field.tag & 7} was expected`)
+      else readField(reader, field, depth, into)
+    }
+  })
+  return into
+}
+
+/** Nothing is read beyond that end. */
+function within(reader: Reader, end: number, read: () => void): void {
+  const outer = reader.end
+  reader.end = end
+  read()
+  reader.end = outer
+}
+
+function readField(reader: Reader, field: Field, depth: number, into: JsonObject): void {
+  const { name, holds } = field
+  if (name === '') {
+    readMessage(reader, field.message as Message, reader.delimited(), depth + 1, into)
+    return
+  }
+  if (holds === 'one') {
+    const value = readValue(reader, field, depth)
+    if (value === undefined || (field.omitsZero && (value === '' || value === 0 || value === false))) return
+    setOwn(into, name, value)
+    return
+  }
+  const known = Object.hasOwn(into, name) ? into[name] : undefined
+  if (holds === 'list') {
+    const list = (known ?? []) as Json[]
+    const item = readValue(reader, field, depth)
+    if (item !== undefined) list.push(item)
+    setOwn(into, name, list)
+  } else {
+    const map = (known ?? {}) as JsonObject
+    readEntry(reader, field, depth, map)
+    setOwn(into, name, map)
+  }
+}
+
+function readEntry(reader: Reader, field: Field, depth: number, map: JsonObject): void {
+  let key = ''
+  let value: Json | undefined
+  eachField(reader, reader.delimited(), (number, wire) => {
+    if (number === 1 && wire === 2) key = readText(reader)
+    else if (number === 2 && wire === 2) value = readValue(reader, field, depth + 1)
+    else reader.skip(wire)
+  })
+  setOwn(map, key, value ?? zeroOf(field.type))
+}
+
+const zeroOf = (type: string): Json => (type === 's' || type === 'y' ? '' : type === 'q' ? '0' : type === 'l' ? [] : {})
+
+function eachField(reader: Reader, end: number, read: (number: number, wire: number) => void): void {
+  within(reader, end, () => {
+    while (reader.at < end) {
+      const tag = reader.uint32()
+      read(tag >>> 3, tag & 7)
+    }
+  })
+}
+
+function readValue(reader: Reader, { type, message }: Field, depth: number): Json | undefined {
+  switch (type) {
+    case 's':
+      return readText(reader)
+    case 'i':
+      return reader.int64()
+    case 'b':
+      return reader.int64() !== 0
+    case 'd':
+      return reader.double()
+    case 'm':
+      return readMessage(reader, message as Message, reader.delimited(), depth + 1)
+    case 'y':
+      return base64(readBytes(reader))
+    case 'q':
+      return readTexts(reader)[0] ?? ''
+    case 'l':
+      return readTexts(reader)
+    case 'x':
+      return readIntOrString(reader)
+    case 't':
+    case 'u':
+      return readTime(reader, type)
+    case 'f':
+    case 'r':
+      return jsonOf(readTexts(reader)[0] ?? '')
+    default:
+      return readEither(reader, type, message as Message, depth + 1)
+  }
+}
+
+function readBytes(reader: Reader): Uint8Array {
+  const end = reader.delimited()
+  const bytes = reader.bytes.subarray(reader.at, end)
+  reader.at = end
+  return bytes
+}
+
+export function readText(reader: Reader): string {
+  try {
+    return decoder.decode(readBytes(reader))
+  } catch (error) {
+    throw error instanceof WireFault ? error : new WireFault('a string is not UTF-8')
+  }
+}
+
+/** Of a message whose first field is a string, or a list of strings. */
+function readTexts(reader: Reader): string[] {
+  const texts: string[] = []
+  eachField(reader, reader.delimited(), (number, wire) => {
+    if (number === 1 && wire === 2) texts.push(readText(reader))
+    else reader.skip(wire)
+  })
+  return texts
+}
+
+/** Fields that upstream keeps as JSON: FieldsV1, RawExtension. */
+function jsonOf(json: string): Json {
+  try {
+    return parseJson(json || 'null') as Json
+  } catch {
+    throw new WireFault('what should be JSON is not')
+  }
+}
+
+function readIntOrString(reader: Reader): number | string {
+  let isText = false
+  let number = 0
+  let text = ''
+  eachField(reader, reader.delimited(), (field, wire) => {
+    if (field === 1 && wire === 0) isText = reader.int64() === 1
+    else if (field === 2 && wire === 0) number = reader.int64()
+    else if (field === 3 && wire === 2) text = readText(reader)
+    else reader.skip(wire)
+  })
+  return isText ? text : number
+}
+
+// An empty message is the zero time, which JSON leaves out.
+function readTime(reader: Reader, type: 't' | 'u'): string | undefined {
+  let seconds: number | undefined
+  let nanos: number | undefined
+  eachField(reader, reader.delimited(), (number, wire) => {
+    if (number === 1 && wire === 0) seconds = reader.int64()
+    else if (number === 2 && wire === 0) nanos = reader.int64()
+    else reader.skip(wire)
+  })
+  if (seconds === undefined && nanos === undefined) return undefined
+  const ms = (seconds ?? 0) * 1000 + (nanos ?? 0) / 1e6
+  if (!(Math.abs(ms) <= dateMsMax)) throw new WireFault('a time lies outside the calendar')
+  return type === 't' ? formatTime(ms) : formatMicroTime(ms)
+}
+
+/** A schema, or a boolean (B), schemas (A), names of fields (P). */
+function readEither(reader: Reader, type: string, message: Message, depth: number): Json {
+  let schema: JsonObject | undefined
+  let allows = false
+  const list: Json[] = []
+  eachField(reader, reader.delimited(), (number, wire) => {
+    if (type === 'B' && number === 1 && wire === 0) allows = reader.int64() !== 0
+    else if (wire !== 2 || number > 2) reader.skip(wire)
+    else if (number === (type === 'B' ? 2 : 1)) schema = readMessage(reader, message, reader.delimited(), depth)
+    else list.push(type === 'P' ? readText(reader) : readMessage(reader, message, reader.delimited(), depth))
+  })
+  return schema ?? (type === 'B' ? allows : list)
+}
+
+function base64(bytes: Uint8Array): string {
+  let binary = ''
+  for (const byte of bytes) binary += String.fromCharCode(byte)
+  return btoa(binary)
+}

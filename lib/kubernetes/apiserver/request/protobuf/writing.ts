@@ -1,0 +1,154 @@
+// Writing: an object as upstream's generated marshallers write it: fields by their numbers, maps by their keys, and whatever is no
+// pointer in Go even if it is empty; so the bytes are the same.
+//
+// The writer goes backwards: the last field comes first, and a length after what it is the length of.
+
+import type { Writer } from '../../../../runtime/protobuf/index.js'
+import { parseTime } from '../../../object/index.js'
+import type { Field, Message } from './messages.js'
+
+type JsonObject = Readonly<Record<string, unknown>>
+
+const nothing: JsonObject = Object.freeze({})
+
+export function writeMessage(writer: Writer, { fields }: Message, object: JsonObject): void {
+  for (let index = fields.length - 1; index >= 0; index--) {
+    const field = fields[index] as Field
+    const value = field.name === '' ? object : object[field.name]
+    if (value === undefined || value === null) {
+      if (field.always) writeField(writer, field, undefined)
+    } else if (field.holds === 'one') writeField(writer, field, value)
+    else if (field.holds === 'list') {
+      const list = value as readonly unknown[]
+      for (let item = list.length - 1; item >= 0; item--) writeField(writer, field, list[item])
+    } else writeMap(writer, field, value as JsonObject)
+  }
+}
+
+function writeMap(writer: Writer, field: Field, map: JsonObject): void {
+  const keys = Object.keys(map).sort()
+  for (let index = keys.length - 1; index >= 0; index--) {
+    const key = keys[index] as string
+    const before = writer.length
+    writeValue(writer, field, map[key])
+    endField(writer, 2, before)
+    writeText(writer, 1, key)
+    writer.varint(writer.length - before)
+    writer.varint(field.tag)
+  }
+}
+
+/** With its tag. Undefined: the zero value. */
+function writeField(writer: Writer, field: Field, value: unknown): void {
+  switch (field.type) {
+    case 'i':
+      writer.varint((value as number | undefined) ?? 0)
+      break
+    case 'b':
+      writer.varint(value === true ? 1 : 0)
+      break
+    case 'd':
+      writer.double((value as number | undefined) ?? 0)
+      break
+    default: {
+      const before = writer.length
+      writeValue(writer, field, value)
+      writer.varint(writer.length - before)
+    }
+  }
+  writer.varint(field.tag)
+}
+
+/** What has a length before it, without that. */
+function writeValue(writer: Writer, { type, message }: Field, value: unknown): void {
+  switch (type) {
+    case 's':
+      if (value !== undefined) writer.text(value as string)
+      return
+    case 'm':
+      return writeMessage(writer, message as Message, (value as JsonObject | undefined) ?? nothing)
+    case 'q':
+      return writeText(writer, 1, String(value ?? 0))
+    case 'x':
+      return writeIntOrString(writer, value as number | string | undefined)
+    case 't':
+    case 'u':
+      return writeTime(writer, value as string | undefined, type)
+    case 'y':
+      return writer.binary(atob((value as string | undefined) ?? ''))
+    case 'f':
+    case 'r':
+      if (value !== undefined && value !== null) writeText(writer, 1, JSON.stringify(value))
+      return
+    case 'l':
+      return writeTexts(writer, 1, (value as readonly string[] | undefined) ?? [])
+    default:
+      return writeEither(writer, type, message as Message, value)
+  }
+}
+
+function writeText(writer: Writer, number: number, text: string): void {
+  const before = writer.length
+  writer.text(text)
+  endField(writer, number, before)
+}
+
+/** Its length and tag; it was begun when so many bytes were written. */
+export function endField(writer: Writer, number: number, before: number): void {
+  writer.varint(writer.length - before)
+  writer.varint(number * 8 + 2)
+}
+
+function writeTexts(writer: Writer, number: number, texts: readonly string[]): void {
+  for (let index = texts.length - 1; index >= 0; index--) writeText(writer, number, texts[index] as string)
+}
+
+function writeInteger(writer: Writer, number: number, value: number): void {
+  writer.varint(value)
+  writer.varint(number * 8)
+}
+
+function writeIntOrString(writer: Writer, value: number | string = 0): void {
+  const isText = typeof value === 'string'
+  writeText(writer, 3, isText ? value : '')
+  writeInteger(writer, 2, isText ? 0 : value)
+  writeInteger(writer, 1, isText ? 1 : 0)
+}
+
+const zeroTimeMs = -62_135_596_800_000 // 0001-01-01T00:00:00Z
+
+/** The zero time is an empty message. A Time has whole seconds, a MicroTime microseconds. */
+function writeTime(writer: Writer, text: string | undefined, type: 't' | 'u'): void {
+  const ms = text === undefined ? undefined : msOf(text)
+  if (ms === undefined || ms === zeroTimeMs) return
+  const seconds = Math.floor(ms / 1000)
+  writeInteger(writer, 2, type === 't' ? 0 : Math.round((ms - seconds * 1000) * 1000) * 1000)
+  writeInteger(writer, 1, seconds)
+}
+
+// An object says the same few times again and again, and so do those that were changed together.
+const timesMax = 256
+const times = new Map<string, number | undefined>()
+
+function msOf(text: string): number | undefined {
+  if (times.has(text)) return times.get(text)
+  if (times.size === timesMax) times.clear()
+  const ms = parseTime(text)
+  times.set(text, ms)
+  return ms
+}
+
+/** Of a schema of a custom kind: a schema, or a boolean (B), schemas (A), names of fields (P). */
+function writeEither(writer: Writer, type: string, message: Message, value: unknown): void {
+  const schema = (number: number, one: unknown): void => {
+    const before = writer.length
+    writeMessage(writer, message, one as JsonObject)
+    endField(writer, number, before)
+  }
+  if (type === 'B') {
+    if (typeof value === 'object') schema(2, value)
+    writeInteger(writer, 1, value === false || value === undefined ? 0 : 1)
+  } else if (!Array.isArray(value)) schema(1, value ?? nothing)
+  else if (type === 'A') for (const one of value.toReversed()) schema(2, one)
+  else writeTexts(writer, 2, value as string[])
+}

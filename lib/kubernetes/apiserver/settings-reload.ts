@@ -1,0 +1,54 @@
+// FollowedFile: reads a file of settings again and again, and uses what it says once it is another, as upstream does. One that is wrong changes nothing,
+// and is told of in the log.
+
+import { namedFilesPort } from '../../io/named-files/index.js'
+import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
+import { readSettings } from '../yaml/index.js'
+import { authenticationOf } from './authentication/configuration.js'
+import type { ServerContext, Serving } from './serving.js'
+import { encryptedResourcesOf } from './storage/encryption/configuration.js'
+
+type Use = (value: unknown) => readonly string[]
+
+const readEveryMs = 5_000
+const readTimeoutMs = 5_000
+
+/** Those that the flags name, and want to be followed. */
+export function followSettings({
+  ctx,
+  transformer: sealer,
+  authenticator: identity,
+  settings: { encryption, authentication }
+}: Serving): void {
+  const follow = (path: string | undefined, use: Use): void => void (path !== undefined && ctx.run(followFile(ctx, path, use)))
+  follow(encryption?.file, value => {
+    const read = encryptedResourcesOf(value)
+    if (read.ok) sealer.use(read.sealings)
+    return read.ok ? [] : read.faults
+  })
+  follow(authentication?.file, value => {
+    const read = authenticationOf(value)
+    if (read.ok) identity.use(read.configuration)
+    return read.ok ? [] : read.faults
+  })
+}
+
+/** `use` is given its plain data, and says what is wrong with it. */
+function* followFile(ctx: ServerContext, path: string, use: Use): Flow<void> {
+  for (let before = ''; ; yield* sleep('real', readEveryMs)) {
+    const read = yield* ask(ctx.port(namedFilesPort), readTimeoutMs, 'read', { path })
+    const text = read.ok ? read.value : `# ${read.error.detail}`
+    if (text === before) continue
+    before = text
+    const faults = read.ok ? used(text, use) : [read.error.detail]
+    if (faults.length > 0) ctx.log('settings refused', { path, faults })
+  }
+}
+
+function used(text: string, use: Use): readonly string[] {
+  try {
+    return use(readSettings(text))
+  } catch (error) {
+    return [error instanceof Error ? error.message : String(error)]
+  }
+}

@@ -1,0 +1,300 @@
+// Sealer: encrypts objects on their way into the store, and decrypts them on their way out of it (apiserver, pkg/storage/value). Everything between, the
+// watch cache too, has them as they are.
+//
+// Guarantee: what cannot be decrypted is never taken for missing. It is refused by name wherever it is asked for, and stays as it is stored.
+
+import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
+import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import type { StoreKeyValue, StoreOp } from '../../../../store/storage/index.js'
+import { type Catalogue, registryRoot } from '../../resources/catalogue.js'
+import type { ServerContext } from '../../serving.js'
+import { type EncryptedResources, encryptedHead, type Provider, providersFor, unencrypted } from './configuration.js'
+import { dataKeyOf, type KmsContext, KmsPlugin } from './kms.js'
+import { envelopeOf, envelopes, seedType } from './kms-envelope.js'
+
+const timeoutMs = 10_000
+const retryMs = 10
+const headLength = encryptedHead.length
+const decoder = new TextDecoder('latin1')
+const encoder = new TextEncoder()
+/** Longer than any prefix that a key of a sensible name has. */
+const prefixLengthMax = 512
+
+type Stored = Pick<StoreKeyValue, 'key' | 'value'>
+type TransformerContext = KmsContext & Pick<ServerContext, 'run'>
+
+/** A value, and what opens it. */
+interface Locked<T extends Stored> {
+  readonly kv: T
+  readonly bytes: Uint8Array
+  readonly cipher: Cipher
+  readonly secret: string
+}
+
+export class EncryptionTransformer {
+  readonly #ctx: TransformerContext
+  readonly #catalogue: Catalogue
+  #sealings: EncryptedResources
+  /** By key, why an object cannot be read. */
+  readonly #faults = new Map<string, string>()
+  /** By name, those that keep keys. */
+  #services: ReadonlyMap<string, KmsPlugin> = new Map()
+  #readAnew: (() => void) | undefined
+  /** By key, how an object was last seen sealed, where it is to be: the prefix, and of a service the key. */
+  readonly #seen = new Map<string, string>()
+  #places: { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> } | undefined
+
+  constructor(ctx: TransformerContext, catalogue: Catalogue, sealings: EncryptedResources = []) {
+    this.#ctx = ctx
+    this.#catalogue = catalogue
+    this.#sealings = sealings
+  }
+
+  /** `readAnew`: what could not be decrypted may be readable now. */
+  start(readAnew: () => void): void {
+    this.#readAnew = readAnew
+    this.use(this.#sealings)
+  }
+
+  use(sealings: EncryptedResources): void {
+    this.#sealings = sealings
+    const before = this.#services
+    const wanted = sealings.flatMap(one => one.sealings.flatMap(({ service }) => service ?? []))
+    this.#services = new Map(
+      wanted.map(settings => {
+        const known = before.get(settings.name)
+        const isSame = known?.settings.socket === settings.socket && known.settings.timeoutMs === settings.timeoutMs
+        return [settings.name, isSame ? known : new KmsPlugin(this.#ctx, settings)]
+      })
+    )
+    const now = new Set(this.#services.values())
+    for (const service of before.values()) if (!now.has(service)) service.close()
+    const recovered = (): void => void (this.hasFaults && this.#readAnew?.())
+    if (this.hasFaults) this.#readAnew?.()
+    for (const service of now) if (before.get(service.settings.name) !== service) this.#ctx.run(service.follow(recovered))
+  }
+
+  /** Why services that keep keys are not well; undefined: there are none. */
+  *health(): Flow<readonly string[] | undefined> {
+    if (this.#services.size === 0) return undefined
+    const faults: string[] = []
+    for (const [index, service] of [...this.#services.values()].entries()) {
+      const fault = yield* service.look()
+      if (fault !== undefined) faults.push(`kms-provider-${index}: ${fault}`)
+    }
+    return faults
+  }
+
+  /** There are objects that cannot be read. */
+  get hasFaults(): boolean {
+    return this.#faults.size > 0
+  }
+
+  /** Why an object cannot be read; undefined: it can, or there is none. */
+  faultOf(key: string): string | undefined {
+    return this.#faults.size === 0 ? undefined : this.#faults.get(key)
+  }
+
+  /** The same of the first one under a prefix. */
+  faultUnder(prefix: string): string | undefined {
+    for (const [key, why] of this.#faults) if (key.startsWith(prefix)) return faultText(key, why)
+    return undefined
+  }
+
+  /** Whether it would be stored in another way if it was written now. */
+  isStale(key: string): boolean {
+    const seen = this.#seen.get(key)
+    const [sealing] = this.#sealingsOf(key)
+    return seen !== undefined && seen !== `${sealing?.prefix}${this.#serviceOf(sealing)?.keyId ?? ''}`
+  }
+
+  /** What is to be written, encrypted where that is wanted. A text says why it cannot be. */
+  *encrypted(ops: readonly StoreOp[]): Flow<readonly StoreOp[] | string> {
+    if (this.#sealings.length === 0) return ops
+    const made: StoreOp[] = []
+    for (const op of ops) {
+      const [sealing] = op.type === 'put' ? this.#sealingsOf(op.key) : []
+      if (op.type !== 'put' || sealing === undefined || sealing.prefix === '' || op.value === undefined) {
+        made.push(op)
+        continue
+      }
+      const value = yield* this.#seal(sealing, op.key, op.value)
+      if (typeof value === 'string') return value
+      made.push({ ...op, value: joined(encoder.encode(sealing.prefix), value) })
+    }
+    return made
+  }
+
+  *#seal(sealing: Provider, key: string, bytes: Uint8Array): Flow<Uint8Array | string> {
+    const service = this.#serviceOf(sealing)
+    const writing = yield* service?.writing() ?? none()
+    if (typeof writing === 'string') return writing
+    const { cipher = 'seedgcm', secret = writing?.secret ?? '' } = sealing
+    const sealed = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'seal', { cipher, secret, pieces: [{ bytes, context: key }] })
+    if (!sealed.ok) return `it cannot be encrypted: ${sealed.error.detail}`
+    const encryptedData = sealed.value[0] as Uint8Array
+    if (writing === undefined) return encryptedData
+    const { keyId: keyID, ciphertext: encryptedDEKSource, annotations } = writing
+    const envelope = { encryptedData, keyID, encryptedDEKSource, annotations, encryptedDEKSourceType: seedType }
+    return envelopes.encode('Envelope', envelope)
+  }
+
+  #serviceOf(sealing: Provider | undefined): KmsPlugin | undefined {
+    return sealing?.service && this.#services.get(sealing.service.name)
+  }
+
+  /** Those that can be read, as they are. The others are known from now on by `faultOf`. */
+  *decrypted<T extends Stored>(kvs: readonly T[]): Flow<readonly T[]> {
+    if (this.#sealings.length === 0 && !kvs.some(({ value }) => isEncrypted(value))) {
+      if (this.#faults.size > 0) for (const { key } of kvs) this.#faults.delete(key)
+      return kvs
+    }
+    const values = new Map<T, Uint8Array>()
+    const left = new Map<Provider, T[]>() // By the key that is to open them.
+    for (const kv of kvs) {
+      const text = isEncrypted(kv.value) ? decoder.decode(kv.value.subarray(0, prefixLengthMax)) : ''
+      const sealings = this.#sealingsOf(kv.key)
+      const own = sealings.filter(({ prefix }) => prefix !== '' && text.startsWith(prefix))
+      if (sealings !== unencrypted) this.#seen.set(kv.key, own[0]?.prefix ?? '')
+      if (text === '') values.set(kv, kv.value)
+      else if (own[0] === undefined) this.#faults.set(kv.key, unknownFault(sealings, text))
+      for (const sealing of own) left.set(sealing, [...(left.get(sealing) ?? []), kv])
+    }
+    // Two providers may have keys of one name: the first that opens a value counts.
+    for (const [sealing, its] of left)
+      yield* this.#open(
+        sealing,
+        its.filter(kv => !values.has(kv)),
+        values
+      )
+    const readable = kvs.filter(kv => values.has(kv))
+    for (const { key } of readable) this.#faults.delete(key)
+    return readable.map(kv => (values.get(kv) === kv.value ? kv : { ...kv, value: values.get(kv) as Uint8Array }))
+  }
+
+  /** Values as they were, whatever has become of their objects since; null: nobody can read it any more. */
+  *revealed(kvs: readonly Stored[]): Flow<readonly (Uint8Array | null)[]> {
+    const reader = new EncryptionTransformer(this.#ctx, this.#catalogue, this.#sealings) // What it finds out is of the past.
+    reader.#services = this.#services
+    const found = yield* reader.decrypted(kvs.map((kv, index) => ({ ...kv, index })))
+    const values = new Map(found.map(({ index, value }) => [index, value]))
+    return kvs.map((_, index) => values.get(index) ?? null)
+  }
+
+  /** Such an object is gone. */
+  forget(key: string): void {
+    this.#seen.delete(key)
+    this.#faults.delete(key)
+  }
+
+  *#open<T extends Stored>(sealing: Provider, kvs: readonly T[], values: Map<T, Uint8Array>): Flow<void> {
+    const { cipher, secret = '', prefix } = sealing
+    const service = this.#serviceOf(sealing)
+    let locked: Locked<T>[] = []
+    if (service !== undefined) locked = yield* this.#unwrapped(service, prefix, kvs)
+    else if (cipher !== undefined) locked = kvs.map(kv => ({ kv, bytes: kv.value.subarray(prefix.length), cipher, secret }))
+    const byKey = new Map<string, Locked<T>[]>()
+    for (const one of locked) {
+      const name = `${one.cipher} ${one.secret}`
+      const its = byKey.get(name)
+      if (its === undefined) byKey.set(name, [one])
+      else its.push(one)
+    }
+    for (const its of byKey.values()) yield* this.#unseal(its, values)
+  }
+
+  /** What a service has to open first: it is asked once for each key that is not known. */
+  *#unwrapped<T extends Stored>(service: KmsPlugin, prefix: string, kvs: readonly T[]): Flow<Locked<T>[]> {
+    const locked: Locked<T>[] = []
+    const refused = new Map<string, string>() // A plugin that is away is waited for once.
+    for (const kv of kvs) {
+      const envelope = envelopeOf(kv.value.subarray(prefix.length))
+      if (typeof envelope === 'string') {
+        this.#faults.set(kv.key, envelope)
+        continue
+      }
+      const found = refused.get(dataKeyOf(envelope)) ?? (yield* service.opening(envelope))
+      if (typeof found === 'string') {
+        refused.set(dataKeyOf(envelope), found)
+        this.#faults.set(kv.key, found)
+        continue
+      }
+      this.#seen.set(kv.key, `${prefix}${envelope.keyID}`)
+      locked.push({ kv, bytes: envelope.encryptedData, ...found })
+    }
+    return locked
+  }
+
+  /** All have the same key. */
+  *#unseal<T extends Stored>(locked: readonly Locked<T>[], values: Map<T, Uint8Array>): Flow<void> {
+    const [first] = locked
+    if (first === undefined) return
+    const { cipher, secret } = first
+    const pieces = locked.map(({ kv, bytes }) => ({ bytes, context: kv.key }))
+    let opened = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
+    // A thread that has too much to do says nothing of the key.
+    while (!opened.ok && opened.error.code !== 'invalid') {
+      yield* sleep('real', retryMs)
+      opened = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'unseal', { cipher, secret, pieces })
+    }
+    for (const [index, { kv }] of locked.entries()) {
+      const found = opened.ok ? opened.value[index] : opened.error.detail
+      // A wrong key may, by chance, make something of it.
+      if (found instanceof Uint8Array && isObject(found)) values.set(kv, found)
+      else this.#faults.set(kv.key, typeof found === 'string' ? found : 'invalid padding on input')
+    }
+  }
+
+  #sealingsOf(key: string): readonly Provider[] {
+    if (this.#sealings.length === 0) return unencrypted
+    const [first = '', second = ''] = key.slice(registryRoot.length).split('/', 2)
+    if (!key.startsWith(registryRoot) || first === 'ranges') return unencrypted
+    const places = this.#placesNow()
+    const [group, resource] = places.get(first) ?? places.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
+    return providersFor(this.#sealings, group, resource)
+  }
+
+  /** Under which names the store has the resources that are served. */
+  #placesNow(): ReadonlyMap<string, readonly [string, string]> {
+    const { edition, all } = this.#catalogue
+    if (this.#places?.edition !== edition) {
+      const byRoot = new Map(all.map(({ stored: { storedUnder, group, plural } }) => [storedUnder, [group, plural] as const]))
+      this.#places = { edition, byRoot }
+    }
+    return this.#places.byRoot
+  }
+}
+
+// biome-ignore lint/correctness/useYield: a flow that never has to wait.
+function* none(): Flow<undefined> {
+  return undefined
+}
+
+export const faultText = (key: string, why: string): string => `unable to transform key ${JSON.stringify(key)}: ${why}`
+
+const unknownFault = (sealings: readonly Provider[], text: string): string => {
+  if (sealings.every(({ prefix }) => prefix === '')) return 'identity transformer tried to read encrypted data'
+  const [, cipher = ''] = /^k8s:enc:(\w+):v1:/.exec(text) ?? []
+  const knows = sealings.some(({ prefix }) => prefix.startsWith(`${encryptedHead}${cipher}:`))
+  const kind = cipher === 'secretbox' ? 'Secretbox' : 'AES'
+  return knows ? `no matching key was found for the provided ${kind} transformer` : 'no matching prefix found'
+}
+
+const head = encoder.encode(encryptedHead)
+
+function isEncrypted(value: Uint8Array): boolean {
+  for (let at = 0; at < headLength; at++) if (value[at] !== head[at]) return false
+  return true
+}
+
+const brace = 123
+
+/** JSON, as it is stored here, or upstream's protobuf. */
+const isObject = (bytes: Uint8Array): boolean => bytes[0] === brace || decoder.decode(bytes.subarray(0, 4)) === 'k8s\0'
+
+function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
+  const bytes = new Uint8Array(a.length + b.length)
+  bytes.set(a)
+  bytes.set(b, a.length)
+  return bytes
+}

@@ -1,0 +1,112 @@
+// Envelope: how a value is stored whose key is kept by a key management service (apiserver, pkg/storage/value/encrypt/envelope/kmsv2): encrypted by a
+// key of this server's, with that key beside it, which the service has encrypted. And what is said to such a service (k8s.io/kms, apis/v2).
+
+import type { Cipher } from '../../../../io/crypto/index.js'
+import { Codec, WireFault, type WireField } from '../../../../runtime/protobuf/index.js'
+
+export interface Annotation {
+  readonly key: string
+  readonly value: Uint8Array
+}
+
+export interface Envelope {
+  readonly encryptedData: Uint8Array
+  readonly keyID: string
+  /** The data's key, or what it is made of, as the service encrypted it. */
+  readonly encryptedDEKSource: Uint8Array
+  readonly annotations: readonly Annotation[]
+  readonly encryptedDEKSourceType: number
+}
+
+/** What its key is for. Upstream wrote the first before 1.29. */
+export const envelopeCiphers: readonly Cipher[] = ['aesgcm', 'seedgcm']
+export const seedType = envelopeCiphers.indexOf('seedgcm')
+
+export interface ServiceStatus {
+  readonly version: string
+  readonly healthz: string
+  readonly keyId: string
+}
+
+export interface EncryptedKey {
+  readonly ciphertext: Uint8Array
+  readonly keyId: string
+  readonly annotations: readonly Annotation[]
+}
+
+const annotations = (number: number): WireField => [number, 'annotations', 'message', 1, 'Annotation']
+
+export const envelopes = new Codec(
+  {
+    messages: {
+      Annotation: [
+        [1, 'key', 'string', 0],
+        [2, 'value', 'bytes', 0]
+      ],
+      Envelope: [
+        [1, 'encryptedData', 'bytes', 0],
+        [2, 'keyID', 'string', 0],
+        [3, 'encryptedDEKSource', 'bytes', 0],
+        annotations(4),
+        [5, 'encryptedDEKSourceType', 'enum', 0]
+      ],
+      StatusRequest: [],
+      StatusResponse: [
+        [1, 'version', 'string', 0],
+        [2, 'healthz', 'string', 0],
+        [3, 'keyId', 'string', 0]
+      ],
+      DecryptRequest: [[1, 'ciphertext', 'bytes', 0], [2, 'uid', 'string', 0], [3, 'keyId', 'string', 0], annotations(4)],
+      DecryptResponse: [[1, 'plaintext', 'bytes', 0]],
+      EncryptRequest: [
+        [1, 'plaintext', 'bytes', 0],
+        [2, 'uid', 'string', 0]
+      ],
+      EncryptResponse: [[1, 'ciphertext', 'bytes', 0], [2, 'keyId', 'string', 0], annotations(3)]
+    }
+  },
+  { isKey: () => false }
+)
+
+const keyBytesMax = 1024
+const annotationsBytesMax = 32 << 10
+const domainForm = /^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)+\.?$/
+const encoder = new TextEncoder()
+
+/** Why nobody may have such a name for a key; '': it is good. */
+export function keyIdFault(keyId: string): string {
+  const { length } = encoder.encode(keyId)
+  if (length === 0) return 'keyID is empty'
+  return length > keyBytesMax ? `keyID is ${length} bytes, which exceeds the max size of ${keyBytesMax}` : ''
+}
+
+/** The same of what a service made of a key. */
+export function encryptedKeyFault({ ciphertext, keyId, annotations: notes }: EncryptedKey): string {
+  const { length } = ciphertext
+  const source = 'failed to validate encrypted DEK source: encrypted DEK source is'
+  if (length === 0) return `${source} empty`
+  if (length > keyBytesMax) return `${source} ${length} bytes, which exceeds the max size of ${keyBytesMax}`
+  const fault = keyIdFault(keyId)
+  if (fault !== '') return `failed to validate key id: ${fault}`
+  const unnamed = notes.find(({ key }) => !domainForm.test(key))
+  if (unnamed !== undefined)
+    return `failed to validate annotations: annotations: Invalid value: ${JSON.stringify(unnamed.key)}: should be a domain with at least two segments separated by dots`
+  const bytes = notes.reduce((sum, { key, value }) => sum + encoder.encode(key).length + value.length, 0)
+  return bytes > annotationsBytesMax
+    ? `failed to validate annotations: total size of annotations is ${bytes}, which exceeds the max size of ${annotationsBytesMax}`
+    : ''
+}
+
+/** A text says why it is none. */
+export function envelopeOf(bytes: Uint8Array): Envelope | string {
+  try {
+    const read = envelopes.decode<Envelope>('Envelope', bytes)
+    const { encryptedDEKSourceType: type, encryptedDEKSource: ciphertext, keyID: keyId } = read
+    if (envelopeCiphers[type] === undefined) return `unknown encryptedDEKSourceType: ${type}`
+    if (read.encryptedData.length === 0) return 'encrypted data is empty'
+    return encryptedKeyFault({ ciphertext, keyId, annotations: read.annotations }) || read
+  } catch (error) {
+    if (error instanceof WireFault) return `proto: cannot parse invalid wire-format data: ${error.message}`
+    throw error
+  }
+}

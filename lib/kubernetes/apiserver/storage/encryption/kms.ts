@@ -1,0 +1,209 @@
+// KeyService: a plugin that keeps keys for this server: a provider `kms` of the encryption configuration, v2 (apiserver, encryptionconfig/config.go and
+// envelope/kmsv2). The server encrypts objects by a key of its own, which the plugin encrypts, so that it is asked once for many objects.
+//
+// Guarantee: what was written by a key that is known here can be read while the plugin is away. Writes go on for three minutes without it, and are
+// refused from then on: who changes the key in the plugin knows when the old one writes no more.
+
+import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
+import { localGrpcPort } from '../../../../io/local-grpc/index.js'
+import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import { Sha256 } from '../../../../runtime/std/index.js'
+import { formatTime } from '../../../object/index.js'
+import { makeUid } from '../../resources/uid.js'
+import type { ServerContext } from '../../serving.js'
+import {
+  type EncryptedKey,
+  type Envelope,
+  encryptedKeyFault,
+  envelopeCiphers,
+  envelopes,
+  keyIdFault,
+  type ServiceStatus,
+  seedType
+} from './kms-envelope.js'
+
+/** As the file names it. */
+export interface KmsSettings {
+  readonly name: string
+  /** The file of its Unix socket, or `@name`. */
+  readonly socket: string
+  readonly timeoutMs: number
+}
+
+export interface WritingKey extends EncryptedKey {
+  /** In base64. */
+  readonly secret: string
+}
+
+const lookEveryMs = 60_000
+const lookAgainMs = 10_000
+const writesWithoutMs = 180_000
+/** How long an answer to `/healthz` counts. */
+const healthyMs = 20_000
+const unhealthyMs = 3_000
+const keysKnownMax = 4096
+const graceMs = 1_000 // The port itself says that time is over.
+const waitMs = 20
+const versions = ['v2', 'v2beta1']
+const noAnswer = 'rpc error: code = DeadlineExceeded desc = context deadline exceeded'
+const isAway = /code = (?:Unavailable|DeadlineExceeded) /
+
+export type KmsContext = Pick<ServerContext, 'port' | 'nowMs' | 'clusterMs' | 'random' | 'log'>
+
+export class KmsPlugin {
+  readonly settings: KmsSettings
+  readonly #ctx: KmsContext
+  #writing: WritingKey | undefined
+  #writesUntilMs = 0
+  #version = ''
+  /** By what they are encrypted as. */
+  readonly #keys = new Map<string, string>()
+  #fault: string | undefined = ''
+  #lookedMs = Number.NEGATIVE_INFINITY
+  #isLooking = false
+  /** It was away when something was to be opened. */
+  #isMissed = false
+  #isClosed = false
+
+  constructor(ctx: KmsContext, settings: KmsSettings) {
+    this.#ctx = ctx
+    this.settings = settings
+  }
+
+  /** The name of the key that writes now; '': none does yet. */
+  get keyId(): string {
+    return this.#writing?.keyId ?? ''
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** Asks it again and again how it is. `recovered`: it answers, and did not when it was needed. */
+  *follow(recovered: () => void): Flow<void> {
+    for (let before: string | undefined = ''; !this.#isClosed; ) {
+      const fault = yield* this.look()
+      if (this.#isClosed) return
+      if (fault !== undefined && fault !== before) this.#ctx.log('key management service failed', { name: this.settings.name, why: fault })
+      if (fault === undefined && this.#isMissed) {
+        this.#isMissed = false
+        recovered()
+      }
+      before = fault
+      yield* sleep('real', fault === undefined ? lookEveryMs : lookAgainMs)
+    }
+  }
+
+  /** Why it is not well; undefined: it is. What was heard a moment ago counts. */
+  *look(): Flow<string | undefined> {
+    while (this.#isLooking) yield* sleep('real', waitMs)
+    if (this.#ctx.nowMs - this.#lookedMs < (this.#fault === undefined ? healthyMs : unhealthyMs)) return this.#fault
+    this.#isLooking = true
+    try {
+      this.#fault = yield* this.#faultNow()
+    } finally {
+      this.#isLooking = false
+      this.#lookedMs = this.#ctx.nowMs
+    }
+    return this.#fault
+  }
+
+  *#faultNow(): Flow<string | undefined> {
+    const { name } = this.settings
+    const status = yield* this.#call<ServiceStatus>('Status', {})
+    if (typeof status === 'string')
+      return `failed to perform status section of the healthz check for KMS Provider ${name}, error: ${status}`
+    const { healthz, version, keyId } = status
+    const faults = healthz === 'ok' ? [] : [`got unexpected healthz status: ${healthz}`]
+    if (!versions.includes(version)) faults.push(`expected KMSv2 API version v2, got ${version}`)
+    else if (this.#version !== '' && this.#version !== version)
+      faults.push(`KMSv2 API version should not change after the initial status response version ${this.#version}, got ${version}`)
+    if (faults.length === 0) this.#version = version
+    const unnamed = keyIdFault(keyId)
+    if (unnamed !== '') faults.push(`got invalid KMSv2 KeyID hash ${JSON.stringify(hashOf(keyId))}: ${unnamed}`)
+    else faults.push(...(yield* this.#renew(keyId)))
+    if (faults.length === 0) return undefined
+    return `kmsv2 Provider ${name} is not healthy, error: ${faults.length === 1 ? faults[0] : `[${faults.join(', ')}]`}`
+  }
+
+  /** The key that writes is one that the plugin encrypted by the key it names now. */
+  *#renew(keyId: string): Flow<readonly string[]> {
+    const untilMs = this.#ctx.nowMs + writesWithoutMs
+    if (this.#writing?.keyId !== keyId) {
+      const made = yield* this.#made()
+      const why = typeof made === 'string' ? made : made.keyId === keyId ? '' : 'it encrypts by another key than it says'
+      if (why !== '' || typeof made === 'string')
+        return [`failed to rotate DEK, errGen=${why}, statusKeyIDHash=${JSON.stringify(hashOf(keyId))}`]
+      this.#writing = made
+      this.#remember(nameOf(seedType, made.ciphertext, made.keyId), made.secret)
+    }
+    this.#writesUntilMs = untilMs
+    return []
+  }
+
+  *#made(): Flow<WritingKey | string> {
+    const key = yield* ask(this.#ctx.port(cryptoPort), this.settings.timeoutMs, 'key')
+    if (!key.ok) return key.error.detail
+    const plaintext = Uint8Array.from(atob(key.value), one => one.charCodeAt(0))
+    const encrypted = yield* this.#call<EncryptedKey>('Encrypt', { plaintext, uid: makeUid(this.#ctx) })
+    if (typeof encrypted === 'string') return `failed to encrypt DEK, error: ${encrypted}`
+    return encryptedKeyFault(encrypted) || { ...encrypted, secret: key.value }
+  }
+
+  /** By what to encrypt an object; a text says why by nothing. */
+  *writing(): Flow<WritingKey | string> {
+    if (this.#writing === undefined) yield* this.look()
+    if (this.#writing === undefined) return 'got unexpected nil transformer'
+    if (this.#ctx.nowMs <= this.#writesUntilMs) return this.#writing
+    const { nowMs, clusterMs } = this.#ctx
+    const [untilText, nowText] = [formatTime(clusterMs - nowMs + this.#writesUntilMs), formatTime(clusterMs)]
+    return `encryptedDEKSource with keyID hash ${JSON.stringify(hashOf(this.keyId))} expired at ${untilText} (current time is ${nowText})`
+  }
+
+  /** What opens such an object; a text says why nothing does. */
+  *opening(envelope: Envelope): Flow<{ readonly cipher: Cipher; readonly secret: string } | string> {
+    const { keyID: keyId, encryptedDEKSource: ciphertext, annotations, encryptedDEKSourceType: type } = envelope
+    const cipher = envelopeCiphers[type] as Cipher
+    const name = dataKeyOf(envelope)
+    const known = this.#keys.get(name)
+    if (known !== undefined) return { cipher, secret: known }
+    const answer = yield* this.#call<{ plaintext: Uint8Array }>('Decrypt', { ciphertext, uid: makeUid(this.#ctx), keyId, annotations })
+    if (typeof answer === 'string') {
+      this.#isMissed ||= isAway.test(answer)
+      return `failed to decrypt DEK, error: ${answer}`
+    }
+    const secret = btoa(String.fromCharCode(...answer.plaintext))
+    this.#remember(name, secret)
+    return { cipher, secret }
+  }
+
+  #remember(name: string, secret: string): void {
+    const [oldest] = this.#keys.keys()
+    if (this.#keys.size >= keysKnownMax && oldest !== undefined) this.#keys.delete(oldest)
+    this.#keys.set(name, secret)
+  }
+
+  *#call<T>(method: 'Status' | 'Encrypt' | 'Decrypt', request: object): Flow<T | string> {
+    const { socket, timeoutMs } = this.settings
+    const message = envelopes.encode(`${method}Request`, request)
+    const call = { socket, method: `/v2.KeyManagementService/${method}`, message, timeoutMs }
+    const answer = yield* ask(this.#ctx.port(localGrpcPort), timeoutMs + graceMs, 'call', call)
+    if (!answer.ok) return answer.error.code === 'rpc' ? answer.error.detail : noAnswer
+    try {
+      return envelopes.decode<T>(`${method}Response`, answer.value)
+    } catch {
+      return 'rpc error: code = Internal desc = grpc: failed to unmarshal the received message'
+    }
+  }
+}
+
+export const dataKeyOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, keyID }: Envelope): string =>
+  nameOf(type, encryptedDEKSource, keyID)
+
+const nameOf = (type: number, ciphertext: Uint8Array, keyId: string): string =>
+  `${type} ${btoa(String.fromCharCode(...ciphertext))} ${keyId}`
+
+function hashOf(text: string): string {
+  const digest = new Sha256().add(new TextEncoder().encode(text)).digest()
+  return text === '' ? '' : `sha256:${[...digest].map(byte => byte.toString(16).padStart(2, '0')).join('')}`
+}

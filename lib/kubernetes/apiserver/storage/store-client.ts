@@ -1,0 +1,241 @@
+// StoreClient: the store by message, whichever of its members answers.
+//
+// A definite failure is retried at the next member until the deadline, a read after any failure. A transaction that may have happened
+// is sent again only if the caller says that doing so is harmless: ours compare what they replace, so at most one takes effect.
+// Objects are encrypted and decrypted here (sealing/sealer.ts), and large ones are packed on their way there (lib/runtime/std/packed.ts).
+// Where members come and go, it finds out which there are by now when none of those it knows answers.
+// It asks the member that leads, once one that does not has named it.
+// Once the store is found to have gone back to a backup, everything is refused.
+
+import { ask, type Failure, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
+import { packed } from '../../../runtime/std/index.js'
+import type {
+  StoreEvent,
+  StoreKeyValue,
+  StoreOp,
+  StoreOpResult,
+  StoreRange,
+  StoreRangeAnswer,
+  StoreRef,
+  StoreTxn,
+  StoreTxnAnswer,
+  StoreWatchBatch
+} from '../../../store/storage/index.js'
+import { errors } from '../../object/index.js'
+import { type EncryptionTransformer, faultText } from './encryption/encryption-transformer.js'
+
+/** Failures that say something of the request; any member would answer the same. */
+const final = new Set([
+  ...['compacted', 'future revision', 'no space', 'corrupt', 'invalid', 'unknown message', 'denied', 'restored'],
+  ...['request too large', 'too many ops', 'duplicate key', 'empty key', 'key not found', 'lease not found']
+])
+
+/** A member that holds still is passed over after this; by then the others have elected a leader. Twice as long in each round: all may be slow. */
+const attemptTimeoutMs = 1_000
+const attemptTimeoutMsMax = 8_000
+const retryDelayMs = 10
+const retryDelayMsMax = 200
+
+/** A member that was silent is not turned to again for so long because others say that it leads: they may reach it where this one cannot. */
+const avoidedMs = 30_000
+const silence = 'timeout'
+
+const pageKeys = 2000 // Of a range, so that no one message is too large.
+
+interface Surroundings {
+  readonly nowMs: number
+  run(flow: Flow<void>): void
+}
+
+/** None if nobody knows. */
+export type FindStores = () => Flow<readonly StoreRef[]>
+
+export interface TxnOutcome {
+  readonly outcome: Outcome<StoreTxnAnswer>
+  /** An earlier attempt may have happened: a comparison that failed may have met our own write. */
+  readonly uncertain: boolean
+}
+
+export class StoreClient {
+  readonly #around: Surroundings
+  readonly #find: FindStores | undefined
+  readonly #sealer: EncryptionTransformer | undefined
+  #stores: readonly StoreRef[]
+  /** Set for good once the store has lost revisions that it had told. */
+  restored: Failure | undefined
+  #at = 0
+  #isFinding = false
+  readonly #avoided = new Map<StoreRef, number>() // Until when.
+
+  constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, sealer?: EncryptionTransformer) {
+    this.#sealer = sealer
+    this.#stores = stores
+    this.#around = around
+    this.#find = find
+  }
+
+  /** A real etcd is behind one storage, which turns to other members itself. Here nothing is left but to wait for it. */
+  get isWaitedFor(): boolean {
+    return this.#stores.length === 1 && this.#find === undefined
+  }
+
+  /** The member that answered last. */
+  get current(): StoreRef {
+    return this.#stores[this.#at % this.#stores.length] as StoreRef
+  }
+
+  /** Turns to the next member, if `failed` is still the one in use. `code`: of its failure. */
+  leave(failed: StoreRef, code = silence): void {
+    if (this.current !== failed) return
+    if (code === silence) this.#avoided.set(failed, this.#around.nowMs + avoidedMs)
+    this.#at = (this.#at + 1) % this.#stores.length
+    if (this.#at !== 0 || this.#find === undefined || this.#isFinding) return
+    this.#isFinding = true
+    this.#around.run(this.#findAgain(this.#find))
+  }
+
+  /** Turns to the member that leads. */
+  #follow(leader: string): void {
+    const at = this.#stores.indexOf(leader as StoreRef)
+    if (at >= 0 && (this.#avoided.get(leader as StoreRef) ?? 0) <= this.#around.nowMs) this.#at = at
+  }
+
+  *#findAgain(find: FindStores): Flow<void> {
+    const found = yield* find()
+    this.#isFinding = false
+    if (found.length === 0) return
+    const { current } = this
+    this.#stores = found
+    this.#avoided.clear()
+    this.#at = Math.max(0, found.indexOf(current))
+  }
+
+  /** Throws a StatusError if one of the objects cannot be decrypted. */
+  *range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
+    const read = yield* this.#range(query, deadlineMs)
+    return read.ok ? { ok: true, value: { ...read.value, kvs: yield* this.#opened(read.value.kvs, query.end !== undefined) } } : read
+  }
+
+  *#range(query: StoreRange, deadlineMs: number): Flow<Outcome<StoreRangeAnswer>> {
+    return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'range', query))
+  }
+
+  *#opened(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
+    const sealer = this.#sealer
+    const opened = sealer === undefined ? kvs : yield* sealer.decrypted(kvs)
+    if (sealer === undefined || opened.length === kvs.length) return opened
+    const { key = '' } = kvs.find(one => sealer.faultOf(one.key) !== undefined) ?? {}
+    const why = sealer.faultOf(key) ?? ''
+    throw errors.internalError(isList ? faultText(key, why) : why)
+  }
+
+  /** All keys from one to before another, as of that revision, however many there are, without those that cannot be decrypted. */
+  *all(
+    range: { readonly key: string; readonly end: string },
+    revision: number,
+    deadlineMs: number
+  ): Flow<StoreKeyValue[] | 'compacted' | 'failed'> {
+    const kvs: StoreKeyValue[] = []
+    for (let { key } = range; ; ) {
+      const page = yield* this.#range({ key, end: range.end, revision, limit: pageKeys, packed: true }, deadlineMs)
+      if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
+      const readable = this.#sealer === undefined ? page.value.kvs : yield* this.#sealer.decrypted(page.value.kvs)
+      for (const kv of readable) kvs.push(kv)
+      const last = page.value.kvs.at(-1)
+      if (!page.value.more || last === undefined) return kvs
+      key = `${last.key}\0`
+    }
+  }
+
+  *revision(deadlineMs: number): Flow<Outcome<{ readonly revision: number }>> {
+    return yield* this.#read(deadlineMs, (store, timeoutMs) => ask(store, timeoutMs, 'revision'))
+  }
+
+  /** What a watch told, without what cannot be decrypted. */
+  *batches(told: readonly StoreWatchBatch[]): Flow<readonly StoreWatchBatch[]> {
+    const sealer = this.#sealer
+    if (sealer === undefined) return told
+    const kvs = told.flatMap(({ events }) => events.flatMap(({ type, kv }) => (type === 'put' ? [kv] : [])))
+    const opened = yield* sealer.decrypted(kvs)
+    for (const { events } of told) for (const { type, kv } of events) if (type === 'delete') sealer.forget(kv.key)
+    if (opened === kvs) return told
+    const byKv = new Map(opened.map(kv => [`${kv.modRevision} ${kv.key}`, kv]))
+    const eventAs = (event: StoreEvent): readonly StoreEvent[] => {
+      const kv = event.type === 'delete' ? event.kv : byKv.get(`${event.kv.modRevision} ${event.kv.key}`)
+      return kv === undefined ? [] : [{ ...event, kv }]
+    }
+    return told.map(batch => ({ ...batch, events: batch.events.flatMap(eventAs) }))
+  }
+
+  /**
+   * Throws a StatusError if an object cannot be encrypted, or one that was found not be decrypted.
+   * `repeatable`: its comparisons never hold again once it has happened, so that it may be sent again after it may have. A creation is
+   * not: what it created may have been deleted meanwhile.
+   */
+  *txn(txn: StoreTxn, deadlineMs: number, repeatable: boolean): Flow<TxnOutcome> {
+    let uncertain = false
+    const success = this.#sealer === undefined ? txn.success : yield* this.#sealer.encrypted(txn.success)
+    if (typeof success === 'string') throw errors.internalError(success)
+    const { compares, failure } = txn
+    const sealed: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true }
+    for (let tries = 1; ; tries++) {
+      const store = this.current
+      if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
+      // What cannot be sent again, and could go to no other member anyway, is not given up before its deadline.
+      const isOnlyAttempt = !repeatable && this.#stores.length === 1
+      const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#around.nowMs) : this.#attemptMs(tries, deadlineMs)
+      const outcome = yield* ask(store, timeoutMs, 'txn', sealed)
+      if (outcome.ok) {
+        const { succeeded, revision, leader } = outcome.value
+        if (leader !== undefined) this.#follow(leader)
+        return { outcome: { ok: true, value: { succeeded, revision, results: yield* this.#results(outcome.value) } }, uncertain }
+      }
+      uncertain ||= !outcome.error.definite
+      if (final.has(outcome.error.code)) return { outcome, uncertain }
+      this.leave(store, outcome.error.code)
+      if (uncertain && !repeatable) return { outcome, uncertain }
+      if (!(yield* this.#pause(tries, deadlineMs))) return { outcome, uncertain }
+    }
+  }
+
+  *#results({ results }: StoreTxnAnswer): Flow<readonly StoreOpResult[]> {
+    if (!results.some(result => result.type === 'range' && result.kvs.length > 0)) return results
+    const made: StoreOpResult[] = []
+    for (const result of results) made.push(result.type === 'range' ? { ...result, kvs: yield* this.#opened(result.kvs, false) } : result)
+    return made
+  }
+
+  *#read<T>(deadlineMs: number, attempt: (store: StoreRef, timeoutMs: number) => Flow<Outcome<T>>): Flow<Outcome<T>> {
+    for (let tries = 1; ; tries++) {
+      const store = this.current
+      if (this.restored !== undefined) return { ok: false, error: this.restored }
+      const outcome: Outcome<T> = yield* attempt(store, this.#attemptMs(tries, deadlineMs))
+      if (outcome.ok || final.has(outcome.error.code)) return outcome
+      this.leave(store, outcome.error.code)
+      if (!(yield* this.#pause(tries, deadlineMs))) return outcome
+    }
+  }
+
+  #attemptMs(tries: number, deadlineMs: number): number {
+    const rounds = Math.floor((tries - 1) / this.#stores.length)
+    const patienceMs = Math.min(attemptTimeoutMs * 2 ** rounds, attemptTimeoutMsMax)
+    return Math.max(1, Math.min(patienceMs, deadlineMs - this.#around.nowMs))
+  }
+
+  /** The other members are tried at once; who has tried all of them waits. False: no time is left. */
+  *#pause(tries: number, deadlineMs: number): Flow<boolean> {
+    if (this.#around.nowMs >= deadlineMs) return false
+    const rounds = Math.floor(tries / this.#stores.length)
+    if (tries % this.#stores.length === 0) yield* sleep('real', Math.min(retryDelayMsMax, retryDelayMs * 2 ** Math.min(rounds, 10)))
+    return this.#around.nowMs < deadlineMs
+  }
+}
+
+/** Before it is sent: it is copied to every member, and comes back by the watch. */
+function packedOp(op: StoreOp): StoreOp {
+  if (op.type !== 'put') return op
+  const value = packed(op.value)
+  return value === op.value ? op : { ...op, value }
+}
+
+export const failureText = ({ code, detail }: Failure): string => (detail === '' ? code : `${code}: ${detail}`)

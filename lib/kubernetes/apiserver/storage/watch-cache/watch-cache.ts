@@ -1,0 +1,266 @@
+// WatchCache: every object of the store, as of one revision, and the last events of each kind of object.
+//
+// Guarantee: the state and the histories are exactly those of the store at `revision`; events come in order, each once.
+// How fresh that is, is asked for elsewhere (feed.ts). Bounded: `historyEventsMax` events a shelf, and `historyBytesMax` bytes.
+//
+// Kinds come and go. What no kind claims is kept as it is stored, so that a shelf that comes later is filled at once; it is never more
+// than the store itself holds.
+
+import sortedBtree from 'sorted-btree'
+import type { StoreEvent, StoreKeyValue, StoreWatchBatch } from '../../../../store/storage/index.js'
+import type { Kind } from '../../../kinds/index.js'
+import { type Catalogue, prefixOf, type Resource, registryRoot } from '../../resources/catalogue.js'
+import { type Entry, EntryFormat } from './entry.js'
+
+const BTree = sortedBtree.default
+type Tree = InstanceType<typeof BTree<string, Entry>>
+
+export const historyEventsMax = 1024
+/** A definition of a custom kind may have a megabyte, and be patched again and again. */
+export const historyBytesMax = 64 * 1024 * 1024
+const rangesPrefix = `${registryRoot}ranges/`
+
+export interface CacheEvent {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
+  /** The new state; of a deletion the last one, at the revision of the deletion. */
+  readonly entry: Entry
+  readonly prev: Entry | undefined
+  readonly revision: number
+}
+
+/** The objects under one prefix of the store. */
+export class Cacher {
+  readonly prefix: string
+  readonly format: EntryFormat
+  /** Nothing here has changed since this revision: the newest change, or as of when it was filled, for who knows what was deleted before. */
+  lastRevision = 0
+  /** Every event after this revision is in the history. */
+  since = 0
+  /** What its objects take in memory. */
+  bytes = 0
+  #entries: Tree = emptyTree()
+  #history: CacheEvent[] = []
+  #first = 0
+  #historyBytes = 0
+
+  constructor(kind: Kind) {
+    this.prefix = prefixOf(kind)
+    this.format = new EntryFormat(kind)
+  }
+
+  get(key: string): Entry | undefined {
+    return this.#entries.get(key)
+  }
+
+  /** Its objects, as the store has them. */
+  get stored(): StoredObject[] {
+    return [...this.#entries.values()].map(entry => ({ key: entry.key, value: this.format.stored(entry), modRevision: entry.revision }))
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  /** In order of their keys, from `from` on, those that start with `prefix`; until `visit` returns false. */
+  visit(prefix: string, from: string, visit: (entry: Entry) => boolean | undefined): void {
+    this.#entries.forRange(from > prefix ? from : prefix, prefixEnd(prefix), false, (_key, entry) =>
+      visit(entry) === false ? { break: true } : undefined
+    )
+  }
+
+  count(prefix: string, from: string): number {
+    return this.#entries.forRange(from > prefix ? from : prefix, prefixEnd(prefix), false)
+  }
+
+  /** Events after that revision; undefined if some of them are forgotten. */
+  eventsSince(revision: number): readonly CacheEvent[] | undefined {
+    if (revision < this.since) return undefined
+    const history = this.#history
+    let low = this.#first
+    let high = history.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((history[middle] as CacheEvent).revision <= revision) low = middle + 1
+      else high = middle
+    }
+    return history.slice(low)
+  }
+
+  load(kvs: Iterable<StoredObject>): void {
+    for (const { key, value, modRevision } of kvs) {
+      const entry = this.format.decode(key, value, modRevision)
+      if (entry !== undefined) this.#put(key, entry.settle())
+    }
+  }
+
+  /** Forgets everything: what follows is as of that revision. */
+  reset(revision: number): void {
+    this.#entries = emptyTree()
+    this.bytes = 0
+    this.#history = []
+    this.#first = 0
+    this.#historyBytes = 0
+    this.since = revision
+    this.lastRevision = revision
+  }
+
+  apply({ type, kv }: StoreEvent): CacheEvent | undefined {
+    const { key, modRevision: revision } = kv
+    const prev = this.#entries.get(key)
+    // What is written over by something that is no object of this kind is gone, too.
+    const entry = type === 'delete' ? undefined : this.format.decode(key, kv.value, revision)?.settle()
+    if (entry === undefined) {
+      if (prev === undefined) return undefined
+      this.#entries.delete(key)
+      this.bytes -= prev.keptBytes
+      return this.#remember({ type: 'DELETED', entry: prev.at(revision).settle(), prev, revision })
+    }
+    this.#put(key, entry, prev)
+    return this.#remember({ type: prev === undefined ? 'ADDED' : 'MODIFIED', entry, prev, revision })
+  }
+
+  #put(key: string, entry: Entry, prev = this.#entries.get(key)): void {
+    this.#entries.set(key, entry)
+    this.bytes += entry.keptBytes - (prev?.keptBytes ?? 0)
+  }
+
+  #remember(event: CacheEvent): CacheEvent {
+    this.lastRevision = event.revision
+    this.#history.push(event)
+    this.#historyBytes += event.entry.keptBytes
+    for (let count = this.#history.length - this.#first; count > 1; count--) {
+      if (count <= historyEventsMax && this.#historyBytes <= historyBytesMax) break
+      const oldest = this.#history[this.#first++] as CacheEvent
+      this.#historyBytes -= oldest.entry.keptBytes
+      this.since = oldest.revision
+    }
+    // What is passed over is let go of in large pieces.
+    if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
+      this.#history = this.#history.slice(this.#first)
+      this.#first = 0
+    }
+    return event
+  }
+}
+
+type StoredObject = Pick<StoreKeyValue, 'key' | 'value' | 'modRevision'>
+
+export class WatchCache {
+  /** 0 until it was filled. */
+  revision = 0
+  /** Keys under `/registry/ranges/`: addresses and ports that are taken. */
+  readonly taken = new Set<string>()
+  readonly #byName = new Map<string, Cacher>()
+  readonly #unclaimed = new Map<string, StoredObject>()
+  readonly #followers = new Map<string, ((shelf: Cacher) => void)[]>()
+
+  constructor(catalogue: Catalogue) {
+    this.#claim(catalogue.all)
+    catalogue.follow(({ added, removed }) => {
+      this.#claim(added)
+      const needed = new Set(catalogue.all.map(({ stored }) => stored.storedUnder))
+      for (const { stored } of removed) if (!needed.has(stored.storedUnder)) this.#release(stored)
+    })
+  }
+
+  get cachers(): Iterable<Cacher> {
+    return this.#byName.values()
+  }
+
+  cacherOf(kind: Kind): Cacher {
+    return this.#byName.get(kind.storedUnder) as Cacher
+  }
+
+  /**
+   * Whenever objects of that kind have changed, and once they are known: for what the server itself makes of them. It is told after those who
+   * watch, and may change the catalogue.
+   */
+  follow(kind: Kind, follower: (shelf: Cacher) => void): void {
+    this.#followers.set(kind.storedUnder, [...(this.#followers.get(kind.storedUnder) ?? []), follower])
+  }
+
+  tellFollowers(changed: Iterable<Cacher>): void {
+    if (this.#followers.size === 0) return
+    for (const shelf of [...changed]) for (const follower of this.#followers.get(shelf.format.kind.storedUnder) ?? []) follower(shelf)
+  }
+
+  #claim(resources: readonly Resource[]): void {
+    for (const { stored } of resources) {
+      const known = this.#byName.get(stored.storedUnder)
+      if (known?.format.kind === stored) continue
+      const shelf = new Cacher(stored)
+      shelf.reset(this.revision)
+      // Another version of the kind, or another schema: who watched it begins anew, from a state that is read anew.
+      if (known !== undefined) shelf.load(known.stored)
+      for (const [key, one] of this.#unclaimed) {
+        if (!key.startsWith(shelf.prefix)) continue
+        shelf.load([one])
+        this.#unclaimed.delete(key)
+      }
+      this.#byName.set(stored.storedUnder, shelf)
+    }
+  }
+
+  #release(kind: Kind): void {
+    for (const one of this.#byName.get(kind.storedUnder)?.stored ?? []) this.#unclaimed.set(one.key, one)
+    this.#byName.delete(kind.storedUnder)
+  }
+
+  reset(kvs: readonly StoreKeyValue[], revision: number): void {
+    for (const shelf of this.cachers) shelf.reset(revision)
+    this.taken.clear()
+    this.#unclaimed.clear()
+    for (const kv of kvs) {
+      if (kv.key.startsWith(rangesPrefix)) this.taken.add(kv.key)
+      else {
+        const shelf = this.#shelfOfKey(kv.key)
+        if (shelf !== undefined) shelf.load([kv])
+        else this.#keep(kv)
+      }
+    }
+    this.revision = revision
+  }
+
+  /** Events this cache has already seen are passed over: a stream may be opened again from an earlier revision. */
+  apply(batch: StoreWatchBatch, changed: (shelf: Cacher, event: CacheEvent) => void): void {
+    const known = this.revision
+    for (const stored of batch.events) {
+      if (stored.kv.modRevision <= known) continue
+      if (stored.kv.key.startsWith(rangesPrefix)) {
+        if (stored.type === 'put') this.taken.add(stored.kv.key)
+        else this.taken.delete(stored.kv.key)
+        continue
+      }
+      const shelf = this.#shelfOfKey(stored.kv.key)
+      if (shelf === undefined) {
+        if (stored.type === 'put') this.#keep(stored.kv)
+        else this.#unclaimed.delete(stored.kv.key)
+        continue
+      }
+      const event = shelf.apply(stored)
+      if (event !== undefined) changed(shelf, event)
+    }
+    if (batch.revision > known) this.revision = batch.revision
+  }
+
+  #keep({ key, value, modRevision }: StoredObject): void {
+    // A copy, as an entry has one: a view would keep all that came with it alive.
+    if (key.startsWith(registryRoot)) this.#unclaimed.set(key, { key, value: new Uint8Array(value), modRevision })
+  }
+
+  #shelfOfKey(key: string): Cacher | undefined {
+    if (!key.startsWith(registryRoot)) return undefined
+    const start = registryRoot.length
+    const one = key.indexOf('/', start)
+    if (one < 0) return undefined
+    const shelf = this.#byName.get(key.slice(start, one))
+    if (shelf !== undefined) return shelf
+    const two = key.indexOf('/', one + 1)
+    return two < 0 ? undefined : this.#byName.get(key.slice(start, two))
+  }
+}
+
+/** The first key after all that start with `prefix`, which ends with '/'. */
+export const prefixEnd = (prefix: string): string => `${prefix.slice(0, -1)}0`
+
+const emptyTree = (): Tree => new BTree<string, Entry>(undefined, (a, b) => (a < b ? -1 : a > b ? 1 : 0))

@@ -1,0 +1,64 @@
+// Binding: pods/binding: assigns a pod to a node, once.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { type ApiObject, errors, field, formatTime } from '../../object/index.js'
+import { validate } from '../admission/admission.js'
+import type { Expected } from '../request/decoding.js'
+import { statusReply } from '../request/presentation.js'
+import type { Call, Reply, Serving } from '../serving.js'
+import { change } from '../verbs/change.js'
+import { receive } from '../verbs/create.js'
+
+const expected: Expected = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }
+
+interface Binding extends ApiObject {
+  target?: { kind?: string; name?: string }
+}
+
+export function* bind(serving: Serving, call: Call): Flow<Reply> {
+  const admission = yield* receive(serving, call, expected, () => undefined) // Its uid is a precondition, and stays.
+  const { dryRun } = admission
+  const binding = admission.object as Binding
+  const { target, resource } = call
+  if (binding.metadata.name !== target.name) throw errors.badRequest('name in URL does not match name in Binding object')
+  checkBinding(binding)
+  yield* validate(serving, admission)
+  const bindingResource = { group: '', resource: 'pods/binding' }
+  const node = binding.target?.name ?? ''
+  const changed = yield* change(serving, call, dryRun, function* ({ object, revision }) {
+    const pod = object as Pod
+    const conflict = (why: string) => errors.conflict(bindingResource, target.name, why)
+    const { uid, resourceVersion, annotations, labels } = binding.metadata
+    if (uid && uid !== pod.metadata.uid) {
+      throw conflict(`Precondition failed: UID in precondition: ${uid}, UID in object meta: ${pod.metadata.uid}`)
+    }
+    if (resourceVersion && resourceVersion !== String(revision)) {
+      throw conflict(
+        `Precondition failed: ResourceVersion in precondition: ${resourceVersion}, ResourceVersion in object meta: ${revision}`
+      )
+    }
+    if (pod.metadata.deletionTimestamp !== undefined) throw conflict(`pod ${target.name} is being deleted, cannot be assigned to a host`)
+    if (pod.spec.nodeName) throw conflict(`pod ${target.name} is already assigned to node ${JSON.stringify(pod.spec.nodeName)}`)
+    if ((pod.spec.schedulingGates ?? []).length > 0) throw conflict(`pod ${target.name} has non-empty .spec.schedulingGates`)
+    pod.spec.nodeName = node
+    if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations }
+    if (labels !== undefined && serving.gates.has('PodTopologyLabelsAdmission')) pod.metadata.labels = { ...pod.metadata.labels, ...labels }
+    const status = pod.status ?? {}
+    const now = formatTime(serving.ctx.clusterMs)
+    const conditions = (status.conditions ?? []).filter(one => one.type !== 'PodScheduled')
+    pod.status = { ...status, conditions: [...conditions, { type: 'PodScheduled', status: 'True', lastTransitionTime: now }] }
+    // As upstream, nobody comes to own what a binding sets.
+    return { kind: 'store', object: pod }
+  })
+  if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
+  return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
+}
+
+function checkBinding(binding: Binding): void {
+  const faults = []
+  const kind = binding.target?.kind ?? ''
+  if (kind !== '' && kind !== 'Node') faults.push(field.notSupported('target.kind', kind, ['Node', '<empty>']))
+  if (!binding.target?.name) faults.push(field.required('target.name'))
+  if (faults.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, binding.metadata.name ?? '', faults)
+}

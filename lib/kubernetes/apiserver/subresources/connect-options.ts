@@ -1,0 +1,55 @@
+// ConnectOptions: what the path and the query of a connection say, as an object. Admission sees it before anything is looked up, and what a
+// webhook changes in it counts (apiserver, endpoints/handlers ConnectResource).
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type ApiObject, errors, writeJson } from '../../object/index.js'
+import { admitWhole } from '../admission/admission.js'
+import type { Incoming } from '../request/incoming.js'
+import { flag, parseTarget } from '../request/request-info.js'
+import type { Call, Serving } from '../serving.js'
+
+type Options = Record<string, unknown>
+
+const streams = ['stdin', 'stdout', 'stderr', 'tty']
+
+/** The request as it is after admission. */
+export function* admitConnection(serving: Serving, call: Call, incoming: Incoming): Flow<readonly [Call, Incoming]> {
+  if (call.query.get('dryRun') !== undefined) throw errors.badRequest('dryRun is not supported')
+  const { kind = '' } = call.resource.kind.subresources.find(({ name }) => name === call.target.subresource) ?? {}
+  const object = { kind, apiVersion: 'v1', ...optionsOf(call, incoming) }
+  const asked = writeJson(object)
+  yield* admitWhole(serving, { operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
+  if (writeJson(object) === asked) return [call, incoming]
+  const url = urlOf(call, incoming, object)
+  return [
+    { ...call, query: parseTarget(incoming.method, url).query },
+    { ...incoming, url }
+  ]
+}
+
+function optionsOf({ target: { subresource, rest }, query }: Call, { url }: Incoming): Options {
+  const options: Options = {}
+  if (subresource === 'proxy') {
+    const path = (rest === '' ? '' : `/${rest}`) + (/^[^?]*\/(\?|$)/.test(url) ? '/' : '')
+    return path === '' ? options : { path }
+  }
+  if (subresource === 'portforward') {
+    const ports = query.all('ports').flatMap(text => text.split(',').map(Number))
+    return ports.length === 0 ? options : { ports }
+  }
+  for (const name of streams) if (flag(query, name)) options[name] = true
+  if (query.get('container')) options.container = query.get('container')
+  if (subresource === 'exec') options.command = query.all('command').length === 0 ? null : query.all('command')
+  return options
+}
+
+function urlOf({ target }: Call, { url }: Incoming, { kind: _kind, apiVersion: _version, ...options }: Options): string {
+  const { namespace, resource, name, subresource } = target
+  const prefix = `/api/v1/${namespace === '' ? '' : `namespaces/${namespace}/`}${resource}/${encodeURIComponent(name)}/${subresource}`
+  const query = url.includes('?') ? url.slice(url.indexOf('?')) : ''
+  if (subresource === 'proxy') return prefix + encodeURI(String(options.path ?? '').replace(/^(?=[^/])/, '/')) + query
+  const pairs = Object.entries(options).flatMap(([name, given]) =>
+    [given ?? []].flat().map(value => `${encodeURIComponent(name)}=${encodeURIComponent(String(value))}`)
+  )
+  return `${prefix}?${pairs.join('&')}`
+}

@@ -1,0 +1,174 @@
+// Eviction: pods/eviction: deletes a pod as a deletion would, if the disruption budget that selects it can spare it.
+// Admission is asked about the Eviction alone, not about a deletion.
+//
+// Guarantee: a budget is charged before the pod goes, in a transaction of its own: of two evictions at once, each is charged. As upstream
+// (pkg/registry/core/pod/storage/eviction.go).
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type Pod, type PodDisruptionBudget, podDisruptionBudgetKind, wipeSystemFields } from '../../kinds/index.js'
+import {
+  type ApiObject,
+  cloneJson,
+  type DeleteOptions,
+  errors,
+  formatTime,
+  isConditionTrue,
+  matchesLabels,
+  StatusError,
+  selectorOf,
+  setCondition
+} from '../../object/index.js'
+import { validate } from '../admission/admission.js'
+import { attribute } from '../apply/fields.js'
+import type { Expected } from '../request/decoding.js'
+import { statusReply } from '../request/presentation.js'
+import { keyOf } from '../resources/catalogue.js'
+import type { Call, Reply, Serving } from '../serving.js'
+import { entriesOf } from '../storage/lookup.js'
+import { change, type Decision, readEntry } from '../verbs/change.js'
+import { receive } from '../verbs/create.js'
+import { checkedOptions } from '../verbs/delete-options.js'
+import { removeAdmitted } from '../verbs/deletion.js'
+
+const expected: Expected = {
+  apiVersion: 'policy/v1',
+  former: 'policy/v1beta1',
+  kind: 'Eviction',
+  schemaName: 'io.k8s.api.policy.v1.Eviction'
+}
+
+interface Eviction extends ApiObject {
+  deleteOptions?: DeleteOptions
+}
+
+const triesMax = 5
+const disruptedMax = 2000 // As upstream: evictions that the controller has not seen yet.
+
+export function* evict(serving: Serving, call: Call): Flow<Reply> {
+  const admission = yield* receive(serving, call, expected, wipeSystemFields)
+  const { metadata, deleteOptions = {} } = admission.object as Eviction
+  if (metadata.name !== call.target.name) throw errors.badRequest('name in URL does not match name in Eviction object')
+  if (admission.dryRun && deleteOptions.dryRun === undefined) deleteOptions.dryRun = ['All']
+  yield* validate(serving, admission)
+  const options = checkedOptions(deleteOptions)
+  const isPinned = options.preconditions?.resourceVersion !== undefined
+  for (let tries = 1; ; tries++) {
+    try {
+      yield* attempt(serving, call, options, isPinned)
+      return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
+    } catch (error) {
+      // The pod changed while it was judged: it may be ready by now.
+      if (isPinned || tries === triesMax || !(error instanceof StatusError) || error.reason !== 'Conflict') throw error
+    }
+  }
+}
+
+function* attempt(serving: Serving, call: Call, options: DeleteOptions, isPinned: boolean): Flow<void> {
+  const isDryRun = (options.dryRun ?? []).length > 0
+  const seen = yield* readEntry(serving, call, keyOf(call.resource, call.target.namespace, call.target.name))
+  if (seen === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
+  const pod = seen.object() as Pod
+  const isCharged = isGuarded(pod) && (yield* charge(serving, call, pod, isDryRun))
+  // Nothing was charged for a pod that was not ready: it must be so still.
+  const isSure = isCharged || isPinned || isOver(pod)
+  const preconditions = isSure ? options.preconditions : { ...options.preconditions, resourceVersion: String(seen.revision) }
+  const pinned: DeleteOptions = preconditions === undefined ? options : { ...options, preconditions }
+  const revision = isDryRun ? undefined : yield* tell(serving, call, pinned)
+  // It was we who changed it.
+  const isMoved = revision !== undefined && pinned.preconditions?.resourceVersion !== undefined
+  const last = isMoved ? { ...pinned, preconditions: { ...pinned.preconditions, resourceVersion: String(revision) } } : pinned
+  const removed = yield* removeAdmitted(serving, { ...call, target: { ...call.target, subresource: '' } }, last)
+  if (removed === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
+}
+
+const isOver = ({ metadata, status }: Pod): boolean =>
+  status?.phase === 'Succeeded' || status?.phase === 'Failed' || metadata.deletionTimestamp !== undefined
+
+const isGuarded = (pod: Pod): boolean => !isOver(pod) && pod.status?.phase !== 'Pending'
+
+/** Says on the pod why it goes. Answers its revision. */
+function* tell(serving: Serving, call: Call, { preconditions }: DeleteOptions): Flow<number | undefined> {
+  const { clusterMs } = serving.ctx
+  const changed = yield* change(serving, call, false, function* ({ object, revision }) {
+    const pod = object as Pod
+    const refuse = (what: string, wanted: string, is: string) =>
+      errors.conflict(call.resource.groupResource, call.target.name, `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is}`) // biome-ignore format: one sentence
+    const { uid, resourceVersion } = preconditions ?? {}
+    if (uid !== undefined && uid !== pod.metadata.uid) throw refuse('UID', uid, pod.metadata.uid ?? '')
+    if (resourceVersion !== undefined && resourceVersion !== String(revision)) {
+      throw refuse('ResourceVersion', resourceVersion, String(revision))
+    }
+    const reason = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI', message: 'Eviction API: evicting' }
+    pod.status = { ...pod.status, conditions: [...setCondition(pod.status?.conditions, reason, clusterMs)] }
+    return { kind: 'store', object: pod }
+  })
+  return changed?.entry.revision
+}
+
+// Budgets -----------------------------------------------------------------------------------------
+
+/** False: there is no budget, or the pod is none of those that it counts. Throws if it cannot spare the pod. */
+function* charge(serving: Serving, call: Call, pod: Pod, isDryRun: boolean): Flow<boolean> {
+  const { namespace, name } = call.target
+  const budgets = entriesOf(serving, podDisruptionBudgetKind, namespace)
+    .map(entry => entry.object() as PodDisruptionBudget)
+    .filter(({ spec }) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels))
+  const [budget] = budgets
+  if (budget === undefined) return true
+  if (budgets.length > 1) {
+    throw errors.unclassified('This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.')
+  }
+  const { currentHealthy = 0, desiredHealthy = 0 } = budget.status ?? {}
+  const isReady = isConditionTrue(pod.status?.conditions, 'Ready')
+  const isMissed = budget.spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow' && (currentHealthy < desiredHealthy || desiredHealthy === 0)
+  if (!isReady && !isMissed) return false
+  const resource = serving.catalogue.of(podDisruptionBudgetKind)
+  const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' } // biome-ignore format: one thought
+  const at: Call = { ...call, resource, cacher: serving.cache.cacherOf(resource.stored), target, agent: 'kube-apiserver' }
+  yield* change(serving, at, isDryRun, ({ object }) => decideCharge(serving, at, object as PodDisruptionBudget, name))
+  return true
+}
+
+function* decideCharge(serving: Serving, call: Call, budget: PodDisruptionBudget, podName: string): Flow<Decision> {
+  const fault = chargeFault(budget)
+  if (fault !== undefined) throw fault
+  const object = charged(cloneJson(budget), podName, serving.ctx.clusterMs)
+  yield* attribute(serving, call, object, budget)
+  return { kind: 'store', object }
+}
+
+/** Why the budget cannot spare a pod; undefined: it can. */
+function chargeFault({ metadata, status }: PodDisruptionBudget): StatusError | undefined {
+  const { name = '', generation = 0 } = metadata
+  const refuse = (why: string) => errors.forbidden({ group: 'policy', resource: 'poddisruptionbudget' }, name, why)
+  if (status === undefined || (status.observedGeneration ?? 0) < generation) {
+    return errors.disruptionBudget(`The disruption budget ${name} is still being processed by the server.`)
+  }
+  const { disruptionsAllowed, disruptedPods = {}, desiredHealthy, currentHealthy } = status
+  if (disruptionsAllowed < 0) return refuse('pdb disruptions allowed is negative')
+  if (Object.keys(disruptedPods).length > disruptedMax) {
+    return refuse('DisruptedPods map too big - too many evictions not confirmed by PDB controller')
+  }
+  if (disruptionsAllowed > 0) return undefined
+  return errors.disruptionBudget(
+    `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`,
+    0
+  )
+}
+
+/** The budget with one disruption less. */
+function charged(budget: PodDisruptionBudget, podName: string, nowMs: number): PodDisruptionBudget {
+  const status = budget.status as NonNullable<PodDisruptionBudget['status']>
+  const disruptionsAllowed = status.disruptionsAllowed - 1
+  const last = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' }
+  const conditions = disruptionsAllowed > 0 ? status.conditions : [...setCondition(status.conditions, last, nowMs)]
+  return {
+    ...budget,
+    status: {
+      ...status,
+      disruptionsAllowed,
+      disruptedPods: { ...status.disruptedPods, [podName]: formatTime(nowMs) },
+      ...(conditions === undefined ? {} : { conditions })
+    }
+  }
+}

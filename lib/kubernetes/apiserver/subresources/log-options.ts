@@ -1,0 +1,64 @@
+// LogOptions: which part of which log a request of pods/log asks for (ValidatePodLogOptions, and LogLocation of core/pod).
+
+import type { LogRequest } from '../../client/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { errors, type FieldError, field, parseTime } from '../../object/index.js'
+import { flag, type Query } from '../request/request-info.js'
+import type { Call } from '../serving.js'
+import { integer } from '../verbs/list-options.js'
+
+export type LogOptions = Omit<LogRequest, 'namespace' | 'pod'>
+
+export function logOptionsOf({ query, target }: Call): LogOptions {
+  const faults: FieldError[] = []
+  const tailLines = integer(query, 'tailLines')
+  const limitBytes = integer(query, 'limitBytes')
+  const sinceSeconds = integer(query, 'sinceSeconds')
+  const sinceTime = timeOf(query)
+  if (tailLines !== undefined && tailLines < 0) faults.push(field.invalid('tailLines', tailLines, 'must be greater than or equal to 0'))
+  if (limitBytes !== undefined && limitBytes < 1) faults.push(field.invalid('limitBytes', limitBytes, 'must be greater than 0'))
+  if (sinceSeconds !== undefined && sinceTime !== undefined) {
+    faults.push(field.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified'))
+  } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
+    faults.push(field.invalid('sinceSeconds', sinceSeconds, 'must be greater than 0'))
+  }
+  // PodLogsQuerySplitStreams is off by default.
+  if (query.get('stream') !== undefined) faults.push(field.forbidden('stream', 'may not be specified'))
+  if (faults.length > 0) throw errors.invalid({ group: '', kind: 'PodLogOptions' }, target.name, faults)
+  return {
+    container: query.get('container') ?? '',
+    follow: flag(query, 'follow'),
+    previous: flag(query, 'previous'),
+    timestamps: flag(query, 'timestamps'),
+    ...(tailLines === undefined ? {} : { tailLines }),
+    ...(limitBytes === undefined ? {} : { limitBytes }),
+    ...(sinceSeconds === undefined ? {} : { sinceSeconds }),
+    ...(sinceTime === undefined ? {} : { sinceTime })
+  }
+}
+
+function timeOf(query: Query): string | undefined {
+  const text = query.get('sinceTime')
+  if (text === undefined || text === '' || text === 'null') return undefined
+  if (parseTime(text) === undefined) {
+    throw errors.badRequest(`parsing time ${JSON.stringify(text)} as "2006-01-02T15:04:05Z07:00": it is not of that form`)
+  }
+  return text
+}
+
+/** The container that is meant: of several, one must be named. */
+export function containerOf({ metadata, spec }: Pod, wanted: string): string {
+  const names = (containers: readonly { readonly name: string }[] | undefined): string[] => (containers ?? []).map(({ name }) => name)
+  const main = names(spec.containers)
+  const init = names(spec.initContainers)
+  const pod = metadata.name ?? ''
+  if (wanted !== '') {
+    if (![...main, ...init, ...names(spec.ephemeralContainers)].includes(wanted)) {
+      throw errors.badRequest(`container ${wanted} is not valid for pod ${pod}`)
+    }
+    return wanted
+  }
+  if (main.length === 1) return main[0] as string
+  const orInit = init.length > 0 ? ` or one of the init containers: [${init.join(' ')}]` : ''
+  throw errors.badRequest(`a container name must be specified for pod ${pod}, choose one of: [${main.join(' ')}]${orInit}`)
+}

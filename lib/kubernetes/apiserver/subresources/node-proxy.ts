@@ -1,0 +1,22 @@
+// NodeProxy: nodes/proxy: whatever a kubelet's own server answers: `kubectl get --raw /api/v1/nodes/worker-1/proxy/stats/summary`.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { errors } from '../../object/index.js'
+import type { Incoming } from '../request/incoming.js'
+import type { Call, Serving } from '../serving.js'
+import { awaitRevision } from '../verbs/revision.js'
+import { kubeletOf, type Way } from './kubelets.js'
+
+/** `worker-1`, `https:worker-1:10250` */
+const named = /^(?:https:)?([^:]+)(?::(\d*))?$/
+const addressed = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
+
+export function* proxyNode(serving: Serving, { target, deadlineMs }: Call, { url }: Incoming): Flow<Way> {
+  yield* awaitRevision(serving, '', deadlineMs)
+  const [, name = '', port = ''] = named.exec(target.name) ?? []
+  if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)
+  const kubelet = kubeletOf(serving, name)
+  if (port !== '' && Number(port) !== kubelet.port) throw errors.badRequest('address not allowed') // Only the kubelet is a node's own.
+  const [, path = '', query = ''] = addressed.exec(url) ?? []
+  return { ...kubelet, path: `${path || '/'}${query}` }
+}

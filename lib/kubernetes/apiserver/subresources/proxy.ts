@@ -1,0 +1,137 @@
+// Proxy: pods/proxy and services/proxy: one HTTP request on its way to a pod, and the answer back. Which port is meant, what is refused
+// and how links in pages are changed is upstream's (registry/core/{pod,service}, apimachinery's util/proxy).
+//
+// Answers pass through it whole, since links in them are changed; a connection that is upgraded goes past it.
+
+import { endToEnd, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { joinHostPort, parseIp, utf8Text } from '../../../runtime/std/index.js'
+import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
+import { prefixOf } from '../../network/index.js'
+import { errors, type StatusError } from '../../object/index.js'
+import { coreObject, placeOfService, portNumber } from '../remote/service-place.js'
+import type { Incoming } from '../request/incoming.js'
+import type { Call, Reply, Serving } from '../serving.js'
+import { entriesOf } from '../storage/lookup.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import { awaitRevision } from '../verbs/revision.js'
+import { onwardHeaders, type Way } from './kubelets.js'
+
+const answerBytesMax = 16 << 20
+const addressed = /^(\/api\/v1\/namespaces\/[^/]+\/(?:pods|services)\/[^/]+\/proxy)([^?]*)(\?.*)?$/s
+
+interface Place {
+  readonly scheme: 'http' | 'https'
+  readonly address: string
+  readonly port: number
+}
+
+export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<Reply> {
+  const { method, url, body } = incoming
+  const [, prefix = '', path = '', query = ''] = addressed.exec(url) ?? []
+  yield* awaitRevision(serving, '', call.deadlineMs)
+  const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
+  // Links of a page without a final slash would lead elsewhere.
+  if (path === '' && (method === 'GET' || method === 'HEAD')) return movedTo(`${prefix}/${query}`)
+  const timeoutMs = Math.max(1, call.deadlineMs - serving.ctx.nowMs)
+  const request = {
+    ...place,
+    method,
+    path: `${path || '/'}${query}`,
+    headers: onwardHeaders(incoming, place),
+    ...(body.length > 0 && { body }),
+    timeoutMs,
+    bodyBytesMax: answerBytesMax
+  }
+  const fetched = yield* ask(serving.ctx.port(socketsPort), timeoutMs + 1000, 'fetch', request)
+  if (!fetched.ok) {
+    const { code, detail } = fetched.error
+    const why = code === 'ECONNREFUSED' ? 'connect: connection refused' : detail || code
+    throw errors.serviceUnavailable(`error trying to reach service: dial tcp ${joinHostPort(place.address, place.port)}: ${why}`)
+  }
+  if (fetched.value.body.length >= answerBytesMax)
+    throw errors.serviceUnavailable(`error trying to reach service: its answer is longer than ${answerBytesMax} bytes`)
+  return replyOf(fetched.value, prefix)
+}
+
+/** Of a request that asks to go on in another protocol. */
+export function* connectProxy(serving: Serving, call: Call, { url }: Incoming): Flow<Way> {
+  const [, , path = '', query = ''] = addressed.exec(url) ?? []
+  yield* awaitRevision(serving, '', call.deadlineMs)
+  const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
+  return { ...place, path: `${path || '/'}${query}` }
+}
+
+// Where it goes ----------------------------------------------------------------------------------------
+
+/** `[scheme:]name[:port]` */
+function addressOf({ target, resource }: Call): { readonly scheme: Place['scheme']; readonly name: string; readonly port: string } {
+  const parts = target.name.split(':')
+  const [scheme = '', name = '', port = ''] = parts.length === 3 ? parts : ['', ...parts]
+  if (parts.length > 3 || name === '' || !['', 'http', 'https'].includes(scheme))
+    throw errors.badRequest(`invalid ${resource.kind.plural.slice(0, -1)} request ${JSON.stringify(target.name)}`)
+  return { scheme: scheme === 'https' ? 'https' : 'http', name, port }
+}
+
+function podPlace(serving: Serving, call: Call): Place {
+  const { scheme, name, port } = addressOf(call)
+  const pod = coreObject<Pod>(serving, 'pods', call.target.namespace, name)
+  if (pod === undefined) throw errors.notFound(call.resource.groupResource, name)
+  const own = pod.spec.containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort
+  const address = pod.status?.podIP
+  if (address === undefined) throw notAllowed() // As upstream says of a pod without one.
+  checkInside(serving, address)
+  return { scheme, address, port: portNumber(port) ?? own ?? (scheme === 'https' ? 443 : 80) }
+}
+
+function servicePlace(serving: Serving, call: Call): Place {
+  const { scheme, name, port } = addressOf(call)
+  const place = placeOfService(serving, { namespace: call.target.namespace, name, port }, call.target.name)
+  checkInside(serving, place.address)
+  return { scheme, ...place }
+}
+
+const notAllowed = (): StatusError => errors.badRequest('address not allowed')
+const networks = new WeakMap<Entry, readonly string[]>()
+
+/**
+ * Whoever may write the status of a pod or the endpoints of a service could lead this server anywhere. It goes only where pods are: each node has the
+ * addresses that begin as its own.
+ */
+function checkInside(serving: Serving, address: string): void {
+  const isInside = entriesOf(serving, nodeKind).some(entry => {
+    const known = networks.get(entry) ?? networksOf(entry.object() as Node)
+    networks.set(entry, known)
+    return known.includes(prefixOf(address))
+  })
+  if (!isInside) throw notAllowed()
+}
+
+const networksOf = ({ status }: Node): readonly string[] =>
+  (status?.addresses ?? []).flatMap(({ type, address }) =>
+    type === 'InternalIP' && parseIp(address) !== undefined ? prefixOf(address) : []
+  )
+
+// There and back -----------------------------------------------------------------------------------------
+
+function movedTo(location: string): Reply {
+  const body = new TextEncoder().encode(`<a href="${location}">Moved Permanently</a>.\n\n`)
+  return { status: 301, contentType: 'text/html; charset=utf-8', headers: { location }, body }
+}
+
+const links = /(<[^>]*?\s(?:action|background|cite|data|href|longdesc|src)\s*=\s*["']?)(\/(?!\/)[^"'\s>]*)/gi
+
+/** What a page says of its own server's paths is said of the proxy's. */
+function replyOf(response: FetchResponse, prefix: string): Reply {
+  const { status, headers, body } = response
+  const { 'content-type': contentType = '', location } = headers
+  const rest = endToEnd(response, name => name === 'content-length' || name === 'content-type')
+  const isPage = contentType.startsWith('text/html') && headers['content-encoding'] === undefined
+  const text = isPage ? utf8Text(body).replace(links, `$1${prefix.replaceAll('$', '$$$$')}$2`) : undefined
+  return {
+    status,
+    contentType,
+    headers: { ...rest, ...(location !== undefined && { location: /^\/(?!\/)/.test(location) ? prefix + location : location }) },
+    body: text === undefined ? body : new TextEncoder().encode(text)
+  }
+}

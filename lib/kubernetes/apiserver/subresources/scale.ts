@@ -1,0 +1,116 @@
+// Scale: the number of replicas of an object, apart from all else of it, as autoscaling/v1 Scale.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type Scale, scaleTable, toScale } from '../../kinds/index.js'
+import { type ApiObject, cloneJson, errors, field } from '../../object/index.js'
+import { admit, validate } from '../admission/admission.js'
+import type { Admission } from '../admission/plugin.js'
+import { attribute, setEntries } from '../apply/fields.js'
+import { entriesOfParent, entriesOfScale } from '../apply/scale-entries.js'
+import { entryAs, prepare } from '../request/conversion.js'
+import { decodeObject, type Expected, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { isApply } from '../request/negotiation.js'
+import { formatted, shaped } from '../request/presentation.js'
+import { keyOf } from '../resources/catalogue.js'
+import { type Call, type Reply, type Serving, warn } from '../serving.js'
+import { Applier } from '../verbs/apply.js'
+import { change } from '../verbs/change.js'
+import { patchOf } from '../verbs/patch.js'
+import { awaitRevision } from '../verbs/reading.js'
+import { checkNames, checkUid, decideAdmitted } from '../verbs/update.js'
+
+const expected: Expected = { apiVersion: 'autoscaling/v1', kind: 'Scale', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
+
+export function scale(serving: Serving, call: Call): Flow<Reply> {
+  if (call.target.verb === 'get') return getScale(serving, call)
+  return call.target.verb === 'update' ? updateScale(serving, call) : patchScale(serving, call)
+}
+
+function* getScale(serving: Serving, call: Call): Flow<Reply> {
+  yield* awaitRevision(serving, call.query.get('resourceVersion'), call.deadlineMs)
+  const entry = call.cacher.get(keyOf(call.resource, call.target.namespace, call.target.name))
+  if (entry === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
+  const { scale: mapping } = call.resource.kind
+  yield* prepare(serving, call.resource, [entry])
+  const object = entryAs(call.resource, entry)
+  if (mapping?.path !== undefined && mapping.specReplicas(object) === undefined) {
+    throw errors.internalError(`the spec replicas field ${field.quote(`.${mapping.path.join('.')}`)} does not exist`)
+  }
+  return replyOf(serving, call, object)
+}
+
+function* updateScale(serving: Serving, call: Call): Flow<Reply> {
+  const validation = fieldValidationOf(call.query, 'UpdateOptions')
+  const sent = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings)
+  checkNames(call, sent)
+  call.audited?.asksWith(sent)
+  return yield* changeScale(serving, call, 'UpdateOptions', function* (live) {
+    checkUid(call, sent, live)
+    const wanted = cloneJson(sent)
+    yield* attribute(serving, call, wanted, live, expected)
+    return wanted
+  })
+}
+
+function* patchScale(serving: Serving, call: Call): Flow<Reply> {
+  if (isApply(call)) {
+    const applier = new Applier(serving, call, expected)
+    return yield* changeScale(serving, call, 'PatchOptions', live => applier.on(live))
+  }
+  const patched = patchOf(serving, call, expected)
+  return yield* changeScale(serving, call, 'PatchOptions', function* (live) {
+    const warnings = new Set<string>()
+    const wanted = patched(live, warnings)
+    warn(call, [...warnings])
+    yield* attribute(serving, call, wanted, live, expected)
+    return wanted
+  })
+}
+
+/** `wantedOf` is given the scale with the entries of those who own the number, and answers with the entries as they are to be. */
+function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (live: ApiObject) => Flow<ApiObject>): Flow<Reply> {
+  const { resource, target } = call
+  const dryRun = isDryRun(call.query.all('dryRun'), options)
+  const path = resource.kind.scale?.path
+  const changed = yield* change(serving, call, dryRun, function* (found) {
+    const { object: current, revision } = found
+    const { managedFields = [] } = current.metadata
+    const live = scaleOf(call, current)
+    setEntries(live, entriesOfScale(managedFields, path))
+    const asked = (yield* wantedOf(live)) as Scale
+    checkNames(call, asked)
+    const ofScale: Admission = { operation: 'UPDATE', call, object: asked, old: live, dryRun }
+    yield* admit(serving, ofScale)
+    const replicas = asked.spec?.replicas ?? 0
+    // A custom object is checked by its own rules.
+    if (replicas < 0 && resource.kind.schema === undefined) {
+      const fault = field.invalid('spec.replicas', replicas, 'must be greater than or equal to 0')
+      throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, target.name, [fault])
+    }
+    const object = cloneJson(current)
+    object.metadata.resourceVersion = asked.metadata.resourceVersion || String(revision)
+    resource.kind.scale?.setReplicas(object, replicas)
+    setEntries(object, entriesOfParent(managedFields, asked.metadata.managedFields ?? [], resource.apiVersion, path))
+    // The parent changes as a whole, but admission sees only its scale.
+    const whole = { ...ofScale, call: { ...call, target: { ...target, subresource: '' } }, object, old: cloneJson(current) }
+    const judge = (): Flow<void> => validate(serving, { ...ofScale, object: scaleOf(call, object), old: scaleOf(call, current) })
+    return yield* decideAdmitted(serving, whole, found, judge)
+  })
+  if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
+  yield* prepare(serving, resource, [changed.entry])
+  return replyOf(serving, call, entryAs(resource, changed.entry))
+}
+
+function replyOf({ ctx }: Serving, call: Call, object: ApiObject): Reply {
+  const { spec, status, ...head } = scaleOf(call, object)
+  // Go leaves out a zero and an empty selector.
+  const scale = { ...head, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }
+  const shown = shaped(scale as Scale, call.accepted, scaleTable, ctx.clusterMs)
+  return formatted(200, new TextEncoder().encode(JSON.stringify(shown)), call.accepted.form)
+}
+
+function scaleOf({ resource, target }: Call, object: ApiObject): Scale {
+  const scale = toScale(resource.kind, object)
+  if (scale === undefined) throw errors.notFound(resource.groupResource, target.name)
+  return scale
+}

@@ -1,0 +1,39 @@
+// Streaming: pods/exec, pods/attach and pods/portforward: the path at the kubelet of the pod's node that a request goes on to
+// (registry/core/pod/strategy.go, streamLocation).
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { errors } from '../../object/index.js'
+import type { Incoming } from '../request/incoming.js'
+import { isUpgrade } from '../request/negotiation.js'
+import { flag } from '../request/request-info.js'
+import { keyOf } from '../resources/catalogue.js'
+import type { Call, Serving } from '../serving.js'
+import { awaitRevision } from '../verbs/revision.js'
+import { kubeletOf, type Way } from './kubelets.js'
+import { containerOf } from './log-options.js'
+
+/** What a kubelet calls the streams of a command. */
+const streams = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
+
+export function* streamed(serving: Serving, call: Call, incoming: Incoming): Flow<Way> {
+  const { resource, target, query } = call
+  yield* awaitRevision(serving, '', call.deadlineMs)
+  const pod = call.cacher.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
+  if (pod === undefined) throw errors.notFound(resource.groupResource, target.name)
+  const isForwarding = target.subresource === 'portforward'
+  const container = isForwarding ? '' : `/${containerOf(pod, query.get('container') ?? '')}`
+  const { nodeName = '' } = pod.spec
+  if (nodeName === '') throw errors.badRequest(`pod ${target.name} does not have a host assigned`)
+  const kubelet = kubeletOf(serving, nodeName)
+  if (!isUpgrade(incoming.headers)) throw errors.badRequest('Upgrade request required')
+  const wanted = isForwarding
+    ? query.all('ports').map(port => ['port', port])
+    : [
+        ...query.all('command').map(word => ['command', word]),
+        ...Object.entries(streams).flatMap(([name, theirs]) => (flag(query, name) ? [[theirs, '1']] : []))
+      ]
+  const text = wanted.map(([name = '', value = '']) => `${name}=${encodeURIComponent(value)}`).join('&')
+  const path = `/${isForwarding ? 'portForward' : target.subresource}/${target.namespace}/${target.name}${container}`
+  return { ...kubelet, path: text === '' ? path : `${path}?${text}` }
+}

@@ -1,0 +1,96 @@
+// TokenRequest: serviceaccounts/token: a token for an account, for whom it is meant and bound to a pod perhaps, as upstream's
+// pkg/registry/core/serviceaccount/storage/token.go.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
+import { validate } from '../admission/admission.js'
+import { type Bound, entryAnew, issueToken, mountedSeconds, nodeOf } from '../authentication/service-account/tokens.js'
+import { jsonReply } from '../request/presentation.js'
+import type { Call, Reply, Serving } from '../serving.js'
+import { receive } from '../verbs/create.js'
+
+interface TokenRequest extends ApiObject {
+  spec?: {
+    audiences?: string[]
+    expirationSeconds?: number
+    boundObjectRef?: { kind?: string; apiVersion?: string; name?: string; uid?: string }
+  }
+  status?: object
+}
+
+const group = 'authentication.k8s.io'
+const expected = { apiVersion: `${group}/v1`, kind: 'TokenRequest', schemaName: 'io.k8s.api.authentication.v1.TokenRequest' }
+const secondsDefault = 3600
+const secondsMin = 600
+const secondsMax = 2 ** 32
+const extendedSeconds = 365 * 24 * 3600
+
+export function* requestToken(serving: Serving, call: Call): Flow<Reply> {
+  const { namespace, name } = call.target
+  const admission = yield* receive(serving, call, expected, (sent: TokenRequest) => {
+    sent.spec = { ...sent.spec, expirationSeconds: sent.spec?.expirationSeconds ?? secondsDefault }
+  })
+  const request = admission.object as TokenRequest
+  const account = (yield* entryAnew(serving, 'serviceaccounts', namespace, { name }))?.object()
+  if (account === undefined) throw errors.notFound(call.resource.groupResource, name)
+  checkAccount(request, account)
+  const { issuers } = serving
+  const seconds = request.spec?.expirationSeconds ?? secondsDefault
+  const faults = faultsOf(seconds)
+  if (faults.length > 0) throw errors.invalid({ group, kind: 'TokenRequest' }, '', faults)
+  const aud = request.spec?.audiences?.length ? request.spec.audiences : [...issuers]
+  const spec = { ...request.spec, audiences: aud, expirationSeconds: seconds }
+  const metadata = { ...request.metadata, name, uid: account.metadata.uid ?? '', creationTimestamp: formatTime(serving.ctx.clusterMs) }
+  Object.assign(request, { metadata, spec, status: { token: '', expirationTimestamp: null } })
+  yield* validate(serving, admission)
+  const bound: Bound = { namespace, ...(yield* boundTo(serving, call, spec)), serviceaccount: { name, uid: account.metadata.uid ?? '' } }
+  const isExtended = bound.pod !== undefined && seconds === mountedSeconds && aud.every(one => issuers.includes(one))
+  const life = isExtended ? { seconds: extendedSeconds, warnSeconds: seconds } : { seconds }
+  const token = yield* issueToken(serving, { aud, bound, ...life })
+  if (token === undefined) throw errors.serviceUnavailable('serviceaccounts/token is not served by this server: it has no key to sign with')
+  const status = { token, expirationTimestamp: formatTime(serving.ctx.clusterMs + seconds * 1000) }
+  return jsonReply({ ...request, spec: { boundObjectRef: null, ...spec }, status }, 201)
+}
+
+/** A request need not name its account; if it does, it must be this one. */
+function checkAccount({ metadata: { name, uid } }: ApiObject, { metadata: account }: ApiObject): void {
+  if (name && name !== account.name) {
+    const fault = field.invalid('metadata.name', name, 'must match the service account name if specified')
+    throw errors.invalid({ group, kind: 'TokenRequest' }, account.name ?? '', [fault])
+  }
+  if (!uid || uid === account.uid) return
+  const why = `the UID in the token request (${uid}) does not match the UID of the service account (${account.uid})`
+  throw errors.conflict({ group, resource: 'TokenRequest' }, account.name ?? '', why)
+}
+
+function faultsOf(seconds: number): readonly FieldError[] {
+  const path = 'spec.expirationSeconds'
+  if (seconds < secondsMin) return [field.invalid(path, seconds, 'may not specify a duration less than 10 minutes')]
+  if (seconds > secondsMax) return [field.invalid(path, seconds, 'may not specify a duration larger than 2^32 seconds')]
+  return []
+}
+
+function* boundTo(serving: Serving, { target }: Call, { boundObjectRef }: NonNullable<TokenRequest['spec']>): Flow<Partial<Bound>> {
+  if (boundObjectRef === undefined) return {}
+  const { kind = '', apiVersion = '', name = '', uid = '' } = boundObjectRef
+  const plural = apiVersion === 'v1' ? { Pod: 'pods', Secret: 'secrets', Node: 'nodes' }[kind] : undefined
+  if (plural === undefined)
+    throw errors.badRequest(`cannot bind token to object of type ${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`)
+  const object = (yield* entryAnew(serving, plural, plural === 'nodes' ? '' : target.namespace, { name }))?.object()
+  if (object === undefined) throw errors.notFound({ group: '', resource: plural }, name)
+  const known = object.metadata.uid ?? ''
+  if (uid !== '' && uid !== known) {
+    const why = `the UID in the bound object reference (${uid}) does not match the UID in record. The object might have been deleted and then recreated`
+    throw errors.conflict({ group: '', resource: kind }, name, why)
+  }
+  const reference = { name, uid: known }
+  if (plural !== 'pods') return { [kind.toLowerCase()]: reference }
+  const pod = object as Pod
+  if (pod.spec.serviceAccountName !== target.name) {
+    const why = `cannot bind token for serviceaccount ${JSON.stringify(target.name)} to pod running with different serviceaccount name.`
+    throw errors.badRequest(why)
+  }
+  const node = nodeOf(serving, pod)
+  return { pod: reference, ...(node !== undefined && { node }) }
+}

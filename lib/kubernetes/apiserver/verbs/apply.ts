@@ -1,0 +1,150 @@
+// Apply: server-side apply. A manager states the fields it cares about; the server merges them, remembers who owns what, takes away
+// what the manager no longer states and nobody else owns, and refuses to overwrite what others own unless forced.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import {
+  type ApiObject,
+  type Application,
+  applyConfiguration,
+  cloneJson,
+  conformityFault,
+  conversionText,
+  errors,
+  type Failure,
+  type FieldManager,
+  fieldsStated,
+  isMap,
+  mergeStated,
+  StatusError,
+  setOwn,
+  type TypedBy,
+  withoutEntries
+} from '../../object/index.js'
+import { type Configuration, readConfiguration, typeText } from '../apply/configuration.js'
+import { conflictError } from '../apply/conflicts.js'
+import { managerOf, resetFields, setEntries } from '../apply/fields.js'
+import { followLastApplied, foreignConflicts, kubectlManager } from '../apply/last-applied.js'
+import { hasOtherVersions, Versions } from '../apply/versions.js'
+import { checkObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { flag } from '../request/request-info.js'
+import type { Call, Reply, Serving } from '../serving.js'
+import { changeOrCreate, checkNames, decideUpdate } from './update.js'
+
+export function* apply(serving: Serving, call: Call): Flow<Reply> {
+  const { resource } = call
+  const dryRun = isDryRun(call.query.all('dryRun'), 'PatchOptions')
+  const applier = new Applier(serving, call, expectedOf(resource.kind))
+  return yield* changeOrCreate(serving, call, dryRun, {
+    *change(found) {
+      const object = yield* applier.on(found.object)
+      checkNames(call, object)
+      resource.kind.defaults(object)
+      return yield* decideUpdate(serving, call, object, found)
+    },
+    *create() {
+      const object = yield* applier.on(undefined)
+      checkNames(call, object)
+      const { uid } = object.metadata
+      if (uid !== undefined && uid !== '') {
+        const why = `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`
+        throw errors.conflict(resource.groupResource, call.target.name, why)
+      }
+      resource.kind.defaults(object)
+      return object
+    }
+  })
+}
+
+/** One configuration and whoever applies it, to whatever state its object is in. */
+export class Applier {
+  readonly #serving: Serving
+  readonly #call: Call
+  readonly #expected: Expected
+  readonly #typed: TypedBy
+  readonly #stated: Configuration
+  readonly #applier: FieldManager
+
+  constructor(serving: Serving, call: Call, expected: Expected) {
+    const validation = fieldValidationOf(call.query, 'PatchOptions')
+    this.#serving = serving
+    this.#call = call
+    this.#expected = expected
+    this.#typed = { schemas: serving.schemas, schemaName: expected.schemaName }
+    this.#stated = readConfiguration(call.body, expected, validation, call.warnings)
+    call.audited?.patches(this.#stated)
+    this.#applier = managerOf(serving, call, expected.apiVersion)
+    const fault = conformityFault(this.#stated, this.#typed)
+    if (fault !== undefined) throw errors.unclassified(`failed to create typed patch object (${this.#subject}): ${fault}`)
+  }
+
+  /** The object as it is to be, with its entries and without defaults. Throws the conflicts. */
+  *on(live: ApiObject | undefined): Flow<ApiObject> {
+    const applied =
+      live !== undefined && hasOtherVersions(live.metadata.managedFields ?? [], this.#expected.apiVersion)
+        ? yield* this.#acrossVersions(live)
+        : applyConfiguration(live, this.#stated, this.#applier, this.#typed)
+    if (live !== undefined) this.#refuse(applied, live)
+    const object = this.#decoded(applied.object)
+    if (this.#applier.manager === kubectlManager && live !== undefined) followLastApplied(object, this.#stated)
+    setEntries(object, applied.entries)
+    return object
+  }
+
+  *#acrossVersions(live: ApiObject): Flow<Application> {
+    const { manager, apiVersion, subresource } = this.#applier
+    const versions = new Versions(this.#serving, this.#call.resource)
+    const reset = resetFields(this.#call)
+    const entries = live.metadata.managedFields ?? []
+    const last = entries.find(one => one.operation === 'Apply' && one.manager === manager && (one.subresource ?? '') === subresource)
+    const owners = [{ apiVersion, fieldsV1: fieldsStated(this.#stated, this.#typed, reset) }, ...entries.filter(one => one !== last)]
+    const before = withoutEntries(live)
+    const object = yield* versions.pruned(mergeStated(before, this.#stated, this.#typed), last, owners)
+    const applied = applyConfiguration(live, this.#stated, this.#applier, this.#typed, object)
+    const settled = yield* versions.settled(applied.entries, before, object, reset)
+    return { object, entries: settled.entries, conflicts: [...applied.conflicts, ...settled.conflicts] }
+  }
+
+  #refuse({ conflicts }: Application, live: ApiObject): void {
+    if (conflicts.length === 0 || flag(this.#call.query, 'force')) return
+    const left = this.#applier.manager === kubectlManager ? foreignConflicts(conflicts, live, this.#typed) : conflicts
+    if (left.length > 0) throw conflictError(left)
+  }
+
+  #decoded(merged: Record<string, unknown>): ApiObject {
+    const { decoders } = this.#serving
+    const { apiVersion, kind, schemaName, isCustom } = this.#expected
+    try {
+      const copy = cloneJson(merged)
+      // Decoding drops nulls. Upstream does not decode a custom object that was applied, so its schema judges them.
+      const nulls = isCustom ? nullsIn(copy) : []
+      const object = checkObject(copy, this.#expected, 'Ignore', decoders, [])
+      for (const [map, name] of nulls) if (!Object.hasOwn(map, name)) setOwn(map, name, null)
+      return object
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error
+      const failure = isCustom ? undefined : decoders.get(schemaName)?.(cloneJson(merged)).failure
+      const unfit = (it: Failure): string => `unable to convert unstructured object to ${typeText(apiVersion, kind)}: ${conversionText(it)}`
+      const why = failure === undefined ? error.message : unfit(failure)
+      throw errors.unclassified(`failed to convert new object (${this.#subject}) to proper version: ${why}`)
+    }
+  }
+
+  get #subject(): string {
+    const { namespace, name } = this.#stated.metadata ?? {}
+    const text = (value: unknown): string => (typeof value === 'string' ? value : '')
+    return `${text(namespace)}/${text(name)}; ${typeText(this.#expected.apiVersion, this.#expected.kind)}`
+  }
+}
+
+type Null = readonly [map: Record<string, unknown>, name: string]
+
+/** Metadata that has any is replaced as it is decoded, and so gets none back. */
+function nullsIn(value: unknown, found: Null[] = []): readonly Null[] {
+  if (Array.isArray(value)) for (const item of value) nullsIn(item, found)
+  if (!isMap(value)) return found
+  for (const name of Object.keys(value)) {
+    if (value[name] === null) found.push([value, name])
+    else if (typeof value[name] === 'object') nullsIn(value[name], found)
+  }
+  return found
+}

@@ -1,0 +1,258 @@
+// Broadcast: hands changes to those who watch. Watchers that see the same are one audience: an event is selected and written down
+// once for all of them, and what one turn brought goes to them as one buffer, in one write.
+
+import type { Sink } from '../../../runtime/actor/index.js'
+import { refuse } from '../../../runtime/actor/index.js'
+import { exactField } from '../../object/index.js'
+import { concat, type EventType } from '../request/events.js'
+import type { Presentation } from '../request/presentation.js'
+import type { Resource } from '../resources/catalogue.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import type { CacheEvent, Cacher } from '../storage/watch-cache/watch-cache.js'
+import { isSelected, type Selection } from './selection.js'
+
+export interface Outlet {
+  /** The same bytes to every HTTP stream. */
+  write(ids: readonly number[], bytes: Uint8Array): void
+  end(ids: readonly number[]): void
+  /** Somebody else has to convert these first. */
+  convert(audience: Audience, events: readonly CacheEvent[]): void
+  /** So many events of a resource were sent. */
+  count(resource: Resource, events: number): void
+  readonly nowMs: number
+}
+
+interface Seen {
+  readonly bytes: Uint8Array
+  readonly count: number
+}
+
+/** One who watches: an HTTP stream or a stream of the actor runtime. */
+export type Listener = { readonly id: number } | { readonly sink: Sink<Uint8Array> }
+
+export class Audience {
+  readonly key: string
+  readonly shelf: Cacher
+  readonly selection: Selection
+  readonly presentation: Presentation
+  /** Never changed in place: a write under way holds it. */
+  ids: readonly number[] = []
+  readonly sinks = new Set<Sink<Uint8Array>>()
+  readonly #bookmarked = new Set<Listener>()
+  /** Everybody was let go. */
+  isOver = false
+
+  constructor(key: string, shelf: Cacher, selection: Selection, presentation: Presentation) {
+    this.key = key
+    this.shelf = shelf
+    this.selection = selection
+    this.presentation = presentation
+  }
+
+  get size(): number {
+    return this.ids.length + this.sinks.size
+  }
+
+  add(listener: Listener, bookmarks: boolean): void {
+    if ('id' in listener) this.ids = [...this.ids, listener.id]
+    else this.sinks.add(listener.sink)
+    if (bookmarks) this.#bookmarked.add(listener)
+  }
+
+  remove(listener: Listener): void {
+    if ('id' in listener) this.ids = this.ids.filter(id => id !== listener.id)
+    else this.sinks.delete(listener.sink)
+    this.#bookmarked.delete(listener)
+  }
+
+  /** Those of it that want bookmarks. */
+  get bookmarked(): Pick<Audience, 'ids' | 'sinks'> {
+    const ids: number[] = []
+    const sinks = new Set<Sink<Uint8Array>>()
+    for (const listener of this.#bookmarked) {
+      if ('id' in listener) ids.push(listener.id)
+      else sinks.add(listener.sink)
+    }
+    return { ids, sinks }
+  }
+
+  /** These events as this audience sees them, and how many it sees; undefined if none. */
+  written(events: readonly CacheEvent[], nowMs: number, written = new Written()): Seen | undefined {
+    const seen: Uint8Array[] = []
+    for (const event of events) {
+      const one = this.#event(event, nowMs, written)
+      if (one !== undefined) seen.push(one)
+    }
+    return seen.length === 0 ? undefined : { bytes: concat(seen), count: seen.length }
+  }
+
+  #event(event: CacheEvent, nowMs: number, written: Written): Uint8Array | undefined {
+    const { selection, presentation } = this
+    const { entry, prev } = event
+    if (!entry.key.startsWith(selection.prefix)) return undefined
+    const wholePrefix = selection.labels === undefined && selection.fields === undefined && !selection.tied
+    if (wholePrefix && presentation.isRaw) return written.of(presentation, event.type, entry, nowMs)
+    const now = event.type !== 'DELETED' && isSelected(selection, presentation, entry)
+    const before = prev !== undefined && isSelected(selection, presentation, prev)
+    if (!now && !before) return undefined
+    if (selection.tied && now && !entry.isTiedUnlike(before ? prev : undefined)) return undefined
+    const type = now ? (before ? 'MODIFIED' : 'ADDED') : 'DELETED'
+    // Who is no longer selected is told as deleted, in the last state that was, at the revision of the change.
+    const shown = now || event.type === 'DELETED' ? entry : (prev as Entry).at(event.revision)
+    return presentation.isRaw ? written.of(presentation, type, shown, nowMs) : presentation.event(type, shown, nowMs)
+  }
+}
+
+/** Who watches what, for people who look at the cluster. */
+export interface AskedWatch {
+  readonly isTied?: boolean
+  /** Its address; over HTTP that of the port. */
+  readonly from: string
+  /** As messages are told: `GET /api/v1/pods?watch=true`; over HTTP with ` by kubectl (7)`. */
+  readonly text: string
+  /** Between actors: the number of its stream, as its consumer counts them. */
+  readonly stream?: number
+}
+
+export class Broadcast {
+  /** Those that have been told everything so far. */
+  readonly watches = new Map<Listener, AskedWatch>()
+  readonly #audiences = new Map<Cacher, Map<string, Audience>>()
+  /** Of a shelf: audiences of one node's pods or one object's events, found without asking all the others. */
+  readonly #indexed = new Map<Cacher, Map<string, Set<Audience>>>()
+
+  get size(): number {
+    let size = 0
+    for (const audiences of this.#audiences.values()) for (const audience of audiences.values()) size += audience.size
+    return size
+  }
+
+  /** What each of those asked for. */
+  asked(): AskedWatch[] {
+    return [...this.watches].map(([listener, asked]) => ('sink' in listener ? { ...asked, stream: listener.sink.id } : asked))
+  }
+
+  join(shelf: Cacher, selection: Selection, presentation: Presentation, listener: Listener, bookmarks: boolean): Audience {
+    const key = `${presentation.key}\n${selection.key}`
+    const audiences = this.#audiences.get(shelf) ?? new Map<string, Audience>()
+    this.#audiences.set(shelf, audiences)
+    const audience = audiences.get(key) ?? new Audience(key, shelf, selection, presentation)
+    audiences.set(key, audience)
+    audience.add(listener, bookmarks)
+    this.#index(shelf, indexOf(audience)).add(audience)
+    return audience
+  }
+
+  leave(audience: Audience, listener: Listener): void {
+    this.watches.delete(listener)
+    audience.remove(listener)
+    if (audience.size > 0) return
+    this.#audiences.get(audience.shelf)?.delete(audience.key)
+    const index = indexOf(audience)
+    const set = this.#index(audience.shelf, index)
+    set.delete(audience)
+    if (set.size === 0) this.#indexed.get(audience.shelf)?.delete(index)
+  }
+
+  /** Lets everybody go; `last` says why, if there is a reason. */
+  end(audience: Audience, outlet: Outlet, last?: Uint8Array): void {
+    const { ids } = audience
+    audience.isOver = true
+    if (ids.length > 0) {
+      if (last !== undefined) outlet.write(ids, last)
+      outlet.end(ids)
+    }
+    for (const sink of [...audience.sinks]) {
+      this.leave(audience, { sink })
+      if (last !== undefined) sink.push(last)
+      sink.end()
+    }
+  }
+
+  audiences(): Audience[] {
+    return [...this.#audiences.values()].flatMap(audiences => [...audiences.values()])
+  }
+
+  publish(shelf: Cacher, events: readonly CacheEvent[], outlet: Outlet): void {
+    const written = new Written()
+    for (const audience of this.#concerned(shelf, events)) {
+      if (audience.presentation.resource.convert?.webhook !== undefined) {
+        outlet.convert(audience, events)
+        continue
+      }
+      const seen = audience.written(events, outlet.nowMs, written)
+      if (seen === undefined) continue
+      outlet.count(audience.presentation.resource, seen.count * audience.size)
+      deliver(audience, seen.bytes, outlet)
+    }
+  }
+
+  #concerned(shelf: Cacher, events: readonly CacheEvent[]): Iterable<Audience> {
+    const indexed = this.#indexed.get(shelf)
+    if (indexed === undefined) return []
+    const found = new Set(indexed.get(unindexed))
+    if (indexed.size === (found.size > 0 ? 1 : 0)) return found
+    const { kind } = shelf.format
+    for (const { entry, prev } of events) {
+      for (const audience of indexed.get(`metadata.name=${entry.name}`) ?? none) found.add(audience)
+      for (const name of indexedFields) {
+        if (!kind.selectableFields.includes(name)) continue // Then nobody needs to look into the object.
+        for (const state of prev === undefined ? [entry] : [entry, prev])
+          for (const audience of indexed.get(`${name}=${state.selectable.fields[name]}`) ?? none) found.add(audience)
+      }
+    }
+    return found
+  }
+
+  #index(shelf: Cacher, key: string): Set<Audience> {
+    const indexed = this.#indexed.get(shelf) ?? new Map<string, Set<Audience>>()
+    this.#indexed.set(shelf, indexed)
+    const set = indexed.get(key) ?? new Set<Audience>()
+    indexed.set(key, set)
+    return set
+  }
+}
+
+// As upstream's triggers: kubelets watch the pods of their node, and single objects by name, which their key tells.
+const indexedFields = ['spec.nodeName']
+const none: readonly never[] = []
+
+const unindexed = ''
+
+function indexOf({ selection, presentation }: Audience): string {
+  if (selection.fields === undefined || presentation.resource.convert !== undefined) return unindexed
+  for (const name of [...indexedFields, 'metadata.name']) {
+    const value = exactField(selection.fields, name)
+    if (value !== undefined) return `${name}=${value}`
+  }
+  return unindexed
+}
+
+export function deliver(audience: Pick<Audience, 'ids' | 'sinks'>, bytes: Uint8Array, outlet: Outlet): void {
+  if (audience.ids.length > 0) outlet.write(audience.ids, bytes)
+  for (const sink of audience.sinks) {
+    // It comes back with the last revision it has seen, as a slow HTTP client does.
+    if (!sink.push(bytes)) sink.end(refuse('slow', 'the watcher does not read'))
+  }
+}
+
+/** Events already written down, for the audiences that follow. */
+class Written {
+  readonly json = new Map<Entry, WrittenEvent>()
+  readonly protobuf = new Map<Entry, WrittenEvent>()
+  readonly heads = new Map<Entry, WrittenEvent>()
+
+  of(presentation: Presentation, type: EventType, entry: Entry, nowMs: number): Uint8Array {
+    const events = presentation.accepted.form === 'protobuf' ? this.protobuf : presentation.isHeadOf(entry) ? this.heads : this.json
+    const known = events.get(entry)
+    if (known?.type === type) return known.bytes
+    const bytes = presentation.event(type, entry, nowMs)
+    events.set(entry, { type, bytes })
+    return bytes
+  }
+}
+
+interface WrittenEvent {
+  readonly type: EventType
+  readonly bytes: Uint8Array
+}

@@ -1,0 +1,135 @@
+// Change: read, decide, write, and again if somebody else wrote in between (upstream's GuaranteedUpdate).
+//
+// The first decision is made on the cache's state, which may be old: an error or a change of nothing is believed only of the state
+// the store confirms.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { StoreKeyValue } from '../../../store/storage/index.js'
+import { type ApiObject, deepEqual, errors, StatusError } from '../../object/index.js'
+import type { TxnPart } from '../admission/plugin.js'
+import { entryAs, learn, prepare, storedAs } from '../request/conversion.js'
+import { keyOf } from '../resources/catalogue.js'
+import type { Call, Serving } from '../serving.js'
+import { failureText } from '../storage/store-client.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import { isTooLarge, tellRefused, write } from './writing.js'
+
+const roundsMax = 32
+
+/** What to make of the current state. `riders` go along in the transaction. */
+export type Decision =
+  | { readonly kind: 'store'; readonly object: ApiObject; readonly riders?: readonly TxnPart[] }
+  /** `shown`: its last state, as the client is to see it. */
+  | { readonly kind: 'remove'; readonly shown: ApiObject; readonly riders?: readonly TxnPart[] }
+  | { readonly kind: 'keep' }
+
+/** What there is, as a decision is given it. */
+export interface Found {
+  /** In the version of the request. Whoever decides may change it. */
+  readonly object: ApiObject
+  readonly revision: number
+  readonly dryRun: boolean
+}
+
+export interface Changed {
+  /** The state after the change; of a removal the last one. */
+  readonly entry: Entry
+  readonly removed: boolean
+}
+
+/**
+ * Undefined: there is no such object. `decide` may wait: what it decided on is compared when it is written. `latest`: a state that the
+ * caller has just written, and that the cache may not have yet.
+ */
+export function* change(
+  serving: Serving,
+  call: Call,
+  dryRun: boolean,
+  decide: (found: Found) => Flow<Decision>,
+  latest?: Entry
+): Flow<Changed | undefined> {
+  const { resource, cacher: shelf } = call
+  const key = keyOf(resource, call.target.namespace, call.target.name)
+  let entry = latest ?? shelf.get(key)
+  let confirmed = false
+  let isCrowded = false // The object fits the store only without its managedFields.
+  for (let round = 1; round <= roundsMax; round++) {
+    if (entry === undefined && !confirmed) {
+      entry = yield* readEntry(serving, call, key)
+      confirmed = true
+    }
+    if (entry === undefined) return undefined
+    yield* prepare(serving, resource, [entry])
+    let decision: Decision
+    try {
+      decision = yield* decide({ object: entryAs(resource, entry), revision: entry.revision, dryRun })
+    } catch (error) {
+      if (confirmed || !(error instanceof StatusError)) throw error
+      const now: Entry | undefined = yield* readEntry(serving, call, key)
+      if (now?.revision === entry.revision) throw error
+      entry = now
+      confirmed = true
+      continue
+    }
+    const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.shown
+    if (isCrowded) delete object?.metadata.managedFields
+    const next = object && shelf.format.encode(yield* storedAs(serving, resource, object))
+    const shown = next === undefined ? entry : shelf.format.decode(key, next, entry.revision)
+    if (shown === undefined) throw errors.internalError('the object to be written is none of its kind')
+    if (object !== undefined) learn(resource, shown, object)
+    if (decision.kind !== 'remove' && same(entry, shown) && !(next !== undefined && isStale(serving, entry))) {
+      if (confirmed) return { entry, removed: false }
+      const now: Entry | undefined = yield* readEntry(serving, call, key)
+      if (now?.revision === entry.revision) return { entry, removed: false }
+      entry = now
+      confirmed = true
+      continue
+    }
+    const removed = decision.kind === 'remove'
+    if (dryRun) return { entry: shown, removed }
+    const riders = decision.kind === 'keep' ? undefined : decision.riders
+    const written = yield* write(serving, call, { key, expected: entry.revision, value: removed ? undefined : next, riders })
+    if (written.ok) return { entry: shown.at(written.revision), removed }
+    if (isTooLarge(call, written, object)) {
+      isCrowded = true
+      continue
+    }
+    if (riders !== undefined && written.current?.modRevision === entry.revision) tellRefused(riders, written.inspected, round === roundsMax)
+    entry = entryOf(call, key, written.current)
+    confirmed = true
+  }
+  throw errors.conflict(resource.groupResource, call.target.name)
+}
+
+/** The state of one key as the store has it now. */
+export function* readEntry(serving: Serving, call: Call, key: string): Flow<Entry | undefined> {
+  const read = yield* serving.store.range({ key }, call.deadlineMs)
+  if (!read.ok) throw errors.timeout(`the store does not answer: ${failureText(read.error)}`)
+  return entryOf(call, key, read.value.kvs[0])
+}
+
+const entryOf = ({ cacher: shelf }: Call, key: string, kv: StoreKeyValue | undefined): Entry | undefined =>
+  kv === undefined ? undefined : shelf.format.decode(key, kv.value, kv.modRevision)
+
+/** It is to be written anew, though nothing of it changes: in another version of its kind, or by another key. */
+const isStale = ({ transformer: sealer }: Serving, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || sealer.isStale(key)
+
+/** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
+function same(a: Entry, b: Entry): boolean {
+  if (a === b) return true
+  const { bytes } = a // Of a large object they are made anew each time.
+  const { bytes: others } = b
+  if (bytes.length !== others.length) return false
+  let isSame = true
+  let sum = 0
+  let squares = 0
+  for (let index = 0; index < bytes.length; index++) {
+    const one = bytes[index] as number
+    const other = others[index] as number
+    if (one === other) continue
+    isSame = false
+    sum += one - other
+    squares += one * one - other * other
+  }
+  return isSame || (sum === 0 && squares === 0 && deepEqual(a.object(), b.object()))
+}

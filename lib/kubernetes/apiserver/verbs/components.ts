@@ -1,0 +1,42 @@
+// Components: whether the store answers, and whether a scheduler and a controller-manager lead.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type ComponentStatus, type Lease, leaseKind } from '../../kinds/index.js'
+import { type ApiObject, errors, parseTime } from '../../object/index.js'
+import { Presentation } from '../request/presentation.js'
+import type { Call, Reply, Serving } from '../serving.js'
+import { failureText } from '../storage/store-client.js'
+import { Entry } from '../storage/watch-cache/entry.js'
+import { listReply } from './reading.js'
+
+export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
+  const store = yield* serving.store.revision(call.deadlineMs)
+  const faults: Readonly<Record<string, string | undefined>> = {
+    'controller-manager': faultOf(serving, 'kube-controller-manager'),
+    'etcd-0': store.ok ? undefined : failureText(store.error),
+    scheduler: faultOf(serving, serving.settings.schedulerLease ?? 'kube-scheduler')
+  }
+  const { resource, cacher: shelf, target } = call
+  const entries = Object.entries(faults).map(([name, error]) => {
+    const health = error === undefined ? { status: 'True', message: 'ok' } : { status: 'False', error }
+    const object: Pick<ComponentStatus, 'conditions' | 'metadata'> = { metadata: { name }, conditions: [{ type: 'Healthy', ...health }] }
+    const key = resource.prefix + name
+    return new Entry(shelf.format, key, shelf.format.encode(object as ApiObject), 0)
+  })
+  const shown = new Presentation(resource, call.accepted)
+  if (target.verb === 'list') return listReply(serving, shown, { entries, metadata: {} })
+  const entry = entries.find(({ key }) => key === resource.prefix + target.name)
+  if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
+  const body = shown.bytes(entry, serving.ctx.clusterMs)
+  return shown.reply(200, body)
+}
+
+/** Undefined: somebody leads. */
+function faultOf({ cache, ctx }: Serving, name: string): string | undefined {
+  const shelf = cache.cacherOf(leaseKind)
+  const { spec } = (shelf.get(`${shelf.prefix}kube-system/${name}`)?.object() ?? {}) as Partial<Lease>
+  const renewedMs = parseTime(spec?.renewTime ?? '')
+  if (renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
+  const silentMs = ctx.clusterMs - renewedMs
+  return silentMs > (spec.leaseDurationSeconds ?? 0) * 1000 ? `no ${name} has led for ${Math.round(silentMs / 1000)} s` : undefined
+}

@@ -1,0 +1,67 @@
+// Late watchers: those who watch objects in a version into which somebody else has to convert them. Their events wait for that, in order; all other
+// watchers are told at once.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { errors, StatusError } from '../../object/index.js'
+import { prepare } from '../request/conversion.js'
+import type { Serving } from '../serving.js'
+import type { CacheEvent } from '../storage/watch-cache/watch-cache.js'
+import { type Audience, type Broadcast, deliver, type Outlet } from './broadcast.js'
+import { bookmark } from './watching.js'
+
+export class ConvertedWatches {
+  readonly #serving: Serving
+  readonly #broadcast: Broadcast
+  readonly #outlet: () => Outlet
+  readonly #waiting = new Map<Audience, CacheEvent[]>()
+
+  constructor(serving: Serving, broadcast: Broadcast, outlet: () => Outlet) {
+    this.#serving = serving
+    this.#broadcast = broadcast
+    this.#outlet = outlet
+  }
+
+  /** To all who were told everything so far. */
+  sendBookmarks(): void {
+    const { revision } = this.#serving.cache
+    for (const audience of this.#broadcast.audiences()) {
+      if (!this.#waiting.has(audience)) deliver(audience.bookmarked, bookmark(audience.presentation, revision), this.#outlet())
+    }
+  }
+
+  tell(audience: Audience, events: readonly CacheEvent[]): void {
+    const waiting = this.#waiting.get(audience)
+    if (waiting !== undefined) {
+      waiting.push(...events)
+      return
+    }
+    this.#waiting.set(audience, [...events])
+    this.#serving.ctx.run(this.#deliver(audience))
+  }
+
+  *#deliver(audience: Audience): Flow<void> {
+    const { presentation } = audience
+    const waiting = this.#waiting.get(audience) as CacheEvent[]
+    try {
+      while (waiting.length > 0 && !audience.isOver && audience.size > 0) {
+        const events = waiting.slice()
+        yield* prepare(this.#serving, presentation.resource, statesOf(events))
+        waiting.splice(0, events.length)
+        const outlet = this.#outlet()
+        const seen = audience.written(events, outlet.nowMs)
+        if (seen === undefined) continue
+        outlet.count(presentation.resource, seen.count * audience.size)
+        deliver(audience, seen.bytes, outlet)
+      }
+    } catch (error) {
+      const { status } = error instanceof StatusError ? error : errors.internalError(String(error))
+      this.#broadcast.end(audience, this.#outlet(), presentation.eventOf('ERROR', status))
+    } finally {
+      this.#waiting.delete(audience)
+    }
+  }
+}
+
+/** What has to be at hand to tell of these events. */
+export const statesOf = (events: readonly CacheEvent[]) =>
+  events.flatMap(({ entry, prev }) => (prev === undefined ? [entry] : [entry, prev]))

@@ -1,0 +1,151 @@
+// Create: POST of a new object.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { beforeCreate, customResourceDefinitionKind, warningsOf, wipeSystemFields } from '../../kinds/index.js'
+import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
+import { admit, allocate, collectTxnParts, validate } from '../admission/admission.js'
+import { dropDoubleOwners } from '../admission/metadata.js'
+import type { Admission } from '../admission/plugin.js'
+import { attributeNew } from '../apply/fields.js'
+import { awaitJudged } from '../crd/crd-names.js'
+import { learn, storedAs } from '../request/conversion.js'
+import { decodeObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { Presentation } from '../request/presentation.js'
+import { keyOf } from '../resources/catalogue.js'
+import { makeUid } from '../resources/uid.js'
+import { type Call, type Reply, type Serving, warn } from '../serving.js'
+import { Entry } from '../storage/watch-cache/entry.js'
+import { readEntry } from './change.js'
+import { isTooLarge, tellRefused, write } from './writing.js'
+
+/** As upstream: how often a generated name that is taken is generated anew. */
+const generatedNameTries = 8
+/** Rounds of picking something that others may pick at the same time. */
+const roundsMax = 16
+
+export function* create(serving: Serving, call: Call): Flow<Reply> {
+  const { resource, target, query } = call
+  const dryRun = isDryRun(query.all('dryRun'), 'CreateOptions')
+  const validation = fieldValidationOf(query, 'CreateOptions')
+  if (target.name !== '') throw errors.methodNotAllowed(resource.groupResource, 'create')
+  const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, serving.decoders, call.warnings)
+  wipeSystemFields(object)
+  placeNew(call, object)
+  resource.kind.defaults(object)
+  call.audited?.asksWith(object)
+  dropDoubleOwners(call, object)
+  attributeNew(serving, call, object)
+  return yield* createObject(serving, call, object, dryRun)
+}
+
+/** What is posted to a subresource, such as an Eviction, after mutating admission. Its verb has it validated. */
+export function* receive(serving: Serving, call: Call, expected: Expected, prepare: (object: ApiObject) => void): Flow<Admission> {
+  const dryRun = isDryRun(call.query.all('dryRun'), 'CreateOptions')
+  const validation = fieldValidationOf(call.query, 'CreateOptions')
+  const object = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings)
+  placeNew(call, object)
+  prepare(object)
+  call.audited?.asksWith(object)
+  attributeNew(serving, call, object, expected)
+  const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
+  yield* admit(serving, admission)
+  return admission
+}
+
+function placeNew({ resource, target }: Call, { metadata }: ApiObject): void {
+  if (!resource.kind.namespaced) delete metadata.namespace
+  else if (target.namespace === '') throw errors.badRequest('an empty namespace may not be set during creation')
+  else if (metadata.namespace && metadata.namespace !== target.namespace) throw namespaceMismatch()
+  else metadata.namespace = target.namespace
+}
+
+/** Of an object that has its namespace, defaults and entries: one that was posted, or that PUT or an application found missing. */
+export function* createObject(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
+  yield* admit(serving, { operation: 'CREATE', call, object, old: undefined, dryRun })
+  placeNew(call, object) // A webhook may have changed it.
+  const isGenerated = !object.metadata.name && !!object.metadata.generateName
+  for (let tries = 1; ; tries++) {
+    const candidate = isGenerated ? cloneJson(object) : object
+    const made = yield* tryCreate(serving, call, candidate, dryRun)
+    if ('reply' in made) {
+      if (call.resource.kind.schemaName === customResourceDefinitionKind.schemaName && !dryRun) yield* awaitJudged(serving)
+      return made.reply
+    }
+    if (!isGenerated || tries >= generatedNameTries) throw nameTaken(call, candidate, made.taken)
+  }
+}
+
+/** `taken`: there is an object of that name. */
+type Made = { readonly reply: Reply } | { readonly taken: Entry | undefined }
+
+function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Made> {
+  const { resource, target, cacher: shelf } = call
+  const { ctx } = serving
+  const version = versionOf(object)
+  const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
+  warn(call, resource.kind.sentWarnings?.(object) ?? [])
+  const faults = beforeCreate(resource.kind, object, {
+    namespace: target.namespace,
+    nowMs: ctx.clusterMs,
+    uid: makeUid(ctx),
+    random: () => ctx.random()
+  })
+  const name = object.metadata.name ?? ''
+  if (faults.length > 0) throw errors.invalid(resource.groupKind, name, faults)
+  warn(call, warningsOf(resource.kind, object, undefined))
+  const key = keyOf(resource, target.namespace, name)
+  for (let round = 1; ; round++) {
+    const allocated = yield* allocate(serving, admission)
+    // What is stored is what was validated: with the address of this very attempt.
+    if (round === 1 || allocated !== admission) yield* validate(serving, allocated)
+    if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
+    if (serving.transformer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
+    const { object: attempt = object, riders } = yield* collectTxnParts(serving, allocated)
+    const stored = shelf.format.encode(yield* storedAs(serving, resource, attempt))
+    if (dryRun) {
+      const taken = yield* readEntry(serving, call, key)
+      if (taken !== undefined) return { taken }
+      // As upstream, it shows the version it was given.
+      return {
+        reply: created(
+          serving,
+          call,
+          attempt,
+          version > 0 ? shelf.format.decode(key, stored, version) : new Entry(shelf.format, key, stored, 0)
+        )
+      }
+    }
+    const written = yield* write(serving, call, { key, expected: 0, value: stored, riders })
+    if (isTooLarge(call, written, object)) continue
+    if (written.ok) return { reply: created(serving, call, attempt, shelf.format.decode(key, stored, written.revision)) }
+    const { current } = written
+    if (current !== undefined) return { taken: shelf.format.decode(key, current.value, current.modRevision) }
+    tellRefused(riders, written.inspected, round >= roundsMax)
+    if (round >= roundsMax) throw errors.serverTimeout(resource.groupResource, 'create')
+  }
+}
+
+function created(serving: Serving, { resource, accepted }: Call, object: ApiObject, entry: Entry | undefined): Reply {
+  if (entry === undefined) throw errors.internalError('an object just written cannot be read')
+  learn(resource, entry, object)
+  const shown = new Presentation(resource, accepted)
+  return shown.reply(201, shown.bytes(entry, serving.ctx.clusterMs))
+}
+
+/** The resource version that a new object came with; 0 if it is none. */
+const versionOf = ({ metadata: { resourceVersion = '' } }: ApiObject): number =>
+  /^\d{1,15}$/.test(resourceVersion) ? Number(resourceVersion) : 0
+
+// Upstream's storage refuses it with an error that is no Status of its own, which makes it a 500 without a reason (ErrorToAPIStatus).
+const versionSet = (): StatusError => errors.unclassified('resourceVersion should not be set on objects to be created')
+
+/** Who named a prefix for a name is told that none was found, even if the name was given, too (CheckGeneratedNameError). */
+function nameTaken({ resource: { groupResource } }: Call, { metadata }: ApiObject, taken: Entry | undefined): StatusError {
+  const name = metadata.name ?? ''
+  const error = metadata.generateName ? errors.generateNameConflict(groupResource, name) : errors.alreadyExists(groupResource, name)
+  const { status } = error
+  if (taken?.object().metadata.deletionTimestamp !== undefined) status.message = `object is being deleted: ${status.message}`
+  return error
+}
+
+const namespaceMismatch = () => errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')

@@ -1,0 +1,69 @@
+// DeleteOptions: what a deletion asks for, in its body or else in its query (endpoints/handlers/delete.go, ValidateDeleteOptions).
+
+import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
+import { parseBody } from '../request/decoding.js'
+import { flag, type Query } from '../request/request-info.js'
+import { type Call, type Serving, warn } from '../serving.js'
+import { integer } from './list-options.js'
+
+const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'
+const policies = ['Foreground', 'Background', 'Orphan']
+
+export function deleteOptionsOf(serving: Serving, call: Call): DeleteOptions {
+  const options = call.body.length > 0 ? bodyOptions(serving, call) : queryOptions(call.query, call.target.name !== '')
+  if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' }) // As upstream's log has it.
+  const { orphanWarning } = call.resource.kind
+  const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
+  if (orphanWarning !== undefined && isSilent) warn(call, [orphanWarning])
+  return checkedOptions(options)
+}
+
+/** Throws if they cannot be. */
+export function checkedOptions(options: DeleteOptions): DeleteOptions {
+  const { propagationPolicy: policy, orphanDependents, dryRun = [] } = options
+  const faults: FieldError[] = []
+  if (policy !== undefined && orphanDependents !== undefined) {
+    faults.push(field.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set'))
+  }
+  if (policy !== undefined && !policies.includes(policy)) {
+    faults.push(field.notSupported('propagationPolicy', policy, [...policies, 'nil']))
+  }
+  if (dryRun.some(value => value !== 'All')) faults.push(field.notSupported('dryRun', dryRun, ['All']))
+  if (faults.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', faults)
+  // Upstream reads a negative grace as one second.
+  return (options.gracePeriodSeconds ?? 0) < 0 ? { ...options, gracePeriodSeconds: 1 } : options
+}
+
+function bodyOptions({ decoders }: Serving, { body, contentType }: Call): DeleteOptions {
+  const { value } = parseBody(body, contentType, 'DeleteOptions')
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw errors.badRequest('the body of a deletion must be DeleteOptions')
+  const { kind } = value as { kind?: unknown }
+  if (kind !== undefined && kind !== 'DeleteOptions') {
+    throw errors.badRequest(`the body of a deletion must be DeleteOptions, not ${JSON.stringify(kind)}`)
+  }
+  const checked = decoders.get(schemaName)?.(value)
+  if (checked?.failure !== undefined) {
+    throw errors.badRequest(decodeErrorText('DeleteOptions', 'v1', 'DeleteOptions', checked.failure.message))
+  }
+  return (checked?.object ?? value) as DeleteOptions
+}
+
+function queryPreconditions(query: Query, isOne: boolean): Pick<DeleteOptions, 'preconditions'> {
+  const uid = query.get('uid') ?? ''
+  const resourceVersion = isOne ? (query.get('resourceVersion') ?? '') : '' // Of a collection it says which list is meant.
+  if (uid === '' && resourceVersion === '') return {}
+  return { preconditions: { ...(uid === '' ? {} : { uid }), ...(resourceVersion === '' ? {} : { resourceVersion }) } }
+}
+
+function queryOptions(query: Query, isOne: boolean): DeleteOptions {
+  const grace = integer(query, 'gracePeriodSeconds')
+  const policy = query.get('propagationPolicy')
+  return {
+    ...(query.get('dryRun') === undefined ? {} : { dryRun: [...query.all('dryRun')] }),
+    ...queryPreconditions(query, isOne),
+    ...(grace === undefined ? {} : { gracePeriodSeconds: grace }),
+    ...(policy === undefined ? {} : { propagationPolicy: policy }),
+    ...(query.get('orphanDependents') === undefined ? {} : { orphanDependents: flag(query, 'orphanDependents') })
+  }
+}

@@ -1,0 +1,145 @@
+// Page: the objects of one list, as of one revision: from the cache where it has that state, else from the store's history.
+//
+// Guarantee: what is listed as of a revision is what there was at that revision, or is refused as expired. A page of a list goes on
+// where the one before ended, as of the same revision.
+
+import type { Flow, Outcome } from '../../../runtime/actor/index.js'
+import type { StoreRangeAnswer } from '../../../store/storage/index.js'
+import { errors, type ListMeta } from '../../object/index.js'
+import { prepare, prepareCacher } from '../request/conversion.js'
+import type { Presentation } from '../request/presentation.js'
+import type { Call, Serving } from '../serving.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
+import { continueToken, parseContinue } from './continuation.js'
+import type { ListOptions } from './list-options.js'
+import { awaitRevision, parseRevision } from './revision.js'
+import { isListed, readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
+
+const storePageMax = 1000 // Keys read at once where the cache cannot answer.
+
+export interface Page {
+  readonly entries: readonly Entry[]
+  readonly metadata: ListMeta
+}
+
+interface Reading {
+  readonly serving: Serving
+  readonly call: Call
+  readonly shown: Presentation
+  readonly selection: Selection
+  readonly limit: number // 0: none.
+}
+
+/** What is left: the key that comes next, and how many keys there are from it on. */
+interface Rest {
+  readonly next: string
+  readonly remaining: number
+}
+
+export function* readPage(serving: Serving, call: Call, shown: Presentation, options: ListOptions): Flow<Page> {
+  const { limit, version, match, continued } = options
+  const reading: Reading = { serving, call, shown, selection: selectionOf(call), limit }
+  const { prefix } = reading.selection
+  checkReadable(serving, prefix)
+  if (continued !== '') {
+    const { revision, start } = parseContinue(continued, prefix)
+    if (version !== '' && version !== '0') throw errors.badRequest('specifying resource version is not allowed when using continue')
+    // A token without a revision goes on with what there is now: what `Expired` offered.
+    if (revision > 0) return yield* pageAt(reading, revision, start, true)
+    yield* awaitRevision(serving, '', call.deadlineMs)
+    yield* prepareAll(reading)
+    return fromCache(reading, start, serving.cache.revision)
+  }
+  const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
+  if (exact) return yield* pageAt(reading, parseRevision(version), prefix, false)
+  yield* awaitRevision(serving, version, call.deadlineMs)
+  yield* prepareAll(reading)
+  return fromCache(reading, prefix, serving.cache.revision)
+}
+
+/** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */
+export function checkReadable({ transformer: sealer }: Serving, prefix: string): void {
+  const fault = sealer.faultUnder(prefix)
+  if (fault !== undefined) throw errors.internalError(fault)
+}
+
+function* pageAt(reading: Reading, revision: number, start: string, continued: boolean): Flow<Page> {
+  const { serving, call, shown, selection, limit } = reading
+  const { cache, store } = serving
+  const { cacher: shelf } = call
+  if (revision <= cache.revision && revision >= shelf.lastRevision) {
+    // A token expires with the store's history, even where the cache could still tell: clients are to find out.
+    const known = continued ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
+    if (known?.ok === false) throw historyError(reading, known.error.code, revision, start)
+    yield* prepareAll(reading)
+    // Meanwhile the cache may have gone on: then the store tells.
+    if (shelf.lastRevision <= revision) return fromCache(reading, start, revision)
+  }
+  const entries: Entry[] = []
+  const end = prefixEnd(selection.prefix)
+  let rest: Rest | undefined = { next: start, remaining: 0 }
+  // Doubled with each round, as upstream: a selector may pass over nearly all.
+  for (
+    let wanted = limit === 0 ? storePageMax : Math.min(storePageMax, limit);
+    rest !== undefined;
+    wanted = Math.min(storePageMax, wanted * 2)
+  ) {
+    if (limit > 0 && entries.length === limit) break
+    const startMs = serving.ctx.nowMs
+    const page: Outcome<StoreRangeAnswer> = yield* store.range({ key: rest.next, end, revision, limit: wanted }, call.deadlineMs)
+    serving.metrics.stored('list', call.resource, serving.ctx.nowMs - startMs)
+    if (!page.ok) throw historyError(reading, page.error.code, revision, continued ? start : undefined)
+    let taken = 0
+    let last = ''
+    for (const { key, value, modRevision } of page.value.kvs) {
+      if (limit > 0 && entries.length === limit) break
+      taken++
+      last = key
+      const entry = shelf.format.decode(key, value, modRevision)
+      if (entry === undefined) continue
+      yield* prepare(serving, call.resource, [entry])
+      if (isListed(selection, shown, entry)) entries.push(entry)
+    }
+    const remaining: number = page.value.count - taken
+    rest = taken > 0 && remaining > 0 ? { next: `${last}\0`, remaining } : undefined
+  }
+  return pageOf(reading, entries, revision, rest)
+}
+
+/** Selectors look at objects as they are shown. */
+function* prepareAll({ serving, call, selection, shown }: Reading): Flow<void> {
+  yield* prepareCacher(serving, call.resource, call.cacher, selection.prefix)
+  yield* readSelectables(call.cacher, selection, shown)
+}
+
+function historyError({ serving, selection }: Reading, code: string, revision: number, start: string | undefined) {
+  if (code === 'future revision') return errors.tooLargeResourceVersion(revision, serving.cache.revision)
+  if (code !== 'compacted') return errors.timeout(`the store does not answer: ${code}`)
+  return start === undefined ? errors.listTooOld() : errors.continueTooOld(continueToken({ revision: -1, start }, selection.prefix))
+}
+
+function fromCache(reading: Reading, start: string, revision: number): Page {
+  const { call, shown, selection, limit } = reading
+  const entries: Entry[] = []
+  let next: string | undefined
+  visitSelected(call.cacher, selection, shown, start, entry => {
+    if (limit > 0 && entries.length === limit) {
+      next = entry.key
+      return false
+    }
+    entries.push(entry)
+    return undefined
+  })
+  return pageOf(reading, entries, revision, next === undefined ? undefined : { next, remaining: call.cacher.count(selection.prefix, next) })
+}
+
+function pageOf({ selection }: Reading, entries: readonly Entry[], revision: number, rest: Rest | undefined): Page {
+  const metadata: ListMeta = { resourceVersion: String(revision) }
+  if (rest !== undefined) {
+    metadata.continue = continueToken({ revision, start: rest.next }, selection.prefix)
+    // With a selector nobody knows how many of the rest are selected.
+    if (selection.labels === undefined && selection.fields === undefined) metadata.remainingItemCount = rest.remaining
+  }
+  return { entries, metadata }
+}

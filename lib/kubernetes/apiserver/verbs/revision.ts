@@ -1,0 +1,30 @@
+// Revision: the resource version that a read asks for. Unset: everything acknowledged before the request is in the answer. "0":
+// whatever the cache has. N: at least N.
+
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { errors, field } from '../../object/index.js'
+import type { Serving } from '../serving.js'
+import { failureText } from '../storage/store-client.js'
+import { freshTimeoutMs, readTimeoutMsOf } from '../storage/watch-cache/feed.js'
+
+/** Waits until the cache may answer a read of that resource version. */
+export function* awaitRevision(serving: Serving, version: string | undefined, deadlineMs: number): Flow<void> {
+  const { ctx, cache } = serving
+  if (version === undefined || version === '') {
+    const timeoutMs = Math.max(1, Math.min(readTimeoutMsOf(serving.store), deadlineMs - ctx.nowMs))
+    const fresh = yield* ask(ctx.self, timeoutMs, 'fresh')
+    if (!fresh.ok && fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
+    if (!fresh.ok) throw errors.timeout(`the store does not answer: ${failureText(fresh.error)}`)
+    return
+  }
+  const revision = parseRevision(version)
+  const reached = yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision })
+  if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
+  if (!reached.ok) throw errors.tooLargeResourceVersion(revision, cache.revision)
+}
+
+export function parseRevision(text: string): number {
+  if (/^\d{1,15}$/.test(text)) return Number(text)
+  const why = `strconv.ParseUint: parsing ${JSON.stringify(text)}: ${/^\d+$/.test(text) ? 'value out of range' : 'invalid syntax'}`
+  throw errors.badRequest(`invalid resource version: ${field.fieldErrorText(field.invalid('resourceVersion', text, why))}`)
+}

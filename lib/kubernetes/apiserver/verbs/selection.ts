@@ -1,0 +1,104 @@
+// Selection: which objects of a shelf a list or a watch is about: a namespace, a name, labels, fields.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import {
+  errors,
+  exactField,
+  type FieldSelector,
+  matchesFields,
+  matchesLabels,
+  parseFieldSelector,
+  parseLabelSelector,
+  type Selector
+} from '../../object/index.js'
+import type { Presentation } from '../request/presentation.js'
+import type { Call } from '../serving.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import type { Cacher } from '../storage/watch-cache/watch-cache.js'
+
+export interface Selection {
+  /** Keys of all that may be selected start with it. */
+  readonly prefix: string
+  readonly labels: Selector | undefined
+  readonly fields: FieldSelector | undefined
+  /** Only what is tied to something else, and of changes those of its ties (`Heads` in client/api-protocol.ts). */
+  readonly tied: boolean
+  /** Those with the same key select the same. */
+  readonly key: string
+}
+
+export function selectionOf({ resource, target, query, accepted }: Call): Selection {
+  const labelText = query.get('labelSelector') ?? ''
+  const labels = parseLabelSelector(labelText)
+  if (!labels.ok) throw errors.badRequest(labels.fault)
+  const fieldText = query.get('fieldSelector') ?? ''
+  const { selectableFields, schema, namespaced, fieldRefusal } = resource.kind
+  const hasOwn = selectableFields.length > 0 || schema !== undefined // Custom kinds may have some, and refuse others as if they had.
+  const fields = parseFieldSelector(fieldText, hasOwn ? { names: selectableFields, namespaced, refusal: fieldRefusal } : undefined)
+  if (!fields.ok) throw errors.badRequest(fields.fault)
+  const name = target.name !== '' ? `metadata.name=${target.name}` : ''
+  const named =
+    name === ''
+      ? fields.selector
+      : { requirements: [...fields.selector.requirements, { field: 'metadata.name', operator: '=' as const, value: target.name }] }
+  const prefix = resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
+  const { tied = false } = accepted
+  return {
+    prefix,
+    labels: labels.selector.requirements.length === 0 ? undefined : labels.selector,
+    fields: named.requirements.length === 0 ? undefined : named,
+    tied,
+    key: `${prefix}\n${labelText}\n${fieldText}\n${name}\n${tied}`
+  }
+}
+
+/** Whether a list shows it. */
+export const isListed = (selection: Selection, presentation: Presentation, entry: Entry): boolean =>
+  (!selection.tied || entry.isTied) && isSelected(selection, presentation, entry)
+
+/** By its labels and fields. */
+export function isSelected({ labels, fields }: Selection, presentation: Presentation, entry: Entry): boolean {
+  if (labels === undefined && fields === undefined) return true
+  const selectable = presentation.selectable(entry)
+  if (labels !== undefined && !matchesLabels(labels, selectable.labels)) return false
+  return fields === undefined || matchesFields(fields, selectable.fields)
+}
+
+/** What of objects nobody has asked about is read at once: about 10 ms. */
+const readBytesMax = 512 << 10
+
+/** Reads what they are selected by, of all that may be, and lets others have their turn: 50,000 new objects take a second. */
+export function* readSelectables(shelf: Cacher, selection: Selection, presentation: Presentation): Flow<void> {
+  const { labels, fields, prefix } = selection
+  if (labels === undefined && fields === undefined) return
+  if (presentation.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
+  for (let from = prefix, bytes = readBytesMax; bytes >= readBytesMax; ) {
+    bytes = 0
+    shelf.visit(prefix, from, entry => {
+      bytes += entry.read()
+      from = entry.key
+      return bytes < readBytesMax
+    })
+    if (bytes >= readBytesMax) yield* sleep('real', 0)
+  }
+}
+
+/** Those selected, in order, from a key on; until `visit` returns false. */
+export function visitSelected(
+  shelf: Cacher,
+  selection: Selection,
+  presentation: Presentation,
+  from: string,
+  visit: (entry: Entry) => boolean | undefined | void
+): void {
+  const name = selection.fields && exactField(selection.fields, 'metadata.name')
+  if (name !== undefined && (selection.prefix !== shelf.prefix || !presentation.resource.kind.namespaced)) {
+    const entry = shelf.get(selection.prefix + name)
+    if (entry !== undefined && entry.key >= from && isListed(selection, presentation, entry)) visit(entry)
+    return
+  }
+  shelf.visit(selection.prefix, from, entry => {
+    if (name !== undefined && entry.name !== name) return undefined // Its key tells: nobody has to read it.
+    return isListed(selection, presentation, entry) && visit(entry) === false ? false : undefined
+  })
+}

@@ -1,0 +1,183 @@
+// Update: PUT of an object, of its status, and of a namespace's finalizers; and what every other change of an object shares with it.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { beforeStatusUpdate, beforeUpdate, type Part, warningsOf } from '../../kinds/index.js'
+import { type ApiObject, carryOverMetadata, cloneJson, errors, type FieldError, field, keepTimes, StatusError } from '../../object/index.js'
+import { admit, allocate, collectTxnParts, validate } from '../admission/admission.js'
+import { dropDoubleOwners } from '../admission/metadata.js'
+import type { Admission } from '../admission/plugin.js'
+import { attribute, attributeNew } from '../apply/fields.js'
+import { requireAllowed } from '../authorization/authorizer.js'
+import { decodeObject, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
+import { Presentation } from '../request/presentation.js'
+import { keyOf } from '../resources/catalogue.js'
+import { type Call, type Reply, type Serving, warn } from '../serving.js'
+import { change, type Decision, type Found } from './change.js'
+import { createObject } from './create.js'
+
+export function* update(serving: Serving, call: Call): Flow<Reply> {
+  const { resource, query } = call
+  const dryRun = isDryRun(query.all('dryRun'), 'UpdateOptions')
+  const validation = fieldValidationOf(query, 'UpdateOptions')
+  const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, serving.decoders, call.warnings)
+  checkNames(call, object)
+  resource.kind.defaults(object)
+  call.audited?.asksWith(object)
+  dropDoubleOwners(call, object)
+  function* replace(found: Found): Flow<Decision> {
+    checkUid(call, object, found.object)
+    const made = cloneJson(object)
+    yield* attribute(serving, call, made, found.object)
+    return yield* decideUpdate(serving, call, made, found)
+  }
+  // biome-ignore lint/correctness/useYield: who makes an object may wait; this need not.
+  function* create(): Flow<ApiObject> {
+    const made = cloneJson(object)
+    attributeNew(serving, call, made)
+    return made
+  }
+  return yield* changeOrCreate(serving, call, dryRun, { change: replace, ...(resource.kind.allowCreateOnUpdate && { create }) })
+}
+
+export interface Wish {
+  readonly change: (found: Found) => Flow<Decision>
+  /** Absent: there must be such an object. */
+  readonly create?: () => Flow<ApiObject>
+}
+
+/** Of several that create one object at once, the first does, and the others change what it made. */
+export function* changeOrCreate(serving: Serving, call: Call, dryRun: boolean, wish: Wish): Flow<Reply> {
+  const { resource, target } = call
+  for (let round = 1; ; round++) {
+    const changed = yield* change(serving, call, dryRun, wish.change)
+    if (changed !== undefined) {
+      const shown = new Presentation(resource, call.accepted)
+      return shown.reply(200, shown.bytes(changed.entry, serving.ctx.clusterMs))
+    }
+    if (wish.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
+    requireCreate(serving, call)
+    const object = yield* wish.create()
+    try {
+      return yield* createObject(serving, call, object, dryRun)
+    } catch (error) {
+      if (!(error instanceof StatusError) || error.reason !== 'AlreadyExists' || round >= roundsMax) throw error
+    }
+  }
+}
+
+/** Who may only change what there is cannot create by it. */
+function requireCreate(serving: Serving, { user, target }: Call): void {
+  const { group, resource, namespace, name } = target
+  requireAllowed(serving, user, { verb: 'create', group, resource, subresource: '', namespace, name })
+}
+
+/** Rounds in which an object may come while it is created, and be gone when it is to be changed. */
+const roundsMax = 8
+
+/** What an update that wants `object`, with its entries, makes of what was found. `object` is changed, what was found is not. */
+export function* decideUpdate(serving: Serving, call: Call, object: ApiObject, found: Found): Flow<Decision> {
+  const admission: Admission = { operation: 'UPDATE', call, object, old: cloneJson(found.object), dryRun: found.dryRun }
+  yield* admit(serving, admission)
+  return yield* decideAdmitted(serving, admission, found, allocated => validate(serving, allocated))
+}
+
+/** The rest of it, after mutating admission. `judge` is validating admission, which may see it in another form: as its Scale. */
+export function* decideAdmitted(
+  serving: Serving,
+  admission: Admission,
+  found: Found,
+  judge: (made: Admission) => Flow<void>
+): Flow<Decision> {
+  const { call } = admission
+  const { resource, target } = call
+  const [object, old] = [admission.object as ApiObject, admission.old as ApiObject]
+  // What is stored has its zeros: who leaves one out changes nothing.
+  for (const one of [object, old]) Object.assign(one, resource.withZeros(one, false))
+  checkVersion(call, object, found)
+  checkNamespace(call, object) // A webhook may have changed it.
+  const faults = prepare(call, object, old, serving.ctx.clusterMs)
+  if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
+  if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
+  else if (target.subresource === 'status') warn(call, resource.kind.statusWarnings?.(object) ?? [])
+  keepTimes(object, found.object)
+  const allocated = yield* allocate(serving, admission)
+  yield* judge(allocated)
+  if (isGoneAfter(call, object, found.object)) return yield* removal(serving, call, object, found)
+  const { object: written = object, riders } = yield* collectTxnParts(serving, allocated)
+  return { kind: 'store', object: written, riders }
+}
+
+/** `shown`: its last state. */
+export function* removal(serving: Serving, call: Call, shown: ApiObject, { object: old, dryRun }: Found): Flow<Decision> {
+  const whole = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
+  const { riders } = yield* collectTxnParts(serving, { operation: 'DELETE', call: whole, object: undefined, old, dryRun })
+  return { kind: 'remove', shown, riders }
+}
+
+/** Of a PUT it is a precondition; of a patch it is a field that may not change. */
+export function checkUid({ resource, target }: Call, { metadata: { uid } }: ApiObject, current: ApiObject): void {
+  if (uid === undefined || uid === '' || uid === current.metadata.uid) return
+  const seen = `UID in precondition: ${uid}, UID in object meta: ${current.metadata.uid ?? ''}`
+  const key = keyOf(resource, target.namespace, target.name)
+  const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: ${seen}`
+  throw errors.conflict(resource.groupResource, target.name, why)
+}
+
+function checkVersion({ resource, target }: Call, { metadata: meta }: ApiObject, { revision }: Found): void {
+  const expected = meta.resourceVersion ?? ''
+  if (expected === '' || expected === '0') {
+    if (!resource.kind.allowUnconditionalUpdate) {
+      const fault = field.invalid('metadata.resourceVersion', 0, 'must be specified for an update')
+      // Upstream names the resource here, not the kind.
+      const { group, resource: kind } = resource.groupResource
+      throw errors.invalid({ group, kind }, target.name, [fault])
+    }
+    meta.resourceVersion = String(revision)
+  } else if (expected !== String(revision)) throw errors.conflict(resource.groupResource, target.name)
+}
+
+function prepare({ resource, target }: Call, object: ApiObject, old: ApiObject, nowMs: number): readonly FieldError[] {
+  if (target.subresource === 'status') {
+    const faults = beforeStatusUpdate(resource.kind, object, old, nowMs)
+    if (object.metadata.labels === undefined) resource.kind.defaults(object) // A Job's are those of its template, which is back now.
+    return faults
+  }
+  const part = resource.kind.subresources.find(({ name }) => name === target.subresource)?.part
+  if (part !== undefined) return beforePartUpdate(part, object, old)
+  return beforeUpdate(resource.kind, object, old)
+}
+
+function beforePartUpdate(part: Part, object: ApiObject, old: ApiObject): readonly FieldError[] {
+  carryOverMetadata(object.metadata, old.metadata)
+  part.prepare(object, old)
+  return part.validate?.(object, old) ?? []
+}
+
+/** The last finalizer of an object being deleted is gone, and its grace is over (ShouldDeleteDuringUpdate). */
+function isGoneAfter({ resource }: Call, object: ApiObject, current: ApiObject): boolean {
+  const { deletionTimestamp, finalizers } = object.metadata
+  if (deletionTimestamp === undefined || (finalizers ?? []).length > 0) return false
+  if ((current.metadata.deletionGracePeriodSeconds ?? 0) > 0) return false
+  return resource.kind.ending?.isHeld(object) !== true
+}
+
+export function checkNames(call: Call, object: ApiObject): void {
+  const { target } = call
+  const { name } = object.metadata
+  if (name === undefined || name === '') {
+    throw errors.badRequest(`the name of the object (${target.name} based on URL) was undeterminable: name must be provided`)
+  }
+  if (name !== target.name) {
+    throw errors.badRequest(`the name of the object (${name}) does not match the name on the URL (${target.name})`)
+  }
+  checkNamespace(call, object)
+}
+
+function checkNamespace({ target, resource }: Call, object: ApiObject): void {
+  const { namespace } = object.metadata
+  if (!resource.kind.namespaced) delete object.metadata.namespace
+  else if (namespace === undefined || namespace === '') object.metadata.namespace = target.namespace
+  else if (namespace !== target.namespace) {
+    throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')
+  }
+}

@@ -1,0 +1,197 @@
+// Watching: one watch from its first event to its end.
+//
+// It sends the state or the history the client asked for at the client's pace, then joins an audience (cache/broadcast.ts) in the same turn
+// in which it has sent everything there is; so nothing is lost or told twice between the two.
+
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { errors, StatusError } from '../../object/index.js'
+import { isAtHand, prepare, prepareCacher } from '../request/conversion.js'
+import { concat } from '../request/events.js'
+import { Presentation } from '../request/presentation.js'
+import type { Query } from '../request/request-info.js'
+import type { Call, Serving } from '../serving.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { type AskedWatch, Audience, type Broadcast, type Listener } from './broadcast.js'
+import { statesOf } from './converted-watches.js'
+import { listOptionsOf } from './list-options.js'
+import { checkReadable } from './page.js'
+import { awaitRevision, parseRevision } from './revision.js'
+import { readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
+
+/** As upstream's --min-request-timeout: a watch without a limit ends after this to twice this, so that they spread. */
+const watchTimeoutMs = 1_800_000
+const timeoutSecondsMax = 2 ** 31
+/** A watch that was ended from here holds what it watched no longer than this. */
+const lookEveryMs = 300_000
+/** Sent at once before waiting for the client to take it. */
+const pieceBytesMax = 256 << 10
+
+/** Where the bytes of a watch go. */
+export interface Channel {
+  readonly listener: Listener
+  readonly asked: AskedWatch
+  /** From here on, errors are events. */
+  begin(): void
+  /** The client has all there was: from here on it waits for what comes. */
+  joined(): void
+  /** False: not taken, there is no room. */
+  tell(bytes: Uint8Array): boolean
+  /** Waits until it was taken. False: the client is gone. */
+  send(bytes: Uint8Array): Flow<boolean>
+}
+
+interface WatchOptions {
+  /** As given; '' without. */
+  readonly version: string
+  /** The current state comes first. */
+  readonly initial: boolean
+  /** A bookmark tells the end of the current state. */
+  readonly marksEnd: boolean
+  readonly bookmarks: boolean
+  readonly timeoutMs: number
+}
+
+/** Throws a StatusError only before `begin`. */
+export function* watch(serving: Serving, broadcast: Broadcast, call: Call, channel: Channel): Flow<void> {
+  const { ctx } = serving
+  const options = optionsOf(call.query, () => ctx.random())
+  const selection = selectionOf(call)
+  const presentation = new Presentation(call.resource, call.accepted, call.protobuf)
+  const endsMs = ctx.nowMs + options.timeoutMs
+  // Who goes on from a revision only waits for a cache that is filled. What is wrong with the state asked for is told in the stream.
+  const needsState = options.initial || options.version === ''
+  if (!needsState) yield* awaitRevision(serving, '0', call.deadlineMs)
+  checkReadable(serving, selection.prefix)
+  channel.begin()
+  let audience: Audience | undefined
+  try {
+    if (needsState) yield* awaitRevision(serving, options.version, call.deadlineMs)
+    // Told to send no state, a watch without a revision starts at the most recent.
+    const since = options.version === '' || options.version === '0' ? serving.cache.revision : parseRevision(options.version)
+    const position = options.initial ? yield* sendState(serving, call, selection, presentation, options, channel) : since
+    if (position === undefined || !(yield* awaitPosition(serving, position, endsMs))) return
+    audience = yield* join(serving, broadcast, call, selection, presentation, options, channel, position)
+    if (audience === undefined) return
+    broadcast.watches.set(channel.listener, channel.asked)
+    channel.joined()
+    for (let leftMs = endsMs - ctx.nowMs; leftMs > 0; leftMs = endsMs - ctx.nowMs) {
+      yield* sleep('real', Math.min(leftMs, lookEveryMs))
+      if (audience.isOver) return
+    }
+    if (options.bookmarks) channel.tell(bookmark(presentation, serving.cache.revision))
+  } catch (error) {
+    const status = error instanceof StatusError ? error : errors.internalError(String(error))
+    channel.tell(presentation.eventOf('ERROR', status.status))
+  } finally {
+    if (audience !== undefined) broadcast.leave(audience, channel.listener)
+  }
+}
+
+/** A watch from a revision the cache has not reached begins when it has. */
+function* awaitPosition(serving: Serving, revision: number, endsMs: number): Flow<boolean> {
+  while (revision > serving.cache.revision) {
+    if (serving.ctx.nowMs >= endsMs) return false
+    const reached = yield* ask(serving.ctx.self, freshTimeoutMs, 'reach', { revision })
+    if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
+  }
+  return true
+}
+
+/** Sends what there is. The revision it is as of; undefined: the client is gone. */
+function* sendState(
+  serving: Serving,
+  call: Call,
+  selection: Selection,
+  presentation: Presentation,
+  options: WatchOptions,
+  channel: Channel
+): Flow<number | undefined> {
+  yield* prepareCacher(serving, call.resource, call.cacher, selection.prefix)
+  yield* readSelectables(call.cacher, selection, presentation)
+  const { revision } = serving.cache
+  const nowMs = serving.ctx.clusterMs
+  const entries: Entry[] = []
+  visitSelected(call.cacher, selection, presentation, '', entry => void entries.push(entry))
+  if (entries.length > 0) serving.metrics.watchEvents(call.resource, entries.length)
+  // Each piece is written when the one before was taken: nobody else waits for all of them.
+  let piece: Uint8Array[] = []
+  let cost = 0
+  for (const entry of entries) {
+    const event = presentation.event('ADDED', entry, nowMs)
+    piece.push(event)
+    cost += presentation.isRaw ? event.length : Math.max(event.length, entry.keptBytes)
+    if (cost < pieceBytesMax) continue
+    if (!(yield* channel.send(concat(piece)))) return undefined
+    piece = []
+    cost = 0
+  }
+  if (options.marksEnd) piece.push(bookmark(presentation, revision, true))
+  return piece.length === 0 || (yield* channel.send(concat(piece))) ? revision : undefined
+}
+
+/** Sends the history since that position and joins in the same turn. Undefined: the client is gone, or the kind is. */
+function* join(
+  serving: Serving,
+  broadcast: Broadcast,
+  call: Call,
+  selection: Selection,
+  presentation: Presentation,
+  options: WatchOptions,
+  channel: Channel,
+  from: number
+): Flow<Audience | undefined> {
+  const { cache } = serving
+  const alone = new Audience('', call.cacher, selection, presentation)
+  for (let position = from; ; ) {
+    if (!serving.catalogue.has(call.resource)) return undefined // The kind went meanwhile.
+    const events = call.cacher.eventsSince(position)
+    if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.since))
+    if (statesOf(events).some(entry => !isAtHand(call.resource, entry))) {
+      yield* prepare(serving, call.resource, statesOf(events))
+      continue
+    }
+    const seen = alone.written(events, serving.ctx.clusterMs)
+    if (seen !== undefined) serving.metrics.watchEvents(call.resource, seen.count)
+    position = cache.revision
+    if (seen === undefined || (seen.bytes.length <= pieceBytesMax && channel.tell(seen.bytes))) {
+      return broadcast.join(call.cacher, selection, presentation, channel.listener, options.bookmarks)
+    }
+    if (!(yield* channel.send(seen.bytes))) return undefined
+  }
+}
+
+/** Everything up to that revision has been sent. */
+export function bookmark(presentation: Presentation, revision: number, endsState = false): Uint8Array {
+  const { resource, accepted } = presentation
+  const metadata = {
+    resourceVersion: String(revision),
+    creationTimestamp: null,
+    ...(endsState ? { annotations: { 'k8s.io/initial-events-end': 'true' } } : {})
+  }
+  const object = { kind: resource.kind.kind, apiVersion: resource.apiVersion, metadata }
+  const partial = { kind: 'PartialObjectMetadata', apiVersion: accepted.metaVersion, metadata }
+  const table = {
+    kind: 'Table',
+    apiVersion: accepted.metaVersion,
+    metadata: { resourceVersion: String(revision) },
+    columnDefinitions: resource.kind.columns,
+    rows: [{ cells: resource.kind.columns.map(() => null), object: partial }]
+  }
+  const shown = accepted.shape === 'object' ? object : accepted.shape === 'partial' ? partial : table
+  return presentation.eventOf('BOOKMARK', shown)
+}
+
+function optionsOf(query: Query, random: () => number): WatchOptions {
+  const { watch: asked, version, sendInitialEvents: sends, bookmarks, timeoutSeconds } = listOptionsOf(query)
+  if (version !== '') parseRevision(version)
+  // As upstream: without a revision to start from, the state comes first, as events.
+  const initial = sends ?? (version === '' || version === '0')
+  return {
+    version,
+    initial,
+    marksEnd: initial && bookmarks && asked,
+    bookmarks,
+    timeoutMs: timeoutSeconds > 0 ? Math.min(timeoutSeconds, timeoutSecondsMax) * 1000 : watchTimeoutMs * (1 + random())
+  }
+}

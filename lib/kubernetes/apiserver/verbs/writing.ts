@@ -1,0 +1,117 @@
+// Writing: one object written by a transaction that compares what it replaces, so that it may be sent again.
+//
+// Guarantee: what is acknowledged is in the store; a write happens once; a conflict is told with the state that caused it. If it cannot
+// be known whether the write happened, the call times out, as upstream's does. A creation is sent once, since that there is no such
+// object holds again after a deletion; when its answer is lost, what there is may show that it was made.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
+import { type ApiObject, errors, type StatusError } from '../../object/index.js'
+import type { TxnPart } from '../admission/plugin.js'
+import { isApply } from '../request/negotiation.js'
+import type { Call, Serving } from '../serving.js'
+import { failureText } from '../storage/store-client.js'
+
+const decoder = new TextDecoder()
+
+export interface Write {
+  readonly key: string
+  /** The revision of the state to replace; 0: there must be none. */
+  readonly expected: number
+  /** Undefined: delete. */
+  readonly value: Uint8Array | undefined
+  /** What goes along in the same transaction. */
+  readonly riders?: readonly TxnPart[] | undefined
+}
+
+export type Written =
+  | { readonly ok: true; readonly revision: number }
+  /** Something was not as expected: the state of the key, and those of the riders' keys, in their order. */
+  | { readonly ok: false; readonly current: StoreKeyValue | undefined; readonly inspected: readonly (StoreKeyValue | undefined)[] }
+  | TooLarge
+
+interface TooLarge {
+  readonly ok: false
+  readonly tooLarge: StatusError
+}
+
+const none: readonly TxnPart[] = []
+
+export function* write(serving: Serving, call: Call, request: Write): Flow<Written> {
+  let written: Written | undefined
+  try {
+    written = yield* attempt(serving, call, request)
+    return written
+  } finally {
+    for (const rider of request.riders ?? none) rider.settled?.(written?.ok === true ? written.revision : undefined)
+  }
+}
+
+function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
+  const { key, expected, value, riders = none } = request
+  const compares: StoreCompare[] = [
+    expected === 0 ? { key, target: 'create', result: 'equal', operand: 0 } : { key, target: 'mod', result: 'equal', operand: expected }
+  ]
+  const success: StoreOp[] = [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }]
+  const failure: StoreOp[] = [{ type: 'range', key }]
+  for (const rider of riders) {
+    for (const compare of rider.compares) compares.push(compare)
+    for (const op of rider.ops) success.push(op)
+    for (const read of rider.keys) failure.push({ type: 'range', key: read })
+  }
+  const startMs = serving.ctx.nowMs
+  const { outcome, uncertain } = yield* serving.store.txn({ compares, success, failure }, call.deadlineMs, expected !== 0)
+  const operation = value === undefined ? 'delete' : expected === 0 ? 'create' : 'update'
+  serving.metrics.stored(operation, call.resource, serving.ctx.nowMs - startMs)
+  if (!outcome.ok) {
+    if (expected === 0 && uncertain && value !== undefined) {
+      const read = yield* serving.store.range({ key }, call.deadlineMs)
+      const [found] = read.ok ? read.value.kvs : []
+      // Created by us, and perhaps changed by others since.
+      if (found !== undefined && uidOf(found.value) === uidOf(value)) return { ok: true, revision: found.createRevision }
+    }
+    if (outcome.error.code === 'request too large') return { ok: false, tooLarge: errors.requestEntityTooLarge(outcome.error.detail) }
+    if (outcome.error.definite && !uncertain) throw errors.serviceUnavailable(`the store is not available: ${failureText(outcome.error)}`)
+    if (outcome.error.code === 'no space') throw errors.internalError(outcome.error.detail)
+    throw errors.timeout('request did not complete within the allotted timeout')
+  }
+  if (outcome.value.succeeded) return { ok: true, revision: outcome.value.revision }
+  const found = outcome.value.results.map(result => (result.type === 'range' ? result.kvs[0] : undefined))
+  const [current, ...inspected] = found
+  if (uncertain) {
+    // An earlier attempt of ours may be what the comparison met.
+    if (value === undefined ? current === undefined : current !== undefined && sameBytes(current.value, value)) {
+      return { ok: true, revision: current?.modRevision ?? outcome.value.revision }
+    }
+    throw errors.timeout('it is not known whether the write took effect')
+  }
+  return { ok: false, current, inspected }
+}
+
+/**
+ * True: the store did not take it for its size, and `object` has lost its managedFields, so that it may be tried again, as upstream does.
+ * Throws if that cannot help. An applier depends on them.
+ */
+export function isTooLarge(call: Call, written: Written, object: ApiObject | undefined): written is TooLarge {
+  if (!('tooLarge' in written)) return false
+  if (object?.metadata.managedFields === undefined || isApply(call)) throw written.tooLarge
+  delete object.metadata.managedFields
+  return true
+}
+
+/** Tells each rider of its keys; throws what one of them throws. */
+export function tellRefused(riders: readonly TxnPart[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
+  let at = 0
+  for (const rider of riders) {
+    rider.refused?.(inspected.slice(at, at + rider.keys.length), isLast)
+    at += rider.keys.length
+  }
+}
+
+const uidOf = (stored: Uint8Array): string | undefined => (JSON.parse(decoder.decode(stored)) as ApiObject).metadata.uid
+
+function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a.length !== b.length) return false
+  for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false
+  return true
+}

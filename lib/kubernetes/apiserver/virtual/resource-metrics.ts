@@ -1,0 +1,85 @@
+// Usage: metrics.k8s.io: what nodes and pods use, as metrics-server tells it: `kubectl top` and autoscalers ask for it.
+//
+// Nothing is stored: each kubelet is asked when somebody asks. One that does not answer is left out, as upstream leaves out what it could not scrape.
+
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import type { ContainerUsage, KubeletRef, NodeUsage, PodUsage, Usage } from '../../client/index.js'
+import type { Node, Pod } from '../../kinds/index.js'
+import { type ApiObject, errors, formatTime, matchesLabels, parseLabelSelector } from '../../object/index.js'
+import type { Query, ResourceRequest } from '../request/request-info.js'
+import type { Serving } from '../serving.js'
+
+const usageTimeoutMs = 5_000
+const apiVersion = 'metrics.k8s.io/v1beta1'
+
+const amounts = ({ cpuCores, memoryBytes }: Usage): object => ({
+  cpu: `${Math.round(cpuCores * 1e9)}n`,
+  memory: `${Math.ceil(memoryBytes / 1024)}Ki`
+})
+
+const timesOf = ({ atMs, windowMs }: NodeUsage): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
+
+/** NodeMetrics: one, or those whose labels are selected. */
+export function* nodeMetrics(serving: Serving, { name }: ResourceRequest, query: Query): Flow<object> {
+  const nodes = selected<Node>(serving, 'nodes', '', name, query)
+  const items: object[] = []
+  for (const { metadata } of nodes) {
+    const usage = yield* usageOf(metadata.name ?? '')
+    if (usage !== undefined) items.push({ metadata: shown(metadata), ...timesOf(usage), usage: amounts(usage) })
+  }
+  return answered('NodeMetrics', 'nodes', name, items)
+}
+
+/** PodMetrics: one, or those of a namespace, or all. */
+export function* podMetrics(serving: Serving, { name, namespace }: ResourceRequest, query: Query): Flow<object> {
+  const pods = selected<Pod>(serving, 'pods', namespace, name, query)
+  const usages = new Map<string, NodeUsage | undefined>()
+  const items: object[] = []
+  for (const { metadata, spec } of pods) {
+    const { nodeName = '' } = spec
+    if (nodeName === '') continue
+    if (!usages.has(nodeName)) usages.set(nodeName, yield* usageOf(nodeName))
+    const usage = usages.get(nodeName)
+    const used: PodUsage | undefined = usage?.pods.find(({ uid }) => uid === metadata.uid)
+    if (usage === undefined || used === undefined) continue
+    const containers = used.containers.map((one: ContainerUsage) => ({ name: one.name, usage: amounts(one) }))
+    items.push({ metadata: shown(metadata), ...timesOf(usage), containers })
+  }
+  return answered('PodMetrics', 'pods', name, items)
+}
+
+function answered(kind: string, resource: string, name: string, items: readonly object[]): object {
+  if (name === '') return { kind: `${kind}List`, apiVersion, metadata: {}, items }
+  const [item] = items
+  if (item === undefined) throw errors.notFound({ group: 'metrics.k8s.io', resource }, name)
+  return { kind, apiVersion, ...item }
+}
+
+const shown = ({ name, namespace, labels, creationTimestamp }: ApiObject['metadata']): object => ({
+  name,
+  ...(namespace !== undefined && { namespace }),
+  ...(labels !== undefined && { labels }),
+  creationTimestamp
+})
+
+function selected<T extends ApiObject>(serving: Serving, plural: string, namespace: string, name: string, query: Query): readonly T[] {
+  const resource = serving.catalogue.get('', 'v1', plural)
+  if (resource === undefined) return []
+  const parsed = parseLabelSelector(query.get('labelSelector') ?? '')
+  if (!parsed.ok) throw errors.badRequest(`unable to parse requirement: ${parsed.fault}`)
+  const found: T[] = []
+  const shelf = serving.cache.cacherOf(resource.stored)
+  shelf.visit(shelf.prefix, '', entry => {
+    const object = entry.object() as T
+    const { metadata } = object
+    const isMeant = (namespace === '' || metadata.namespace === namespace) && (name === '' || metadata.name === name)
+    if (isMeant && matchesLabels(parsed.selector, metadata.labels ?? {})) found.push(object)
+    return undefined
+  })
+  return found
+}
+
+function* usageOf(node: string): Flow<NodeUsage | undefined> {
+  const asked = yield* ask(`${node}/kubelet` as KubeletRef, usageTimeoutMs, 'usage')
+  return asked.ok ? asked.value : undefined
+}

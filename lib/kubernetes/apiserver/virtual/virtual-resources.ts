@@ -1,0 +1,112 @@
+// Virtual resources: those that store nothing: a POST is a question, or a command; a GET shows what somebody else knows. A new one is a line in the list.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { errors } from '../../object/index.js'
+import type { User } from '../authentication/user.js'
+import { decodeObject, type Expected, fieldValidationOf } from '../request/decoding.js'
+import type { Incoming } from '../request/incoming.js'
+import { isShapedOnly, jsonType } from '../request/negotiation.js'
+import { jsonReply } from '../request/presentation.js'
+import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
+import type { ApiserverSettings, Reply, Serving } from '../serving.js'
+import { nodeMetrics, podMetrics } from './resource-metrics.js'
+import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './reviews.js'
+
+export interface VirtualResource {
+  readonly group: string
+  readonly version: string
+  readonly kind: string
+  readonly plural: string
+  readonly singular: string
+  readonly namespaced: boolean
+  readonly serve:
+    | { readonly answer: Answer }
+    /** One, or a list of all that are selected. */
+    | { readonly read: (serving: Serving, target: ResourceRequest, query: Query) => Flow<object> }
+    /** The path that the request should have gone to. */
+    | { readonly forward: (target: RequestTarget, incoming: Incoming) => string }
+}
+
+/** The object that answers, made of the one that was sent; it may wait. */
+export type Answer = (serving: Serving, user: User, object: never, target: ResourceRequest) => object | Flow<object>
+
+const virtual = (group: string, kind: string, answer: Answer, namespaced = false): VirtualResource => ({
+  group,
+  version: 'v1',
+  kind,
+  plural: `${kind.toLowerCase()}s`,
+  singular: kind.toLowerCase(),
+  namespaced,
+  serve: { answer }
+})
+
+/** As metrics-server has them: their names are those of what they tell of. */
+const usage = (kind: string, plural: string, namespaced: boolean, read: typeof nodeMetrics): VirtualResource => ({
+  group: 'metrics.k8s.io',
+  version: 'v1beta1',
+  kind,
+  plural,
+  singular: '',
+  namespaced,
+  serve: { read }
+})
+
+export const verbsOf = ({ serve }: VirtualResource): readonly string[] => ('read' in serve ? ['get', 'list'] : ['create'])
+
+export const virtualResources: readonly VirtualResource[] = [
+  { group: '', version: 'v1', kind: 'Binding', plural: 'bindings', singular: 'binding', namespaced: true, serve: { forward: boundPod } },
+  virtual('authentication.k8s.io', 'SelfSubjectReview', reviewSelf),
+  virtual('authentication.k8s.io', 'TokenReview', reviewToken),
+  virtual('authorization.k8s.io', 'LocalSubjectAccessReview', reviewLocalSubject, true),
+  virtual('authorization.k8s.io', 'SelfSubjectAccessReview', reviewAccess),
+  virtual('authorization.k8s.io', 'SelfSubjectRulesReview', reviewRules),
+  virtual('authorization.k8s.io', 'SubjectAccessReview', reviewSubject)
+]
+
+const withUsage = [...virtualResources, usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
+
+/** Usage is an add-on's to tell upstream, so a plain server does not. */
+export const virtualsOf = ({ isPlain }: ApiserverSettings): readonly VirtualResource[] => (isPlain === true ? virtualResources : withUsage)
+
+export function virtualOf({ settings }: Serving, { resource }: RequestTarget): VirtualResource | undefined {
+  if (resource === undefined) return undefined
+  const { name, group, version, resource: plural } = resource
+  const found = virtualsOf(settings).find(one => one.plural === plural && one.group === group && one.version === version)
+  return found !== undefined && (name === '' || 'read' in found.serve) ? found : undefined
+}
+
+/** `again`: serves the same request at another path. */
+export function* answerVirtual(
+  serving: Serving,
+  virtual: VirtualResource,
+  target: RequestTarget,
+  incoming: Incoming,
+  again: (url: string) => Flow<Reply>,
+  warnings: string[]
+): Flow<Reply> {
+  const { group, version, kind, serve } = virtual
+  if (target.resource === undefined || !verbsOf(virtual).includes(target.resource.verb)) throw errors.unknownMethod()
+  if ('read' in serve) return jsonReply(yield* serve.read(serving, target.resource, target.query))
+  if (virtual.namespaced !== (target.resource.namespace !== '')) throw errors.unknownPath()
+  if (isShapedOnly(incoming.accept)) throw errors.notAcceptable([jsonType])
+  if ('forward' in serve) return yield* again(serve.forward(target, incoming))
+  const apiVersion = `${group}/${version}`
+  const expected: Expected = { apiVersion, kind, schemaName: `io.k8s.api.${group.split('.')[0]}.${version}.${kind}` }
+  const validation = fieldValidationOf(target.query, 'CreateOptions')
+  const object = decodeObject(incoming.body, incoming.contentType, expected, validation, serving.decoders, warnings)
+  incoming.audited?.asksWith(object)
+  const answer = serve.answer(serving, incoming.user as User, object as never, target.resource)
+  return jsonReply('next' in answer ? yield* answer : answer, 201)
+}
+
+/** The old way to bind: the pod's name stands in the body. */
+function boundPod({ resource }: RequestTarget, { body }: Incoming): string {
+  let name: unknown
+  try {
+    name = (JSON.parse(new TextDecoder().decode(body)) as { metadata?: { name?: unknown } }).metadata?.name
+  } catch {
+    throw errors.badRequest('the body of a binding must be JSON')
+  }
+  if (typeof name !== 'string' || !/^[\w.-]+$/.test(name)) throw errors.badRequest('name must be provided')
+  return `/api/v1/namespaces/${resource?.namespace}/pods/${name}/binding`
+}

@@ -1,0 +1,134 @@
+// Namespace controller: empties a namespace that is being deleted, and lets it go when nothing is left.
+//
+// Pods go first and everything else after them (OrderedNamespaceDeletion), so that what guards pods outlives them.
+// While something remains, only its kinds are looked at again, ever more seldom; all kinds once more when it has gone.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { resources } from '../../client/index.js'
+import type { Namespace } from '../../kinds/index.js'
+import { semanticEqual } from '../../object/index.js'
+import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { type Discovered, discover } from '../discovery.js'
+import { type ContentReport, namespaceConditions, type Remaining } from './namespace-plan.js'
+
+export const namespaceController: ControllerDefinition = {
+  name: 'namespace-controller',
+  interests: [{ resource: resources.namespaces, wants: ({ metadata }, deleted) => !deleted && metadata.deletionTimestamp !== undefined }],
+  needs: [],
+  start: scope => new NamespaceController(scope)
+}
+
+const finalizer = 'kubernetes'
+// Nobody tells this controller of the end of what remains. It looks again after a quarter of the time that it has waited, on the real clock.
+const lookAgainShare = 0.25
+const lookAgainMinMs = 20
+const lookAgainMaxMs = 8_000 // As upstream waits for finalizers.
+const backOffMaxMs = 60_000 // As upstream, after failures.
+
+interface Waiting {
+  readonly sinceMs: number
+  readonly kinds: readonly Discovered[] // Of what remained at the last look.
+}
+
+class NamespaceController {
+  readonly #scope: ControllerScope
+  readonly #namespaces
+  readonly #queue
+  readonly #waiting = new Map<string, Waiting>()
+
+  constructor(scope: ControllerScope) {
+    this.#scope = scope
+    this.#queue = scope.loop({ workers: 10, backOffMaxMs, reconcile: key => this.#reconcile(key) }) // As --concurrent-namespace-syncs.
+    this.#namespaces = scope.informer({ resource: resources.namespaces })
+    const changed = ({ metadata }: Namespace): void => {
+      if (metadata.deletionTimestamp !== undefined) this.#queue.add(metadata.name ?? '')
+    }
+    this.#namespaces.addHandler({
+      add: changed,
+      update: (_, namespace) => changed(namespace),
+      delete: ({ metadata }) => void this.#waiting.delete(metadata.name ?? '')
+    })
+  }
+
+  *#reconcile(name: string): Flow<Reconciled> {
+    const { client, ctx } = this.#scope
+    const read = yield* client.get(resources.namespaces, { name })
+    if (!read.ok) return doneIf(read)
+    let namespace = read.value
+    if (namespace.metadata.deletionTimestamp === undefined || !(namespace.spec?.finalizers ?? []).includes(finalizer)) return 'done'
+    const report = yield* this.#empty(name)
+    const failures = [...report.discoveryFailures, ...report.deletionFailures]
+    this.#wait(name, report.remaining, failures.length > 0)
+    const conditions = [...namespaceConditions(namespace.status?.conditions, report, ctx.clusterMs)]
+    const status = { ...namespace.status, phase: 'Terminating', conditions }
+    if (!semanticEqual(status, namespace.status)) {
+      const updated = yield* client.updateStatus(resources.namespaces, { ...namespace, status })
+      if (!updated.ok) return 'retry'
+      namespace = updated.value
+    }
+    if (failures.length > 0) return { heldUp: `cannot empty namespace ${name}: ${failures[0]}` }
+    if (report.remaining.length > 0) return 'done'
+    const finalizers = (namespace.spec?.finalizers ?? []).filter(one => one !== finalizer)
+    const result = yield* client.update(
+      resources.namespaces,
+      { ...namespace, spec: { ...namespace.spec, finalizers } },
+      { subresource: 'finalize' }
+    )
+    return doneIf(result)
+  }
+
+  /** After a failure the next look is at all kinds, and the loop's back-off says when. */
+  #wait(name: string, remaining: readonly Remaining[], hasFailed: boolean): void {
+    const { nowMs } = this.#scope.ctx
+    const sinceMs = this.#waiting.get(name)?.sinceMs ?? nowMs
+    const kinds = remaining.map(({ resource }) => resource)
+    this.#waiting.set(name, { sinceMs, kinds: hasFailed ? [] : kinds })
+    if (hasFailed || kinds.length === 0) return
+    this.#queue.addAfter(name, Math.min(lookAgainMaxMs, Math.max(lookAgainMinMs, (nowMs - sinceMs) * lookAgainShare)), 'real')
+  }
+
+  *#empty(namespace: string): Flow<ContentReport> {
+    const known = yield* this.#emptyOf(namespace, this.#waiting.get(namespace)?.kinds ?? [])
+    if (known.remaining.length > 0) return { ...known, discoveryFailures: [] }
+    const { resources: served, failures } = yield* discover(this.#scope.client)
+    const discoveryFailures = failures.map(({ text }) => text)
+    const deletable = served.filter(({ namespaced, verbs }) => namespaced && verbs.includes('delete') && verbs.includes('list'))
+    const isPods = ({ group, plural }: Discovered): boolean => group === '' && plural === 'pods'
+    const first = yield* this.#emptyOf(namespace, deletable.filter(isPods))
+    // Discovery that failed may hide pods of other kinds of work, but never pods themselves.
+    if (first.remaining.length > 0 || first.deletionFailures.length > 0) return { ...first, discoveryFailures }
+    const rest = yield* this.#emptyOf(
+      namespace,
+      deletable.filter(resource => !isPods(resource))
+    )
+    return { ...rest, discoveryFailures }
+  }
+
+  *#emptyOf(namespace: string, kinds: readonly Discovered[]): Flow<Omit<ContentReport, 'discoveryFailures'>> {
+    const parts = yield* this.#scope.all(kinds.map(resource => this.#emptyKind(namespace, resource)))
+    return {
+      deletionFailures: parts.filter(part => typeof part === 'string'),
+      remaining: parts.filter(part => typeof part !== 'string').filter(({ objects }) => objects.length > 0)
+    }
+  }
+
+  /** What remains of a kind, or why it could not be deleted. */
+  *#emptyKind(namespace: string, resource: Discovered): Flow<Remaining | string> {
+    const { client } = this.#scope
+    const before = yield* client.list(resource, { namespace, heads: true })
+    if (!before.ok) return before.error.code === 404 || before.error.code === 405 ? { resource, objects: [] } : before.error.message
+    if (before.value.items.length === 0) return { resource, objects: [] }
+    const deletion = { propagationPolicy: 'Background' }
+    if (resource.verbs.includes('deletecollection')) {
+      const deleted = yield* client.deleteCollection(resource, { namespace }, deletion)
+      if (!deleted.ok) return deleted.error.message
+    } else {
+      for (const { metadata } of before.value.items) {
+        const deleted = yield* client.delete(resource, metadata, deletion)
+        if (!deleted.ok && deleted.error.reason !== 'NotFound') return deleted.error.message
+      }
+    }
+    const after = yield* client.list(resource, { namespace, heads: true })
+    return after.ok ? { resource, objects: after.value.items } : after.error.message
+  }
+}

@@ -1,0 +1,150 @@
+// Fences of policies: what the network policies of a cluster come to for each pod. Pure.
+//
+// As upstream's: a pod that some policy selects for a direction is closed that way, but for what any of those policies lets through.
+// Ports by name are those of the pods behind them.
+
+import type { AddressBlock, Firewall, FirewallRule, Isolation, PortSpan, SocketAddress, Transport } from '../../../io/sockets/index.js'
+import type { EndpointSlice, Namespace, NetworkPolicy, Pod, Service } from '../../kinds/index.js'
+import { matchesLabels, selectorOf } from '../../object/index.js'
+import { serviceNameLabel } from '../endpoints/endpoint-plan.js'
+import { isPodTerminal } from '../pods/pod-state.js'
+
+export interface PolicyWorld {
+  readonly policies: Iterable<NetworkPolicy>
+  readonly pods: Iterable<Pod>
+  readonly namespaces: Iterable<Namespace>
+  readonly services: Iterable<Service>
+  readonly slices: Iterable<EndpointSlice>
+}
+
+type Rule = NonNullable<NetworkPolicy['spec']['ingress']>[number] & NonNullable<NetworkPolicy['spec']['egress']>[number]
+type PolicyPort = NonNullable<Rule['ports']>[number]
+type Peers = NonNullable<Rule['from']>
+
+const transportOf = (protocol = 'TCP'): Transport | undefined => (protocol === 'TCP' || protocol === 'UDP' ? protocol : undefined)
+const addressOf = ({ status }: Pod): string => status?.podIP ?? ''
+
+export function planNetworkPolicies(world: PolicyWorld): Firewall {
+  // Who shares the network of its node cannot be told from it.
+  const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
+  const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
+  const gates: FirewallRule[] = []
+  const fences: Record<string, { into?: number[]; out?: number[] }> = {}
+  for (const { metadata, spec } of world.policies) {
+    const selector = selectorOf(spec.podSelector)
+    const selected = pods.filter(pod => pod.metadata.namespace === metadata.namespace && matchesLabels(selector, pod.metadata.labels))
+    const close = (way: 'into' | 'out', rules: readonly Rule[]): void => {
+      for (const pod of selected) {
+        const fence = fences[addressOf(pod)] ?? {}
+        fences[addressOf(pod)] = { ...fence, [way]: fence[way] ?? [] }
+      }
+      for (const rule of rules) {
+        const peers = peersOf(way === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, labels)
+        for (const { gate, of } of gatesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')) {
+          const place = gates.push(gate) - 1
+          for (const pod of of ?? selected) fences[addressOf(pod)]?.[way]?.push(place)
+        }
+      }
+    }
+    const types = spec.policyTypes ?? ['Ingress', ...(spec.egress === undefined ? [] : ['Egress'])]
+    if (types.includes('Ingress')) close('into', spec.ingress ?? [])
+    if (types.includes('Egress')) close('out', spec.egress ?? [])
+  }
+  return { gates, pods: fences satisfies Record<string, Isolation>, services: servicesOf(world) }
+}
+
+interface PeerGroup {
+  readonly isAll: boolean
+  readonly pods: readonly Pod[]
+  readonly blocks: readonly AddressBlock[]
+}
+
+function peersOf(
+  peers: Peers | undefined,
+  namespace: string,
+  pods: readonly Pod[],
+  labels: ReadonlyMap<string, Record<string, string>>
+): PeerGroup {
+  if (peers === undefined || peers.length === 0) return { isAll: true, pods, blocks: [] }
+  const blocks = peers.flatMap(({ ipBlock }) => (ipBlock?.cidr === undefined ? [] : [{ cidr: ipBlock.cidr, except: ipBlock.except ?? [] }]))
+  const named = peers
+    .filter(({ ipBlock }) => ipBlock === undefined)
+    .map(({ namespaceSelector, podSelector }) => ({
+      inNamespace: namespaceSelector === undefined ? undefined : selectorOf(namespaceSelector),
+      pods: selectorOf(podSelector ?? {})
+    }))
+  const isPeer = ({ metadata }: Pod): boolean =>
+    named.some(
+      one =>
+        (one.inNamespace === undefined
+          ? metadata.namespace === namespace
+          : matchesLabels(one.inNamespace, labels.get(metadata.namespace ?? ''))) && matchesLabels(one.pods, metadata.labels)
+    )
+  return { isAll: false, pods: pods.filter(isPeer), blocks }
+}
+
+/** `targets`: the pods whose ports are meant. Where a port has a name, each of them may have it at another number. */
+function gatesOf(
+  ports: readonly PolicyPort[] | undefined,
+  { isAll, pods, blocks }: PeerGroup,
+  targets: readonly Pod[],
+  isInto: boolean
+): { readonly gate: FirewallRule; readonly of?: readonly Pod[] }[] {
+  const peers = isAll ? {} : { peers: pods.map(addressOf), blocks }
+  if (ports === undefined || ports.length === 0) return [{ gate: peers }]
+  const spans = ports.flatMap(spanOf)
+  const gates: { gate: FirewallRule; of?: readonly Pod[] }[] = spans.length === 0 ? [] : [{ gate: { ...peers, ports: spans } }]
+  for (const { port, protocol } of ports.filter(one => typeof one.port === 'string')) {
+    for (const target of targets) {
+      const named = target.spec.containers
+        .flatMap(container => container.ports ?? [])
+        .find(one => one.name === port && (one.protocol ?? 'TCP') === (protocol ?? 'TCP'))
+      const transport = transportOf(protocol)
+      if (named === undefined || transport === undefined) continue
+      const span = { transport, first: named.containerPort, last: named.containerPort }
+      gates.push(isInto ? { gate: { ...peers, ports: [span] }, of: [target] } : { gate: { peers: [addressOf(target)], ports: [span] } })
+    }
+  }
+  return gates
+}
+
+function spanOf({ port, endPort, protocol }: PolicyPort): PortSpan[] {
+  const transport = transportOf(protocol)
+  if (transport === undefined || typeof port === 'string') return []
+  return [{ transport, first: port ?? 0, last: endPort ?? port ?? 65_535 }]
+}
+
+const addressesOf = ({ spec, status }: Service): readonly string[] => [
+  ...(spec.clusterIPs ?? [spec.clusterIP ?? '']),
+  ...(spec.externalIPs ?? []),
+  ...(status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) => (ip === undefined || ipMode === 'Proxy' ? [] : [ip]))
+]
+
+/** Where each port of each address of a service leads: what is kept out of all of it cannot begin. */
+function servicesOf({ services, slices, pods }: PolicyWorld): Record<string, readonly SocketAddress[]> {
+  const byService = new Map<string, EndpointSlice[]>()
+  for (const slice of slices) {
+    const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
+    byService.set(key, [...(byService.get(key) ?? []), slice])
+  }
+  // Fences know pods by their first address.
+  const firstOf = new Map([...pods].flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
+  const found: Record<string, readonly SocketAddress[]> = {}
+  for (const service of services) {
+    const { metadata, spec } = service
+    if (spec.type === 'ExternalName' || spec.clusterIP === undefined || spec.clusterIP === 'None') continue
+    const own = byService.get(`${metadata.namespace}/${metadata.name}`) ?? []
+    for (const { name = '', port, protocol = 'TCP' } of spec.ports ?? []) {
+      const behind = own.flatMap(({ endpoints, ports }) => {
+        const target = ports?.find(one => (one.name ?? '') === name && (one.protocol ?? 'TCP') === protocol)?.port
+        return target === undefined
+          ? []
+          : (endpoints ?? []).flatMap(({ addresses }) =>
+              addresses.map(address => ({ address: firstOf.get(address) ?? address, port: target }))
+            )
+      })
+      for (const address of addressesOf(service)) found[`${protocol} ${address}:${port}`] = behind
+    }
+  }
+  return found
+}

@@ -1,0 +1,68 @@
+// ClusterRole aggregation: writes into each ClusterRole with an aggregation rule the rules of all others that its selectors find
+// (upstream's clusterrole-aggregation-controller).
+//
+// The default roles are written whole: it is needed when there are others, or when one of them changes.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { resources } from '../../client/index.js'
+import type { ClusterRole, PolicyRule } from '../../kinds/index.js'
+import { type ApiObject, matchesLabels, selectorOf, semanticEqual } from '../../object/index.js'
+import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+
+export const clusterRoleAggregationController: ControllerDefinition = {
+  name: 'clusterrole-aggregation-controller',
+  interests: [{ resource: resources.clusterRoles, wants: (role, deleted, updated) => deleted || updated || !isDefault(role) }],
+  needs: [],
+  startsOnFailover: true,
+  start: scope => new ClusterRoleAggregation(scope)
+}
+
+const isDefault = ({ metadata }: ApiObject): boolean => metadata.labels?.['kubernetes.io/bootstrapping'] === 'rbac-defaults'
+
+class ClusterRoleAggregation {
+  readonly #scope: ControllerScope
+  readonly #roles
+
+  constructor(scope: ControllerScope) {
+    this.#scope = scope
+    const queue = scope.loop({ reconcile: name => this.#reconcile(name) })
+    this.#roles = scope.informer({ resource: resources.clusterRoles })
+    // Any role may be selected by any other: as upstream, all that gather are looked at.
+    const changed = (): void => {
+      for (const { metadata, aggregationRule } of this.#roles.store.values())
+        if (aggregationRule !== undefined) queue.add(metadata.name ?? '')
+    }
+    this.#roles.addHandler({ add: changed, update: changed, delete: changed })
+  }
+
+  *#reconcile(name: string): Flow<Reconciled> {
+    const role = this.#roles.store.get(name)
+    if (role?.aggregationRule === undefined) return 'done'
+    const rules = aggregatedRules(role, this.#roles.store.values())
+    if (semanticEqual(rules, role.rules ?? [])) return 'done'
+    const patch = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name }, rules }
+    return doneIf(yield* this.#scope.client.patch(resources.clusterRoles, { name }, patch, { type: 'apply', force: true }))
+  }
+}
+
+/** The rules that a role is to have: those of the others its selectors find, by name, each once. */
+export function aggregatedRules({ metadata, aggregationRule }: ClusterRole, all: Iterable<ClusterRole>): PolicyRule[] {
+  const others = [...all].filter(other => other.metadata.name !== metadata.name)
+  others.sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
+  const rules = new Map<string, PolicyRule>()
+  for (const selector of aggregationRule?.clusterRoleSelectors ?? []) {
+    const wanted = selectorOf(selector)
+    for (const other of others) {
+      if (!matchesLabels(wanted, other.metadata.labels)) continue
+      for (const rule of other.rules ?? []) {
+        const text = textOf(rule)
+        if (!rules.has(text)) rules.set(text, rule)
+      }
+    }
+  }
+  return [...rules.values()]
+}
+
+/** The same for rules that say the same. */
+const textOf = ({ apiGroups = [], nonResourceURLs = [], resourceNames = [], resources: names = [], verbs = [] }: PolicyRule): string =>
+  JSON.stringify([apiGroups, nonResourceURLs, resourceNames, names, verbs])

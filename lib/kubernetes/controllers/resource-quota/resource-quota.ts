@@ -1,0 +1,118 @@
+// ResourceQuota controller: takes over new limits and counts what the namespace has of them. From then on whoever writes an object keeps
+// the count (the ResourceQuota admission plugin); the controller only makes sure of it now and then.
+//
+// A kind that cannot be read keeps the count that it had, or has none. All others are counted, and their limits hold.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { groupResource, type Resource, resources } from '../../client/index.js'
+import type { ResourceQuota } from '../../kinds/index.js'
+import { type ApiObject, addQuantities, canonicalQuantity, formatQuantity, quantity } from '../../object/index.js'
+import { countedKind, countsFor, usageOf } from '../../usage/index.js'
+import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
+import { discover, isInDoubt } from '../discovery.js'
+
+export const resourceQuotaController: ControllerDefinition = {
+  name: 'resourcequota-controller',
+  interests: [{ resource: resources.resourceQuotas }],
+  needs: [],
+  start: scope => new ResourceQuotaController(scope)
+}
+
+/** As kube-controller-manager's --resource-quota-sync-period. */
+const recountEveryMs = 300_000
+/** As often as upstream looks for new kinds. */
+const rediscoverEveryMs = 30_000
+/** Outside the core group a webhook or another server may hang, and the limits of all kinds wait for the count. */
+const foreignListTimeoutMs = 2_000
+
+type Amounts = Readonly<Record<string, string>>
+
+interface Count {
+  readonly used: Amounts
+  /** Why some kinds were not counted. */
+  readonly faults: readonly string[]
+}
+
+class ResourceQuotaController {
+  readonly #scope: ControllerScope
+  readonly #queue
+
+  constructor(scope: ControllerScope) {
+    this.#scope = scope
+    this.#queue = scope.loop({ backOffMaxMs: rediscoverEveryMs, reconcile: key => this.#recount(key) })
+    const add = ({ metadata }: ResourceQuota): void => this.#queue.add(`${metadata.namespace}/${metadata.name}`)
+    scope.informer({ resource: resources.resourceQuotas, resyncMs: recountEveryMs }).addHandler({
+      add,
+      update: (before, quota) => {
+        if (before === quota || !sameAmounts(quota.spec.hard, quota.status?.hard)) add(quota)
+      }
+    })
+  }
+
+  /** What it writes holds only if the quota is as it was before it counted: nothing that was made meanwhile is forgotten. */
+  *#recount(key: string): Flow<Reconciled> {
+    const { client } = this.#scope
+    const [namespace = '', name = ''] = key.split('/')
+    const found = yield* client.get(resources.resourceQuotas, { namespace, name })
+    if (!found.ok) return doneIf(found)
+    const quota = found.value
+    const { used, faults } = yield* this.#count(quota)
+    const { hard = {} } = quota.spec
+    // The definition of a kind may come after its limit.
+    if (Object.keys(hard).some(limited => used[limited] === undefined)) this.#queue.addAfter(key, rediscoverEveryMs, 'real')
+    if (!sameAmounts(hard, quota.status?.hard) || !sameAmounts(used, quota.status?.used)) {
+      const written = yield* client.updateStatus(resources.resourceQuotas, { ...quota, status: { hard, used } })
+      if (!written.ok) return doneIf(written)
+      // What came after the count and before the limits was counted by nobody: once more.
+      this.#queue.add(key)
+    }
+    return faults.length === 0 ? 'done' : { heldUp: `cannot count quota ${key}: ${faults[0]}` }
+  }
+
+  /** A kind that nobody serves has no count. */
+  *#count(quota: ResourceQuota): Flow<Count> {
+    const limited = Object.keys(quota.spec.hard ?? {})
+    const discovery = yield* discover(this.#scope.client, group => limited.some(name => countedKind(name).group === group))
+    const kinds = discovery.resources.filter(
+      kind => kind.namespaced && kind.verbs.includes('list') && limited.some(name => isOf(name, kind))
+    )
+    const counts = yield* this.#scope.all(kinds.map(kind => this.#countKind(quota, kind)))
+    const unknown = limited.filter(name => isInDoubt(discovery, countedKind(name).group) && !kinds.some(kind => isOf(name, kind)))
+    return {
+      used: Object.assign(lastCount(quota, unknown), ...counts.map(({ used }) => used)),
+      faults: [...(unknown.length === 0 ? [] : discovery.failures.map(({ text }) => text)), ...counts.flatMap(({ faults }) => faults)]
+    }
+  }
+
+  *#countKind(quota: ResourceQuota, kind: Resource): Flow<Count> {
+    const limited = Object.keys(quota.spec.hard ?? {}).filter(name => isOf(name, kind))
+    const patience = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
+    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, ...patience })
+    if (!list.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${list.error.message}`] }
+    const used = Object.fromEntries(limited.map(name => [name, '0']))
+    for (const object of list.value.items) {
+      if (!countsFor(quota, kind, object)) continue
+      const usage = usageOf(kind, object)
+      for (const name of limited) {
+        const amount = usage.get(name)
+        if (amount !== undefined) used[name] = formatQuantity(addQuantities(quantity(used[name] ?? '0'), amount))
+      }
+    }
+    return { used, faults: [] }
+  }
+}
+
+const lastCount = ({ status }: ResourceQuota, names: readonly string[]): Amounts =>
+  Object.fromEntries(Object.entries(status?.used ?? {}).filter(([name]) => names.includes(name)))
+
+function isOf(name: string, { group, plural }: Resource): boolean {
+  const kind = countedKind(name)
+  return kind.group === group && kind.plural === plural
+}
+
+function sameAmounts(a: Amounts = {}, b: Amounts = {}): boolean {
+  const names = Object.keys(a)
+  return (
+    names.length === Object.keys(b).length && names.every(name => canonicalQuantity(a[name] ?? '') === canonicalQuantity(b[name] ?? ''))
+  )
+}

@@ -1,0 +1,157 @@
+// Admission: whether a pod that was bound to this node may run here. Pure. A scheduler has asked the same before, but nobody asks it who
+// sets `nodeName`. Checks, their order, reasons and texts are upstream's (pkg/kubelet/lifecycle/predicate.go).
+
+import type { Pod } from '../../kinds/index.js'
+import {
+  addResources,
+  compileRequired,
+  type HostPort,
+  hostPorts,
+  matchesRequired,
+  type NodeFacts,
+  noResources,
+  podRequests,
+  portsConflict,
+  type Resources,
+  toleratesTaint
+} from '../../scheduler/index.js'
+
+export interface Rejection {
+  readonly reason: string
+  readonly message: string
+}
+
+/** More of a resource than is free. */
+export interface Shortage {
+  readonly resource: string
+  readonly requested: number // CPU in thousandths, all else in whole units.
+  readonly used: number
+  readonly capacity: number
+}
+
+export interface Judgement {
+  readonly shortages: readonly Shortage[]
+  readonly unfit: Rejection | undefined // What else speaks against it.
+}
+
+/** What one pod takes of its node. */
+export interface Seat {
+  readonly requests: Resources
+  readonly ports: readonly HostPort[]
+}
+
+export const seatOf = (pod: Pod): Seat => ({ requests: podRequests(pod.spec).requests, ports: hostPorts(pod) })
+
+/** What the pods that were admitted take of their node. */
+export class NodeLoad {
+  readonly requested = noResources()
+  readonly #seats = new Map<string, Seat>()
+
+  get pods(): number {
+    return this.#seats.size
+  }
+
+  has(uid: string): boolean {
+    return this.#seats.has(uid)
+  }
+
+  add(pod: Pod, seat = seatOf(pod)): void {
+    const uid = pod.metadata.uid ?? ''
+    if (this.#seats.has(uid)) return
+    this.#seats.set(uid, seat)
+    addResources(this.requested, seat.requests, 1)
+  }
+
+  /** What it took. */
+  remove(uid: string): Seat | undefined {
+    const seat = this.#seats.get(uid)
+    if (seat === undefined) return undefined
+    this.#seats.delete(uid)
+    addResources(this.requested, seat.requests, -1)
+    return seat
+  }
+
+  conflicts(ports: readonly HostPort[]): boolean {
+    if (ports.length === 0) return false
+    for (const seat of this.#seats.values()) if (seat.ports.some(taken => ports.some(port => portsConflict(port, taken)))) return true
+    return false
+  }
+}
+
+export const judge = (pod: Pod, seat: Seat, node: NodeFacts, load: NodeLoad): Judgement => ({
+  shortages: shortagesOf(seat, node, load),
+  unfit: unfitness(pod, seat, node, load)
+})
+
+/** A pod for another operating system: nothing else is asked then. */
+export function foreignness({ metadata, spec }: Pod): Rejection | undefined {
+  const label = metadata.labels?.['kubernetes.io/os']
+  if (label !== undefined && label !== 'linux') {
+    const message = "Failed to admit pod as the `kubernetes.io/os` label doesn't match node label"
+    return { reason: 'PodOSSelectorNodeLabelDoesNotMatch', message }
+  }
+  if (spec.os === undefined || spec.os.name === 'linux') return undefined
+  return { reason: 'PodOSNotSupported', message: "Failed to admit pod as the OS field doesn't match node OS" }
+}
+
+/** As upstream's pkg/kubelet/sysctl: what a pod may set without its node's consent. */
+const safeSysctls = new Set([
+  'kernel.shm_rmid_forced',
+  'net.ipv4.ip_local_port_range',
+  'net.ipv4.tcp_syncookies',
+  'net.ipv4.ping_group_range',
+  'net.ipv4.ip_unprivileged_port_start',
+  'net.ipv4.ip_local_reserved_ports',
+  'net.ipv4.tcp_keepalive_time',
+  'net.ipv4.tcp_fin_timeout',
+  'net.ipv4.tcp_keepalive_intvl',
+  'net.ipv4.tcp_keepalive_probes',
+  'net.ipv4.tcp_rmem',
+  'net.ipv4.tcp_wmem'
+])
+
+export function forbiddenSysctl({ spec }: Pod): Rejection | undefined {
+  for (const { name } of spec.securityContext?.sysctls ?? []) {
+    const plain = name.replaceAll('/', '.')
+    const isNet = plain.startsWith('net.')
+    const isShared = isNet ? spec.hostNetwork === true : spec.hostIPC === true
+    const why = safeSysctls.has(plain) ? `not allowed with host ${isNet ? 'net' : 'ipc'} enabled` : 'not allowlisted'
+    if (isShared || !safeSysctls.has(plain)) return { reason: 'SysctlForbidden', message: `forbidden sysctl: "${plain}" ${why}` }
+  }
+  return undefined
+}
+
+export const shortageText = ({ resource, requested, used, capacity }: Shortage): Rejection => ({
+  reason: `OutOf${resource}`,
+  message: `Node didn't have enough resource: ${resource}, requested: ${requested}, used: ${used}, capacity: ${capacity}`
+})
+
+function shortagesOf({ requests }: Seat, { allocatable }: NodeFacts, load: NodeLoad): Shortage[] {
+  const found: Shortage[] = []
+  const check = (resource: string, requested: number, used: number, capacity: number): void => {
+    if (requested > 0 && requested > capacity - used) found.push({ resource, requested, used, capacity })
+  }
+  check('pods', 1, load.pods, allocatable.pods)
+  check('cpu', requests.milliCpu, load.requested.milliCpu, allocatable.milliCpu)
+  check('memory', requests.memory, load.requested.memory, allocatable.memory)
+  check('ephemeral-storage', requests.ephemeralStorage, load.requested.ephemeralStorage, allocatable.ephemeralStorage)
+  for (const [name, amount] of requests.scalars) {
+    const capacity = allocatable.scalars.get(name)
+    // An extended resource that the node does not know may be one of the cluster's.
+    if (capacity !== undefined || !name.includes('/')) check(name, amount, load.requested.scalars.get(name) ?? 0, capacity ?? 0)
+  }
+  return found
+}
+
+const predicate = (name: string, why: string): Rejection => ({ reason: name, message: `Predicate ${name} failed: ${why}` })
+
+function unfitness({ spec }: Pod, { ports }: Seat, node: NodeFacts, load: NodeLoad): Rejection | undefined {
+  const terms = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms
+  const required = compileRequired(spec.nodeSelector, terms)
+  if (required !== undefined && !matchesRequired(required, node)) {
+    return predicate('NodeAffinity', "node(s) didn't match Pod's node affinity/selector")
+  }
+  if (load.conflicts(ports)) return predicate('NodePorts', "node(s) didn't have free ports for the requested pod ports")
+  const repelled = node.taints.some(taint => taint.effect === 'NoExecute' && !toleratesTaint(spec.tolerations ?? [], taint))
+  return repelled ? predicate('TaintToleration', "node(s) had taints that the pod didn't tolerate") : undefined
+}

@@ -1,0 +1,231 @@
+// ContainerConfig: what a container is told at its start, made of its pod's spec. Pure but for the chance in its id.
+
+import { sightOf } from '../../../containers/stand-in/index.js'
+import type { Container, Pod, Volume } from '../../kinds/index.js'
+import { withTwin } from '../../network/index.js'
+import { milliValue, quantity, unitValue } from '../../object/index.js'
+import { capacityDefault } from '../node/status.js'
+import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
+import { type PodHost, podText } from '../pods/host.js'
+import type { ContainerConfig, ExitScript, Mount, Pull, VolumeFiles } from '../runtime.js'
+import { imageFiles } from '../volumes/image-volume.js'
+import { isKept, wholeNode } from '../volumes/volumes.js'
+import { cgroupPath, cgroupVolume } from './cgroup.js'
+import { expand } from './environment.js'
+import { hostnameOf, hostsFile } from './hosts-file.js'
+import { oomScore } from './oom-score.js'
+import { groupsIn, privilegesOf } from './privileges.js'
+import { resolvConf } from './resolver.js'
+import { isSidecar } from './view.js'
+
+export interface ConfigRequest {
+  readonly pod: Pod
+  readonly container: Container
+  readonly init: boolean
+  readonly attempt: number
+  readonly podIp: string
+  readonly volumes: readonly VolumeFiles[]
+}
+
+type Env = Readonly<Record<string, string>>
+
+export function containerConfig(host: PodHost, request: ConfigRequest, pulled: Pull & { ok: true }, env: Env): ContainerConfig {
+  const { pod, container, init, attempt, podIp } = request
+  const { metadata, spec } = pod
+  const hostname = hostnameOf(pod, host.facts.name) ?? ''
+  const sight = sightOf(pod, container.name)
+  const { namespace = '', name = '', uid = '' } = metadata
+  return {
+    id: newContainerId(host.ctx.random),
+    pod: { namespace, name, uid, node: host.facts.name, ip: podIp, hostname },
+    name: container.name,
+    attempt,
+    init,
+    image: pulled.image,
+    imageId: pulled.imageId,
+    imageAsked: container.image ?? '',
+    command: container.command?.map(text => expand(text, env)),
+    args: container.args?.map(text => expand(text, env)),
+    env: { HOSTNAME: hostname, ...env },
+    cwd: container.workingDir,
+    stdin: container.stdin === true || container.tty === true,
+    stdinOnce: container.stdinOnce === true,
+    tty: container.tty === true,
+    resolvConf: resolvConf(pod, host.facts.clusterDns),
+    hosts: hostsFile(pod, withTwin(podIp, host.facts.twinPrefix), hostname),
+    ports: (container.ports ?? []).map(({ containerPort, hostPort, hostIP, protocol = 'TCP', name }) => ({
+      containerPort,
+      ...(hostPort === undefined ? {} : { hostPort }),
+      ...(hostIP === undefined ? {} : { hostIP }),
+      protocol,
+      ...(name === undefined ? {} : { name })
+    })),
+    ...withDevices(mounted(request, env), uid, host.devicePlugins?.mounts(pod, container.name) ?? []),
+    sysctls: spec.securityContext?.sysctls ?? [],
+    runAs: runAs(pod, container, pulled),
+    privileges: privilegesOf(pod, container),
+    ...(container.lifecycle?.stopSignal !== undefined && { stopSignal: container.lifecycle.stopSignal }),
+    mayEscalate: container.securityContext?.allowPrivilegeEscalation !== false,
+    limits: limitsOf(container),
+    oomScore: oomScore(pod, container, unitValue(quantity(host.facts.capacity.memory ?? capacityDefault.memory ?? '0'))),
+    isPrivileged: container.securityContext?.privileged === true,
+    ...(spec.hostUsers === false && { hasOwnUsers: true }),
+    ...(sight !== undefined && { sight }),
+    readOnlyRootFilesystem: container.securityContext?.readOnlyRootFilesystem === true,
+    terminationMessagePath: container.terminationMessagePath ?? '/dev/termination-log',
+    terminationMessagePolicy: container.terminationMessagePolicy ?? 'File',
+    script: isSidecar(container) ? undefined : scriptOf(pod, init),
+    ...(pulled.simulated && pulled.kubeletCertificate && { kubeletCertificate: pulled.kubeletCertificate })
+  }
+}
+
+function limitsOf({ resources }: Container): NonNullable<ContainerConfig['limits']> {
+  const { cpu, memory } = resources?.limits ?? {}
+  return {
+    ...(cpu !== undefined && { milliCpu: milliValue(quantity(cpu)) }),
+    ...(memory !== undefined && { memoryBytes: unitValue(quantity(memory)) })
+  }
+}
+
+type Mounted = Pick<ContainerConfig, 'mounts' | 'volumes'>
+
+const propagations: Readonly<Record<string, 'slave' | 'shared'>> = { HostToContainer: 'slave', Bidirectional: 'shared' }
+
+// Volumes --------------------------------------------------------------------------------------------------
+
+/**
+ * What shows objects is read-only. A subPath of it is what was there when the container started: it gets the files of that moment for
+ * itself, as upstream's is a mount of a file that a later link no longer leads to.
+ */
+function mounted({ pod, container, volumes }: ConfigRequest, env: Env): Mounted {
+  const cgroup = cgroupVolume(pod, container)
+  const mounts: Mount[] = [{ path: cgroupPath, volume: cgroup.name, readOnly: true }]
+  const used = new Map<string, VolumeFiles>([[cgroup.name, cgroup]])
+  for (const { name, mountPath, subPath: plain, subPathExpr, readOnly = false, ...more } of container.volumeMounts ?? []) {
+    const { mountPropagation = 'None', recursiveReadOnly = 'Disabled' } = more
+    const volume = (pod.spec.volumes ?? []).find(one => one.name === name)
+    const files = volume && volumes.find(one => one.of === name)
+    if (volume === undefined || files === undefined) continue // Of a simulated container.
+    const subPath = subPathExpr === undefined ? plain : expand(subPathExpr, env)
+    const isFrozen = !isKept(volume) && volume.image === undefined && subPath !== undefined && subPath !== ''
+    const own = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
+    used.set(own.name, own)
+    mounts.push({
+      path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`, // Absolute, as upstream's, and without the slash that people put at its end.
+      volume: own.name,
+      ...((subPath ?? files.at) === undefined ? {} : { subPath: [files.at, subPath].filter(part => part !== undefined).join('/') }),
+      ...(mountPropagation in propagations && { propagation: propagations[mountPropagation] }),
+      readOnly: readOnly || isReadOnly(volume),
+      ...(recursiveReadOnly !== 'Disabled' && { isDeeplyReadOnly: true })
+    })
+  }
+  for (const { name, devicePath } of container.volumeDevices ?? []) {
+    const files = volumes.find(one => one.of === name)
+    if (files === undefined) continue
+    used.set(files.name, files)
+    const readOnly = pod.spec.volumes?.find(one => one.name === name)?.persistentVolumeClaim?.readOnly === true
+    mounts.push({ path: devicePath, volume: files.name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
+  }
+  if (pod.spec.hostPID === true && container.securityContext?.privileged === true) {
+    // As Linux has it: the root of the node's first process.
+    const node = wholeNode(pod.spec.nodeName ?? '')
+    if (!used.has(node.name)) used.set(node.name, node)
+    mounts.push({ path: '/proc/1/root', volume: node.name })
+  }
+  return { mounts, volumes: [...used.values()] }
+}
+
+/** What belongs to a device is a directory or a file of the host. */
+function withDevices({ mounts, volumes }: Mounted, uid: string, own: DeviceGifts['mounts']): Mounted {
+  const added = own.map(({ containerPath, hostPath, readOnly }) => {
+    const slash = hostPath.lastIndexOf('/')
+    const [folder, at] = [hostPath.slice(0, slash) || '/', hostPath.slice(slash + 1)]
+    const name = `${uid}/device${folder}`
+    const volume: VolumeFiles = { name, at, folder, files: {}, kept: true }
+    return { mount: { path: containerPath, volume: name, subPath: at, readOnly }, volume }
+  })
+  return { mounts: [...mounts, ...added.map(({ mount }) => mount)], volumes: [...volumes, ...added.map(({ volume }) => volume)] }
+}
+
+/** Why a pod cannot be called by its full name, as `setHostnameAsFQDN` asks for. */
+export const nameRefusal = (pod: Pod, nodeName: string): string | undefined =>
+  hostnameOf(pod, nodeName) === undefined
+    ? 'failed to construct FQDN from pod hostname and cluster domain: it is too long (64 characters is the max)'
+    : undefined
+
+/** Why a subPathExpr leads nowhere, in upstream's words (makeMounts); undefined: none does. A plain subPath was validated by the API. */
+export function subPathRefusal({ volumeMounts = [] }: Container, env: Env): string | undefined {
+  for (const { subPathExpr = '' } of volumeMounts) {
+    const names = [...subPathExpr.matchAll(/\$\$|\$\(([^()]*)\)/g)].flatMap(([, name]) => (name === undefined ? [] : [name]))
+    const missing = names.filter(name => (env[name] ?? '') === '')
+    if (missing.length > 0) return `missing value for ${[...new Set(missing)].sort().join(', ')}`
+    const subPath = expand(subPathExpr, env)
+    if (subPath.startsWith('/')) return `error SubPath \`${subPath}\` must not be an absolute path`
+    if (subPath.split('/').includes('..')) return `unable to provision SubPath \`${subPath}\`: must not contain '..'`
+  }
+  return undefined
+}
+
+const isReadOnly = (volume: Volume): boolean =>
+  !isKept(volume) ||
+  volume.persistentVolumeClaim?.readOnly === true ||
+  (volume.csi as { readOnly?: boolean } | undefined)?.readOnly === true
+
+// Users ----------------------------------------------------------------------------------------------------
+
+const securityOf = (pod: Pod, container: Container) => ({ ...pod.spec.securityContext, ...container.securityContext })
+
+/** A user of the image's that has a name only is one the shell does not know. Groups that the image gives the user count, unless the pod is strict. */
+function runAs(pod: Pod, container: Container, pulled: Pull & { ok: true }): ContainerConfig['runAs'] {
+  const { user: imageUser = '' } = pulled
+  const { runAsUser, runAsGroup } = securityOf(pod, container)
+  const [, user, group] = /^(\d+)(?::(\d+))?$/.exec(imageUser) ?? []
+  const uid = runAsUser ?? (user === undefined ? undefined : Number(user))
+  const { fsGroup, supplementalGroups = [], supplementalGroupsPolicy } = pod.spec.securityContext ?? {}
+  const [own, ...others] = uid === undefined || uid === 0 ? [] : groupsIn(imageFiles(pulled, pod), uid)
+  const gid = runAsGroup ?? (group === undefined || runAsUser !== undefined ? own : Number(group))
+  const known = supplementalGroupsPolicy === 'Strict' ? [] : others
+  const groups = [...known, ...(fsGroup === undefined ? [] : [fsGroup]), ...supplementalGroups]
+  return { ...(uid === undefined ? {} : { uid }), ...(gid === undefined ? {} : { gid }), ...(groups.length > 0 && { groups }) }
+}
+
+/** Why the container may not run as the user it would run as (upstream's verifyRunAsNonRoot); undefined: it may. */
+export function rootRefusal(pod: Pod, container: Container, imageUser: string | undefined): string | undefined {
+  const { runAsNonRoot, runAsUser } = securityOf(pod, container)
+  if (runAsNonRoot !== true) return undefined
+  const where = `(pod: "${podText(pod)}", container: ${container.name})`
+  if (runAsUser !== undefined) return runAsUser === 0 ? `container's runAsUser breaks non-root policy ${where}` : undefined
+  if (imageUser === undefined) return undefined
+  const [user = ''] = imageUser.split(':')
+  if (user === '' || user === 'root' || Number(user) === 0) return `container has runAsNonRoot and image will run as root ${where}`
+  if (/^\d+$/.test(user)) return undefined
+  return `container has runAsNonRoot and image has non-numeric user (${user}), cannot verify user is non-root ${where}`
+}
+
+// Scripts --------------------------------------------------------------------------------------------------
+
+/**
+ * Annotations that let a simulated container exit by itself: after how many seconds, with which code. An init container does at once, and that of a
+ * Job after a while: nobody waits for work that never ends.
+ */
+export const runSecondsAnnotation = 'kabuki.dev/run-seconds'
+export const exitCodeAnnotation = 'kabuki.dev/exit-code'
+
+const jobSeconds = 5
+
+export function scriptOf({ metadata }: Pod, init: boolean): ExitScript | undefined {
+  const isOfJob = metadata.ownerReferences?.some(({ kind, controller }) => kind === 'Job' && controller === true) === true
+  const seconds = Number(metadata.annotations?.[runSecondsAnnotation] ?? (isOfJob ? jobSeconds : undefined))
+  const exitCode = Number(metadata.annotations?.[exitCodeAnnotation] ?? 0)
+  if (init) return { afterMs: 0, exitCode: 0 }
+  return Number.isFinite(seconds) ? { afterMs: seconds * 1000, exitCode: Number.isInteger(exitCode) ? exitCode : 1 } : undefined
+}
+
+function newContainerId(random: () => number): string {
+  let hex = ''
+  for (let i = 0; i < 8; i++)
+    hex += Math.floor(random() * 0x100000000)
+      .toString(16)
+      .padStart(8, '0')
+  return `kabuki://${hex}`
+}

@@ -1,0 +1,45 @@
+// Devices: what a container is told of the devices that plugins gave it, and of those of its pod's ResourceClaims: variables, as the driver of
+// kubernetes-sigs/dra-example-driver sets them: `GPU_DEVICE_0=gpu-0`.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { resources } from '../../client/index.js'
+import { claimOf, isReservedFor } from '../../devices/index.js'
+import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
+import type { PodHost } from '../pods/host.js'
+
+type Variables = { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
+
+export function* fetchDevices(host: PodHost, pod: Pod, container: Container): Flow<Variables> {
+  const { resources: its } = container
+  const env = host.devicePlugins === undefined ? {} : yield* host.devicePlugins.environment(pod, container)
+  if (typeof env === 'string') return { ok: false, message: env }
+  for (const { name, request } of its?.claims ?? []) {
+    const wanted = pod.spec.resourceClaims?.find(one => one.name === name)
+    const named = wanted && claimOf(pod, wanted)
+    if (named === undefined || 'fault' in named) return { ok: false, message: named?.fault ?? `no resource claim ${name}` }
+    if (named.name === undefined) continue
+    const read = yield* host.client.get(resources.resourceClaims, { namespace: pod.metadata.namespace, name: named.name })
+    if (!read.ok) return { ok: false, message: `failed to fetch ResourceClaim ${named.name}: ${read.error.message}` }
+    const key = `${pod.metadata.namespace}/${named.name}`
+    if (!isReservedFor(pod, read.value))
+      return { ok: false, message: `pod ${pod.metadata.name}(${pod.metadata.uid}) is not allowed to use ResourceClaim ${key}` }
+    const driven = host.drivers && (yield* host.drivers.environment(read.value, request))
+    if (typeof driven === 'string') return { ok: false, message: driven }
+    Object.assign(env, driven ?? variablesOf(read.value, request))
+  }
+  return { ok: true, env }
+}
+
+/** `request`: of that one alone. */
+export function variablesOf({ status }: ResourceClaim, request: string | undefined): Record<string, string> {
+  const env: Record<string, string> = {}
+  for (const { device = '', request: its = '' } of status?.allocation?.devices?.results ?? []) {
+    if (request !== undefined && its !== request && !its.startsWith(`${request}/`)) continue
+    const [type = '', ...rest] = device
+      .toUpperCase()
+      .replace(/[^A-Z0-9]/g, '_')
+      .split('_')
+    env[[type, 'DEVICE', ...rest].join('_')] = device
+  }
+  return env
+}

@@ -1,0 +1,49 @@
+// HostsFile: what /etc/hosts says in a container: the entries that kubelet gives every pod, the pod itself, and its hostAliases. Pure.
+
+import { clusterDomain, type Pod } from '../../kinds/index.js'
+
+const local: readonly (readonly [address: string, names: string])[] = [
+  ['127.0.0.1', 'localhost'],
+  ['::1', 'localhost ip6-localhost ip6-loopback'],
+  ['fe00::0', 'ip6-localnet'],
+  ['fe00::0', 'ip6-mcastprefix'],
+  ['fe00::1', 'ip6-allnodes'],
+  ['fe00::2', 'ip6-allrouters']
+]
+
+const hostnameMax = 63 // A label of a domain name. The kernel takes one character more, which a full name may have.
+
+/** The name of a pod's containers; a full one has its domain. Undefined: it is too long (upstream's GeneratePodHostNameAndDomain). */
+export function hostnameOf(pod: Pod, nodeName: string): string | undefined {
+  const { metadata, spec } = pod
+  if (spec.hostnameOverride !== undefined) return spec.hostnameOverride.slice(0, hostnameMax).replace(/[-.]+$/, '')
+  const named = spec.hostNetwork === true ? nodeName : (spec.hostname ?? metadata.name ?? '')
+  const hostname = named.slice(0, hostnameMax).replace(/[-.]+$/, '')
+  const domain = domainOf(pod)
+  if (spec.setHostnameAsFQDN !== true || domain === undefined) return hostname
+  const full = `${hostname}.${domain}`
+  return full.length > hostnameMax + 1 ? undefined : full
+}
+
+const domainOf = ({ metadata, spec }: Pod): string | undefined =>
+  spec.subdomain === undefined || spec.hostNetwork === true || spec.hostnameOverride !== undefined
+    ? undefined
+    : `${spec.subdomain}.${metadata.namespace}.svc.${clusterDomain}`
+
+/** `ips` and `hostname` are the pod's, or the node's with hostNetwork. */
+export function hostsFile(pod: Pod, ips: readonly string[], hostname: string): string {
+  const { spec } = pod
+  const isOfHost = spec.hostNetwork === true
+  const domain = domainOf(pod)
+  const short = spec.setHostnameAsFQDN === true ? (hostname.split('.', 1)[0] as string) : hostname
+  const own = domain === undefined ? hostname : `${short}.${domain}\t${short}`
+  const lines = [
+    `# Kubernetes-managed hosts file${isOfHost ? ' (host network)' : ''}.`,
+    ...local.map(([address, names]) => `${address}\t${names}`),
+    ...ips.map(ip => `${ip}\t${own}`)
+  ]
+  const aliases = spec.hostAliases ?? []
+  if (aliases.length > 0) lines.push('', '# Entries added by HostAliases.')
+  for (const { ip: address, hostnames = [] } of aliases) lines.push([address, ...hostnames].join('\t'))
+  return `${lines.join('\n')}\n`
+}

@@ -1,0 +1,35 @@
+// LogRun: which run of a container a reader of its log means, or why there is none, in upstream's words (kubelet_pods.go
+// validateContainerLogStatus). Pure.
+
+import type { Pod } from '../../kinds/index.js'
+import type { ContainerView } from './view.js'
+
+export type LogRun = { readonly id: string } | { readonly fault: string }
+
+export function logRun(pod: Pod, name: string, view: ContainerView | undefined, previous: boolean): LogRun {
+  const subject = `container ${JSON.stringify(name)} in pod ${JSON.stringify(pod.metadata.name ?? '')}`
+  const { run, last, waiting } = view ?? {}
+  if (previous) {
+    // The run that failed is the previous one for as long as the next waits, as in `lastState`.
+    const before = run?.phase === 'exited' && waiting !== undefined ? run : last
+    return before === undefined ? { fault: `previous terminated ${subject} not found` } : { id: before.id }
+  }
+  const latest = run ?? last
+  if (latest !== undefined) return { id: latest.id }
+  const reason = waiting?.reason ?? reportedReason(pod, name) ?? 'ContainerCreating'
+  return { fault: `${subject} is waiting to start: ${waitingTexts[reason] ?? reason}` }
+}
+
+const waitingTexts: Readonly<Record<string, string>> = {
+  ErrImagePull: "image can't be pulled",
+  ImagePullBackOff: 'trying and failing to pull image'
+}
+
+function reportedReason({ status }: Pod, name: string): string | undefined {
+  const all = [
+    ...(status?.initContainerStatuses ?? []),
+    ...(status?.containerStatuses ?? []),
+    ...(status?.ephemeralContainerStatuses ?? [])
+  ]
+  return all.find(one => one.name === name)?.state?.waiting?.reason
+}

@@ -1,0 +1,149 @@
+// Evictor: ends pods that take more than they may, and pods of a node that runs short (upstream's eviction manager): one at a time, until enough is free.
+//
+// What containers use of memory is mostly made up (`usage.ts`). So a node runs short where annotations say that pods use much, where pods fill its disk,
+// or where `exhaust` has something else on the machine take what is left.
+
+import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import type { ClientContext, NodeUsage, Recorder } from '../../client/index.js'
+import type { Pod } from '../../kinds/index.js'
+import type { NodeFacts } from '../node/status.js'
+import type { PodWorker } from '../pods/worker.js'
+import type { ContainerRuntime } from '../runtime.js'
+import { limitedVolumes, storageExcess, storedVolumes } from './local-storage.js'
+import { isUntouchable, type NodePressure } from './node-pressure.js'
+import { evictionText, type PodConsumption, ranked } from './ranking.js'
+import { type Amounts, capacityOf, nothing, type Shortfall, type StarvedResource, shortfalls, takenBy } from './thresholds.js'
+
+export interface EvictorHost {
+  readonly ctx: ClientContext
+  readonly recorder: Recorder
+  readonly runtime: ContainerRuntime
+  readonly facts: NodeFacts
+  readonly strain: NodePressure
+  readonly workers: () => readonly PodWorker[]
+  readonly usage: () => Flow<NodeUsage>
+  /** The node's status has something new to say. */
+  readonly ails: () => void
+}
+
+const lookMs = 10_000 // As upstream's.
+const cleanUpMs = 30_000 // So long it waits for a pod that it ended before it looks again.
+const cleanUpLookMs = 1_000
+const graceSeconds = 1 // As upstream's for a node that is short now.
+const ownProcesses = 100 // Of the node, beside its pods.
+
+export class Evictor {
+  readonly #host: EvictorHost
+  readonly #capacity: Amounts
+  #taken = nothing // By something else on the machine.
+  #tending: Running | undefined
+
+  constructor(host: EvictorHost) {
+    this.#host = host
+    this.#capacity = capacityOf(host.facts.capacity)
+  }
+
+  /** What something else on the machine takes. */
+  get taken(): Amounts {
+    return this.#taken
+  }
+
+  start(): void {
+    this.#tending ??= this.#host.ctx.run(this.#tend())
+  }
+
+  /** Something else takes what is left of these, as long as they are named; the rest is free again. */
+  *exhaust(names: readonly StarvedResource[]): Flow<void> {
+    const kept: Record<StarvedResource, number> = { ...nothing }
+    for (const name of names) kept[name] = this.#taken[name]
+    this.#taken = kept
+    const fresh = names.filter(name => kept[name] === 0)
+    if (fresh.length === 0) return
+    const { used } = yield* this.#measure(true)
+    for (const name of fresh) kept[name] = takenBy(name, this.#capacity, used)
+    this.#taken = kept
+    yield* this.#look()
+    this.start()
+  }
+
+  *#tend(): Flow<void> {
+    for (;;) {
+      yield* sleep('cluster', lookMs)
+      for (let evicted = yield* this.#look(); evicted !== undefined; evicted = yield* this.#look()) yield* this.#cleanedUp(evicted)
+    }
+  }
+
+  *#cleanedUp({ uid }: PodWorker): Flow<void> {
+    for (let waitedMs = 0; waitedMs < cleanUpMs; waitedMs += cleanUpLookMs) {
+      yield* sleep('cluster', cleanUpLookMs)
+      const worker = this.#host.workers().find(one => one.uid === uid)
+      if (worker === undefined || isOver(worker.pod)) return
+    }
+  }
+
+  /** The pod that had to go for the node's sake. */
+  *#look(): Flow<PodWorker | undefined> {
+    const { ctx, strain, workers, recorder, facts, ails } = this.#host
+    const { pods, used, bytes } = yield* this.#measure(false)
+    const short = shortfalls(this.#capacity, used)
+    const pressures = short.map(({ of }) => of.pressure)
+    if (strain.saw(pressures, ctx.clusterMs)) ails()
+    if (this.#evictLarge(pods, bytes)) return undefined
+    const [first] = short
+    if (first === undefined) return undefined
+    const node = { kind: 'Node', name: facts.name, uid: facts.name }
+    recorder.event(node, 'Warning', 'EvictionThresholdMet', `Attempting to reclaim ${first.of.resource}`)
+    for (const consumption of ranked(pods, first.of)) {
+      const worker = workers().find(({ uid }) => uid === consumption.pod.metadata.uid)
+      if (worker !== undefined && this.#evict(worker, consumption, first)) return worker
+    }
+    return undefined
+  }
+
+  #evict(worker: PodWorker, consumption: PodConsumption, short: Shortfall): boolean {
+    if (isUntouchable(worker.pod)) return false
+    const message = evictionText(consumption, short)
+    return worker.evict({ reason: 'Evicted', message, disruption: message, graceSeconds })
+  }
+
+  /** Those that have more on the disk than they may. */
+  #evictLarge(pods: readonly PodConsumption[], bytes: Readonly<Record<string, number>>): boolean {
+    const containersOf = new Map(pods.map(({ pod, containers }) => [pod.metadata.uid, containers]))
+    let isEvicted = false
+    for (const worker of this.#host.workers()) {
+      const message = isUntouchable(worker.pod) ? undefined : storageExcess(worker.pod, bytes, containersOf.get(worker.uid))
+      if (message !== undefined) isEvicted = worker.evict({ reason: 'Evicted', message, graceSeconds }) || isEvicted
+    }
+    return isEvicted
+  }
+
+  /** `isWhole`: volumes without a limit count, too; they always do where the disk is known to be taken. */
+  *#measure(isWhole: boolean): Flow<{
+    readonly pods: readonly PodConsumption[]
+    readonly used: Amounts
+    readonly bytes: Readonly<Record<string, number>>
+  }> {
+    const { workers, runtime, usage } = this.#host
+    const all = workers().filter(({ pod }) => !isOver(pod))
+    const names = all.flatMap(({ pod }) => (isWhole || this.#taken.disk > 0 ? storedVolumes(pod) : limitedVolumes(pod)))
+    const bytes = names.length === 0 ? {} : yield* runtime.measure(names)
+    const now = all.length === 0 && this.#taken === nothing ? undefined : yield* usage()
+    const pods = (now?.pods ?? []).flatMap(({ uid, containers }): PodConsumption[] => {
+      const worker = all.find(one => one.uid === uid)
+      if (worker === undefined) return []
+      const memory = containers.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0)
+      const own = containers.map(({ name, memoryBytes, written }) => {
+        return [name, { memory: memoryBytes, disk: written.rootBytes + written.logBytes }] as const
+      })
+      const written = own.reduce((sum, [, { disk }]) => sum + disk, 0)
+      const disk = storedVolumes(worker.pod).reduce((sum, name) => sum + (bytes[name] ?? 0), written)
+      const used = { memory, disk, pids: containers.length }
+      return [{ pod: worker.pod, used, containers: new Map(own) }]
+    })
+    const sum = (name: StarvedResource): number => pods.reduce((total, { used }) => total + used[name], this.#taken[name])
+    const used = { memory: now?.memoryBytes ?? 0, disk: sum('disk'), pids: sum('pids') + ownProcesses }
+    return { pods, used, bytes }
+  }
+}
+
+const isOver = ({ status }: Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded'

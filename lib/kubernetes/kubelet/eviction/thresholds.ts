@@ -1,0 +1,67 @@
+// Scarcity: what a node can run out of, and from when on it is short of it. Pure.
+//
+// The thresholds are upstream's defaults (pkg/kubelet/eviction/defaults_linux.go), and one for processes, which upstream has only where somebody sets
+// it. A node has one disk: of its two thresholds the one for images is met first.
+
+import type { ResourceList } from '../../kinds/index.js'
+import { fromUnits, type Quantity, quantity, unitValue } from '../../object/index.js'
+
+export type StarvedResource = 'memory' | 'disk' | 'pids'
+export type Amounts = Readonly<Record<StarvedResource, number>> // Bytes, and processes.
+export type Pressure = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure'
+
+export interface Threshold {
+  readonly name: StarvedResource
+  /** As messages and containers' requests call it. */
+  readonly resource: string
+  readonly pressure: Pressure
+  readonly format: Quantity['format']
+  /** So much is to be free of that capacity. */
+  readonly leastOf: (capacity: number) => number
+}
+
+export const evictionHard = { 'imagefs.available': '15%', 'memory.available': '100Mi', 'nodefs.available': '10%', 'pid.available': '10%' }
+const memoryLeastBytes = 100 * 2 ** 20
+
+/** In the order in which upstream sees to them. */
+export const thresholds: readonly Threshold[] = [
+  { name: 'memory', resource: 'memory', pressure: 'MemoryPressure', format: 'BinarySI', leastOf: () => memoryLeastBytes },
+  {
+    name: 'disk',
+    resource: 'ephemeral-storage',
+    pressure: 'DiskPressure',
+    format: 'BinarySI',
+    leastOf: capacity => Math.floor(capacity * 0.15)
+  },
+  { name: 'pids', resource: 'pids', pressure: 'PIDPressure', format: 'DecimalSI', leastOf: capacity => Math.floor(capacity * 0.1) }
+]
+
+export const nothing: Amounts = { memory: 0, disk: 0, pids: 0 }
+export const processesMax = 32_768 // Of a node.
+export const pageBytes = 4_096
+
+export const capacityOf = (capacity: ResourceList): Amounts => ({
+  memory: unitValue(quantity(capacity.memory ?? '0')),
+  disk: unitValue(quantity(capacity['ephemeral-storage'] ?? '0')),
+  pids: processesMax
+})
+
+export interface Shortfall {
+  readonly of: Threshold
+  readonly least: Quantity
+  readonly available: Quantity
+}
+
+export function shortfalls(capacity: Amounts, used: Amounts): readonly Shortfall[] {
+  return thresholds.flatMap(of => {
+    const least = of.leastOf(capacity[of.name])
+    const available = capacity[of.name] - used[of.name]
+    return available >= least ? [] : [{ of, least: fromUnits(least, of.format), available: fromUnits(available, of.format) }]
+  })
+}
+
+/** What somebody else has to take for the node to be just short of it. */
+export function takenBy(name: StarvedResource, capacity: Amounts, used: Amounts): number {
+  const least = thresholds.find(one => one.name === name)?.leastOf(capacity[name]) ?? 0
+  return Math.max(0, capacity[name] - used[name] - least + (name === 'pids' ? 1 : pageBytes))
+}

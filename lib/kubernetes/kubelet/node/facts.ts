@@ -1,0 +1,41 @@
+// NodeArgs: what a kubelet is told of its node, and what it makes of it. Pure.
+
+import { familyOf } from '../../../runtime/std/index.js'
+import type { ResourceList } from '../../kinds/index.js'
+import { nodeAddressIn } from '../../network/index.js'
+import { capacityDefault, type NodeFacts } from './status.js'
+
+export interface NodeArgs {
+  readonly node: string
+  readonly podPrefix: string // What the addresses of the node and its pods begin with: `127.9.2`, `fd00:10:244:2::`.
+  readonly twinPrefix?: string | undefined // The same of the cluster's second family.
+  /** The nameserver of its pods. Default: the node itself. */
+  readonly clusterDns?: string
+  readonly runtime?: 'stand-in' | 'simulated' // Default: stand-in.
+  readonly labels?: Readonly<Record<string, string>>
+  readonly taints?: NodeFacts['taints']
+  readonly isOfCloud?: boolean
+  readonly capacity?: ResourceList
+}
+
+const rangeOf = (prefix: string): string => (familyOf(prefix) === 'IPv4' ? `${prefix}.0/24` : `${prefix}/64`)
+
+/** `port`: of its HTTPS server; absent: it has none. */
+export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; readonly port?: number }): NodeFacts {
+  const { node, podPrefix, twinPrefix, runtime = 'stand-in' } = args
+  const hostIp = nodeAddressIn(podPrefix)
+  return {
+    name: node,
+    hostIp,
+    twinPrefix,
+    clusterDns: args.clusterDns ?? hostIp,
+    podCidrs: [podPrefix, twinPrefix ?? []].flat().map(rangeOf),
+    ...kubelet,
+    capacity: { ...capacityDefault, ...args.capacity },
+    labels: args.labels ?? {},
+    taints: args.taints ?? [],
+    isOfCloud: args.isOfCloud === true,
+    runtime: `kabuki-${runtime}://1.34`,
+    ids: { machine: node, system: node, boot: node }
+  }
+}

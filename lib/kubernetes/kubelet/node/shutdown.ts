@@ -1,0 +1,94 @@
+// NodeShutdown: ends the pods of a node that is about to be turned off, those of low priority first (upstream's pkg/kubelet/nodeshutdown).
+
+import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import type { ClientContext, Recorder } from '../../client/index.js'
+import type { Pod } from '../../kinds/index.js'
+import type { NodePressure } from '../eviction/node-pressure.js'
+import type { PodWorker } from '../pods/worker.js'
+
+/** What pods from that priority on get together, up to the next priority that is named. */
+export interface ShutdownGrace {
+  readonly priority: number
+  readonly seconds: number
+}
+
+export interface ShutdownGroup extends ShutdownGrace {
+  readonly pods: readonly Pod[]
+}
+
+const message = 'Pod was terminated in response to imminent node shutdown.'
+const graceSecondsDefault = 30
+const lookMs = 100
+
+/** In the order of their end. Who is below the lowest priority goes with the first. */
+export function shutdownGroups(graces: readonly ShutdownGrace[], pods: readonly Pod[]): readonly ShutdownGroup[] {
+  const sorted = [...graces].sort((a, b) => a.priority - b.priority)
+  const groupOf = ({ spec }: Pod): number =>
+    Math.max(
+      0,
+      sorted.findLastIndex(({ priority }) => priority <= (spec.priority ?? 0))
+    )
+  return sorted
+    .map((grace, index) => ({ ...grace, pods: pods.filter(pod => groupOf(pod) === index) }))
+    .filter(({ pods }) => pods.length > 0)
+}
+
+export interface ShutdownHost {
+  readonly ctx: ClientContext
+  readonly recorder: Recorder
+  readonly node: string
+  readonly strain: NodePressure
+  readonly workers: () => readonly PodWorker[]
+  /** The node's status has something new to say. */
+  readonly ails: () => void
+}
+
+export class NodeShutdown {
+  readonly #host: ShutdownHost
+  #running: Running | undefined
+
+  constructor(host: ShutdownHost) {
+    this.#host = host
+  }
+
+  /** Begins it, if it has not begun. True: every pod has ended, or had its time. */
+  prepare(graces: readonly ShutdownGrace[]): boolean {
+    if (!this.#host.strain.isLeaving) {
+      this.#turn(true)
+      this.#running = this.#host.ctx.run(this.#endAll(graces))
+    }
+    return this.#running?.done === true
+  }
+
+  /** It is not turned off after all. Pods that have ended stay so. */
+  cancel(): void {
+    if (!this.#host.strain.isLeaving) return
+    this.#running?.cancel()
+    this.#turn(false)
+  }
+
+  #turn(isLeaving: boolean): void {
+    const { strain, ails, recorder, node } = this.#host
+    strain.isLeaving = isLeaving
+    const told = `Shutdown manager detected shutdown ${isLeaving ? 'event' : 'cancellation'}`
+    recorder.event({ kind: 'Node', name: node, uid: node }, 'Normal', 'Shutdown', told)
+    ails()
+  }
+
+  *#endAll(graces: readonly ShutdownGrace[]): Flow<void> {
+    const { ctx, workers } = this.#host
+    const active = workers().map(({ pod }) => pod)
+    for (const { pods, seconds } of shutdownGroups(graces, active.filter(isActive))) {
+      const uids = new Set(pods.map(({ metadata }) => metadata.uid))
+      const group = (): readonly PodWorker[] => workers().filter(({ uid, pod }) => uids.has(uid) && isActive(pod))
+      for (const worker of group()) {
+        const graceSeconds = Math.min(seconds, worker.pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault)
+        worker.evict({ reason: 'Terminated', message, disruption: message, graceSeconds }, false)
+      }
+      const untilMs = ctx.clusterMs + seconds * 1000
+      while (group().length > 0 && ctx.clusterMs < untilMs) yield* sleep('cluster', lookMs)
+    }
+  }
+}
+
+const isActive = ({ status }: Pod): boolean => status?.phase !== 'Failed' && status?.phase !== 'Succeeded'

@@ -1,0 +1,215 @@
+// NodeStatus: what a kubelet says of its node: the Node it registers, its status, its Lease. Pure.
+
+import type { Lease, Node, NodeStatus, ResourceList } from '../../kinds/index.js'
+import { providedAddress, uninitializedTaint } from '../../names/index.js'
+import { withTwin } from '../../network/index.js'
+import { type Condition, findCondition, formatMicroTime, formatTime } from '../../object/index.js'
+import type { Ailment } from '../eviction/node-pressure.js'
+import { shownHandlers } from './runtime-handlers.js'
+
+export interface NodeFacts {
+  readonly name: string
+  readonly hostIp: string // The first of its addresses.
+  readonly twinPrefix?: string | undefined // What the second addresses of the node and its pods begin with.
+  readonly clusterDns: string // The nameserver of its pods.
+  readonly podCidrs: readonly string[] // One of each family: `127.9.2.0/24`.
+  readonly version: string // v1.34.0-kabuki
+  readonly port?: number // Of its HTTPS server.
+  readonly capacity: ResourceList
+  readonly labels: Readonly<Record<string, string>>
+  readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
+  readonly runtime: string // kabuki-stand-in://0.1.0
+  readonly isOfCloud?: boolean // A cloud says where it is: --cloud-provider=external.
+  readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
+}
+
+/** What a worker machine claims to have, unless told otherwise. */
+export const capacityDefault: ResourceList = {
+  cpu: '8',
+  memory: '16Gi',
+  'ephemeral-storage': '100Gi',
+  'hugepages-1Gi': '0',
+  'hugepages-2Mi': '0',
+  pods: '110'
+}
+
+export const leaseDurationSeconds = 40
+export const leaseNamespace = 'kube-node-lease'
+
+const annotations = {
+  // What the controller would write a moment later for every node of a small cluster.
+  'node.alpha.kubernetes.io/ttl': '0',
+  'volumes.kubernetes.io/controller-managed-attach-detach': 'true'
+}
+
+export function newNode(facts: NodeFacts, nowMs: number): Omit<Node, 'apiVersion' | 'kind'> {
+  const { name, isOfCloud = false, hostIp } = facts
+  const taints = [...facts.taints, ...(isOfCloud ? [uninitializedTaint] : [])]
+  const metadata = { name, labels: nodeLabels(facts), annotations: { ...annotations, ...(isOfCloud && { [providedAddress]: hostIp }) } }
+  return {
+    metadata,
+    spec: { ...podRanges(facts), ...(taints.length === 0 ? {} : { taints: taints.map(taint => ({ ...taint })) }) },
+    status: nodeStatus(facts, { metadata }, nowMs)
+  }
+}
+
+export const podRanges = ({ podCidrs }: NodeFacts): { podCIDR: string; podCIDRs: string[] } => ({
+  podCIDR: podCidrs[0] as string,
+  podCIDRs: [...podCidrs]
+})
+
+export function nodeLabels({ name, labels }: NodeFacts): Record<string, string> {
+  return {
+    'beta.kubernetes.io/arch': 'amd64',
+    'beta.kubernetes.io/os': 'linux',
+    'kubernetes.io/arch': 'amd64',
+    'kubernetes.io/hostname': name,
+    'kubernetes.io/os': 'linux',
+    ...labels
+  }
+}
+
+export function nodeStatus(
+  facts: NodeFacts,
+  { status: old, metadata: { annotations } }: Pick<Node, 'metadata' | 'status'>,
+  nowMs: number,
+  ailments: readonly Ailment[] = []
+): NodeStatus {
+  const capacity = { ...extendedOf(old?.capacity), ...facts.capacity }
+  return {
+    addresses: [
+      ...withTwin(facts.hostIp, facts.twinPrefix).map(address => ({ address, type: 'InternalIP' })),
+      { address: facts.name, type: 'Hostname' }
+    ],
+    allocatable: { ...capacity },
+    capacity,
+    conditions: nodeConditions(old?.conditions ?? [], nowMs, ailments),
+    features: { supplementalGroupsPolicy: true },
+    runtimeHandlers: shownHandlers(annotations),
+    daemonEndpoints: { kubeletEndpoint: { Port: facts.port ?? 0 } },
+    nodeInfo: {
+      architecture: 'amd64',
+      bootID: facts.ids.boot,
+      containerRuntimeVersion: facts.runtime,
+      kernelVersion: 'kabuki',
+      kubeProxyVersion: '',
+      kubeletVersion: facts.version,
+      machineID: facts.ids.machine,
+      operatingSystem: 'linux',
+      osImage: 'kabuki',
+      systemUUID: facts.ids.system
+    }
+  }
+}
+
+/** What drivers of the host say of the node. */
+export interface DrivenStatus {
+  readonly volumesInUse: readonly string[]
+  /** By resource: how many devices there are, and how many are well. */
+  readonly devices: ReadonlyMap<string, { readonly capacity: number; readonly allocatable: number }>
+}
+
+export function withDriven(status: NodeStatus, driven: DrivenStatus | undefined): NodeStatus {
+  if (driven === undefined) return status
+  const [capacity, allocatable] = [{ ...status.capacity }, { ...status.allocatable }]
+  for (const [name, count] of driven.devices) {
+    capacity[name] = String(count.capacity)
+    allocatable[name] = String(count.allocatable)
+  }
+  return { ...status, capacity, allocatable, volumesInUse: [...driven.volumesInUse] }
+}
+
+/** What somebody else says that the node has, such as `example.com/dongle`. */
+const extendedOf = (capacity: ResourceList = {}): ResourceList =>
+  Object.fromEntries(Object.entries(capacity).filter(([name]) => name.includes('/')))
+
+interface Wording {
+  readonly status: string
+  readonly reason: string
+  readonly message: string
+  /** The reason of the event that tells of it. */
+  readonly event: string
+}
+
+const wording = (status: string, reason: string, message: string, event = `Node${reason.slice('Kubelet'.length)}`): Wording => ({
+  status,
+  reason,
+  message,
+  event
+})
+
+/** Each condition as it is in a healthy node, and in one that ails of something. */
+const conditionFacts: readonly (readonly [type: string, ailment: Ailment, well: Wording, ill: Wording])[] = [
+  [
+    'MemoryPressure',
+    'MemoryPressure',
+    wording('False', 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
+    wording('True', 'KubeletHasInsufficientMemory', 'kubelet has insufficient memory available')
+  ],
+  [
+    'DiskPressure',
+    'DiskPressure',
+    wording('False', 'KubeletHasNoDiskPressure', 'kubelet has no disk pressure'),
+    wording('True', 'KubeletHasDiskPressure', 'kubelet has disk pressure')
+  ],
+  [
+    'PIDPressure',
+    'PIDPressure',
+    wording('False', 'KubeletHasSufficientPID', 'kubelet has sufficient PID available'),
+    wording('True', 'KubeletHasInsufficientPID', 'kubelet has insufficient PID available')
+  ],
+  [
+    'Ready',
+    'shutdown',
+    wording('True', 'KubeletReady', 'kubelet is posting ready status'),
+    wording('False', 'KubeletNotReady', 'node is shutting down')
+  ]
+]
+
+/** Reasons of the events that tell what has changed of a node's conditions. */
+export const conditionEvents = (before: readonly Ailment[], now: readonly Ailment[]): readonly string[] =>
+  conditionFacts.flatMap(([, ailment, well, ill]) =>
+    before.includes(ailment) === now.includes(ailment) ? [] : [now.includes(ailment) ? ill.event : well.event]
+  )
+
+function nodeConditions(old: readonly Condition[], nowMs: number, ailments: readonly Ailment[]): Condition[] {
+  const now = formatTime(nowMs)
+  return conditionFacts.map(([type, ailment, well, ill]) => {
+    const { status, reason, message } = ailments.includes(ailment) ? ill : well
+    const before = findCondition(old, type)
+    const lastTransitionTime = before?.status === status ? (before.lastTransitionTime ?? now) : now
+    return { type, status, lastHeartbeatTime: now, lastTransitionTime, reason, message }
+  })
+}
+
+/** Whether the status says something new, heartbeats apart. */
+export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus): boolean {
+  const bare = (status: NodeStatus | undefined): string => {
+    // Others may say more of a node.
+    const own = (status?.conditions ?? []).filter(({ type }) => conditionFacts.some(([known]) => known === type))
+    const conditions = own.map(({ type, status: value, reason, message }) => [type, value, reason, message])
+    const { addresses, allocatable, capacity, daemonEndpoints, nodeInfo, volumesInUse = [], runtimeHandlers = [] } = status ?? {}
+    const handlers = runtimeHandlers.map(({ name = '' }) => name)
+    const sorted = (list: ResourceList | undefined): [string, string][] => Object.entries(list ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+    const info = Object.entries(nodeInfo ?? {}).sort(([a], [b]) => (a < b ? -1 : 1))
+    return JSON.stringify([
+      conditions.sort(),
+      addresses,
+      sorted(allocatable),
+      sorted(capacity),
+      daemonEndpoints,
+      info,
+      volumesInUse,
+      handlers
+    ])
+  }
+  return bare(old) !== bare(next)
+}
+
+/** A Lease that says the node lived at that time; `uid` is the Node's, its owner. */
+export function nodeLease(node: string, uid: string, nowMs: number): Omit<Lease, 'apiVersion' | 'kind'> {
+  return {
+    metadata: { name: node, namespace: leaseNamespace, ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name: node, uid }] },
+    spec: { holderIdentity: node, leaseDurationSeconds, renewTime: formatMicroTime(nowMs) }
+  }
+}

@@ -1,0 +1,35 @@
+// PluginCalls: asks programs of the host by gRPC, in messages of a codec.
+
+import type { LocalGrpcProtocol } from '../../../io/local-grpc/index.js'
+import { ask, type Flow, type Outcome, type Ref } from '../../../runtime/actor/index.js'
+import type { Codec } from '../../../runtime/protobuf/index.js'
+
+export interface PluginMethod {
+  readonly path: string
+  readonly request: string // Their messages.
+  readonly answer: string
+}
+
+const graceMs = 1_000
+
+export class PluginCalls {
+  readonly #local: Ref<LocalGrpcProtocol>
+  readonly #codec: Codec
+
+  constructor(local: Ref<LocalGrpcProtocol>, codec: Codec) {
+    this.#local = local
+    this.#codec = codec
+  }
+
+  /** The detail of a refusal is what Go's client says. */
+  *ask<T>(socket: string, { path, request, answer }: PluginMethod, body: object, timeoutMs: number): Flow<Outcome<T>> {
+    const call = { socket, method: path, message: this.#codec.encode(request, body), timeoutMs }
+    const outcome = yield* ask(this.#local, timeoutMs + graceMs, 'call', call)
+    if (!outcome.ok) return outcome
+    try {
+      return { ok: true, value: this.#codec.decode<T>(answer, outcome.value) }
+    } catch (error) {
+      return { ok: false, error: { code: 'rpc', definite: false, detail: `the answer is no ${answer}: ${(error as Error).message}` } }
+    }
+  }
+}

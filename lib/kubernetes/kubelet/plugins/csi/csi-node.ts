@@ -1,0 +1,97 @@
+// DriverEntry: says in the API which drivers of volumes a node has: in its CSINode, and at the Node (upstream's nodeinfomanager).
+
+import type { Flow } from '../../../../runtime/actor/index.js'
+import { type ApiClient, isAlreadyExists, isNotFound, resources } from '../../../client/index.js'
+import type { CSINodeDriver, Node } from '../../../kinds/index.js'
+import type { NodeInfo } from './messages.js'
+
+const idsAnnotation = 'csi.volume.kubernetes.io/nodeid'
+const triesMax = 8
+const countMax = 2 ** 31 - 1
+
+export class CsiNodeEntry {
+  readonly #client: ApiClient
+  readonly #node: string
+
+  constructor(client: ApiClient, node: string) {
+    this.#client = client
+    this.#node = node
+  }
+
+  /** Why that did not work; '': it did. */
+  *install(driver: string, { nodeId, maxVolumesPerNode, accessibleTopology }: NodeInfo): Flow<string> {
+    if (nodeId === '') return 'error adding CSI driver node info: driverNodeID must not be empty'
+    const topology = Object.fromEntries((accessibleTopology?.segments ?? []).map(({ key, value }) => [key, value]))
+    const fault = yield* this.#tellNode(driver, nodeId, topology)
+    if (fault !== '') return `error updating Node object with CSI driver node info: ${fault}`
+    const entry: CSINodeDriver = {
+      name: driver,
+      nodeID: nodeId,
+      topologyKeys: Object.keys(topology).sort(),
+      ...(maxVolumesPerNode > 0 && { allocatable: { count: Math.min(maxVolumesPerNode, countMax) } })
+    }
+    const why = yield* this.#write(driver, entry)
+    return why === '' ? '' : `error updating CSINode object with CSI driver node info: ${why}`
+  }
+
+  *uninstall(driver: string): Flow<void> {
+    yield* this.#write(driver, undefined)
+    yield* this.#tellNode(driver, undefined, {})
+  }
+
+  *#tellNode(driver: string, id: string | undefined, topology: Readonly<Record<string, string>>): Flow<string> {
+    const found = yield* this.#client.get(resources.nodes, { name: this.#node })
+    if (!found.ok) return found.error.message
+    const { labels = {} } = found.value.metadata
+    for (const [key, value] of Object.entries(topology)) {
+      const is = labels[key] ?? value
+      if (is !== value)
+        return `detected topology value collision: driver reported "${key}":"${value}" but existing label is "${key}":"${is}"`
+    }
+    const { [driver]: _old, ...others } = idsOf(found.value)
+    const ids = id === undefined ? others : { ...others, [driver]: id }
+    const annotations = { [idsAnnotation]: Object.keys(ids).length === 0 ? null : JSON.stringify(ids) }
+    const patched = yield* this.#client.patch(resources.nodes, { name: this.#node }, { metadata: { annotations, labels: topology } })
+    return patched.ok ? '' : patched.error.message
+  }
+
+  /** Nothing of an entry may change: one that is another is taken out first. */
+  *#write(driver: string, entry: CSINodeDriver | undefined): Flow<string> {
+    let why = ''
+    for (let tries = 0; tries < triesMax; tries++) {
+      const found = yield* this.#client.get(resources.csiNodes, { name: this.#node })
+      if (!found.ok && !isNotFound(found)) return found.error.message
+      const old = found.ok ? (found.value.spec.drivers ?? []) : []
+      const known = old.find(({ name }) => name === driver)
+      if (entry === undefined ? known === undefined : known !== undefined && isSame(known, entry)) return ''
+      const drivers = known === undefined && entry !== undefined ? [...old, entry] : old.filter(one => one !== known)
+      const written = found.ok
+        ? yield* this.#client.update(resources.csiNodes, { ...found.value, spec: { drivers } })
+        : yield* this.#create(drivers)
+      if (!written.ok && written.error.reason !== 'Conflict' && !isAlreadyExists(written)) return written.error.message
+      why = written.ok ? '' : written.error.message
+    }
+    return why
+  }
+
+  *#create(drivers: CSINodeDriver[]) {
+    const node = yield* this.#client.get(resources.nodes, { name: this.#node })
+    if (!node.ok) return node
+    const owner = { apiVersion: 'v1', kind: 'Node', name: this.#node, uid: node.value.metadata.uid ?? '' }
+    return yield* this.#client.create(resources.csiNodes, { metadata: { name: this.#node, ownerReferences: [owner] }, spec: { drivers } })
+  }
+}
+
+function isSame(a: CSINodeDriver, b: CSINodeDriver): boolean {
+  const plain = ({ nodeID, allocatable, topologyKeys = [] }: CSINodeDriver): string =>
+    JSON.stringify([nodeID, allocatable?.count ?? 0, [...topologyKeys].sort()])
+  return plain(a) === plain(b)
+}
+
+function idsOf({ metadata }: Node): Readonly<Record<string, string>> {
+  try {
+    return JSON.parse(metadata.annotations?.[idsAnnotation] ?? '{}')
+  } catch {
+    return {}
+  }
+}

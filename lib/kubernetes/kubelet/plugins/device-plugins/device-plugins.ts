@@ -1,0 +1,290 @@
+// DevicePlugins: programs of the host that bring devices to a node (upstream's cm/devicemanager). They register at `device-plugins/kubelet.sock`, or in
+// `plugins_registry`, and tell of their devices from then on.
+//
+// Guarantee: a device is one pod's at a time, also for the kubelet's next life: what was given stands in a file.
+
+import type { FoldersProtocol } from '../../../../io/folders/index.js'
+import type { GrpcCall, GrpcProtocol } from '../../../../io/grpc/index.js'
+import { frameHeaderBytes, grpcCodes, writeFrameHeader } from '../../../../io/grpc/index.js'
+import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
+import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
+import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
+import type { ClientContext } from '../../../client/index.js'
+import type { Container, Pod } from '../../../kinds/index.js'
+import { objectsInAll } from '../../static-pods/manifests.js'
+import { PluginCalls } from '../calls.js'
+import { cdiEnvironment } from '../cdi.js'
+import type { Plugin, PluginHandler } from '../registry.js'
+import {
+  type DeviceGifts,
+  type DeviceList,
+  deviceCodec,
+  deviceMethods,
+  type PluginOptions,
+  type Registration,
+  registerPath
+} from './messages.js'
+import { DevicePool, type Given } from './pool.js'
+
+export interface DevicePluginsOptions {
+  readonly ctx: ClientContext
+  readonly local: Ref<LocalGrpcProtocol>
+  readonly server: Ref<GrpcProtocol>
+  readonly folders: Ref<FoldersProtocol>
+  readonly files: Ref<TextFilesProtocol>
+  readonly root: string
+  /** The node's status has something new to say. */
+  readonly changed: () => void
+}
+
+interface Connected {
+  readonly socket: string
+  readonly options: PluginOptions | undefined
+  readonly run: Running
+}
+
+const version = 'v1beta1'
+const callTimeoutMs = 30_000 // As upstream's PreStartContainer.
+const portTimeoutMs = 10_000
+const busyLookMs = 10
+const messageBytesMax = 1 << 20
+const forgetMs = 300_000 // As upstream: then a plugin that went is not waited for any more.
+const resourceName = /^(?!.*kubernetes\.io\/)(?!requests\.)[a-z0-9.-]+\/[A-Za-z0-9][A-Za-z0-9._-]*$/
+
+export class DevicePlugins implements PluginHandler {
+  readonly type = 'DevicePlugin'
+  readonly #options: DevicePluginsOptions
+  readonly #calls: PluginCalls
+  readonly #plugins = new Map<string, Connected>() // By resource.
+  readonly #forgetting = new Map<string, Running>() // By resource whose plugin went, since it last did.
+  #pool = new DevicePool()
+  #isBusy = false
+
+  constructor(options: DevicePluginsOptions) {
+    this.#options = options
+    this.#calls = new PluginCalls(options.local, deviceCodec)
+  }
+
+  get counts(): DevicePool['counts'] {
+    return this.#pool.counts
+  }
+
+  // Plugins ------------------------------------------------------------------------------------------------
+
+  /** Takes over what the life before gave away, and listens. Plugins that see its socket anew register again. */
+  *start(): Flow<void> {
+    const { folders, local, server, root, ctx } = this.#options
+    const text = yield* ask(folders, portTimeoutMs, 'read', { path: this.#file })
+    if (text.ok && text.value !== null) this.#pool = new DevicePool(JSON.parse(text.value))
+    const directory = `${root}/device-plugins`
+    const old = yield* ask(local, portTimeoutMs, 'sockets', { directory })
+    for (const { path } of old.ok ? old.value : []) yield* ask(folders, portTimeoutMs, 'remove', { path })
+    const methods = { [registerPath]: { requestStream: false } }
+    const listened = yield* ask(server, portTimeoutMs, 'listen', {
+      address: `${directory}/kubelet.sock`,
+      port: 0,
+      methods,
+      messageBytesMax
+    })
+    if (!listened.ok) ctx.log('device plugins cannot register', { why: listened.error.detail })
+  }
+
+  called({ id, message }: GrpcCall): void {
+    const { server, ctx, root } = this.#options
+    const {
+      version: its,
+      endpoint,
+      resourceName: resource,
+      options
+    } = deviceCodec.decode<Registration>('Register', message ?? new Uint8Array())
+    const fault = faultOf(its, resource)
+    if (fault !== '') return ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: fault })
+    this.#connect(resource, `${root}/device-plugins/${endpoint}`, options)
+    const frame = new Uint8Array(frameHeaderBytes)
+    writeFrameHeader(frame)
+    ctx.tell(server, 'respond', { id, frame })
+  }
+
+  *register({ name, endpoint }: Plugin, versions: readonly string[]): Flow<string> {
+    const fault = faultOf(versions.includes(version) ? version : (versions[0] ?? ''), name)
+    if (fault !== '') return fault
+    const options = yield* this.#calls.ask<PluginOptions>(endpoint, deviceMethods.options, {}, callTimeoutMs)
+    if (!options.ok) return options.error.detail
+    this.#connect(name, endpoint, options.value)
+    return ''
+  }
+
+  gone({ name }: Plugin): undefined {
+    this.#plugins.get(name)?.run.cancel()
+    this.#lost(name)
+  }
+
+  #connect(resource: string, socket: string, options: PluginOptions | undefined): void {
+    this.#plugins.get(resource)?.run.cancel()
+    this.#options.ctx.log('device plugin registered', { resource, socket })
+    this.#plugins.set(resource, { socket, options, run: this.#options.ctx.run(this.#follow(resource, socket)) })
+  }
+
+  *#follow(resource: string, socket: string): Flow<void> {
+    const call = { socket, method: deviceMethods.list.path, message: new Uint8Array() }
+    const opened = yield* open(this.#options.local, portTimeoutMs, 'follow', call)
+    if (!opened.ok) return this.#lost(resource)
+    const source = opened.value
+    try {
+      for (;;) {
+        const batch = yield* source.next()
+        if (batch.kind === 'end' || batch.kind === 'failed') return this.#lost(resource)
+        if (batch.kind !== 'items') continue
+        for (const item of batch.items) {
+          const { devices } = deviceCodec.decode<DeviceList>('Devices', item)
+          this.#set(resource, new Map(devices.map(({ ID, health }) => [ID, health === 'Healthy'])))
+        }
+      }
+    } finally {
+      source.close()
+    }
+  }
+
+  /** Its devices are there still, and not well; it may come back. */
+  #lost(resource: string): void {
+    const { ctx } = this.#options
+    ctx.log('device plugin gone', { resource })
+    this.#plugins.delete(resource)
+    this.#set(resource, new Map([...(this.#pool.devices.get(resource)?.keys() ?? [])].map(id => [id, false])))
+    const forget = function* (this: DevicePlugins): Flow<void> {
+      yield* sleep('real', forgetMs)
+      if (!this.#plugins.has(resource)) this.#set(resource, new Map())
+    }
+    this.#forgetting.get(resource)?.cancel()
+    this.#forgetting.set(resource, ctx.run(forget.call(this)))
+  }
+
+  #set(resource: string, devices: ReadonlyMap<string, boolean>): void {
+    this.#pool.devices.set(resource, devices)
+    this.#save()
+    this.#options.changed()
+  }
+
+  // Pods ---------------------------------------------------------------------------------------------------
+
+  of(pod: Pod, container: string): readonly Given[] {
+    return this.#pool.of(pod, container)
+  }
+
+  /** All devices that are well, whoever has them. */
+  allocatable(): readonly { readonly resourceName: string; readonly deviceIds: readonly string[] }[] {
+    return [...this.#pool.devices].map(([resourceName, devices]) => ({
+      resourceName,
+      deviceIds: [...devices].flatMap(([id, isWell]) => (isWell ? [id] : []))
+    }))
+  }
+
+  wants({ spec }: Pod): boolean {
+    return [...(spec.initContainers ?? []), ...spec.containers].some(container => this.#pool.wanted(container).length > 0)
+  }
+
+  /** Why the pod cannot have its devices, in upstream's words; undefined: it has them. */
+  *allocate(pod: Pod): Flow<string | undefined> {
+    while (this.#isBusy) yield* sleep('real', busyLookMs)
+    this.#isBusy = true
+    try {
+      const { initContainers = [], containers } = pod.spec
+      const reusable = new Map<string, readonly string[]>() // Of init containers that are over by then.
+      for (const container of [...initContainers, ...containers]) {
+        const isOver = initContainers.includes(container) && container.restartPolicy !== 'Always'
+        for (const [resource, count] of this.#pool.wanted(container)) {
+          if (this.#pool.of(pod, container.name).some(one => one.resource === resource)) continue
+          const given = yield* this.#give(pod, container.name, resource, count, reusable.get(resource) ?? [])
+          if (typeof given === 'string') return given
+          const others = (reusable.get(resource) ?? []).filter(id => !given.devices.includes(id))
+          reusable.set(resource, isOver ? [...others, ...given.devices] : others)
+        }
+      }
+      return undefined
+    } finally {
+      this.#isBusy = false
+      this.#save()
+    }
+  }
+
+  *#give(pod: Pod, container: string, resource: string, count: number, reusable: readonly string[]): Flow<Given | string> {
+    const choice = this.#pool.choice(resource, count, reusable)
+    if (typeof choice === 'string') return choice
+    const plugin = this.#plugins.get(resource)
+    if (plugin === undefined) return `cannot allocate unregistered device ${resource}`
+    const { free, first } = choice
+    const isOpen = first.length < count && free.length > count - first.length
+    const preferred =
+      isOpen && plugin.options?.getPreferredAllocationAvailable === true ? yield* this.#prefer(plugin, free, first, count) : []
+    if (typeof preferred === 'string') return preferred
+    const order = [...first, ...preferred.filter(id => free.includes(id)), ...free]
+    const devices = [...new Set(order)].slice(0, count)
+    const asked = { containerRequests: [{ devicesIds: devices }] }
+    const answer = yield* this.#calls.ask<{ containerResponses: readonly DeviceGifts[] }>(
+      plugin.socket,
+      deviceMethods.allocate,
+      asked,
+      callTimeoutMs
+    )
+    if (!answer.ok) return answer.error.detail
+    const [gifts] = answer.value.containerResponses
+    if (gifts === undefined) return 'no containers return in allocation response'
+    const given: Given = { pod: pod.metadata.uid ?? '', container, resource, devices, gifts }
+    this.#pool.given = [...this.#pool.given, given]
+    return given
+  }
+
+  *#prefer({ socket }: Connected, free: readonly string[], first: readonly string[], count: number): Flow<readonly string[] | string> {
+    const one = { availableDeviceIDs: [...first, ...free], mustIncludeDeviceIDs: first, allocationSize: count }
+    type Choices = { readonly containerResponses: readonly { readonly deviceIDs: readonly string[] }[] }
+    const answer = yield* this.#calls.ask<Choices>(socket, deviceMethods.prefer, { containerRequests: [one] }, callTimeoutMs)
+    return answer.ok ? (answer.value.containerResponses[0]?.deviceIDs ?? []) : answer.error.detail
+  }
+
+  /** What a container that starts finds of its devices; a text: why it cannot start. */
+  *environment(pod: Pod, { name }: Container): Flow<Record<string, string> | string> {
+    const env: Record<string, string> = {}
+    const cdi: string[] = []
+    for (const { resource, devices, gifts } of this.#pool.of(pod, name)) {
+      const plugin = this.#plugins.get(resource)
+      if (plugin?.options?.preStartRequired === true) {
+        const ready = yield* this.#calls.ask(plugin.socket, deviceMethods.preStart, { devicesIds: devices }, callTimeoutMs)
+        if (!ready.ok) return `device plugin PreStartContainer rpc failed with err: ${ready.error.detail}`
+      }
+      for (const { key, value } of gifts.envs) env[key] = value
+      cdi.push(...gifts.cdiDevices.map(device => device.name))
+    }
+    if (cdi.length === 0) return env
+    const files = yield* ask(this.#options.files, portTimeoutMs, 'read', { directory: `${this.#options.root}/cdi` })
+    const described = cdiEnvironment(cdi, files.ok ? objectsInAll(files.value) : [])
+    return typeof described === 'string' ? described : { ...env, ...described }
+  }
+
+  /** Directories and files of the host that belong to its devices. */
+  mounts(pod: Pod, container: string): DeviceGifts['mounts'] {
+    return this.#pool.of(pod, container).flatMap(({ gifts }) => gifts.mounts)
+  }
+
+  /** Its containers have ended, or it is not there any more. */
+  release(pod: string): void {
+    if (this.#pool.release(pod)) this.#save()
+  }
+
+  /** Only these pods are left. */
+  keep(pods: ReadonlySet<string>): void {
+    for (const { pod } of this.#pool.given) if (!pods.has(pod)) this.release(pod)
+  }
+
+  get #file(): string {
+    return `${this.#options.root}/devices.json`
+  }
+
+  #save(): void {
+    this.#options.ctx.tell(this.#options.folders, 'write', { path: this.#file, text: JSON.stringify(this.#pool.state) })
+  }
+}
+
+function faultOf(its: string, resource: string): string {
+  if (its !== version) return `requested API version "${its}" is not supported by kubelet. Supported version is ["${version}"]`
+  return resourceName.test(resource) ? '' : `the ResourceName "${resource}" is invalid`
+}

@@ -1,0 +1,65 @@
+// HostDrivers: all programs of the host that one kubelet asks: for devices that pods claim, for volumes, and for devices that containers ask for by a
+// resource's name.
+
+import type { GrpcCall } from '../../../io/grpc/index.js'
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { Pod } from '../../kinds/index.js'
+import type { DrivenStatus } from '../node/status.js'
+import { CsiDrivers, type CsiDriversOptions } from './csi/csi-drivers.js'
+import { DevicePlugins, type DevicePluginsOptions } from './device-plugins/device-plugins.js'
+import { DraDrivers, type DraDriversOptions } from './dra/dra-drivers.js'
+import { PodResources } from './pod-resources.js'
+import { PluginRegistry } from './registry.js'
+
+const retryMs = 5_000
+
+export interface KubeletPluginsOptions extends DraDriversOptions, CsiDriversOptions, DevicePluginsOptions {
+  /** Those of the node. */
+  readonly pods: () => readonly Pod[]
+}
+
+export class KubeletPlugins {
+  readonly drivers: DraDrivers
+  readonly volumeDrivers: CsiDrivers
+  readonly devicePlugins: DevicePlugins
+  readonly #options: KubeletPluginsOptions
+  readonly #resources: PodResources
+  #holding: ReadonlySet<string> = new Set() // Pods that had volumes when it began.
+
+  constructor(options: KubeletPluginsOptions) {
+    this.#options = options
+    this.drivers = new DraDrivers(options)
+    this.volumeDrivers = new CsiDrivers(options)
+    this.devicePlugins = new DevicePlugins(options)
+    this.#resources = new PodResources({ ...options, devices: this.devicePlugins, claims: this.drivers })
+  }
+
+  /** Reads what the life before has noted: to be through before any pod is looked at. */
+  *start(): Flow<void> {
+    const { ctx, local, root } = this.#options
+    this.#holding = yield* this.volumeDrivers.pods()
+    yield* this.devicePlugins.start()
+    const fault = yield* this.#resources.start()
+    if (fault !== undefined) ctx.log('nobody can ask for the devices of pods', { why: fault })
+    const registry = new PluginRegistry(ctx, local, [this.drivers, this.volumeDrivers, this.devicePlugins])
+    ctx.run(registry.follow(`${root}/plugins_registry`))
+  }
+
+  called(call: GrpcCall): void {
+    if (!this.#resources.called(call)) this.devicePlugins.called(call)
+  }
+
+  /** Pods that went while no kubelet was there give back what they had. */
+  keep(pods: ReadonlySet<string>): void {
+    this.devicePlugins.keep(pods)
+    for (const pod of this.#holding) if (!pods.has(pod)) this.#options.ctx.run(this.#giveBack(pod))
+  }
+
+  *#giveBack(pod: string): Flow<void> {
+    while (!(yield* this.volumeDrivers.unpublish(pod))) yield* sleep('real', retryMs)
+  }
+
+  get status(): DrivenStatus {
+    return { volumesInUse: this.volumeDrivers.inUse, devices: this.devicePlugins.counts }
+  }
+}

@@ -1,0 +1,141 @@
+// PodResources: tells programs of the host, such as exporters of metrics, which devices the containers of a node have (podresources/v1, at
+// `pod-resources/kubelet.sock`). Processors and memory are nobody's own here, as with upstream's default policies.
+
+import type { FoldersProtocol } from '../../../io/folders/index.js'
+import { frameHeaderBytes, type GrpcCall, type GrpcProtocol, grpcCodes, writeFrameHeader } from '../../../io/grpc/index.js'
+import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
+import { Codec } from '../../../runtime/protobuf/index.js'
+import type { ClientContext } from '../../client/index.js'
+import { claimOf } from '../../devices/index.js'
+import type { Container, Pod } from '../../kinds/index.js'
+import type { DevicePlugins } from './device-plugins/device-plugins.js'
+import type { DraDrivers } from './dra/dra-drivers.js'
+import { type Messages, part, parts, text } from './wire-fields.js'
+
+interface ContainerDevices {
+  readonly resourceName: string
+  readonly deviceIds: readonly string[]
+}
+
+interface PodResourcesOptions {
+  readonly ctx: ClientContext
+  readonly server: Ref<GrpcProtocol>
+  readonly folders: Ref<FoldersProtocol>
+  readonly root: string
+  readonly pods: () => readonly Pod[]
+  readonly devices: Pick<DevicePlugins, 'of' | 'allocatable'>
+  readonly claims: Pick<DraDrivers, 'devicesOf'>
+}
+
+const messages: Messages = {
+  Empty: [],
+  Devices: [text(1, 'resourceName'), text(2, 'deviceIds', 1)],
+  Cdi: [text(1, 'name')],
+  ClaimResource: [parts(1, 'cdiDevices', 'Cdi'), text(2, 'driverName'), text(3, 'poolName'), text(4, 'deviceName')],
+  Dynamic: [text(2, 'claimName'), text(3, 'claimNamespace'), parts(4, 'claimResources', 'ClaimResource')],
+  Container: [text(1, 'name'), parts(2, 'devices', 'Devices'), parts(5, 'dynamicResources', 'Dynamic')],
+  Pod: [text(1, 'name'), text(2, 'namespace'), parts(3, 'containers', 'Container')],
+  Pods: [parts(1, 'podResources', 'Pod')],
+  Allocatable: [parts(1, 'devices', 'Devices')],
+  Asked: [text(1, 'podName'), text(2, 'podNamespace')],
+  Answer: [part(1, 'podResources', 'Pod')]
+}
+
+export const podResourcesCodec = new Codec({ messages }, { isKey: () => false })
+
+const service = '/v1.PodResourcesLister'
+/** By path: what is sent, and what comes back. */
+export const podResourcesMethods = {
+  list: { path: `${service}/List`, request: 'Empty', answer: 'Pods' },
+  allocatable: { path: `${service}/GetAllocatableResources`, request: 'Empty', answer: 'Allocatable' },
+  get: { path: `${service}/Get`, request: 'Asked', answer: 'Answer' }
+} as const
+
+const portTimeoutMs = 10_000
+const messageBytesMax = 1 << 20
+
+export class PodResources {
+  readonly #options: PodResourcesOptions
+
+  constructor(options: PodResourcesOptions) {
+    this.#options = options
+  }
+
+  /** Why nobody can ask; undefined: it listens. */
+  *start(): Flow<string | undefined> {
+    const { server, folders, root } = this.#options
+    const directory = `${root}/pod-resources`
+    const address = `${directory}/kubelet.sock`
+    yield* ask(folders, portTimeoutMs, 'make', { path: directory })
+    yield* ask(folders, portTimeoutMs, 'remove', { path: address }) // Of the life before.
+    const methods = Object.fromEntries(Object.values(podResourcesMethods).map(({ path }) => [path, { requestStream: false }]))
+    const listened = yield* ask(server, portTimeoutMs, 'listen', { address, port: 0, methods, messageBytesMax })
+    return listened.ok ? undefined : listened.error.detail
+  }
+
+  /** False: it is no call of this service. */
+  called(call: GrpcCall): boolean {
+    const { id, method, message } = call
+    const { ctx, server, pods, devices } = this.#options
+    const known = Object.values(podResourcesMethods).find(({ path }) => path === method)
+    if (known === undefined) return false
+    const answer = (body: object): void => {
+      const bytes = podResourcesCodec.encode(known.answer, body)
+      const frame = new Uint8Array(frameHeaderBytes + bytes.length)
+      frame.set(bytes, frameHeaderBytes)
+      writeFrameHeader(frame)
+      ctx.tell(server, 'respond', { id, frame })
+    }
+    if (known === podResourcesMethods.list)
+      answer({
+        podResources: pods()
+          .filter(isActive)
+          .map(pod => this.#resourcesOf(pod))
+      })
+    else if (known === podResourcesMethods.allocatable) answer({ devices: devices.allocatable() })
+    else {
+      const asked = podResourcesCodec.decode<{ readonly podName: string; readonly podNamespace: string }>(
+        'Asked',
+        message ?? new Uint8Array()
+      )
+      const pod = pods().find(({ metadata }) => metadata.name === asked.podName && metadata.namespace === asked.podNamespace)
+      const missing = `pod ${asked.podName} in namespace ${asked.podNamespace} not found`
+      if (pod === undefined) ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: missing })
+      else answer({ podResources: this.#resourcesOf(pod) })
+    }
+    return true
+  }
+
+  #resourcesOf(pod: Pod): object {
+    const { metadata, spec } = pod
+    const lasting = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always')
+    const containers = [...lasting, ...spec.containers].map(container => ({
+      name: container.name,
+      devices: this.#devicesOf(pod, container),
+      dynamicResources: this.#claimsOf(pod, container)
+    }))
+    return { name: metadata.name ?? '', namespace: metadata.namespace ?? '', containers }
+  }
+
+  #devicesOf(pod: Pod, { name }: Container): readonly ContainerDevices[] {
+    return this.#options.devices.of(pod, name).map(({ resource, devices }) => ({ resourceName: resource, deviceIds: devices }))
+  }
+
+  #claimsOf(pod: Pod, { resources }: Container): readonly object[] {
+    return (resources?.claims ?? []).flatMap(({ name, request }) => {
+      const wanted = pod.spec.resourceClaims?.find(one => one.name === name)
+      const named = wanted && claimOf(pod, wanted)
+      if (named === undefined || 'fault' in named || named.name === undefined) return []
+      const claimNamespace = pod.metadata.namespace ?? ''
+      const found = this.#options.claims.devicesOf(claimNamespace, named.name, request).map(({ driver, device }) => ({
+        cdiDevices: device.cdiDeviceIds.map(id => ({ name: id })),
+        driverName: driver,
+        poolName: device.poolName,
+        deviceName: device.deviceName
+      }))
+      return found.length === 0 ? [] : [{ claimName: named.name, claimNamespace, claimResources: found }]
+    })
+  }
+}
+
+const isActive = ({ status }: Pod): boolean => status?.phase !== 'Succeeded' && status?.phase !== 'Failed'

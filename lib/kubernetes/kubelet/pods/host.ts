@@ -1,0 +1,81 @@
+// PodHost: what the kubelet lends to the workers of its pods.
+
+import type { GrpcHealthProtocol } from '../../../io/grpc-health/index.js'
+import type { SocketsProtocol } from '../../../io/sockets/index.js'
+import type { Ref } from '../../../runtime/actor/index.js'
+import type { ApiClient, ClientContext, Recorder } from '../../client/index.js'
+import type { Container, Pod } from '../../kinds/index.js'
+import type { ObjectReference } from '../../object/index.js'
+import type { NodeLoad } from '../admission/predicates.js'
+import type { BackOffPace } from '../containers/crash-back-off.js'
+import type { Services } from '../containers/services.js'
+import { isEphemeral } from '../containers/view.js'
+import type { NodeFacts } from '../node/status.js'
+import type { CsiDrivers } from '../plugins/csi/csi-drivers.js'
+import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
+import type { DraDrivers } from '../plugins/dra/dra-drivers.js'
+import type { ProbeTally } from '../probes/tally.js'
+import type { ContainerRuntime } from '../runtime.js'
+import type { ObjectWatches } from '../volumes/object-watches.js'
+import type { VolumeRemains } from '../volumes/remains.js'
+import type { PodAddresses } from './addresses.js'
+import type { ResizeRefusal } from './resize.js'
+
+export interface PodHost {
+  readonly ctx: ClientContext
+  readonly client: ApiClient
+  readonly recorder: Recorder
+  readonly runtime: ContainerRuntime
+  readonly sockets: Ref<SocketsProtocol>
+  readonly health: Ref<GrpcHealthProtocol>
+  readonly addresses: PodAddresses
+  readonly objects: ObjectWatches
+  readonly services: Services
+  readonly facts: NodeFacts
+  /** Absent: devices are simulated. */
+  readonly drivers?: DraDrivers | undefined
+  /** Absent: no driver can register. */
+  readonly volumeDrivers?: CsiDrivers | undefined
+  readonly devicePlugins?: DevicePlugins | undefined
+  /** How long containers wait that crash. */
+  readonly crashPace: BackOffPace
+  /** What admitted pods take of the node; who is over is taken off. */
+  readonly load: NodeLoad
+  /** When this life of the kubelet began, on the cluster's clock. */
+  readonly startedMs: number
+  readonly remains: VolumeRemains
+  readonly probed: ProbeTally
+  /** Gives an admitted pod what its spec asks for now; or why not. */
+  resize(pod: Pod): ResizeRefusal | undefined
+  /** Has the pod looked at again by then, on the cluster's clock. */
+  wakeAt(uid: string, atMs: number): void
+  /** The worker is done: nothing of the pod is left here. */
+  released(uid: string): void
+}
+
+export interface Subject {
+  readonly pod: Pod
+  readonly container?: Container
+  readonly init?: boolean
+}
+
+/** What an event is about: a pod, or a container of it by its field path. */
+export function subjectOf({ pod, container, init }: Subject): ObjectReference {
+  const { namespace = '', name = '', uid = '', resourceVersion } = pod.metadata
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    namespace,
+    name,
+    uid,
+    ...(resourceVersion === undefined ? {} : { resourceVersion }),
+    ...(container === undefined
+      ? {}
+      : {
+          fieldPath: `spec.${init === true ? 'initContainers' : isEphemeral(pod, container.name) ? 'ephemeralContainers' : 'containers'}{${container.name}}`
+        })
+  }
+}
+
+/** `web_default(uid)`: how upstream's messages name a pod. */
+export const podText = ({ metadata }: Pod): string => `${metadata.name}_${metadata.namespace}(${metadata.uid})`

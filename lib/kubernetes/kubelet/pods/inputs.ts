@@ -1,0 +1,98 @@
+// PodInputs: fetches what a pod's containers are told at their start: ConfigMaps, Secrets, tokens, services; and makes of it
+// their volumes and environment. Flows; a failure is a message in upstream's words, and is tried again by the caller.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type Resource, resourcePath, resources } from '../../client/index.js'
+import type { ConfigMap, Container, Pod, Secret } from '../../kinds/index.js'
+import type { ApiObject } from '../../object/index.js'
+import { fetchDevices } from '../containers/devices.js'
+import type { DownwardFacts } from '../containers/downward-api.js'
+import { type EnvironmentResult, environment, environmentSources, serviceVariables } from '../containers/environment.js'
+import type { WantedToken } from '../volumes/volumes.js'
+import type { PodHost } from './host.js'
+
+const tokenAgeMsMax = 24 * 3_600_000
+const renewalSpreadMs = 10_000
+
+export interface FetchedToken {
+  readonly text: string
+  /** On the cluster's clock. */
+  readonly renewAtMs: number
+}
+
+export function* fetchEnvironment(host: PodHost, pod: Pod, container: Container, podIp: string): Flow<EnvironmentResult> {
+  const needed = environmentSources(container)
+  const configMaps = yield* fetchAll<ConfigMap>(host, pod, resources.configMaps, needed.configMaps)
+  const secrets = yield* fetchAll<Secret>(host, pod, resources.secrets, needed.secrets)
+  const { namespace = '' } = pod.metadata
+  const links = pod.spec.enableServiceLinks !== false
+  const services = yield* host.services.known()
+  if (services === undefined) return { ok: false, message: 'services have not yet been read at least once, cannot construct envvars' }
+  const sources = { configMap: (name: string) => configMaps.get(name), secret: (name: string) => secrets.get(name) }
+  const devices = yield* fetchDevices(host, pod, container)
+  if (!devices.ok) return devices
+  const given = { ...serviceVariables(services, links, namespace), ...devices.env }
+  return environment(pod, container, given, sources, downwardFacts(host, podIp))
+}
+
+export const downwardFacts = ({ facts }: PodHost, podIp: string): DownwardFacts => ({
+  nodeName: facts.name,
+  hostIp: facts.hostIp,
+  podIp,
+  twinPrefix: facts.twinPrefix,
+  allocatable: facts.capacity
+})
+
+// What cannot be fetched is absent: the reader of it says what is missing.
+export function* fetchAll<T extends ApiObject>(
+  host: PodHost,
+  pod: Pod,
+  resource: Resource<T>,
+  names: ReadonlySet<string>
+): Flow<Map<string, T>> {
+  const found = new Map<string, T>()
+  for (const name of names) {
+    const result = yield* host.client.get(resource, { namespace: pod.metadata.namespace, name })
+    if (result.ok) found.set(name, result.value)
+  }
+  return found
+}
+
+/** Undefined: it cannot be had now. */
+export function* fetchToken(host: PodHost, pod: Pod, { audience, seconds }: WantedToken): Flow<FetchedToken | undefined> {
+  const made = yield* requestToken(host, pod, audience, seconds)
+  return made && { text: made.token, renewAtMs: host.ctx.clusterMs + freshMs(seconds, host.ctx.random) }
+}
+
+export interface IssuedToken {
+  readonly token: string
+  readonly expirationTimestamp?: string
+}
+
+/** Of the pod's service account, bound to the pod. */
+export function* requestToken(
+  { ctx, client }: Pick<PodHost, 'ctx' | 'client'>,
+  pod: Pod,
+  audience: string,
+  seconds: number | undefined
+): Flow<IssuedToken | undefined> {
+  const { namespace, name, uid } = pod.metadata
+  const account = pod.spec.serviceAccountName ?? 'default'
+  const body = {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenRequest',
+    spec: {
+      audiences: audience === '' ? [] : [audience],
+      ...(seconds !== undefined && { expirationSeconds: seconds }),
+      boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name, uid }
+    }
+  }
+  const path = resourcePath(resources.serviceAccounts, { namespace, name: account }, 'token')
+  const result = yield* client.call<{ status?: IssuedToken }>('POST', path, body)
+  if (!result.ok) ctx.log('no token', { pod: `${namespace}/${name}`, message: result.error.message })
+  return result.ok ? result.value.status : undefined
+}
+
+/** Upstream's token manager: it is renewed after four fifths of its life, or a day, and not with all others at once. */
+export const freshMs = (seconds: number, random: () => number): number =>
+  Math.min(seconds * 800, tokenAgeMsMax) - Math.floor(random() * renewalSpreadMs)

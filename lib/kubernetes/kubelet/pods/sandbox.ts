@@ -1,0 +1,132 @@
+// PodSandbox: what one pod has before any of its containers starts, and until all have ended: its volumes, then its address.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { handlerFault } from '../node/runtime-handlers.js'
+import type { VolumeFiles } from '../runtime.js'
+import { PodVolumes } from '../volumes/pod-volumes.js'
+import { showsItself } from '../volumes/volumes.js'
+import { type PodHost, subjectOf } from './host.js'
+
+const addressRetryMs = 2_000
+const attachLookMs = 250
+const deviceRetryMs = 5_000
+const runtimeRetryMs = 12_000 // As upstream's workers look again.
+const driverLookMs = 1_000
+const mountRetryMs = { least: 500, most: 122_000 } // As upstream backs off; what a volume waits for is watched as well.
+
+export interface PodSandboxOwner {
+  readonly uid: string
+  readonly pod: Pod
+  /** What failed can be tried again at once. */
+  retry(): void
+}
+
+export class PodSandbox {
+  readonly #host: PodHost
+  readonly #owner: PodSandboxOwner
+  readonly #volumes: PodVolumes | undefined // Simulated containers see no files.
+  #ip: string | undefined
+  #mountTries = 0
+  #holdsDevices = false
+
+  constructor(host: PodHost, owner: PodSandboxOwner) {
+    this.#host = host
+    this.#owner = owner
+    this.#volumes = host.runtime.kind === 'simulated' ? undefined : new PodVolumes(host, this)
+  }
+
+  get pod(): Pod {
+    return this.#owner.pod
+  }
+
+  get podIp(): string {
+    return this.#ip ?? ''
+  }
+
+  get files(): readonly VolumeFiles[] {
+    return this.#volumes?.files ?? []
+  }
+
+  /** Answers after which time to try again; undefined: all is there. */
+  *prepare(): Flow<number | undefined> {
+    const { facts, addresses } = this.#host
+    // As upstream, volumes come first: a pod that waits for them has no sandbox and no address yet.
+    if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
+      if (this.#volumes.isWaiting) return attachLookMs
+      return Math.min(mountRetryMs.least * 2 ** this.#mountTries++, mountRetryMs.most)
+    }
+    if (!(yield* this.#prepareDevices())) return deviceRetryMs
+    if (this.#ip === undefined) {
+      const fault = yield* handlerFault(this.#host, this.pod.spec.runtimeClassName)
+      if (fault !== undefined) return this.#failed(fault, runtimeRetryMs)
+    }
+    if (this.pod.spec.hostNetwork === true) this.#ip = facts.hostIp
+    this.#ip ??= addresses.allocate(this.#owner.uid)
+    if (this.#ip !== undefined) return undefined
+    return this.#failed(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
+  }
+
+  #failed(why: string, retryMs: number): number {
+    const message = `Failed to create pod sandbox: ${why}`
+    this.#host.recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedCreatePodSandBox', message)
+    return retryMs
+  }
+
+  *#prepareDevices(): Flow<boolean> {
+    const { drivers, recorder } = this.#host
+    if (drivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return true
+    this.#holdsDevices = true
+    const fault = yield* drivers.prepare(this.pod)
+    const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${fault}`
+    if (fault !== undefined) recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedPrepareDynamicResources', message)
+    return fault === undefined
+  }
+
+  /** Its devices and volumes may be given to others: until then its object stays. */
+  get isFree(): boolean {
+    return !this.#holdsDevices && this.#host.volumeDrivers?.holds(this.#owner.uid) !== true
+  }
+
+  *#giveDevicesBack(): Flow<void> {
+    const { drivers } = this.#host
+    while (drivers !== undefined && !(yield* drivers.unprepare(this.#owner.uid))) yield* sleep('real', deviceRetryMs)
+    this.#holdsDevices = false
+  }
+
+  mountable(): void {
+    if (this.#mountTries === 0) return
+    this.#mountTries = 0
+    this.#owner.retry()
+  }
+
+  /** The pod's object has changed. */
+  changed(): void {
+    if (this.#volumes !== undefined && showsItself(this.pod)) this.#volumes.changed()
+  }
+
+  /** A container of an earlier life of the kubelet has this address. */
+  adopt(ip: string): void {
+    if (ip !== '' && this.#host.addresses.adopt(ip, this.#owner.uid)) this.#ip = ip
+  }
+
+  /** Containers of an earlier life of the kubelet have its volumes. */
+  *resume(): Flow<void> {
+    if (this.#volumes !== undefined) yield* this.#volumes.resume()
+    // A driver that has done it knows it; it may have to find the kubelet first.
+    const { drivers } = this.#host
+    if (drivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return
+    this.#holdsDevices = true
+    while ((yield* drivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverLookMs)
+  }
+
+  /** What is over does not need its address; the status keeps showing it. */
+  release(): void {
+    this.#volumes?.release()
+    this.#host.devicePlugins?.release(this.#owner.uid)
+    if (this.#volumes !== undefined && this.#host.volumeDrivers?.holds(this.#owner.uid) === true)
+      this.#host.ctx.run(this.#volumes.giveBack())
+    if (this.#holdsDevices) this.#host.ctx.run(this.#giveDevicesBack())
+    if (this.#ip !== undefined) this.#host.addresses.release(this.#ip, this.#owner.uid)
+  }
+}

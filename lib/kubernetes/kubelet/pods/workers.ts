@@ -1,0 +1,159 @@
+// PodWorkers: all pods of one node: a worker each, by uid, and the times at which they want to be looked at.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type ClientContext, WorkQueue } from '../../client/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { PodAdmission, type Verdict } from '../admission/pod-admission.js'
+import { preemption } from '../admission/preemption.js'
+import type { NodePressure } from '../eviction/node-pressure.js'
+import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
+import { ProbeTally } from '../probes/tally.js'
+import type { ContainerReport } from '../runtime.js'
+import { VolumeRemains } from '../volumes/remains.js'
+import type { PodHost } from './host.js'
+import { PodWorker } from './worker.js'
+
+export class PodWorkers {
+  readonly probed = new ProbeTally()
+  readonly #ctx: ClientContext
+  readonly #workers = new Map<string, PodWorker>()
+  readonly #queue: WorkQueue
+  readonly #host: PodHost
+  readonly #admitter: PodAdmission
+  readonly #arm: (delayMs: number) => void
+  #armedForMs = Number.POSITIVE_INFINITY
+
+  /** `arm`: has `wake` called after that much time of the cluster's clock, in place of what was armed before. */
+  constructor(
+    ctx: ClientContext,
+    host: Omit<PodHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
+    strain: NodePressure,
+    arm: (delayMs: number) => void
+  ) {
+    this.#ctx = ctx
+    this.#queue = new WorkQueue(ctx)
+    this.#arm = arm
+    this.#admitter = new PodAdmission(ctx, host.client, host.facts, strain)
+    this.#host = {
+      ...host,
+      load: this.#admitter.load,
+      startedMs: host.ctx.clusterMs,
+      remains: new VolumeRemains(),
+      probed: this.probed,
+      resize: pod => this.#admitter.resize(pod),
+      wakeAt: (uid, atMs) => this.#wakeAt(uid, atMs),
+      released: uid => {
+        this.#workers.delete(uid)
+        this.probed.forget(uid)
+      }
+    }
+  }
+
+  get size(): number {
+    return this.#workers.size
+  }
+
+  uids(): ReadonlySet<string> {
+    return new Set(this.#workers.keys())
+  }
+
+  values(): IterableIterator<PodWorker> {
+    return this.#workers.values()
+  }
+
+  /** By namespace and name; of two, the one whose object is in the API. */
+  find(namespace: string, name: string): PodWorker | undefined {
+    let found: PodWorker | undefined
+    for (const worker of this.#workers.values()) {
+      if (worker.pod.metadata.name === name && worker.pod.metadata.namespace === namespace) found = worker
+    }
+    return found
+  }
+
+  /** The pods that were here before this life: what any of them has is taken over before another is given anything new. */
+  takeOver(pods: readonly Pod[]): void {
+    const workers = [...pods].sort(byAge).map(pod => this.#newWorker(pod))
+    for (const worker of workers) this.#begin(worker)
+  }
+
+  add(pod: Pod): void {
+    const known = this.#workers.get(pod.metadata.uid ?? '')
+    if (known !== undefined) return known.update(pod)
+    this.#begin(this.#newWorker(pod))
+  }
+
+  #newWorker(pod: Pod): PodWorker {
+    const worker = new PodWorker(this.#host, pod, this.#host.runtime.reports(pod))
+    this.#workers.set(worker.uid, worker)
+    return worker
+  }
+
+  #begin(worker: PodWorker): void {
+    if (!worker.isNew) return worker.sync()
+    const verdict = this.#admitter.decide(worker.pod, () => this.#counted())
+    if (verdict === undefined) this.#ctx.run(this.#ask(worker))
+    else this.#decided(worker, verdict)
+  }
+
+  *#ask(worker: PodWorker): Flow<void> {
+    this.#decided(worker, yield* this.#admitter.ask(worker.pod, () => this.#counted()))
+  }
+
+  #decided(worker: PodWorker, { rejection, preempted = [] }: Verdict): void {
+    for (const { metadata } of preempted) this.#workers.get(metadata.uid ?? '')?.evict(preemption)
+    const { devicePlugins } = this.#host
+    if (rejection !== undefined || devicePlugins?.wants(worker.pod) !== true) return worker.admit(rejection)
+    this.#ctx.run(this.#giveDevices(worker, devicePlugins))
+  }
+
+  *#giveDevices(worker: PodWorker, plugins: DevicePlugins): Flow<void> {
+    const fault = yield* plugins.allocate(worker.pod)
+    const message = `Allocate failed due to ${fault}, which is unexpected`
+    worker.admit(fault === undefined ? undefined : { reason: 'UnexpectedAdmissionError', message })
+  }
+
+  #counted(): readonly Pod[] {
+    return [...this.#workers.values()].filter(({ uid }) => this.#admitter.load.has(uid)).map(({ pod }) => pod)
+  }
+
+  delete(pod: Pod): void {
+    this.#workers.get(pod.metadata.uid ?? '')?.deleted(pod)
+  }
+
+  exited(report: ContainerReport): void {
+    this.#workers.get(report.config.pod.uid)?.exited(report)
+  }
+
+  /** Every container of the node is over. */
+  lost(reason: string): void {
+    for (const worker of [...this.#workers.values()]) worker.lost(reason)
+  }
+
+  reconcile(asOfMs: number): void {
+    for (const worker of [...this.#workers.values()]) worker.reconcile(this.#host.runtime.reports(worker.pod), asOfMs)
+  }
+
+  wake(): void {
+    this.#armedForMs = Number.POSITIVE_INFINITY
+    for (let uid = this.#queue.take(); uid !== undefined; uid = this.#queue.take()) {
+      this.#queue.done(uid)
+      this.#workers.get(uid)?.sync()
+    }
+    this.#rearm()
+  }
+
+  #wakeAt(uid: string, atMs: number): void {
+    // Never at once: a pod that always has something due must not keep the thread from everything else.
+    this.#queue.addAfter(uid, Math.max(1, atMs - this.#ctx.clusterMs), 'cluster')
+    this.#rearm()
+  }
+
+  #rearm(): void {
+    const dueMs = this.#queue.dueMs('cluster')
+    if (dueMs >= this.#armedForMs) return
+    this.#armedForMs = dueMs
+    this.#arm(Math.max(0, dueMs - this.#ctx.clusterMs))
+  }
+}
+
+const byAge = (a: Pod, b: Pod): number => ((a.metadata.creationTimestamp ?? '') < (b.metadata.creationTimestamp ?? '') ? -1 : 1)

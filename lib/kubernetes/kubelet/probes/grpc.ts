@@ -1,0 +1,47 @@
+// GrpcProbe: what a gRPC health check comes to, in upstream's words (pkg/probe/grpc).
+
+import type { GrpcHealthAnswer } from '../../../io/grpc-health/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { joinHostPort } from '../../../runtime/std/index.js'
+import { goDuration } from '../containers/crash-back-off.js'
+import type { PodHost } from '../pods/host.js'
+import { answerGraceMs, type HandlerOutcome } from './handler-outcome.js'
+
+export interface GrpcTarget {
+  readonly address: string
+  readonly port: number
+  readonly service: string
+  readonly timeoutMs: number
+}
+
+/** gRPC's codes as Go spells them, by number. */
+const codes =
+  'OK Canceled Unknown InvalidArgument DeadlineExceeded NotFound AlreadyExists PermissionDenied ResourceExhausted FailedPrecondition Aborted OutOfRange Unimplemented Internal Unavailable DataLoss Unauthenticated'.split(
+    ' '
+  )
+const statuses = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN']
+const serving = 1
+
+export function* probeGrpc(host: PodHost, target: GrpcTarget): Flow<HandlerOutcome> {
+  const { address, port, timeoutMs } = target
+  const outcome = yield* ask(host.health, timeoutMs + answerGraceMs, 'check', { ...target, from: host.facts.hostIp })
+  if (outcome.ok) return healthOutcome(outcome.value)
+  const within = goDuration(timeoutMs)
+  // Upstream dials until the time is over, and then says this, whatever kept it from a connection.
+  if (outcome.error.code === 'unreachable') {
+    return failure(`timeout: failed to connect service "${joinHostPort(address, port)}" within ${within}: context deadline exceeded`)
+  }
+  return failure(`timeout: health rpc did not complete within ${within}`)
+}
+
+export function healthOutcome({ code, text, status }: GrpcHealthAnswer): HandlerOutcome {
+  const name = codes[code] ?? `Code(${code})`
+  if (name === 'Unimplemented') {
+    return failure(`error: this server does not implement the grpc health protocol (grpc.health.v1.Health): ${text}`)
+  }
+  if (code !== 0) return failure(`error: health rpc probe failed: rpc error: code = ${name} desc = ${text}`)
+  if (status !== serving) return failure(`service unhealthy (responded with "${statuses[status] ?? status}")`)
+  return { result: 'success', output: 'service healthy' }
+}
+
+const failure = (output: string): HandlerOutcome => ({ result: 'failure', output })

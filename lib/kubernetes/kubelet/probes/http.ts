@@ -1,0 +1,139 @@
+// HttpProbe: one GET as kubelet makes it: its headers, the redirects it follows, and what the answer means (upstream's pkg/probe/http).
+//
+// Redirects within the host are followed. One to another host is not: the container has answered, so it is a success, with a warning.
+// A lifecycle hook asks in the same way, and takes any answer for a success.
+
+import type { FetchResponse } from '../../../io/sockets/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { utf8Text } from '../../../runtime/std/index.js'
+import type { Handler } from '../../kinds/index.js'
+import type { PodHost } from '../pods/host.js'
+import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
+
+export interface ProbeUrl {
+  readonly scheme: string
+  readonly host: string // Without its port.
+  readonly port: number
+  readonly path: string // With its query.
+}
+
+const bodyBytesMax = 10 << 10 // As upstream's maxRespBodyLength.
+export const redirectsMax = 10
+export const redirects = new Set([301, 302, 303, 307, 308])
+const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
+const encoder = new TextEncoder()
+
+export function* probeHttp(
+  host: PodHost,
+  get: NonNullable<Handler['httpGet']>,
+  { address, port, timeoutMs }: { readonly address: string; readonly port: number; readonly timeoutMs: number },
+  purpose: 'probe' | 'lifecycle'
+): Flow<HandlerOutcome> {
+  const path = get.path === undefined || get.path === '' ? '/' : get.path
+  const first = { scheme: get.scheme === 'HTTPS' ? 'https' : 'http', host: address, port, path: plainPath(path) }
+  const headers = probeHeaders(get.httpHeaders ?? [], purpose)
+  const deadlineMs = host.ctx.nowMs + timeoutMs
+  let url: ProbeUrl = first
+  for (let followed = 0; ; followed++) {
+    const leftMs = Math.max(1, deadlineMs - host.ctx.nowMs)
+    const scheme = url.scheme === 'http' || url.scheme === 'https' ? url.scheme : undefined
+    const failed = (why: string): HandlerOutcome => ({ result: 'failure', output: `Get "${urlText(url)}": ${why}` })
+    if (scheme === undefined) return failed(`unsupported protocol scheme "${url.scheme}"`)
+    if (followed === redirectsMax) return failed(`stopped after ${redirectsMax} redirects`)
+    const outcome = yield* ask(host.sockets, leftMs + answerGraceMs, 'fetch', {
+      address: url.host,
+      port: url.port,
+      scheme,
+      method: 'GET',
+      path: url.path,
+      headers,
+      from: host.facts.hostIp,
+      timeoutMs: leftMs,
+      bodyBytesMax
+    })
+    if (!outcome.ok) {
+      const { code, detail } = outcome.error
+      // Only the answer can be late: on this network a connection is made at once or never.
+      const late = code === 'ETIMEDOUT' || code === 'timeout'
+      return failed(
+        late ? 'context deadline exceeded (Client.Timeout exceeded while awaiting headers)' : failureText(code, detail, url.host, url.port)
+      )
+    }
+    const next = redirects.has(outcome.value.status) ? redirected(url, outcome.value.headers.location) : undefined
+    if (next === undefined || next.host !== first.host)
+      return purpose === 'probe' ? judged(outcome.value) : { result: 'success', output: '' }
+    // A Host header goes along with paths, not with whole URLs, as Go's client has it.
+    if (/^([a-z][a-z0-9+.-]*:)?\/\//i.test(outcome.value.headers.location ?? '')) delete headers.host
+    url = next
+  }
+}
+
+function judged({ status, body }: FetchResponse): HandlerOutcome {
+  if (status < 200 || status >= 400) return { result: 'failure', output: `HTTP probe failed with statuscode: ${status}` }
+  if (status < 300) return { result: 'success', output: '' }
+  return { result: 'warning', output: `Probe terminated redirects, Response body: ${utf8Text(body)}` }
+}
+
+export function probeHeaders(
+  given: readonly { readonly name: string; readonly value: string }[],
+  purpose: 'probe' | 'lifecycle'
+): Record<string, string | readonly string[]> {
+  const headers: Record<string, string | readonly string[]> = {}
+  for (const { name, value } of given) {
+    const key = name.toLowerCase()
+    if (!Object.hasOwn(headers, key)) headers[key] = value
+    // Go's client sends each value as a field of its own, but only the first of these two.
+    else if (key !== 'host' && key !== 'user-agent') headers[key] = [headers[key] ?? [], value].flat()
+  }
+  headers['user-agent'] ??= `kube-${purpose}/1.34`
+  headers.accept ??= '*/*'
+  // Who gives one of these empty wants none.
+  for (const key of ['user-agent', 'accept', 'host']) if (headers[key] === '') delete headers[key]
+  return headers
+}
+
+/** Where a Location leads from there; undefined: nowhere. */
+export function redirected(from: ProbeUrl, location: string | undefined): ProbeUrl | undefined {
+  const text = location?.replace(/#.*$/s, '')
+  if (text === undefined || (text === '' && location !== '')) return undefined
+  const [, scheme = from.scheme, authority] = /^(?:([a-z][a-z0-9+.-]*):)?\/\/([^/?]*)/i.exec(text) ?? []
+  if (authority === undefined) return { ...from, path: plainPath(resolved(from.path, text)) }
+  const [, host = '', port] = /^(?:.*@)?(\[.*\]|[^:]*)(?::(\d*))?$/.exec(authority) ?? []
+  const rest = text.slice(text.indexOf('//') + 2 + authority.length)
+  const known = scheme.toLowerCase()
+  return {
+    scheme: known,
+    host: host.replace(/^\[|\]$/g, '').toLowerCase(),
+    port: port === undefined || port === '' ? (portsDefault[known] ?? 0) : Number(port),
+    path: plainPath(rest)
+  }
+}
+
+/** A relative reference, without scheme and host, from a path (RFC 3986, 5.2). */
+function resolved(base: string, reference: string): string {
+  const path = base.replace(/\?.*$/s, '')
+  if (reference === '') return base
+  if (reference.startsWith('?')) return path + reference
+  const [, way = '', query = ''] =
+    /^([^?]*)(.*)$/s.exec(reference.startsWith('/') ? reference : path.replace(/[^/]*$/, '') + reference) ?? []
+  const parts: string[] = []
+  for (const part of way.split('/').slice(1)) {
+    if (part === '..') parts.pop()
+    else if (part !== '.') parts.push(part)
+  }
+  if (/\/\.\.?$/.test(way)) parts.push('')
+  return `/${parts.join('/')}${query}`
+}
+
+/** What may stand in a request line: the rest is percent-encoded. */
+function plainPath(path: string): string {
+  const rooted = path.startsWith('/') ? path : `/${path}`
+  return rooted
+    .replace(/#.*$/s, '')
+    .replace(/[^\x21-\x7e]+/g, text =>
+      [...encoder.encode(text)].map(byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')
+    )
+}
+
+export const urlText = ({ scheme, host, port, path }: ProbeUrl): string =>
+  `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}${path}`

@@ -1,0 +1,96 @@
+// Prober: performs one probe or one lifecycle hook. Flows: it goes through the sockets of the node, or into the container.
+
+import { ask, type Flow, type Outcome, sleep } from '../../../runtime/actor/index.js'
+import { utf8Text } from '../../../runtime/std/index.js'
+import type { Container, Handler, Pod, Probe } from '../../kinds/index.js'
+import type { IntOrString } from '../../object/index.js'
+import { goDuration } from '../containers/crash-back-off.js'
+import type { PodHost } from '../pods/host.js'
+import type { ExecResult } from '../runtime.js'
+import { probeGrpc } from './grpc.js'
+import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
+import { probeHttp } from './http.js'
+import type { ProbeKind } from './probe.js'
+import { simulatedOutcome } from './simulated.js'
+
+export interface HandlerTarget {
+  readonly pod: Pod
+  readonly container: Container
+  readonly id: string // Of the run.
+  readonly podIp: string
+}
+
+const outputCharsMax = 10 << 10
+const notFoundCode = 127
+const fine: HandlerOutcome = { result: 'success', output: '' }
+
+export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
+  if (isSimulated(host, target.container)) return simulatedOutcome(target.pod, target.container.name, kind)
+  const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
+  if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')
+  const { port, service = '' } = probe.grpc
+  return yield* probeGrpc(host, { address: target.podIp, port, service, timeoutMs })
+}
+
+export function* runHandler(
+  host: PodHost,
+  target: HandlerTarget,
+  handler: Handler,
+  timeoutMs: number,
+  purpose: 'probe' | 'lifecycle'
+): Flow<HandlerOutcome> {
+  if (handler.sleep !== undefined) {
+    yield* sleep('cluster', handler.sleep.seconds * 1000)
+    return fine
+  }
+  if (isSimulated(host, target.container)) return fine // There is nothing to ask.
+  if (handler.exec !== undefined) return yield* exec(host, target, handler.exec.command ?? [], timeoutMs)
+  const socket = handler.httpGet ?? handler.tcpSocket
+  if (socket === undefined)
+    return { result: 'error', output: `missing probe handler for ${target.pod.metadata.name}:${target.container.name}` }
+  const port = portNumber(target.container, socket.port)
+  if (typeof port === 'string') return { result: 'error', output: port }
+  const at = { address: socket.host === undefined || socket.host === '' ? target.podIp : socket.host, port, timeoutMs }
+  return handler.httpGet === undefined ? yield* tcp(host, at) : yield* probeHttp(host, handler.httpGet, at, purpose)
+}
+
+function isSimulated({ runtime }: PodHost, { image = '' }: Container): boolean {
+  if (runtime.kind === 'simulated') return true
+  const pulled = runtime.pull(image)
+  return pulled.ok && pulled.simulated
+}
+
+function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], timeoutMs: number): Flow<HandlerOutcome> {
+  const outcome: Outcome<ExecResult> = yield* host.runtime.exec(id, { argv, timeoutMs })
+  if (!outcome.ok) return { result: 'error', output: outcome.error.detail }
+  const { code, stdout, stderr, timedOut } = outcome.value
+  const output = (utf8Text(stdout) + utf8Text(stderr)).slice(0, outputCharsMax)
+  if (timedOut) {
+    const text = `command timed out: ${JSON.stringify(argv.join(' '))} timed out after ${goDuration(timeoutMs)}`
+    return { result: 'failure', output: text }
+  }
+  // Nothing ran that could have judged the container.
+  if (code === notFoundCode && /^exec: .*: executable file not found in \$PATH\n$/.test(output)) {
+    return { result: 'error', output: `rpc error: code = Unknown desc = failed to exec in container: ${output.trimEnd()}` }
+  }
+  return { result: code === 0 ? 'success' : 'failure', output }
+}
+
+interface Dialled {
+  readonly address: string
+  readonly port: number
+  readonly timeoutMs: number
+}
+
+function* tcp(host: PodHost, { address, port, timeoutMs }: Dialled): Flow<HandlerOutcome> {
+  const outcome = yield* ask(host.sockets, timeoutMs + answerGraceMs, 'dial', { address, port, from: host.facts.hostIp, timeoutMs })
+  return outcome.ok ? fine : { result: 'failure', output: failureText(outcome.error.code, outcome.error.detail, address, port) }
+}
+
+/** The number, or why there is none, in the words of Go, which people grep for. */
+function portNumber({ ports = [] }: Container, port: IntOrString): number | string {
+  const found = typeof port === 'number' ? port : ports.find(({ name }) => name === port)?.containerPort
+  if (found === undefined && !/^\d+$/.test(String(port))) return `strconv.Atoi: parsing ${JSON.stringify(port)}: invalid syntax`
+  const number = found ?? Number(port)
+  return number > 0 && number < 65_536 ? number : `invalid port number: ${number}`
+}

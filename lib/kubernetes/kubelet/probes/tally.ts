@@ -1,0 +1,59 @@
+// ProbeTally: how often probes of the containers of a node have said what, and how long they took: what /metrics/probes tells.
+
+import { Durations, type Family, type Labels, type Sample } from '../../../runtime/std/index.js'
+import type { Container, Pod } from '../../kinds/index.js'
+import type { HandlerOutcome } from './handler-outcome.js'
+import type { ProbeKind } from './probe.js'
+
+const results: Readonly<Record<HandlerOutcome['result'], string>> = {
+  success: 'successful',
+  warning: 'successful',
+  failure: 'failed',
+  error: 'unknown'
+}
+
+interface Row {
+  readonly labels: Labels
+  readonly counts: Map<string, number> // By result.
+  readonly took: Durations
+}
+
+export class ProbeTally {
+  readonly #rows = new Map<string, Map<string, Row>>() // By pod, then by container and kind.
+
+  add({ metadata }: Pod, { name }: Container, kind: ProbeKind, result: HandlerOutcome['result'], tookMs: number): void {
+    const { namespace = '', name: pod = '', uid = '' } = metadata
+    const rows = this.#rows.get(uid) ?? new Map<string, Row>()
+    this.#rows.set(uid, rows)
+    const type = kind.slice(0, 1).toUpperCase() + kind.slice(1)
+    const row = rows.get(`${name}/${kind}`) ?? {
+      labels: { probe_type: type, container: name, pod, namespace },
+      counts: new Map(),
+      took: new Durations()
+    }
+    rows.set(`${name}/${kind}`, row)
+    row.counts.set(results[result], (row.counts.get(results[result]) ?? 0) + 1)
+    if (results[result] === 'successful') row.took.observe(tookMs)
+  }
+
+  forget(uid: string): void {
+    this.#rows.delete(uid)
+  }
+
+  families(): readonly Family[] {
+    const rows = [...this.#rows].flatMap(([uid, own]) => [...own.values()].map(row => ({ uid, ...row })))
+    const counted = rows.flatMap(({ uid, labels, counts }): Sample[] =>
+      [...counts].map(([result, value]) => ({ labels: { ...labels, result, pod_uid: uid }, value }))
+    )
+    const help = 'Cumulative number of a liveness, readiness or startup probe for a container by result.'
+    return [
+      { type: 'counter', name: 'prober_probe_total', help, samples: counted },
+      {
+        type: 'histogram',
+        name: 'prober_probe_duration_seconds',
+        help: 'Duration in seconds for a probe response.',
+        samples: rows.flatMap(({ labels, took }) => took.samples(labels))
+      }
+    ]
+  }
+}

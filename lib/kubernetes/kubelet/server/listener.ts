@@ -1,0 +1,29 @@
+// Listening: where a kubelet's HTTPS server is: port 10250 of its node's address, as upstream's. Programs of the host find it there, too, unless one of
+// theirs has that port on all addresses; the cluster always does.
+
+import { type HttpListenOptions, httpPort } from '../../../io/http/index.js'
+import { socketsPort } from '../../../io/sockets/index.js'
+import { ask, type Context, type Flow, sleep } from '../../../runtime/actor/index.js'
+
+export const kubeletPort = 10_250
+const bodyBytesMax = 1 << 20
+const listenTimeoutMs = 5_000
+const retryMs = 100 // The last life's socket may be a moment behind.
+
+export function* listenAsKubelet(
+  ctx: Pick<Context<unknown>, 'port' | 'tell' | 'log'>,
+  address: string,
+  tls: NonNullable<HttpListenOptions['tls']>
+): Flow<void> {
+  const asked = { transport: 'TCP', address, port: kubeletPort } as const
+  for (;;) {
+    const place = yield* ask(ctx.port(socketsPort), listenTimeoutMs, 'reserve', { ...asked, promised: true })
+    if (place.ok) {
+      const options = { address: place.value.address, port: place.value.port, tls, bodyBytesMax, upgrades: true as const }
+      const listening = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', options)
+      if (listening.ok) return
+      ctx.tell(ctx.port(socketsPort), 'moved', { from: asked, to: null })
+    }
+    yield* sleep('real', retryMs)
+  }
+}

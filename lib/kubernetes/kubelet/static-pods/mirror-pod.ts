@@ -1,0 +1,82 @@
+// MirrorPod: the pod by which the API shows a static pod (pkg/kubelet/config/common.go). Its hash says whether it is still what its manifest says.
+
+import type { TextFile } from '../../../io/text-files/index.js'
+import { Sha256 } from '../../../runtime/std/index.js'
+import type { Node, Pod } from '../../kinds/index.js'
+import { formatMicroTime, writeJson } from '../../object/index.js'
+import { objectsIn } from './manifests.js'
+
+export type PodSource = 'file' | 'http'
+export type Mirror = Omit<Pod, 'apiVersion' | 'kind'>
+
+export interface Mirrors {
+  readonly mirrors: readonly Mirror[]
+  /** Why there are none, or not all. */
+  readonly fault?: string
+}
+
+const hashAnnotation = 'kubernetes.io/config.hash'
+const mirrorAnnotation = 'kubernetes.io/config.mirror'
+const sourceAnnotation = 'kubernetes.io/config.source'
+const hashLetters = 32
+
+export const isMirror = ({ metadata }: Pod): boolean => metadata.annotations?.[mirrorAnnotation] !== undefined
+export const hashOf = ({ metadata }: Mirror): string | undefined => metadata.annotations?.[hashAnnotation]
+export const sourceOf = ({ metadata }: Mirror): PodSource => (metadata.annotations?.[sourceAnnotation] === 'http' ? 'http' : 'file')
+
+/** A file holds a pod; a URL a pod, a PodList, or nothing. As upstream, only the first document counts. */
+export function mirrorsOf(manifest: TextFile, source: PodSource, node: string): Mirrors {
+  const objects = objectsIn(manifest)
+  if (typeof objects === 'string') return { mirrors: [], fault: objects }
+  const [first, ...others] = objects as readonly { readonly kind?: unknown; readonly items?: unknown }[]
+  if (first === undefined && source === 'http') return { mirrors: [] }
+  const isList = source === 'http' && first?.kind === 'PodList'
+  const pods = isList ? (first.items ?? []) : [first]
+  if (!Array.isArray(pods) || !pods.every(isPod) || !(isList || first?.kind === 'Pod'))
+    return { mirrors: [], fault: `it is no Pod with a name and a spec${source === 'http' ? ', nor a PodList of such' : ''}` }
+  const mirrors = pods.map(pod => {
+    // A change of one pod of a list leaves the others running.
+    const hash = digestOf(`${node}\n${manifest.file}\n${source === 'file' ? manifest.text : writeJson(pod)}`)
+    return mirrorOf(pod, source, hash, node)
+  })
+  return others.length === 0 ? { mirrors } : { mirrors, fault: 'only its first document counts' }
+}
+
+/** As it is created. */
+export const ownedBy = ({ metadata, spec }: Mirror, { metadata: { name = '', uid = '' } }: Node, nowMs: number): Mirror => ({
+  metadata: {
+    ...metadata,
+    annotations: { ...metadata.annotations, 'kubernetes.io/config.seen': formatMicroTime(nowMs) },
+    ownerReferences: [{ apiVersion: 'v1', kind: 'Node', name, uid, controller: true }]
+  },
+  spec
+})
+
+function isPod(value: unknown): value is Mirror {
+  const { metadata, spec } = (value ?? {}) as Partial<Mirror>
+  return typeof metadata?.name === 'string' && typeof spec === 'object' && spec !== null && Array.isArray(spec.tolerations ?? [])
+}
+
+function mirrorOf({ metadata, spec }: Mirror, source: PodSource, hash: string, node: string): Mirror {
+  return {
+    metadata: {
+      ...metadata,
+      name: `${metadata.name}-${node}`,
+      namespace: metadata.namespace || 'default',
+      annotations: { ...metadata.annotations, [hashAnnotation]: hash, [mirrorAnnotation]: hash, [sourceAnnotation]: source }
+    },
+    spec: {
+      ...spec,
+      nodeName: node,
+      ...(source === 'file' && { tolerations: [...(spec.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }] })
+    }
+  }
+}
+
+function digestOf(text: string): string {
+  const digest = new Sha256().add(new TextEncoder().encode(text)).digest()
+  return [...digest]
+    .map(byte => byte.toString(16).padStart(2, '0'))
+    .join('')
+    .slice(0, hashLetters)
+}

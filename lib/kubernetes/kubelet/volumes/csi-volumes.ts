@@ -1,0 +1,88 @@
+// DrivenVolumes: the volumes of one pod that CSI drivers have, from before its first container starts until the last has ended.
+
+import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
+import { claimNameOf } from '../../volumes/index.js'
+import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
+import type { PodHost } from '../pods/host.js'
+import { type ClaimedVolume, claimedVolume } from './claimed-volume.js'
+import { growVolume } from './expansion.js'
+
+type Driven = readonly [volume: Volume, persistent: PersistentVolume | undefined]
+
+const lookMs = 10_000
+const againMs = 60_000
+const retryMs = 1_000
+
+export class CsiVolumes {
+  readonly #host: PodHost
+  readonly #owner: { readonly pod: Pod }
+  readonly #published = new Map<string, PublishedVolume>() // By what the pod calls them.
+  #tending: Running | undefined
+
+  constructor(host: PodHost, owner: { readonly pod: Pod }) {
+    this.#host = host
+    this.#owner = owner
+  }
+
+  /** Some are not attached to the node yet. */
+  get isWaiting(): boolean {
+    return [...this.#published.values()].some(({ step }) => step === 'attach')
+  }
+
+  /** Undefined: no driver has it. */
+  of(volume: string): PublishedVolume | undefined {
+    return this.#published.get(volume)
+  }
+
+  /** Asks for all that are not there yet. */
+  *publish(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
+    for (const [volume, persistent] of this.#volumes(claims))
+      if (this.#published.get(volume.name)?.step !== 'done') this.#published.set(volume.name, yield* this.#publish(volume, persistent))
+    const isTended = [...this.#published.values()].some(one => one.step === 'done' && (one.isPublishedAgain || one.canGrow))
+    if (isTended) this.#tending ??= this.#host.ctx.run(this.#tend(claims))
+  }
+
+  /** What fails is tried again in its turn. */
+  *#tend(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
+    for (let passedMs = lookMs; ; passedMs += lookMs) {
+      yield* sleep('real', lookMs)
+      for (const [volume, persistent] of this.#volumes(claims)) {
+        const known = this.#published.get(volume.name)
+        if (known?.step !== 'done') continue
+        if (known.isPublishedAgain && passedMs % againMs === 0) yield* this.#publish(volume, persistent) // With new tokens.
+        const { volumeDrivers } = this.#host
+        if (!known.canGrow || persistent === undefined || volumeDrivers === undefined) continue
+        const { pod } = this.#owner
+        yield* growVolume(this.#host, { pod, volume, persistent }, (grown, bytes) =>
+          volumeDrivers.grow({ pod, volume, persistent: grown }, bytes)
+        )
+      }
+    }
+  }
+
+  *#publish(volume: Volume, persistent: PersistentVolume | undefined): Flow<PublishedVolume> {
+    const { volumeDrivers } = this.#host
+    if (volumeDrivers !== undefined) return yield* volumeDrivers.publish({ pod: this.#owner.pod, volume, persistent })
+    const fault = 'CSI drivers register with nodes that have a directory on the host (kabuki up --kubelet-root-dir)'
+    return { step: 'SetUp', name: persistent?.metadata.name ?? volume.name, fault }
+  }
+
+  #volumes(claims: ReadonlyMap<string, ClaimedVolume>): Driven[] {
+    const { pod } = this.#owner
+    return (pod.spec.volumes ?? []).flatMap((volume): Driven[] => {
+      if (volume.csi !== undefined) return [[volume, undefined]]
+      const name = claimNameOf(pod, volume)
+      const found = name === undefined ? undefined : claimedVolume(pod, volume, name, claims.get(name))
+      return found === undefined || 'fault' in found || found.spec.csi === undefined ? [] : [[volume, found]]
+    })
+  }
+
+  /** Until drivers have all of them back. */
+  *giveBack(): Flow<void> {
+    this.#tending?.cancel()
+    const { volumeDrivers } = this.#host
+    while (volumeDrivers !== undefined && !(yield* volumeDrivers.unpublish(this.#owner.pod.metadata.uid ?? '')))
+      yield* sleep('real', retryMs)
+  }
+}

@@ -1,0 +1,346 @@
+// PodVolumes: the volumes of one pod, from their first mount to its end, kept up with the ConfigMaps, Secrets and labels they show.
+//
+// What changes comes to running containers at once and all together; upstream's come with the next sync, up to minutes later.
+
+import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
+import { resources } from '../../client/index.js'
+import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
+import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index.js'
+import { type PodHost, subjectOf } from '../pods/host.js'
+import { downwardFacts, type FetchedToken, fetchAll, fetchToken } from '../pods/inputs.js'
+import { withAdvice } from '../pods/missing-input.js'
+import type { VolumeFiles } from '../runtime.js'
+import { type ClaimedVolume, localPath } from './claimed-volume.js'
+import { CsiVolumes } from './csi-volumes.js'
+import { type Growing, growVolume } from './expansion.js'
+import { imageFiles } from './image-volume.js'
+import { volumeLoss } from './loss.js'
+import type { ShownKind, ShownObject } from './object-watches.js'
+import {
+  podVolumes,
+  type Unmounted,
+  unprocessed,
+  type VolumeSources,
+  type VolumesResult,
+  volumeSources,
+  type WantedToken,
+  wholeNode
+} from './volumes.js'
+
+/** Where upstream's plugin mounts the devices of local volumes. */
+const localMounts = '/var/lib/kubelet/plugins/kubernetes.io/local-volume/mounts'
+const rootCa = 'kube-root-ca.crt'
+const shareLookMs = 5
+const shareWaitMs = 500 // Then it is asked for.
+const growthLookMs = 10_000
+const renewalRetryMs = 60_000 // As upstream's kubelet looks again.
+
+const keyOf = ({ audience, seconds }: WantedToken): string => `${seconds} ${audience}`
+
+export interface PodVolumesOwner {
+  readonly pod: Pod
+  readonly podIp: string
+  /** What could not be mounted perhaps can be now. */
+  mountable(): void
+}
+
+export class PodVolumes {
+  readonly #host: PodHost
+  readonly #owner: PodVolumesOwner
+  readonly #objects = new Map<string, ShownObject>() // By kind and name; what is not there is absent.
+  readonly #tokens = new Map<string, FetchedToken>() // By audience and life.
+  #renewing: Running | undefined
+  #growing: Running | undefined
+  readonly #claims = new Map<string, ClaimedVolume>()
+  readonly #driven: CsiVolumes
+  readonly #releases = new Map<string, () => void>() // Of what is watched.
+  #files: readonly VolumeFiles[] | undefined
+  #mended = true
+
+  constructor(host: PodHost, owner: PodVolumesOwner) {
+    this.#host = host
+    this.#owner = owner
+    this.#driven = new CsiVolumes(host, owner)
+  }
+
+  /** Some are not attached to the node yet. */
+  get isWaiting(): boolean {
+    return this.#driven.isWaiting
+  }
+
+  /** Undefined: they are not mounted yet. */
+  get files(): readonly VolumeFiles[] | undefined {
+    return this.#files
+  }
+
+  /** False: not yet. It is told why by an event. */
+  *mount(): Flow<boolean> {
+    if (this.#files !== undefined) return true
+    yield* this.#fetch()
+    const made = this.#make()
+    const result = made.ok ? yield* this.#provide(made) : made
+    if (result.ok) this.#files ??= result.volumes
+    else this.#failed(result)
+    this.#watch()
+    for (const { of, name } of result.ok ? result.volumes : []) this.#tendRemains(of, name)
+    if (result.ok && this.#locals().length > 0) this.#growing ??= this.#host.ctx.run(this.#grow())
+    if (this.#tokens.size > 0) this.#renewing ??= this.#host.ctx.run(this.#renew())
+    return result.ok
+  }
+
+  /** What the provisioner made goes with its PersistentVolume. */
+  #tendRemains(of: string | undefined, name: string): void {
+    const made = this.#persistent(of)
+    const path = made && (made.spec.hostPath?.path ?? localPath(made))
+    if (made !== undefined && path?.startsWith(`${localVolumesPath}/`) === true) this.#host.remains.watch(this.#host, name, made)
+  }
+
+  /** What the claim of that volume of the pod is bound to. */
+  #persistent(of: string | undefined): PersistentVolume | undefined {
+    const { pod } = this.#owner
+    const volume = pod.spec.volumes?.find(one => one.name === of)
+    const claim = volume && claimNameOf(pod, volume)
+    return claim === undefined ? undefined : this.#claims.get(claim)?.volume
+  }
+
+  /** What is to be on the node, by the types of hostPaths. */
+  *#provide(made: VolumesResult & { ok: true }): Flow<VolumesResult> {
+    let volumes = made.volumes
+    for (const volume of this.#owner.pod.spec.volumes ?? []) {
+      const files = volumes.find(({ of }) => of === volume.name)
+      const persistent = this.#persistent(volume.name)
+      if (files === undefined) continue
+      const unopened = files.lasts === true ? yield* this.#open(files, persistent) : undefined
+      if (unopened !== undefined) return { ok: false, volume: persistent?.metadata.name ?? volume.name, message: unopened }
+      const fault = yield* persistent === undefined
+        ? this.#provideOne(files, volume.name, volume.hostPath)
+        : this.#provideClaimed(files, persistent, claimNameOf(this.#owner.pod, volume) ?? '')
+      if (fault !== undefined) return fault
+      if (!this.#isMountedElsewhere(volume, files)) continue
+      const again = this.#make()
+      if (!again.ok) return again
+      volumes = again.volumes
+    }
+    return { ok: true, volumes }
+  }
+
+  /** Why a volume on the node's disk cannot be used. What it has lost does not keep the pod from starting, and is told. */
+  *#open(files: VolumeFiles, persistent: PersistentVolume | undefined): Flow<string | undefined> {
+    const { runtime, recorder, facts, startedMs } = this.#host
+    const opened = yield* runtime.openVolume(files)
+    if (!opened.ok) return opened.error.detail
+    const loss = volumeLoss(opened.value, { name: files.of ?? '', persistent, node: facts.name, startedMs })
+    if (loss !== undefined) recorder.event(subjectOf({ pod: this.#owner.pod }), 'Warning', 'VolumeDataMissing', loss)
+    return undefined
+  }
+
+  #isMountedElsewhere(volume: Volume, { at }: VolumeFiles): boolean {
+    const { mountedAt } = this.#claims.get(claimNameOf(this.#owner.pod, volume) ?? '') ?? {}
+    return mountedAt !== undefined && mountedAt !== at
+  }
+
+  *#provideOne(files: VolumeFiles, name: string, { type = '' }: { readonly type?: string } = {}): Flow<Unmounted | undefined> {
+    if (type === '') return undefined
+    const message = yield* this.#host.runtime.provide(files, type)
+    return message === undefined ? undefined : { ok: false, volume: name, message }
+  }
+
+  /** A local volume is there already, or it cannot be used; what the provisioner makes is made here. */
+  *#provideClaimed(files: VolumeFiles, volume: PersistentVolume, claim: string): Flow<Unmounted | undefined> {
+    const { metadata, spec } = volume
+    const name = metadata.name ?? ''
+    const path = localPath(volume)
+    if (files.at === undefined || files.devices !== undefined) return undefined
+    if (path === undefined) return yield* this.#provideOne(files, name, spec.hostPath)
+    const isBlock = spec.volumeMode === 'Block'
+    if ((yield* this.#host.runtime.provide(files, isBlock ? 'BlockDevice' : 'Directory')) === undefined) return undefined
+    const mountedAt = `${localMounts}/${name}`
+    const type = (volume.spec.local as { readonly fsType?: string } | undefined)?.fsType ?? 'ext4'
+    if (!isBlock && (yield* this.#host.runtime.provide(files, type, mountedAt)) === undefined) {
+      this.#claims.set(claim, { ...(this.#claims.get(claim) as ClaimedVolume), mountedAt })
+      return undefined
+    }
+    const isFile = (yield* this.#host.runtime.provide(files, 'File')) === undefined
+    const message = isFile ? 'only directory and block device are supported' : `path ${JSON.stringify(path)} does not exist`
+    return { ok: false, volume: name, message, step: isBlock ? 'EvalHostSymlinks' : 'NewMounter initialization' }
+  }
+
+  /** Containers of an earlier life of the kubelet have them: what changed since comes to them now. */
+  *resume(): Flow<void> {
+    if (yield* this.mount()) this.#host.runtime.refresh((this.#files ?? []).filter(({ kept }) => !kept))
+  }
+
+  /** What they show may have changed. */
+  changed(): void {
+    const old = this.#files
+    if (old === undefined) return
+    const result = this.#make()
+    // As upstream, containers keep what they have until the volume can be made again.
+    if (!result.ok && this.#mended) this.#failed(result)
+    this.#mended = result.ok
+    if (!result.ok) return
+    const news = result.volumes.filter((volume, index) => !volume.kept && !isSame(volume, old[index] as VolumeFiles))
+    this.#files = result.volumes
+    if (news.length > 0) this.#host.runtime.refresh(news)
+  }
+
+  /** Until nobody has anything of them any more. */
+  giveBack(): Flow<void> {
+    return this.#driven.giveBack()
+  }
+
+  release(): void {
+    for (const release of this.#releases.values()) release()
+    this.#releases.clear()
+    this.#renewing?.cancel()
+    this.#growing?.cancel()
+    for (const { name } of this.#files ?? []) this.#host.remains.look(this.#host, name) // Its claim can go now.
+  }
+
+  /** Filesystems of the node that the pod has claimed, and that somebody may make larger. */
+  #locals(): readonly Growing[] {
+    const { pod } = this.#owner
+    return (pod.spec.volumes ?? []).flatMap(volume => {
+      const persistent = this.#persistent(volume.name)
+      const path = persistent && localPath(persistent)
+      const isOwn = path !== undefined && !path.startsWith(`${localVolumesPath}/`) && persistent?.spec.volumeMode !== 'Block'
+      return isOwn && persistent !== undefined ? [{ pod, volume, persistent }] : []
+    })
+  }
+
+  /** A directory has the room of its disk. */
+  *#grow(): Flow<void> {
+    for (;;) {
+      yield* sleep('real', growthLookMs)
+      for (const local of this.#locals()) {
+        const { mountedAt } = this.#claims.get(claimNameOf(local.pod, local.volume) ?? '') ?? {}
+        const { group: _, ...files } = this.#files?.find(({ of }) => of === local.volume.name) ?? wholeNode(this.#host.facts.name)
+        yield* growVolume(this.#host, local, grown =>
+          mountedAt === undefined ? nothing() : this.#host.runtime.provide({ ...files, at: localPath(grown) ?? '/' }, 'ext4', mountedAt)
+        )
+      }
+    }
+  }
+
+  *#fetch(): Flow<void> {
+    const { pod } = this.#owner
+    const needed = volumeSources(pod)
+    if (needed.configMaps.has(rootCa)) yield* this.#share('configMaps', rootCa)
+    for (const kind of ['configMaps', 'secrets'] as const) {
+      const missing = new Set([...needed[kind]].filter(name => name !== rootCa || !this.#objects.has(`${kind}/${name}`)))
+      const found = yield* fetchAll<ShownObject>(this.#host, pod, resources[kind], missing)
+      for (const [name, object] of found) this.#objects.set(`${kind}/${name}`, object)
+    }
+    yield* this.#fetchTokens()
+    for (const name of claimNamesOf(pod)) yield* this.#fetchClaim(name)
+    yield* this.#driven.publish(this.#claims)
+  }
+
+  *#fetchClaim(name: string): Flow<void> {
+    const { client } = this.#host
+    const claim = yield* client.get(resources.persistentVolumeClaims, { namespace: this.#owner.pod.metadata.namespace, name })
+    if (!claim.ok) return void this.#claims.delete(name)
+    const { volumeName = '' } = claim.value.spec
+    const volume = volumeName === '' ? undefined : yield* client.get(resources.persistentVolumes, { name: volumeName })
+    this.#claims.set(name, { claim: claim.value, volume: volume?.ok === true ? volume.value : undefined })
+  }
+
+  /** What nearly every pod shows and hardly ever changes comes with one watch for all pods of a namespace here. */
+  *#share(kind: ShownKind, name: string): Flow<void> {
+    this.#watchOne(kind, name)
+    for (let waitedMs = 0; waitedMs < shareWaitMs && !this.#objects.has(`${kind}/${name}`); waitedMs += shareLookMs)
+      yield* sleep('real', shareLookMs)
+  }
+
+  /** Those that are missing or old. */
+  *#fetchTokens(): Flow<void> {
+    const { pod } = this.#owner
+    for (const wanted of volumeSources(pod).tokens) {
+      const known = this.#tokens.get(keyOf(wanted))
+      if (known !== undefined && known.renewAtMs > this.#host.ctx.clusterMs) continue
+      const token = yield* fetchToken(this.#host, pod, wanted)
+      if (token !== undefined) this.#tokens.set(keyOf(wanted), token)
+    }
+  }
+
+  *#renew(): Flow<void> {
+    for (;;) {
+      const dueMs = Math.min(...[...this.#tokens.values()].map(({ renewAtMs }) => renewAtMs))
+      yield* sleep('cluster', Math.max(renewalRetryMs, dueMs - this.#host.ctx.clusterMs))
+      yield* this.#fetchTokens()
+      this.changed()
+    }
+  }
+
+  #make(): VolumesResult {
+    const { pod, podIp } = this.#owner
+    const sources: VolumeSources = {
+      configMap: name => this.#objects.get(`configMaps/${name}`),
+      secret: name => this.#objects.get(`secrets/${name}`),
+      token: wanted => this.#tokens.get(keyOf(wanted))?.text,
+      image: reference => {
+        const pulled = this.#host.runtime.pull(reference)
+        return pulled.ok ? imageFiles(pulled, pod) : {}
+      },
+      claim: name => this.#claims.get(name),
+      driven: volume => this.#driven.of(volume)
+    }
+    return podVolumes(pod, sources, downwardFacts(this.#host, podIp))
+  }
+
+  #watch(): void {
+    const needed = volumeSources(this.#owner.pod)
+    for (const kind of ['configMaps', 'secrets'] as const)
+      for (const name of needed[kind]) if (this.#objects.get(`${kind}/${name}`)?.immutable !== true) this.#watchOne(kind, name)
+  }
+
+  #watchOne(kind: ShownKind, name: string): void {
+    const key = `${kind}/${name}`
+    if (this.#releases.has(key)) return
+    const { namespace = '' } = this.#owner.pod.metadata
+    this.#releases.set(key, () => undefined) // It may be told at once.
+    this.#releases.set(
+      key,
+      this.#host.objects.watch(kind, namespace, name, object => this.#saw(kind, name, object))
+    )
+  }
+
+  #saw(kind: ShownKind, name: string, object: ShownObject | undefined): void {
+    const key = `${kind}/${name}`
+    if (this.#objects.get(key)?.metadata.resourceVersion === object?.metadata.resourceVersion) return
+    if (object === undefined) this.#objects.delete(key)
+    else this.#objects.set(key, object)
+    if (this.#files === undefined) this.#owner.mountable()
+    else this.changed()
+  }
+
+  #failed({ volume, message, step = 'SetUp' }: VolumesResult & { ok: false }): void {
+    if (message === '') return // It is not attached yet: who attaches it tells of that.
+    const { pod } = this.#owner
+    if (step === unprocessed) {
+      const text = `Unable to attach or mount volumes: unmounted volumes=[${volume}], unattached volumes=[], failed to process volumes=[${volume}]`
+      return this.#host.recorder.event(subjectOf({ pod }), 'Warning', 'FailedMount', `${text}: ${message}`)
+    }
+    const devices = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].flatMap(({ volumeDevices = [] }) => volumeDevices)
+    const isDevice = devices.some(({ name }) => name === volume || this.#persistent(name)?.metadata.name === volume)
+    const [operation, reason] = isDevice ? ['MapVolume', 'FailedMapVolume'] : ['MountVolume', 'FailedMount']
+    const text = `${operation}.${step} failed for volume "${volume}" : ${withAdvice(this.#host.runtime, pod.metadata.namespace ?? '', message)}`
+    this.#host.recorder.event(subjectOf({ pod }), 'Warning', reason, text)
+  }
+}
+
+// biome-ignore lint/correctness/useYield: a flow that need not wait.
+function* nothing(): Flow<undefined> {
+  return undefined
+}
+
+function isSame(a: VolumeFiles, b: VolumeFiles): boolean {
+  const names = Object.keys(a.files)
+  if (names.length !== Object.keys(b.files).length) return false
+  return names.every(name => a.modes?.[name] === b.modes?.[name] && isSameContent(a.files[name], b.files[name]))
+}
+
+function isSameContent(a: Uint8Array | string | undefined, b: Uint8Array | string | undefined): boolean {
+  if (typeof a === 'string' || typeof b === 'string' || a === undefined || b === undefined) return a === b
+  return a.length === b.length && a.every((byte, at) => byte === b[at])
+}

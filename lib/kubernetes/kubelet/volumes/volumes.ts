@@ -1,0 +1,328 @@
+// Volumes: the virtual files of a pod's volumes, with their permission bits. Pure: what they come from is fetched before and handed in.
+//
+// An emptyDir lives as long as the pod; a hostPath is a directory of the node, empty at first, and so is the volume of a claim that no driver has. Other
+// kinds of volume are refused by name: nothing claims to be mounted that is not.
+
+import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
+import { quantity, setOwn, unitValue } from '../../object/index.js'
+import { claimNameOf, localVolumesPath } from '../../volumes/index.js'
+import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from '../containers/downward-api.js'
+import { base64Bytes, type Sources } from '../containers/environment.js'
+import { usualHandlers } from '../node/runtime-handlers.js'
+import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
+import type { VolumeFiles } from '../runtime.js'
+import { type ClaimedPlace, type ClaimedVolume, claimedPlace } from './claimed-volume.js'
+
+export interface VolumeSources extends Sources {
+  /** A service account's token; undefined: it could not be had. */
+  token(wanted: WantedToken): string | undefined
+  /** The files of an image, by absolute path; none if it cannot be had: who mounts them waits for that. */
+  image(reference: string): Data
+  /** A claim, and the volume that it is bound to. */
+  claim(name: string): ClaimedVolume | undefined
+  /** By the pod's name for it; undefined: no driver has it. */
+  driven(volume: string): PublishedVolume | undefined
+}
+
+export interface WantedToken {
+  readonly audience: string // '': the API.
+  readonly seconds: number // Of its life.
+}
+
+/** `message`: why; '' if it is only still to be attached. `step`: of upstream's that failed; default: SetUp. */
+export interface Unmounted {
+  readonly ok: false
+  readonly volume: string
+  readonly message: string
+  readonly step?: string
+}
+
+export type VolumesResult = { readonly ok: true; readonly volumes: readonly VolumeFiles[] } | Unmounted
+
+export type Data = Readonly<Record<string, Uint8Array | string>>
+
+/** Of one volume, while it is put together. */
+interface Draft {
+  readonly files: Record<string, Uint8Array | string>
+  readonly modes: Record<string, number>
+  readonly owners: Record<string, number>
+  readonly defaultMode: number
+}
+
+const nodeVolume = 'host'
+
+/** That manifests of daemons count on. */
+const nodeDirectories = [
+  ...['boot', 'dev/shm', 'home', 'lib/modules', 'mnt', 'opt/cni/bin', 'root', 'run/containerd', 'run/udev', 'srv', 'tmp'],
+  ...['etc/cni/net.d', 'etc/kubernetes', 'etc/ssl/certs', 'usr/bin', 'usr/lib', 'usr/local/bin', 'usr/sbin', 'usr/share', 'usr/src'],
+  ...['bus', 'class', 'devices', 'fs/bpf', 'fs/cgroup', 'kernel/debug', 'kernel/security', 'kernel/tracing'].map(path => `sys/${path}`),
+  ...['device-plugins', 'plugins', 'plugins_registry', 'pods'].map(path => `var/lib/kubelet/${path}`),
+  ...['var/lib/containerd', 'var/log/containers', 'var/log/pods', 'var/run']
+]
+
+const nodeModes = { '/tmp/': 0o1777 }
+
+/** What a node has before anybody wrote there. */
+const nodeFiles = (name: string): Data => ({
+  '/etc/hostname': `${name}\n`,
+  '/etc/hosts': `127.0.0.1\tlocalhost\n::1\tlocalhost ip6-localhost ip6-loopback\n127.0.1.1\t${name}\n`,
+  '/etc/os-release': 'NAME="kabuki"\nID=kabuki\nPRETTY_NAME="kabuki"\n',
+  '/etc/passwd': 'root:x:0:0:root:/root:/bin/bash\n',
+  '/etc/group': 'root:x:0:\n',
+  '/var/log/syslog': '',
+  '/etc/containerd/config.toml': usualHandlers
+    .map(handler => `[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.${handler}]\n`)
+    .join(''),
+  ...Object.fromEntries(nodeDirectories.map(path => [`/${path}/`, '']))
+})
+
+/** All of it, for who may see that. */
+export const wholeNode = (name: string): VolumeFiles => ({
+  name: nodeVolume,
+  isNode: true,
+  lasts: true,
+  rootMode: 0o755,
+  files: nodeFiles(name),
+  modes: nodeModes,
+  kept: true
+})
+
+class Unmountable extends Error {
+  readonly at: Partial<Pick<Unmounted, 'volume' | 'step'>>
+
+  constructor(message: string, at: Unmountable['at'] = {}) {
+    super(message)
+    this.at = at
+  }
+}
+
+/** The step before any is mounted: upstream's volume manager finds out what there is to mount. */
+export const unprocessed = 'process'
+const modeDefault = 0o644
+const tokenMode = 0o600
+const secondsDefault = 3600 // Of a token, as the API fills it in.
+
+/**
+ * Where it is on the node. What the local provisioner made is a filesystem of its own; any other directory of the node is in the one that
+ * the node has.
+ */
+function placeOf(pod: Pod, volume: Volume, { claim, driven }: VolumeSources): Place {
+  const own = { name: `${pod.metadata.uid}/${volume.name}`, nodePath: nodePathOf(pod, volume) }
+  const published = driven(volume.name)
+  if (published !== undefined) return { ...own, ...placeOfDriven(published) }
+  const name = claimNameOf(pod, volume)
+  if (volume.hostPath === undefined && name === undefined) return own
+  const place = name === undefined ? hostPlace(volume) : claimedPlace(pod, volume, name, claim(name))
+  if ('fault' in place) throw new Unmountable(place.fault, place.isUnfit === true ? { step: unprocessed } : {})
+  const { path, capacityBytes, isBlock, isLocal } = place
+  if (!path.startsWith(`${localVolumesPath}/`))
+    return { name: nodeVolume, isNode: true, at: path, lasts: true, rootMode: 0o755, isNotGiven: !isLocal }
+  const device = isBlock && { at: 'device', devices: { device: capacityBytes } }
+  return { name: `host${path}`, nodePath: path, lasts: true, ...(capacityBytes > 0 && { bytesMax: capacityBytes }), ...device }
+}
+
+const hostPlace = ({ hostPath }: Volume): ClaimedPlace => ({
+  path: hostPath?.path ?? '/',
+  capacityBytes: 0,
+  isBlock: false,
+  isLocal: false
+})
+
+/** As upstream's plugins call theirs. */
+const plugins: Readonly<Record<string, string>> = {
+  configMap: 'configmap',
+  downwardAPI: 'downward-api',
+  emptyDir: 'empty-dir',
+  projected: 'projected',
+  secret: 'secret'
+}
+
+function nodePathOf({ metadata }: Pod, volume: Volume): string {
+  const kind = Object.keys(plugins).find(field => field in volume)
+  return `/var/lib/kubelet/pods/${metadata.uid}/volumes/kubernetes.io~${plugins[kind ?? ''] ?? 'csi'}/${volume.name}`
+}
+
+type Place = Pick<VolumeFiles, 'name' | 'isNode' | 'nodePath' | 'at' | 'lasts' | 'rootMode' | 'folder' | 'devices' | 'bytesMax'> & {
+  readonly isNotGiven?: boolean
+}
+
+function placeOfDriven(published: PublishedVolume): Pick<Place, 'folder' | 'isNotGiven'> {
+  if (published.step === 'done') return { folder: published.folder, isNotGiven: !published.isGivenToGroup }
+  if (published.step === 'attach') throw new Unmountable('')
+  const { name, step, fault } = published
+  throw new Unmountable(fault, { volume: name, step })
+}
+
+/** Containers write to it: its content is theirs, not that of an object. */
+export const isKept = (volume: Volume): boolean =>
+  [volume.emptyDir, volume.hostPath, volume.persistentVolumeClaim, volume.ephemeral, volume.csi].some(source => source !== undefined)
+
+export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFacts): VolumesResult {
+  const volumes: VolumeFiles[] = []
+  const group = pod.spec.securityContext?.fsGroup
+  for (const volume of pod.spec.volumes ?? []) {
+    const defaultMode = (volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected)?.defaultMode ?? modeDefault
+    const draft: Draft = { files: {}, modes: {}, owners: {}, defaultMode }
+    let place: Place
+    try {
+      place = placeOf(pod, volume, sources)
+      fill(draft, pod, volume, sources, facts)
+    } catch (error) {
+      if (!(error instanceof Unmountable)) throw error
+      return { ok: false, volume: volume.name, message: error.message, ...error.at }
+    }
+    const { files, modes, owners } = draft
+    // As upstream's plugins: what the node has is not given away.
+    const { isNotGiven = place.lasts === true || volume.image !== undefined, ...at } = place
+    const given = group !== undefined && !isNotGiven && { group }
+    const content = place.name === nodeVolume ? nodeFiles(facts.nodeName) : files
+    volumes.push({
+      ...at,
+      of: volume.name,
+      files: content,
+      modes: place.name === nodeVolume ? nodeModes : modes,
+      owners,
+      kept: isKept(volume) || volume.image !== undefined, // Nobody writes to an image, and it does not change.
+      ...given,
+      ...(isInMemory(volume) && { filesystem: 'tmpfs', rootMode: 0o1777 }),
+      ...limitOf(volume)
+    })
+  }
+  return { ok: true, volumes }
+}
+
+/** As upstream's plugins have them. */
+const isInMemory = ({ emptyDir, secret, projected, downwardAPI }: Volume): boolean =>
+  emptyDir?.medium === 'Memory' || (secret ?? projected ?? downwardAPI) !== undefined
+
+/** As upstream sizes a tmpfs; of a directory on disk the limit is only looked after, by evicting its pod. */
+function limitOf({ emptyDir }: Volume): { readonly bytesMax?: number } {
+  if (emptyDir?.medium !== 'Memory' || emptyDir.sizeLimit === undefined) return {}
+  const bytesMax = unitValue(quantity(emptyDir.sizeLimit))
+  return bytesMax > 0 ? { bytesMax } : {}
+}
+
+/** Which ConfigMaps, Secrets and tokens the volumes of a pod come from. */
+export function volumeSources(pod: Pod): { configMaps: Set<string>; secrets: Set<string>; tokens: WantedToken[] } {
+  const found = { configMaps: new Set<string>(), secrets: new Set<string>(), tokens: [] as WantedToken[] }
+  const add = (to: Set<string>, name: string | undefined): void => {
+    if (name !== undefined && name !== '') to.add(name)
+  }
+  for (const { configMap, secret, projected } of pod.spec.volumes ?? []) {
+    add(found.configMaps, configMap?.name)
+    add(found.secrets, secret?.secretName)
+    for (const source of projected?.sources ?? []) {
+      add(found.configMaps, source.configMap?.name)
+      add(found.secrets, source.secret?.name)
+      if (source.serviceAccountToken !== undefined) found.tokens.push(wantedToken(source.serviceAccountToken))
+    }
+  }
+  return found
+}
+
+const wantedToken = ({
+  audience = '',
+  expirationSeconds = secondsDefault
+}: NonNullable<ProjectedSource['serviceAccountToken']>): WantedToken => ({
+  audience,
+  seconds: expirationSeconds
+})
+
+/** Whether files of the pod show its labels or annotations, which may change while it runs. */
+export const showsItself = ({ spec }: Pod): boolean =>
+  (spec.volumes ?? []).some(
+    ({ downwardAPI, projected }) => downwardAPI !== undefined || projected?.sources?.some(source => source.downwardAPI !== undefined)
+  )
+
+function fill(draft: Draft, pod: Pod, volume: Volume, sources: VolumeSources, facts: DownwardFacts): void {
+  const { configMap, secret, downwardAPI, projected, image } = volume
+  if (isKept(volume)) return
+  if (configMap !== undefined) return addConfigMap(draft, configMap, sources)
+  if (secret !== undefined) return addSecret(draft, { ...secret, name: secret.secretName }, sources)
+  if (downwardAPI !== undefined) return addDownward(draft, downwardAPI.items ?? [], pod, facts)
+  if (image !== undefined) return void Object.assign(draft.files, sources.image(image.reference ?? ''))
+  if (projected !== undefined) {
+    for (const source of projected.sources ?? []) addProjected(draft, source, pod, sources, facts)
+    return
+  }
+  const kind = Object.keys(volume).find(name => name !== 'name')
+  if (kind !== undefined) throw new Unmountable(`volumes of kind ${kind} are not supported by this node's runtime`)
+}
+
+function put({ files, modes, defaultMode }: Draft, path: string, content: Uint8Array | string, mode = defaultMode): void {
+  setOwn(files, path, content)
+  setOwn(modes, path, mode)
+}
+
+interface KeyedSource {
+  readonly name?: string | undefined
+  readonly items?: KeyToPath[]
+  readonly optional?: boolean
+}
+
+function addConfigMap(draft: Draft, source: KeyedSource, sources: Sources): void {
+  const found = sources.configMap(source.name ?? '')
+  if (found === undefined && source.optional !== true) throw new Unmountable(`configmap "${source.name}" not found`)
+  const binary = Object.entries(found?.binaryData ?? {}).map(([key, value]) => [key, base64Bytes(value)] as const)
+  addKeys(draft, source, { ...found?.data, ...Object.fromEntries(binary) }, 'configmap references non-existent config key')
+}
+
+function addSecret(draft: Draft, source: KeyedSource, sources: Sources): void {
+  const found = sources.secret(source.name ?? '')
+  if (found === undefined && source.optional !== true) throw new Unmountable(`secret "${source.name}" not found`)
+  const data = Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, base64Bytes(value)]))
+  addKeys(draft, source, data, 'references non-existent secret key')
+}
+
+function addKeys(draft: Draft, { items = [], optional }: KeyedSource, data: Data, missing: string): void {
+  if (items.length === 0) for (const [key, value] of Object.entries(data)) put(draft, key, value)
+  for (const { key, path, mode } of items) {
+    const value = Object.hasOwn(data, key) ? data[key] : undefined
+    if (value !== undefined) put(draft, path, value, mode)
+    else if (optional !== true) throw new Unmountable(`${missing}: ${key}`)
+  }
+}
+
+function addDownward(draft: Draft, items: readonly DownwardFile[], pod: Pod, facts: DownwardFacts): void {
+  for (const { path, mode, fieldRef, resourceFieldRef } of items) {
+    const container = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(
+      ({ name }) => name === resourceFieldRef?.containerName
+    )
+    const value =
+      fieldRef !== undefined
+        ? fieldValue(pod, fieldRef.fieldPath, facts)
+        : container &&
+          resourceFieldRef &&
+          resourceValue(container, resourceFieldRef.resource, resourceFieldRef.divisor, outerLimits(pod, facts))
+    if (value === undefined) throw new Unmountable(`no value for ${fieldRef?.fieldPath ?? resourceFieldRef?.resource ?? path}`)
+    put(draft, path, value, mode)
+  }
+}
+
+function addProjected(draft: Draft, source: ProjectedSource, pod: Pod, sources: VolumeSources, facts: DownwardFacts): void {
+  const { configMap, secret, downwardAPI, serviceAccountToken } = source
+  if (configMap !== undefined) return addConfigMap(draft, configMap, sources)
+  if (secret !== undefined) return addSecret(draft, secret, sources)
+  if (downwardAPI !== undefined) return addDownward(draft, downwardAPI.items ?? [], pod, facts)
+  if (serviceAccountToken === undefined) {
+    throw new Unmountable(`projected volumes of ${Object.keys(source).join(', ')} are not supported by this node's runtime`)
+  }
+  const token = sources.token(wantedToken(serviceAccountToken))
+  if (token === undefined) {
+    throw new Unmountable(`failed to fetch token for service account "${pod.spec.serviceAccountName ?? 'default'}"`)
+  }
+  const user = userOf(pod)
+  const isOwned = user !== undefined || pod.spec.securityContext?.fsGroup !== undefined
+  put(draft, serviceAccountToken.path, token, isOwned ? tokenMode : draft.defaultMode)
+  if (user !== undefined) draft.owners[serviceAccountToken.path] = user
+}
+
+/** The user of all its containers; undefined: they have several, or the images say (upstream's FsUserFrom). */
+function userOf({ spec }: Pod): number | undefined {
+  const users = new Set(
+    [...(spec.initContainers ?? []), ...spec.containers].map(
+      ({ securityContext }) => securityContext?.runAsUser ?? spec.securityContext?.runAsUser
+    )
+  )
+  return users.size === 1 ? [...users][0] : undefined
+}

@@ -1,0 +1,36 @@
+// network: the addresses of a cluster, and the protocol of its Ingress router.
+
+export {
+  type AddressGround,
+  apiserverAddress,
+  apiserverName,
+  balancerPrefixes,
+  nodePrefix,
+  nodePrefixes,
+  rangePlaces,
+  serviceAddress,
+  serviceRanges,
+  withTwin
+} from './cluster-addresses.js'
+export {
+  askedOf,
+  closest,
+  type RoutedCertificate,
+  type RoutedHost,
+  type RoutedPath,
+  type RouterProtocol,
+  type RouteTable,
+  routeOf,
+  routerPort
+} from './ingress-router/protocol.js'
+export {
+  type Asked,
+  type Canary,
+  cookieOf,
+  corsHeaders,
+  isForCanary,
+  type OwnAnswer,
+  ownAnswer,
+  type RouteOptions
+} from './ingress-router/route-options.js'
+export { addressIn, isNodeAddress, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'

@@ -1,0 +1,317 @@
+// router: the real one, on node:http and node:https. See lib/kubernetes/network/ingress-router/protocol.ts.
+
+import { createHash } from 'node:crypto'
+import * as http from 'node:http'
+import * as https from 'node:https'
+import type * as net from 'node:net'
+import type { Duplex } from 'node:stream'
+import { createSecureContext, type SecureContext } from 'node:tls'
+import { join, offeringRequest, responseOn, switchProtocols } from '../../../../io/http/node/index.js'
+import { bind, encoded, faultOf, fieldsOf, Network, noFinalStatus, refusalOf } from '../../../../io/network/index.js'
+import { type Destination, endToEnd, type SocketAddress } from '../../../../io/sockets/index.js'
+import { type Actor, type AnyActor, type Later, type PortFactory, Refusal } from '../../../../runtime/actor/index.js'
+import { joinHostPort } from '../../../../runtime/std/index.js'
+import type { PortServices } from '../../../../runtime/threads/index.js'
+import {
+  type Asked,
+  askedOf,
+  closest,
+  cookieOf,
+  corsHeaders,
+  isForCanary,
+  type OwnAnswer,
+  ownAnswer,
+  type RoutedCertificate,
+  type RoutedPath,
+  type RouteOptions,
+  type RouterProtocol,
+  type RouteTable,
+  routeOf
+} from '../../index.js'
+import { isPassword } from './htpasswd.js'
+
+interface RouterEvents {
+  routed(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+}
+
+const connectionsMax = 4_096
+const answerMs = 60_000 // As nginx waits for what it passes on (proxy_read_timeout).
+const plainPort = 80
+const securePort = 443
+
+export const router =
+  (services: PortServices): PortFactory =>
+  (_owner, post) => {
+    const state = new Router(services)
+    const port: Actor<RouterProtocol & RouterEvents, undefined, undefined> = {
+      name: 'router',
+      guarded: true,
+      init: () => undefined,
+      on: {
+        route(ctx, _state, table) {
+          const later = ctx.defer()
+          state.route(table).then(
+            outcome => post('routed', { later, outcome }),
+            error => {
+              const { code, detail } = refusalOf(error)
+              post('routed', { later, outcome: new Refusal(code, detail) })
+            }
+          )
+          return later
+        },
+        routed: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
+      },
+      stopping: () => state.close()
+    }
+    return port as AnyActor
+  }
+
+/** Where a request goes on to, and what is added to its answer. */
+interface Onward {
+  readonly to: Destination
+  readonly path: RoutedPath
+  readonly asked: string
+  readonly headers: http.OutgoingHttpHeaders
+  readonly added: Readonly<Record<string, string>>
+}
+
+type Decision = Onward | OwnAnswer
+
+interface Listening {
+  readonly server: http.Server
+  readonly at: SocketAddress & { readonly moved: boolean }
+}
+
+class Router {
+  readonly #services: PortServices
+  readonly #network: Network
+  readonly #listening = new Map<number, Listening>()
+  readonly #offering = new Set<Duplex>() // Node's servers forget a connection that offers an upgrade.
+  readonly #turns = new Map<string, number>()
+  #table: RouteTable = { address: '', hosts: [], certificates: [] }
+  #contexts = new Map<RoutedCertificate, SecureContext>()
+  #work: Promise<unknown> = Promise.resolve()
+
+  constructor(services: PortServices) {
+    this.#services = services
+    this.#network = new Network(services)
+  }
+
+  /** One after the other: each finds the listeners as the last one left them. */
+  route(table: RouteTable) {
+    const next = this.#work.then(() => this.#use(table))
+    this.#work = next.catch(() => undefined)
+    return next
+  }
+
+  async #use(table: RouteTable) {
+    const isElsewhere = table.address !== this.#table.address
+    this.#table = table
+    this.#contexts = new Map()
+    if (table.hosts.length === 0 || isElsewhere) this.close()
+    if (table.hosts.length > 0) {
+      await this.#listen(plainPort, () => http.createServer({ IncomingMessage: offeringRequest() }))
+      if (table.certificates.length > 0)
+        await this.#listen(securePort, () =>
+          https.createServer({ IncomingMessage: offeringRequest(), SNICallback: (name, done) => this.#identify(name, done) })
+        )
+    }
+    const moved = [...this.#listening].flatMap(([from, { at }]) => (at.moved ? [{ from, to: { address: at.address, port: at.port } }] : []))
+    return { moved }
+  }
+
+  async #listen(port: number, create: () => http.Server): Promise<void> {
+    if (this.#listening.has(port)) return
+    const open = (address: string, candidate: number): Promise<{ socket: http.Server; port: number }> =>
+      new Promise((resolve, reject) => {
+        const server = create()
+        server.maxConnections = connectionsMax
+        server.once('error', reject)
+        server.listen(candidate, address, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
+      })
+    const { socket: server, ...at } = await bind(this.#services.addresses, { transport: 'TCP', address: this.#table.address, port }, open)
+    const isSecure = port === securePort
+    server.on('error', () => undefined)
+    server.on('clientError', (_error, socket) => void socket.destroy())
+    server.on('request', (request, response) => this.#pass(request, response, isSecure))
+    server.on('upgrade', (request, socket, head) => this.#offer(server, request, socket, head, isSecure))
+    this.#listening.set(port, { server, at })
+  }
+
+  #identify(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
+    const [certificate] = [...closest(this.#table.certificates, name), ...this.#table.certificates]
+    if (certificate === undefined) return done(new Error(`no certificate for ${name}`))
+    try {
+      const context = this.#contexts.get(certificate) ?? createSecureContext({ cert: certificate.certPem, key: certificate.keyPem })
+      this.#contexts.set(certificate, context)
+      done(null, context)
+    } catch (error) {
+      done(error as Error)
+    }
+  }
+
+  /** Who is to answer a request, or what is said at once. */
+  #decide(request: http.IncomingMessage, isSecure: boolean): Decision {
+    const { headers, url = '/', method = 'GET' } = request
+    const route = routeOf(this.#table.hosts, headers.host ?? '', url)
+    if (route === undefined) return { status: 404, text: 'no Ingress has this host and path\n' }
+    // As ingress-nginx does where there is a certificate.
+    if (route.isSecure && !isSecure)
+      return { status: 308, headers: { location: `https://${(headers.host ?? '').replace(/:\d+$/, '')}${url}` } }
+    const { path } = route
+    const { manners = {} } = path
+    const asked = { method, url, headers, client: this.#network.clientOf(request.socket).address, isSecure }
+    const own = ownAnswer(manners, asked, isPassword)
+    if (own !== undefined) return own
+    const isCanary = manners.canary !== undefined && isForCanary(manners.canary, asked, this.#turn(`canary ${path.path} ${headers.host}`))
+    const endpoints = isCanary ? (manners.canary?.endpoints ?? []) : path.endpoints
+    const kept =
+      manners.cookie === undefined ? undefined : endpoints.find(one => keyOf(one) === cookieOf(asked, manners.cookie?.name ?? ''))
+    const to = kept ?? endpoints[this.#turn(endpoints.map(({ address, port }) => `${address}:${port}`).join()) % endpoints.length]
+    if (to === undefined) return { status: 503, text: 'the Service of this path has no ready endpoints\n' }
+    const added = {
+      ...(manners.cors !== undefined && corsHeaders(manners.cors, String(headers.origin ?? ''))),
+      ...(manners.cookie !== undefined && kept === undefined && { 'set-cookie': cookieText(manners.cookie, path, to, isSecure) })
+    }
+    return { to, path, added, asked: askedOf(path, url), headers: onwardHeaders(request, asked, manners) }
+  }
+
+  /** If the offer is declined, the server gets its connection back, and the next request is judged as any other. */
+  #offer(server: http.Server, request: http.IncomingMessage, socket: Duplex, head: Buffer, isSecure: boolean): void {
+    if (!this.#offering.has(socket)) {
+      this.#offering.add(socket)
+      socket.on('error', () => undefined).on('close', () => this.#offering.delete(socket))
+    }
+    if (head.length > 0) socket.unshift(head)
+    const serveNext = (): void => void server.emit(isSecure ? 'secureConnection' : 'connection', socket)
+    this.#pass(request, responseOn(socket, request, serveNext), isSecure, socket)
+  }
+
+  /** `socket`: the request offers an upgrade. Nothing more of its connection is passed on unless the backend has answered 101. */
+  #pass(request: http.IncomingMessage, response: http.ServerResponse, isSecure: boolean, socket?: Duplex): void {
+    const decision = this.#decide(request, isSecure)
+    if (!('to' in decision)) return say(response, decision)
+    const { to, path, added } = decision
+    const { answerMs: timeout = answerMs, isTls = false, bodyBytesMax = 0 } = path.manners ?? {}
+    const way = this.#network.wayTo('TCP', to, this.#table.address)
+    if (typeof way === 'string') return say(response, { status: 502, text: `${faultOf(way, to).message}\n` })
+    const headers = { ...decision.headers, ...connectionHeaders(request, socket !== undefined) }
+    const options = { ...way, agent: false, method: request.method, path: decision.asked, headers, timeout }
+    const onward = requestOf(isTls, options)
+    if (onward instanceof Error) return say(response, { status: 400, text: `${onward.message}\n` })
+    const fail = (status: number, why: string): void => {
+      if (response.headersSent) response.destroy()
+      else say(response, { status, text: `${why}\n` })
+      onward.removeAllListeners('error').on('error', () => undefined)
+      onward.destroy()
+      request.unpipe().resume()
+    }
+    const backend = joinHostPort(to.address, to.port)
+    onward.on('response', answer => {
+      const { statusCode = 0 } = answer
+      if (statusCode < 200) return fail(502, `${backend}: ${noFinalStatus(statusCode).message}`)
+      response.writeHead(statusCode, answerHeaders(answer, added))
+      answer.pipe(response)
+      answer.on('error', () => response.destroy())
+    })
+    onward.on('upgrade', (answer: http.IncomingMessage, upstream: net.Socket, head: Buffer) => {
+      if (socket === undefined) {
+        upstream.destroy()
+        return fail(502, `${backend}: ${noFinalStatus(101).message}`)
+      }
+      response.detachSocket(socket as net.Socket)
+      switchProtocols(socket, [...answer.rawHeaders, ...Object.entries(encoded(added)).flat(2)])
+      if (head.length > 0) upstream.unshift(head)
+      join(socket, upstream.setTimeout(0))
+    })
+    onward.on('timeout', () => fail(504, `${backend}: no answer in time`))
+    onward.on('error', ({ message }) => fail(502, `${backend}: ${message}`))
+    response.on('close', () => onward.destroy())
+    if (socket !== undefined) return void onward.end()
+    let bodyBytes = 0 // A body that comes in chunks has announced no length.
+    request.on('data', ({ length }: Buffer) => {
+      const wasWithin = bodyBytes <= bodyBytesMax
+      bodyBytes += length
+      if (bodyBytesMax > 0 && wasWithin && bodyBytes > bodyBytesMax) fail(413, `a request has at most ${bodyBytesMax} bytes`)
+    })
+    request.pipe(onward)
+  }
+
+  /** How often that was asked before. */
+  #turn(key: string): number {
+    const turn = this.#turns.get(key) ?? 0
+    if (this.#turns.size > connectionsMax) this.#turns.clear()
+    this.#turns.set(key, turn + 1)
+    return turn
+  }
+
+  close(): void {
+    for (const [port, { server }] of this.#listening) {
+      server.close()
+      server.closeAllConnections()
+      this.#services.addresses.note('TCP', this.#table.address, port, null)
+    }
+    this.#listening.clear()
+    for (const socket of this.#offering) socket.destroy()
+  }
+}
+
+function say(response: http.ServerResponse, { status, headers = {}, text = '' }: OwnAnswer): void {
+  response.writeHead(status, { ...(text !== '' && { 'content-type': 'text/plain' }), ...encoded(headers) })
+  response.end(text)
+}
+
+/** What a cookie says of an endpoint: nobody learns its address. */
+const keyOf = ({ address, port }: SocketAddress): string => createHash('md5').update(`${address}:${port}`).digest('hex')
+
+function cookieText(
+  { name, path, maxAgeSeconds }: NonNullable<RouteOptions['cookie']>,
+  routed: RoutedPath,
+  to: SocketAddress,
+  isSecure: boolean
+): string {
+  const at = path ?? (routed.isPattern === true ? '/' : routed.path)
+  const age = maxAgeSeconds === undefined ? '' : `; Max-Age=${maxAgeSeconds}`
+  return `${name}=${keyOf(to)}${age}; Path=${at}${isSecure ? '; Secure' : ''}; HttpOnly`
+}
+
+/** Node throws at a path or a field that it cannot send, and annotations may name such. */
+function requestOf(isTls: boolean, options: http.RequestOptions): http.ClientRequest | Error {
+  try {
+    return isTls ? https.request({ ...options, rejectUnauthorized: false }) : http.request(options)
+  } catch (error) {
+    return error as Error
+  }
+}
+
+/** Byte for byte. */
+const passedOf = (message: http.IncomingMessage): http.OutgoingHttpHeaders =>
+  endToEnd(fieldsOf(message, bytes => bytes)) as http.OutgoingHttpHeaders
+
+/** A body must say where it ends, whatever its method and its client's `Connection`: else the backend takes it for the next request. */
+function connectionHeaders({ headers }: http.IncomingMessage, isUpgrade: boolean): http.OutgoingHttpHeaders {
+  const { upgrade, 'content-length': length, 'transfer-encoding': coding } = headers
+  if (isUpgrade) return { connection: 'upgrade', upgrade }
+  return coding !== undefined ? { 'transfer-encoding': coding } : length !== undefined ? { 'content-length': length } : {}
+}
+
+function answerHeaders(answer: http.IncomingMessage, added: Onward['added']): http.OutgoingHttpHeaders {
+  const cookies = [answer.headers['set-cookie'] ?? [], added['set-cookie'] ?? []].flat()
+  return { ...passedOf(answer), ...encoded(added), ...(cookies.length > 0 && { 'set-cookie': cookies }) }
+}
+
+function onwardHeaders(request: http.IncomingMessage, { client, isSecure }: Asked, manners: RouteOptions): http.OutgoingHttpHeaders {
+  const { headers } = request
+  const before = headers['x-forwarded-for']
+  return {
+    ...passedOf(request),
+    ...(headers.host !== undefined && { host: headers.host }),
+    ...(manners.sentHost !== undefined && { host: manners.sentHost }),
+    ...(manners.sentPrefix !== undefined && { 'x-forwarded-prefix': manners.sentPrefix }),
+    'x-real-ip': client,
+    'x-forwarded-for': before === undefined ? client : `${before}, ${client}`,
+    'x-forwarded-host': headers.host ?? '',
+    'x-forwarded-proto': isSecure ? 'https' : 'http',
+    'x-forwarded-port': String(isSecure ? securePort : plainPort)
+  }
+}

@@ -1,0 +1,209 @@
+// Names: what the cluster DNS answers. Pure.
+//
+// As the Kubernetes DNS specification 1.1.0 and CoreDNS have it: `service.namespace.svc.cluster.local` is the cluster IP; of a headless
+// service the addresses of its ready endpoints, and `hostname.` before it that of one endpoint; one without a hostname is called by its
+// address (`10-1-2-3`), as pods are (`10-1-2-3.namespace.pod.cluster.local`). `_port._protocol.` before a service asks where that port is
+// (SRV). An ExternalName is an alias, followed within the cluster. Names outside of the cluster are nobody's.
+//
+// NXDOMAIN says that there is nothing at a name or below it (RFC 8020), so a name that only has others below it is there, without records.
+
+import { addressOfReverse, type DnsAnswer, type DnsQuestion, type DnsRecord, reverseNameOf } from '../../io/dns/index.js'
+import { formatIp, parseIp } from '../../runtime/std/index.js'
+import { clusterDomain, type EndpointSlice, type Service } from '../kinds/index.js'
+
+export interface NameSource {
+  service(key: string): Service | undefined // By namespace/name.
+  slices(key: string): readonly EndpointSlice[]
+  /** All there are: only who asks for the name of an address, or for a namespace, looks through them. */
+  services(): Iterable<Service>
+}
+
+const aliasesMax = 8 // As many as resolvers follow.
+const recordsMax = 1_000 // Of one answer; a message of 64 KiB holds no more.
+const schemaVersion = '1.1.0'
+const zone = `.${clusterDomain}`
+const podName = /^([\da-f-]+)\.[^.]+\.pod$/
+const nothing: DnsAnswer = { status: 'NOERROR', records: [], additional: [] }
+const unknown: DnsAnswer = { status: 'NXDOMAIN', records: [], additional: [] }
+const zones = [clusterDomain, 'in-addr.arpa', 'ip6.arpa']
+const nameServer = `ns.dns${zone}`
+
+export function answerTo(question: DnsQuestion, source: NameSource): DnsAnswer {
+  const answer = recordsOf(question, source)
+  const last = answer.records.at(-1)
+  const isAlias = last?.type === 'CNAME' && question.type !== 'CNAME' && question.type !== 'ANY'
+  if (answer.status === 'SERVFAIL' || (last !== undefined && !isAlias)) return answer
+  const name = (isAlias ? last.target : question.name).toLowerCase()
+  const own = zones.find(one => isWithin(name, one))
+  // Of an alias that leaves the cluster nothing is denied: its client may ask elsewhere.
+  return own === undefined && isAlias ? answer : { ...answer, authority: [authorityOf(own ?? '')] }
+}
+
+const isWithin = (name: string, parent: string): boolean => name === parent || name.endsWith(`.${parent}`)
+const authorityOf = (name: string): DnsRecord => ({ type: 'SOA', name, target: nameServer, mailbox: `hostmaster${zone}` })
+
+/** Of a name that is there, with these records. */
+const chosen = (type: string, records: readonly DnsRecord[]): DnsAnswer => ({
+  ...nothing,
+  records: records.filter(record => type === 'ANY' || record.type === type).slice(0, recordsMax)
+})
+
+function recordsOf({ name, type }: DnsQuestion, source: NameSource): DnsAnswer {
+  const asked = name.toLowerCase()
+  if (zones.includes(asked)) return chosen(type, [authorityOf(name), { type: 'NS', name, target: nameServer }])
+  if (asked === '' || zones.some(one => isWithin(one, asked))) return nothing
+  if (addressOfReverse(asked) !== undefined) return namesOfAddress(name, type, source)
+  if (!asked.endsWith(zone)) return unknown
+  if (asked === nameServer) return addressesAt(name, type, clusterIpsOf(source.service('kube-system/kube-dns')))
+  const inner = asked.slice(0, -zone.length)
+  if (/^(svc|dns|([^.]+\.)?pod)$/.test(inner)) return nothing
+  if (inner === 'dns-version') return chosen(type, [{ type: 'TXT', name, text: schemaVersion }])
+  const pod = podName.exec(inner)
+  if (pod !== null) {
+    const ip = parseIp((pod[1] as string).replaceAll('-', /^\d+(-\d+){3}$/.test(pod[1] as string) ? '.' : ':'))
+    return ip === undefined ? unknown : addressesAt(name, type, [formatIp(ip)])
+  }
+  return inner.endsWith('.svc') ? answerOfService(name, type, inner.slice(0, -'.svc'.length).split('.'), source) : unknown
+}
+
+/** What a client that wants addresses makes of it, those of IPv4 first. None: no such name. */
+export const addressesOfName = (name: string, source: NameSource): readonly string[] =>
+  ['A', 'AAAA'].flatMap(type => answerTo({ name, type }, source).records.flatMap(record => ('address' in record ? [record.address] : [])))
+
+function answerOfService(name: string, type: string, labels: readonly string[], source: NameSource): DnsAnswer {
+  const [namespace, serviceName, first, second, ...more] = [...labels].reverse()
+  if (serviceName === undefined) return [...source.services()].some(({ metadata }) => metadata.namespace === namespace) ? nothing : unknown
+  const service = source.service(`${namespace}/${serviceName}`)
+  if (service === undefined || more.length > 0) return unknown
+  const { spec } = service
+  if (spec.type === 'ExternalName') return first === undefined ? alias(name, type, spec.externalName ?? '', source) : unknown
+  if (first?.startsWith('_') === true) {
+    // Ports without a name have no such record (2.3.2).
+    const isWanted: IsWanted = ({ name: port = '', protocol = 'TCP' }) =>
+      port !== '' && first === `_${protocol.toLowerCase()}` && (second === undefined || second === `_${port}`)
+    const found = locationsOf(service, source, undefined, isWanted)
+    return found.length === 0 ? unknown : second !== undefined && (type === 'SRV' || type === 'ANY') ? located(name, found) : nothing
+  }
+  if (second !== undefined) return unknown
+  const addresses = isOwnAddress(service, first) ? clusterIpsOf(service) : endpointsOf(service, source, first).map(({ address }) => address)
+  if (addresses.length === 0) return unknown // 2.4.1: also a headless service without a ready endpoint.
+  if (type === 'SRV')
+    return located(
+      name,
+      locationsOf(service, source, first, () => true)
+    )
+  return addressesAt(name, type, [...new Set(addresses)].sort())
+}
+
+/** Whether the name is that of a cluster IP, and not of endpoints. */
+const isOwnAddress = ({ spec }: Service, hostname: string | undefined): boolean => hostname === undefined && spec.clusterIP !== 'None'
+
+const clusterIpsOf = (service: Service | undefined): readonly string[] =>
+  (service?.spec.clusterIPs ?? []).filter(address => address !== '' && address !== 'None')
+
+const addressesAt = (name: string, type: string, addresses: readonly string[]): DnsAnswer =>
+  chosen(
+    type,
+    addresses.map(address => ({ type: typeOf(address), name, address }))
+  )
+
+const typeOf = (address: string): 'A' | 'AAAA' => (address.includes(':') ? 'AAAA' : 'A')
+
+/** The status is that of the last name (RFC 6604, 3), if that is the cluster's. */
+function alias(name: string, type: string, external: string, source: NameSource): DnsAnswer {
+  const records: DnsRecord[] = []
+  for (let at = name, target = external.replace(/\.$/, ''); records.length < aliasesMax; ) {
+    records.push({ type: 'CNAME', name: at, target })
+    if (type === 'CNAME' || type === 'ANY' || !isWithin(target.toLowerCase(), clusterDomain)) return { ...nothing, records }
+    const [, serviceName, namespace] = /^([^.]+)\.([^.]+)\.svc\.cluster\.local$/i.exec(target) ?? []
+    const next = source.service(`${namespace?.toLowerCase()}/${serviceName?.toLowerCase()}`)
+    if (next?.spec.type !== 'ExternalName') {
+      const last = recordsOf({ name: target, type }, source)
+      return { ...last, records: [...records, ...last.records] }
+    }
+    at = target
+    target = (next.spec.externalName ?? '').replace(/\.$/, '')
+  }
+  return { ...nothing, status: 'SERVFAIL' } // They go in a circle.
+}
+
+interface Location {
+  readonly target: string
+  readonly port: number
+  readonly addresses: readonly string[]
+}
+
+/** An endpoint is in a slice for each family, and has one record. */
+function located(name: string, locations: readonly Location[]): DnsAnswer {
+  const found = [...new Map(locations.map(one => [`${one.target} ${one.port}`, one])).values()].slice(0, recordsMax)
+  const weight = Math.max(1, Math.floor(100 / found.length))
+  const addresses = locations.flatMap(({ target, addresses }) =>
+    addresses.map(address => [`${target} ${address}`, { type: typeOf(address), name: target, address }] as const)
+  )
+  return {
+    status: 'NOERROR',
+    records: found.map(({ target, port }) => ({ type: 'SRV', name, target, port, weight })),
+    additional: [...new Map(addresses).values()].slice(0, recordsMax)
+  }
+}
+
+type IsWanted = (port: { name?: string; protocol?: string }) => boolean
+
+const nameOf = ({ metadata }: Service): string => `${metadata.name}.${metadata.namespace}.svc${zone}`
+
+/** Where a service's ports are: one for each, of a headless service for each endpoint. */
+function locationsOf(service: Service, source: NameSource, only: string | undefined, isWanted: IsWanted): Location[] {
+  const own = nameOf(service)
+  if (isOwnAddress(service, only))
+    return (service.spec.ports ?? []).filter(isWanted).map(({ port }) => ({ target: own, port, addresses: clusterIpsOf(service) }))
+  return endpointsOf(service, source, only).flatMap(({ hostname, address, ports }) =>
+    ports.filter(isWanted).map(({ port = 0 }) => ({ target: `${hostname}.${own}`, port, addresses: [address] }))
+  )
+}
+
+interface Endpoint {
+  readonly hostname: string // Its own, or made of its address.
+  readonly isNamed: boolean // It has its own.
+  readonly address: string
+  readonly ports: NonNullable<EndpointSlice['ports']>
+}
+
+/** Those that are ready; `only`: with that hostname. */
+function endpointsOf({ metadata, spec }: Service, source: NameSource, only?: string): Endpoint[] {
+  const slices = source.slices(`${metadata.namespace}/${metadata.name}`).filter(({ addressType }) => addressType !== 'FQDN')
+  return slices.flatMap(({ endpoints, ports }) =>
+    (endpoints ?? [])
+      .filter(({ conditions }) => conditions?.ready !== false || spec.publishNotReadyAddresses === true)
+      .flatMap(({ addresses: [address], hostname }) =>
+        address === undefined
+          ? []
+          : [{ hostname: hostname || address.replace(/[.:]/g, '-'), isNamed: Boolean(hostname), address, ports: ports ?? [] }]
+      )
+      .filter(({ hostname }) => only === undefined || hostname === only)
+  )
+}
+
+/** The service of a cluster IP, and the ready endpoints with that address: those with a hostname first, then others of headless services (2.4.3). */
+function namesOfAddress(name: string, type: string, source: NameSource): DnsAnswer {
+  const asked = name.toLowerCase()
+  const named: string[] = []
+  const others: string[] = []
+  let isBranch = false
+  const isAsked = (address: string): boolean => {
+    const reverse = reverseNameOf(address)
+    isBranch ||= reverse.endsWith(`.${asked}`)
+    return reverse === asked
+  }
+  for (const service of source.services()) {
+    if (clusterIpsOf(service).some(isAsked)) named.push(nameOf(service))
+    for (const { hostname, isNamed, address } of endpointsOf(service, source))
+      if ((isNamed || service.spec.clusterIP === 'None') && isAsked(address))
+        (isNamed ? named : others).push(`${hostname}.${nameOf(service)}`)
+  }
+  const targets = [...new Set([...named, ...others])]
+  if (targets.length === 0 && !isBranch) return unknown
+  return chosen(
+    type,
+    targets.map(target => ({ type: 'PTR', name, target }))
+  )
+}

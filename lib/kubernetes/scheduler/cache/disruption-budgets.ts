@@ -1,0 +1,51 @@
+// Budgets: the PodDisruptionBudgets, as preemption looks at them: it breaks as few as it can, and breaks them if it must.
+
+import type { PodDisruptionBudget } from '../../kinds/index.js'
+import { matchesLabels, objectKey, type Selector, selectorOf } from '../../object/index.js'
+import type { PodInfo } from '../framework/pod-info.js'
+
+interface Budget {
+  readonly selector: Selector
+  readonly allowed: number
+  /** Names of pods whose eviction was granted: they are in `allowed` already. */
+  readonly disrupted: Readonly<Record<string, string>>
+}
+
+export class Budgets {
+  readonly #namespaces = new Map<string, Map<string, Budget>>() // By their keys.
+
+  set({ metadata, spec, status }: PodDisruptionBudget): void {
+    const { namespace = '' } = metadata
+    const budgets = this.#namespaces.get(namespace) ?? new Map<string, Budget>()
+    const selector = selectorOf(spec.selector)
+    budgets.set(objectKey(metadata), { selector, allowed: status?.disruptionsAllowed ?? 0, disrupted: status?.disruptedPods ?? {} })
+    this.#namespaces.set(namespace, budgets)
+  }
+
+  delete({ metadata }: PodDisruptionBudget): void {
+    const budgets = this.#namespaces.get(metadata.namespace ?? '')
+    if (budgets?.delete(objectKey(metadata)) === true && budgets.size === 0) this.#namespaces.delete(metadata.namespace ?? '')
+  }
+
+  /** Those that some budget cannot spare, if all of these pods went in this order. */
+  unspared(pods: readonly PodInfo[]): ReadonlySet<PodInfo> {
+    const found = new Set<PodInfo>()
+    if (this.#namespaces.size === 0) return found
+    const left = new Map<Budget, number>()
+    for (const pod of pods) {
+      for (const budget of this.#namespaces.get(pod.namespace)?.values() ?? []) {
+        if (!covers(budget, pod)) continue
+        const allowed = (left.get(budget) ?? budget.allowed) - 1
+        left.set(budget, allowed)
+        if (allowed < 0) found.add(pod)
+      }
+    }
+    return found
+  }
+}
+
+/** As upstream's preemption: an empty selector selects nothing here, though for evictions it selects all. */
+function covers({ selector, disrupted }: Budget, { labels, pod }: PodInfo): boolean {
+  if (selector.requirements.length === 0 || !matchesLabels(selector, labels)) return false
+  return disrupted[pod.metadata.name ?? ''] === undefined && Object.keys(labels).length > 0
+}

@@ -1,0 +1,38 @@
+// Attitudes: the pods on nodes that want others near them or far from them. Those that want the same are taken together, so that a pod is
+// held against what a ReplicaSet wants once, not once for each of its copies.
+
+import type { NodeInfo } from '../framework/node-info.js'
+import type { PodAffinityTerms, PodInfo } from '../framework/pod-info.js'
+
+export interface AffinityGroup {
+  readonly terms: PodAffinityTerms
+  /** How many such pods each node has. */
+  readonly nodes: Map<NodeInfo, number>
+}
+
+export class PodAffinities {
+  readonly #byKey = new Map<string, AffinityGroup>()
+
+  get all(): Iterable<AffinityGroup> {
+    return this.#byKey.values()
+  }
+
+  add({ affinity: terms }: PodInfo, node: NodeInfo): void {
+    if (terms === undefined) return
+    let attitude = this.#byKey.get(terms.key)
+    if (attitude === undefined) {
+      attitude = { terms, nodes: new Map() }
+      this.#byKey.set(terms.key, attitude)
+    }
+    attitude.nodes.set(node, (attitude.nodes.get(node) ?? 0) + 1)
+  }
+
+  remove({ affinity: terms }: PodInfo, node: NodeInfo): void {
+    const attitude = terms === undefined ? undefined : this.#byKey.get(terms.key)
+    const pods = attitude?.nodes.get(node)
+    if (terms === undefined || attitude === undefined || pods === undefined) return
+    if (pods > 1) attitude.nodes.set(node, pods - 1)
+    else attitude.nodes.delete(node)
+    if (attitude.nodes.size === 0) this.#byKey.delete(terms.key)
+  }
+}

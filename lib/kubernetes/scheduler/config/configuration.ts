@@ -1,0 +1,107 @@
+// Configuration: a KubeSchedulerConfiguration (kubescheduler.config.k8s.io/v1), as `--scheduler-config` has it, in terms of what there is here.
+//
+// Guarantee: what is not known, not built, or wrong is a fault with its path; without faults, everything the file says is done.
+
+import { Fields } from '../../object/index.js'
+import { standInOf, type UserPlugin } from '../extenders/user-plugin.js'
+import { type BackOff, queueLimits } from '../queue.js'
+import { type ExtenderSettings, extendersOf } from './extender-fields.js'
+import { defaultSchedulerName, type Profile } from './profile.js'
+import { type ProfileDefaults, profileOf } from './profile-fields.js'
+
+export interface SchedulerSettings {
+  readonly profiles: readonly Profile[]
+  readonly extenders: readonly ExtenderSettings[]
+  readonly backOff: BackOff
+  readonly election: ElectionSettings
+}
+
+export interface ElectionSettings {
+  readonly name?: string
+  readonly leaseDurationMs?: number
+  readonly renewDeadlineMs?: number
+  readonly retryPeriodMs?: number
+}
+
+export type ReadSettings =
+  | { readonly ok: true; readonly settings: SchedulerSettings }
+  | { readonly ok: false; readonly faults: readonly string[] }
+
+const apiVersion = 'kubescheduler.config.k8s.io/v1'
+const leaseName = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
+const secondsMax = 86_400
+const part = 'the scheduler is a part of this cluster: leave it out'
+
+/** `value`: the file as plain data. `plugins`: the user's own; they are in each profile that does not leave them out. */
+export function schedulerSettings(value: unknown, plugins: readonly UserPlugin[] = []): ReadSettings {
+  const fields = new Fields(value)
+  if (fields.raw('apiVersion') !== apiVersion) fields.fault('apiVersion', `must be ${apiVersion}`)
+  if (fields.raw('kind') !== 'KubeSchedulerConfiguration') fields.fault('kind', 'must be KubeSchedulerConfiguration')
+  const percentage = fields.whole('percentageOfNodesToScore', 0, { min: 0, max: 100 })
+  const { extenders, ignored } = extendersOf(fields)
+  const settings = {
+    profiles: profilesOf(fields, { percentage, ignored, users: plugins.map(standInOf) }),
+    extenders,
+    backOff: backOffOf(fields),
+    election: electionOf(fields.map('leaderElection'))
+  }
+  fields.fixed('parallelism', [16], 'one thread decides here: leave it out')
+  fields.fixed('delayCacheUntilActive', [false], 'is not built')
+  fields.fixed('enableProfiling', [true], part)
+  fields.fixed('enableContentionProfiling', [true], part)
+  const connection = fields.map('clientConnection')
+  for (const [name, value] of Object.entries(connectionDefaults)) connection.fixed(name, [value], part)
+  connection.end()
+  fields.end()
+  return fields.faults.length === 0 ? { ok: true, settings } : { ok: false, faults: fields.faults }
+}
+
+const connectionDefaults = {
+  kubeconfig: '',
+  acceptContentTypes: '',
+  contentType: 'application/vnd.kubernetes.protobuf',
+  qps: 50,
+  burst: 100
+}
+
+function profilesOf(fields: Fields, defaults: Omit<ProfileDefaults, 'schedulerName'>): Profile[] {
+  const given = fields.maps('profiles')
+  if (given.length === 0) return [profileOf(new Fields({}), { schedulerName: defaultSchedulerName, ...defaults })]
+  const names = new Set<string>()
+  return given.map(one => {
+    const name = one.text('schedulerName') || (given.length === 1 ? defaultSchedulerName : '')
+    if (name === '') one.fault('schedulerName', 'is missing')
+    else if (names.has(name)) one.fault('schedulerName', `${name} has a profile already`)
+    names.add(name)
+    return profileOf(one, { schedulerName: name, ...defaults })
+  })
+}
+
+function backOffOf(fields: Fields): BackOff {
+  const base = fields.whole('podInitialBackoffSeconds', queueLimits.backOffBaseMs / 1000, { min: 1, max: secondsMax })
+  const max = fields.whole('podMaxBackoffSeconds', queueLimits.backOffMaxMs / 1000, { min: 1, max: secondsMax })
+  if (max < base) fields.fault('podMaxBackoffSeconds', 'must not be less than podInitialBackoffSeconds')
+  return { backOffBaseMs: base * 1000, backOffMaxMs: max * 1000 }
+}
+
+function electionOf(fields: Fields): ElectionSettings {
+  fields.fixed('leaderElect', [true], 'schedulers always elect a leader here')
+  fields.fixed('resourceLock', ['leases'], 'must be leases')
+  fields.fixed('resourceNamespace', ['kube-system'], 'must be kube-system')
+  const name = fields.text('resourceName')
+  if (name !== '' && !leaseName.test(name)) fields.fault('resourceName', 'must be the name of a Lease: small letters, digits, - and .')
+  if (name === 'kube-controller-manager') fields.fault('resourceName', 'is the Lease of the controller manager: name another')
+  const [leaseDurationMs, renewDeadlineMs, retryPeriodMs] = ['leaseDuration', 'renewDeadline', 'retryPeriod'].map(one =>
+    fields.duration(one)
+  )
+  const [lease, renew, retry] = [leaseDurationMs ?? 15_000, renewDeadlineMs ?? 10_000, retryPeriodMs ?? 2000]
+  if (lease <= renew) fields.fault('leaseDuration', 'must be greater than renewDeadline')
+  if (renew <= retry * 1.2) fields.fault('renewDeadline', 'must be greater than retryPeriod, by a fifth at least')
+  fields.end()
+  return {
+    ...(name === '' ? {} : { name }),
+    ...(leaseDurationMs === undefined ? {} : { leaseDurationMs }),
+    ...(renewDeadlineMs === undefined ? {} : { renewDeadlineMs }),
+    ...(retryPeriodMs === undefined ? {} : { retryPeriodMs })
+  }
+}

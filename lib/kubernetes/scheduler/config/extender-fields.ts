@@ -1,0 +1,89 @@
+// ExtenderFields: one of the `extenders` of a KubeSchedulerConfiguration.
+
+import type { Trust } from '../../../io/sockets/index.js'
+import type { Fields } from '../../object/index.js'
+import { qualifiedNameFaults } from '../../object/index.js'
+
+export interface ExtenderSettings {
+  readonly url: string
+  /** What comes after the URL, by what is asked; '': it is not asked that. */
+  readonly verbs: Readonly<Record<'filter' | 'prioritize' | 'preempt' | 'bind', string>>
+  readonly weight: number
+  readonly timeoutMs: number
+  /** It knows the nodes: their names will do. */
+  readonly hasNodes: boolean
+  readonly isIgnorable: boolean
+  /** Of pods that want none of these it is not asked; none: of all. */
+  readonly managed: ReadonlySet<string>
+  readonly trust: Partial<Trust>
+}
+
+const timeoutDefaultMs = 5_000
+export const extenderUrl = /^(https?):\/\/(\[[^\]]+\]|[^:/?#]+)(?::(\d{1,5}))?([^?#]*)$/i
+
+/** Ignorable ones are asked last. `ignored`: resources that they and not the scheduler keep account of. */
+export function extendersOf(fields: Fields): { readonly extenders: readonly ExtenderSettings[]; readonly ignored: readonly string[] } {
+  const names = new Set<string>()
+  const ignored: string[] = []
+  const extenders = fields.maps('extenders').map(one => extenderOf(one, names, ignored))
+  if (extenders.filter(({ verbs }) => verbs.bind !== '').length > 1) fields.fault('extenders', 'only one extender can implement bind')
+  return { extenders: [...extenders.filter(one => !one.isIgnorable), ...extenders.filter(one => one.isIgnorable)], ignored }
+}
+
+function extenderOf(fields: Fields, names: Set<string>, ignored: string[]): ExtenderSettings {
+  const url = fields.text('urlPrefix')
+  if (!extenderUrl.test(url)) fields.fault('urlPrefix', 'must be a URL, such as http://127.0.0.1:8888/scheduler')
+  const verbs = {
+    filter: fields.text('filterVerb'),
+    prioritize: fields.text('prioritizeVerb'),
+    preempt: fields.text('preemptVerb'),
+    bind: fields.text('bindVerb')
+  }
+  const weight = fields.whole('weight', 0, { min: 0 })
+  if (verbs.prioritize !== '' && weight === 0) fields.fault('weight', 'must have a positive weight applied to it')
+  const managed = fields.maps('managedResources').map(resource => {
+    const name = resource.text('name')
+    if (!name.includes('/') || qualifiedNameFaults(name).length > 0 || /(^|\.)kubernetes\.io\//.test(name)) {
+      resource.fault('name', 'is an invalid extended resource name')
+    } else if (names.has(name)) resource.fault('name', 'duplicate extender managed resource name')
+    names.add(name)
+    if (resource.flag('ignoredByScheduler', false)) ignored.push(name)
+    resource.end()
+    return name
+  })
+  const settings = {
+    url,
+    verbs,
+    weight,
+    timeoutMs: fields.duration('httpTimeout') || timeoutDefaultMs,
+    hasNodes: fields.flag('nodeCacheCapable', false),
+    isIgnorable: fields.flag('ignorable', false),
+    managed: new Set(managed),
+    trust: trustOf(fields.map('tlsConfig'), fields.flag('enableHTTPS', false))
+  }
+  fields.end()
+  return settings
+}
+
+function trustOf(fields: Fields, isHttps: boolean): ExtenderSettings['trust'] {
+  const isInsecure = fields.flag('insecure', false)
+  const serverName = fields.text('serverName')
+  const [caPem, certPem, keyPem] = ['caData', 'certData', 'keyData'].map(name => pemOf(fields, name)) as [string, string, string]
+  for (const name of ['caFile', 'certFile', 'keyFile']) {
+    if (fields.text(name) !== '') fields.fault(name, `is read by the command alone: put it into ${name.replace('File', 'Data')}`)
+  }
+  if (isInsecure && caPem !== '') fields.fault('insecure', 'cannot go with an authority')
+  fields.end()
+  const isAnybody = isInsecure || (isHttps && caPem === '')
+  return { ...(!isAnybody && { caPem }), ...(serverName !== '' && { serverName }), ...(certPem !== '' && { client: { certPem, keyPem } }) }
+}
+
+function pemOf(fields: Fields, name: string): string {
+  const text = fields.text(name)
+  try {
+    return atob(text)
+  } catch {
+    fields.fault(name, 'must be PEM in base64')
+    return ''
+  }
+}

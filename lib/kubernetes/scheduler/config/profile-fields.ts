@@ -1,0 +1,208 @@
+// ProfileFields: one of the `profiles` of a KubeSchedulerConfiguration. A plugin counts where the file has it: at all points of a decision
+// (`multiPoint`), or at some. The rules by which the sets are merged are upstream's (mergePlugins and expandMultiPointPlugins).
+
+import { Fields } from '../../object/index.js'
+import type { FilterStart, Plugin } from '../framework/plugin.js'
+import { defaultPlugins } from '../plugins/index.js'
+import { defaultPreemption, type PreemptionRules, type Profile } from './profile.js'
+
+interface Entry {
+  readonly name: string
+  readonly weight: number | undefined
+}
+
+interface PluginSet {
+  readonly enabled: readonly Entry[]
+  readonly disabled: ReadonlySet<string>
+}
+
+/** What is no reason for or against a node stands at these points, and cannot be done without. */
+const fixedParts = {
+  preEnqueue: ['SchedulingGates', 'DynamicResources'],
+  queueSort: ['PrioritySort'],
+  bind: ['DefaultBinder'],
+  reserve: ['VolumeBinding', 'DynamicResources'],
+  preBind: ['VolumeBinding', 'DynamicResources'],
+  permit: [],
+  postBind: []
+} as const
+const fit = 'NodeResourcesFit'
+const postFilter = ['DynamicResources', 'DefaultPreemption'] as const
+/** They have nothing to find out before they are asked of nodes. */
+const withoutPreparation = new Set(['NodeUnschedulable', 'NodeName', 'TaintToleration', 'ImageLocality'])
+
+/** The plugins there are: ours, and those of the user. */
+interface Known {
+  readonly byName: ReadonlyMap<string, Plugin>
+  /** In upstream's order, as `multiPoint` has them by default. */
+  readonly defaults: readonly Entry[]
+}
+
+function knownWith(users: readonly Plugin[]): Known {
+  const byName = new Map([...defaultPlugins, ...users].map(plugin => [plugin.name, plugin]))
+  const names = ['SchedulingGates', 'PrioritySort', ...byName.keys(), 'DefaultPreemption', 'DefaultBinder']
+  return { byName, defaults: names.map(name => ({ name, weight: byName.get(name)?.weight })) }
+}
+
+export interface ProfileDefaults {
+  readonly schedulerName: string
+  readonly percentage: number
+  /** Resources that extenders keep account of. */
+  readonly ignored: readonly string[]
+  /** Stand-ins of the user's own plugins. */
+  readonly users: readonly Plugin[]
+}
+
+export function profileOf(fields: Fields, { schedulerName, percentage, ignored, users }: ProfileDefaults): Profile {
+  const known = knownWith(users)
+  const { byName } = known
+  const { plugins, preemption } = configured(known, fields.maps('pluginConfig'), ignored)
+  const sets = fields.map('plugins')
+  const multiPoint = merged(
+    known,
+    setOf(known, sets, 'multiPoint', () => true)
+  )
+  const at = (point: string, extendsIt: (name: string) => boolean): Entry[] =>
+    expanded(multiPoint, setOf(known, sets, point, extendsIt), extendsIt)
+  const filters = (name: string): boolean => byName.get(name)?.filter !== undefined
+  const scores = (name: string): boolean => byName.get(name)?.score !== undefined
+  const prepared = { filter: at('preFilter', filters), score: at('preScore', scores) }
+  const asked = { filter: at('filter', filters), score: at('score', scores) }
+  const prepares = (name: string): boolean => !withoutPreparation.has(name) && byName.get(name)?.isElsewhere !== true
+  for (const part of ['filter', 'score'] as const) {
+    const lacks = asked[part].find(({ name }) => prepares(name) && !prepared[part].some(one => one.name === name))
+    const point = part === 'filter' ? 'preFilter' : 'preScore'
+    if (lacks !== undefined) sets.fault(point, `${lacks.name} needs it for its ${part}: disable it there, too`)
+  }
+  for (const [point, names] of Object.entries(fixedParts)) {
+    const found = at(point, name => (names as readonly string[]).includes(name))
+    const wanted = names.filter(name => !byName.has(name) || asked.filter.some(one => one.name === name))
+    for (const name of wanted) if (!found.some(one => one.name === name)) sets.fault(point, `cannot do without ${name}`)
+  }
+  const afterwards = at('postFilter', name => (postFilter as readonly string[]).includes(name)).map(({ name }) => name)
+  sets.end()
+  const own = fields.whole('percentageOfNodesToScore', percentage, { min: 0, max: 100 })
+  fields.end()
+  return {
+    schedulerName,
+    plugins: assembled(plugins, prepared.filter, asked),
+    preemption: afterwards.includes('DefaultPreemption') ? preemption : undefined,
+    deallocates: afterwards.includes('DynamicResources'),
+    percentageOfNodesToScore: own
+  }
+}
+
+/** Plugins with their arguments, by name. */
+function configured(
+  { byName }: Known,
+  configs: readonly Fields[],
+  ignored: readonly string[]
+): { readonly plugins: ReadonlyMap<string, Plugin>; readonly preemption: PreemptionRules } {
+  const plugins = new Map(byName)
+  const seen = new Set<string>()
+  let preemption = defaultPreemption
+  for (const config of configs) {
+    const name = config.text('name')
+    const given = config.map('args')
+    // As upstream: what extenders say takes the place of the argument.
+    const args = name === fit && ignored.length > 0 ? given.with({ ignoredResources: ignored }) : given
+    args.fixed('apiVersion', ['kubescheduler.config.k8s.io/v1'], 'must be kubescheduler.config.k8s.io/v1')
+    args.fixed('kind', [`${name}Args`], `must be ${name}Args`)
+    const plugin = plugins.get(name)
+    if (seen.has(name)) config.fault('name', `${name} is configured already`)
+    else if (name === 'DefaultPreemption') preemption = preemptionOf(args)
+    else if (plugin?.configured !== undefined) plugins.set(name, plugin.configured(args))
+    else config.fault('name', plugin === undefined ? unknown(name) : `${name} takes no arguments`)
+    seen.add(name)
+    args.end()
+    config.end()
+  }
+  const fitted = ignored.length === 0 || seen.has(fit) ? undefined : plugins.get(fit)?.configured
+  if (fitted !== undefined) plugins.set(fit, fitted(new Fields({ ignoredResources: ignored })))
+  return { plugins, preemption }
+}
+
+function preemptionOf(args: Fields): PreemptionRules {
+  const candidatesPercentage = args.whole('minCandidateNodesPercentage', defaultPreemption.candidatesPercentage, { min: 0, max: 100 })
+  const candidatesMin = args.whole('minCandidateNodesAbsolute', defaultPreemption.candidatesMin, { min: 0 })
+  if (candidatesPercentage + candidatesMin === 0) args.fault('minCandidateNodesPercentage', 'cannot be 0 if minCandidateNodesAbsolute is')
+  return { candidatesPercentage, candidatesMin }
+}
+
+const unknown = (name: string): string => `there is no plugin ${JSON.stringify(name)}`
+
+function setOf({ defaults }: Known, sets: Fields, point: string, extendsIt: (name: string) => boolean): PluginSet {
+  const set = sets.map(point)
+  const known = new Set(defaults.map(({ name }) => name))
+  const names = new Set<string>()
+  const enabled = set.maps('enabled').map(entry => {
+    const name = entry.text('name')
+    const weight = entry.raw('weight') === undefined ? undefined : entry.whole('weight', 1, { min: 0 })
+    if (!known.has(name)) entry.fault('name', unknown(name))
+    else if (!extendsIt(name)) entry.fault('name', `${name} has no part in ${point}`)
+    else if (names.has(name)) entry.fault('name', `${name} is there already`)
+    names.add(name)
+    entry.end()
+    return { name, weight }
+  })
+  const disabled = set.maps('disabled').map(entry => {
+    const name = entry.text('name')
+    entry.raw('weight')
+    entry.end()
+    if (name !== '*' && !known.has(name)) entry.fault('name', unknown(name))
+    return name
+  })
+  set.end()
+  return { enabled: enabled.filter(({ name }) => extendsIt(name)), disabled: new Set(disabled) }
+}
+
+/** The default ones, those that the user names again in their place, and then the user's. */
+function merged({ defaults }: Known, { enabled, disabled }: PluginSet): Entry[] {
+  const kept = disabled.has('*') ? [] : defaults.filter(({ name }) => !disabled.has(name))
+  const replaced = kept.map(entry => enabled.find(({ name }) => name === entry.name) ?? entry)
+  return [...replaced, ...enabled.filter(entry => !replaced.includes(entry))]
+}
+
+/** What is enabled at the point itself goes before what is at all points: first those that are in both, as the user ordered them. */
+function expanded(multiPoint: readonly Entry[], { enabled, disabled }: PluginSet, extendsIt: (name: string) => boolean): Entry[] {
+  const given = disabled.has('*') ? [] : multiPoint.filter(({ name }) => extendsIt(name) && !disabled.has(name))
+  const isIn = (entries: readonly Entry[], { name }: Entry): boolean => entries.some(one => one.name === name)
+  return [
+    ...enabled.filter(entry => isIn(given, entry)),
+    ...given.filter(entry => !isIn(enabled, entry)),
+    ...enabled.filter(entry => !isIn(given, entry))
+  ]
+}
+
+/** One list of plugins, in the order of the filters, each with the parts that it has in this profile. */
+function assembled(
+  plugins: ReadonlyMap<string, Plugin>,
+  prepared: readonly Entry[],
+  asked: { readonly filter: readonly Entry[]; readonly score: readonly Entry[] }
+): Plugin[] {
+  const names = new Set([...asked.filter, ...prepared, ...asked.score].map(({ name }) => name))
+  return [...names].flatMap(name => {
+    const plugin = plugins.get(name)
+    if (plugin === undefined) return []
+    const { filter, score: _score, weight: _weight, ...rest } = plugin
+    const scored = asked.score.find(one => one.name === name)
+    const isIn = (entries: readonly Entry[]): boolean => entries.some(one => one.name === name)
+    const own =
+      filter === undefined || !isIn([...asked.filter, ...prepared]) ? undefined : isIn(asked.filter) ? filter : withoutNodes(filter)
+    return {
+      ...rest,
+      ...(own === undefined ? {} : { filter: own }),
+      ...(scored === undefined || plugin.score === undefined ? {} : { score: plugin.score, weight: scored.weight || 1 })
+    }
+  })
+}
+
+/** It still says what it says before any node is looked at. */
+const withoutNodes =
+  (filter: NonNullable<Plugin['filter']>): NonNullable<Plugin['filter']> =>
+  (pod, cluster): FilterStart | undefined => {
+    const started = filter(pod, cluster)
+    if (started === undefined) return undefined
+    const { filter: _filter, ...rest } = started
+    return rest
+  }

@@ -1,0 +1,67 @@
+// Judging: what one plugin says of some nodes for one pod, and whether that is what a plugin may say.
+
+import type { Pod } from '../../kinds/index.js'
+import { type Plugin, type Rejection, scoreMax } from '../framework/plugin.js'
+import { type PodInfo, podInfo } from '../framework/pod-info.js'
+import { scoreBy, startFilters } from '../schedule.js'
+import type { Scheduler } from '../scheduler.js'
+import type { PluginQuestion } from './user-plugin.js'
+
+/** Throws what the plugin throws. */
+export function filterBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
+  return beside(core, question, podOf, pod => {
+    const { refused, only, filters } = startFilters(pod, core.cluster, [plugin])
+    const rejections: Record<string, Rejection> = {}
+    for (const name of question.nodes) {
+      const node = core.cluster.node(name)
+      const absent = { reasons: [`node(s) didn't satisfy plugin(s) [${plugin.name}]`], resolvable: false }
+      const rejected = refused?.rejection ?? (node === undefined || only?.has(name) === false ? absent : filters[0]?.(node))
+      if (rejected !== undefined) rejections[name] = checked(rejected)
+    }
+    return rejections
+  })
+}
+
+/** Throws what the plugin throws. */
+export function scoresBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
+  return beside(core, question, podOf, pod => {
+    const nodes = question.nodes.flatMap(name => core.cluster.node(name) ?? [])
+    const scores: number[] = new Array(nodes.length).fill(0)
+    if (!scoreBy(plugin, pod, core.cluster, nodes, scores)) return {}
+    for (const score of scores) {
+      if (!(score >= 0 && score <= scoreMax))
+        throw new Error(`${score} is an invalid score: it should be in the range of [0, ${scoreMax}] after normalizing`)
+    }
+    return Object.fromEntries(nodes.map(({ name }, i) => [name, scores[i] as number]))
+  })
+}
+
+function checked(rejected: Rejection): Rejection {
+  const { reasons, resolvable } = rejected as Partial<Rejection>
+  if (!Array.isArray(reasons) || reasons.length === 0 || reasons.some(reason => typeof reason !== 'string')) {
+    throw new Error('a filter answers nothing, or { reasons: [text], resolvable: true or false }')
+  }
+  return { reasons, resolvable: resolvable === true }
+}
+
+/** Pods that are being bound count as being where they will be. */
+function beside<R>(
+  core: Scheduler,
+  { pod, assumed }: PluginQuestion,
+  podOf: (key: string) => Pod | undefined,
+  judge: (pod: PodInfo) => R
+): R {
+  const placed: string[] = []
+  for (const [key, node] of Object.entries(assumed)) {
+    const found = podOf(key)
+    if (found === undefined || (found.spec.nodeName ?? '') !== '') continue
+    const info = podInfo(found)
+    core.cluster.assume(info, node)
+    placed.push(info.uid)
+  }
+  try {
+    return judge(podInfo(pod))
+  } finally {
+    for (const uid of placed) core.cluster.forget(uid)
+  }
+}

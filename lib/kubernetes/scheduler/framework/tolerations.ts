@@ -1,0 +1,31 @@
+// Tolerations: which of a node's taints a pod puts up with (k8s.io/component-helpers/scheduling/corev1).
+
+import type { Taint, Toleration } from '../../kinds/index.js'
+
+export function tolerates(toleration: Toleration, taint: Taint): boolean {
+  if ((toleration.effect ?? '') !== '' && toleration.effect !== taint.effect) return false
+  // An empty key with Exists tolerates every key.
+  if ((toleration.key ?? '') !== '' && toleration.key !== taint.key) return false
+  switch (toleration.operator ?? '') {
+    case '':
+    case 'Equal':
+      return (toleration.value ?? '') === (taint.value ?? '')
+    case 'Exists':
+      return true
+    default:
+      return false
+  }
+}
+
+export function toleratesTaint(tolerations: readonly Toleration[], taint: Taint): boolean {
+  for (const toleration of tolerations) if (tolerates(toleration, taint)) return true
+  return false
+}
+
+/** The first taint that keeps the pod away. */
+export function untoleratedTaint(taints: readonly Taint[], tolerations: readonly Toleration[]): Taint | undefined {
+  for (const taint of taints) {
+    if ((taint.effect === 'NoSchedule' || taint.effect === 'NoExecute') && !toleratesTaint(tolerations, taint)) return taint
+  }
+  return undefined
+}

@@ -1,0 +1,103 @@
+// Allocation: what of a node would be taken if a pod were there, resource by resource, and what that is worth (upstream's
+// resourceAllocationScorer and its strategies).
+
+import type { Fields } from '../../object/index.js'
+import type { NodeInfo } from '../framework/node-info.js'
+import { scoreMax } from '../framework/plugin.js'
+import type { PodInfo } from '../framework/pod-info.js'
+import type { Resources } from '../framework/resources.js'
+
+/** One resource of nodes, and how much it counts. */
+export interface WeighedResource {
+  readonly weight: number
+  /** 0: it does not count for this pod and node. */
+  capacity(pod: PodInfo, node: NodeInfo): number
+  /** With the pod; of CPU and memory also what is assumed of containers that say nothing. */
+  taken(pod: PodInfo, node: NodeInfo): number
+}
+
+/** Points from 0 to `scoreMax` for one resource. */
+export type AllocationRate = (taken: number, capacity: number) => number
+
+export const leastAllocated: AllocationRate = (taken, capacity) =>
+  taken > capacity ? 0 : Math.floor(((capacity - taken) * scoreMax) / capacity)
+
+export const mostAllocated: AllocationRate = (taken, capacity) => Math.floor((Math.min(taken, capacity) * scoreMax) / capacity)
+
+export interface ShapePoint {
+  readonly utilization: number // 0 to 100.
+  readonly score: number // 0 to 10.
+}
+
+/** Straight lines between these points. */
+export function allocatedBy(shape: readonly ShapePoint[]): AllocationRate {
+  const points = shape.map(({ utilization, score }) => ({ at: utilization, score: score * 10 }))
+  return (taken, capacity) => {
+    const used = taken > capacity ? 100 : Math.trunc((taken * 100) / capacity)
+    const next = points.findIndex(({ at }) => used <= at)
+    if (next <= 0) return (next === 0 ? points[0] : points.at(-1))?.score ?? 0
+    const [from, to] = [points[next - 1] as { at: number; score: number }, points[next] as { at: number; score: number }]
+    return from.score + Math.trunc(((to.score - from.score) * (used - from.at)) / (to.at - from.at))
+  }
+}
+
+export function weighedResource(name: string, weight: number): WeighedResource {
+  switch (name) {
+    case 'cpu':
+      return {
+        weight,
+        capacity: (_pod, { facts }) => facts.allocatable.milliCpu,
+        taken: (pod, node) => node.nonZeroMilliCpu + pod.nonZeroMilliCpu
+      }
+    case 'memory':
+      return {
+        weight,
+        capacity: (_pod, { facts }) => facts.allocatable.memory,
+        taken: (pod, node) => node.nonZeroMemory + pod.nonZeroMemory
+      }
+    default:
+      return {
+        weight,
+        // Who does not ask for an extended resource is not drawn to it, nor kept away.
+        capacity: ({ requests }, { facts }) => (isExtended(name) && amountOf(requests, name) === 0 ? 0 : amountOf(facts.allocatable, name)),
+        taken: ({ requests }, { requested }) => amountOf(requested, name) + amountOf(requests, name)
+      }
+  }
+}
+
+export const isExtended = (resource: string): boolean => !['cpu', 'memory', 'ephemeral-storage'].includes(resource)
+
+export function amountOf(resources: Resources, name: string): number {
+  switch (name) {
+    case 'cpu':
+      return resources.milliCpu
+    case 'memory':
+      return resources.memory
+    case 'ephemeral-storage':
+      return resources.ephemeralStorage
+    default:
+      return resources.scalars.get(name) ?? 0
+  }
+}
+
+export interface NamedWeight {
+  readonly name: string
+  readonly weight: number
+}
+
+export const coreResources: readonly NamedWeight[] = [
+  { name: 'cpu', weight: 1 },
+  { name: 'memory', weight: 1 }
+]
+
+/** The `resources` of a plugin's arguments. */
+export function weightsOf(args: Fields, weightMax: number): readonly NamedWeight[] {
+  const found = args.maps('resources').map(fields => {
+    const name = fields.text('name')
+    if (name === '') fields.fault('name', 'is missing')
+    const weight = fields.whole('weight', 1, { min: 0, max: weightMax }) || 1
+    fields.end()
+    return { name, weight }
+  })
+  return found.length === 0 ? coreResources : found
+}

@@ -1,0 +1,67 @@
+// Attachments: which volumes of CSI drivers are at a node, and how many it takes of each driver.
+
+import type { CSINode, VolumeAttachment } from '../../kinds/index.js'
+import { classNameOf } from '../../volumes/index.js'
+import type { NodeInfo } from '../framework/node-info.js'
+import type { Storage } from './storage.js'
+
+export class Attachments {
+  readonly #storage: Storage
+  readonly #limits = new Map<string, ReadonlyMap<string, number>>() // By node, by driver.
+  readonly #attached = new Map<string, VolumeAttachment>()
+
+  constructor(storage: Storage) {
+    this.#storage = storage
+  }
+
+  get hasLimits(): boolean {
+    return this.#limits.size > 0
+  }
+
+  setNode({ metadata, spec }: CSINode): void {
+    const counts = new Map<string, number>()
+    for (const { name = '', allocatable } of spec.drivers ?? []) if (allocatable?.count !== undefined) counts.set(name, allocatable.count)
+    if (counts.size > 0) this.#limits.set(metadata.name ?? '', counts)
+    else this.#limits.delete(metadata.name ?? '')
+  }
+
+  deleteNode(name: string): void {
+    this.#limits.delete(name)
+  }
+
+  set(attachment: VolumeAttachment): void {
+    this.#attached.set(attachment.metadata.name ?? '', attachment)
+  }
+
+  delete(name: string): void {
+    this.#attached.delete(name)
+  }
+
+  /** The drivers of the volumes of these claims, by what tells the volumes apart. One that is still to be made counts for its claim. */
+  volumesOf(claims: Iterable<string>): Map<string, string> {
+    const found = new Map<string, string>()
+    const { claims: known, volumes, classes } = this.#storage
+    for (const key of claims) {
+      const claim = known.get(key)
+      if (claim === undefined) continue
+      const volume = volumes.get(claim.spec.volumeName ?? '')
+      const driver = volume === undefined ? classes.get(classNameOf(claim))?.provisioner : volume.spec.csi?.driver
+      if (driver !== undefined) found.set(`${driver}/${volume === undefined ? key : volume.spec.csi?.volumeHandle}`, driver)
+    }
+    return found
+  }
+
+  hasRoom({ name, pods }: NodeInfo, wanted: ReadonlyMap<string, string>): boolean {
+    const limits = this.#limits.get(name)
+    if (limits === undefined) return true
+    const there = this.volumesOf([...pods.values()].flatMap(pod => pod.claims))
+    for (const { spec } of this.#attached.values()) {
+      const volume = this.#storage.volumes.get(spec.source?.persistentVolumeName ?? '')
+      if (spec.nodeName !== name || volume?.spec.csi === undefined || spec.attacher === undefined) continue
+      there.set(`${spec.attacher}/${volume.spec.csi.volumeHandle}`, spec.attacher)
+    }
+    const all = [...new Map([...there, ...wanted]).values()]
+    const isNew = new Set([...wanted].filter(([volume]) => !there.has(volume)).map(([, driver]) => driver))
+    return [...isNew].every(driver => all.filter(one => one === driver).length <= (limits.get(driver) ?? Number.POSITIVE_INFINITY))
+  }
+}

@@ -1,0 +1,21 @@
+// Capacities: how much storage drivers have left for the volumes of a class, by node. Only drivers that say so in their CSIDriver are held to it.
+
+import type { CSIDriver, CSIStorageCapacity, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
+import { compareQuantities, matchesLabels, quantity, selectorOf } from '../../object/index.js'
+
+export class Capacities {
+  readonly drivers = new Map<string, CSIDriver>()
+  readonly known = new Map<string, CSIStorageCapacity>()
+
+  /** Whether a volume for that claim can still be made where a node of these labels has it. */
+  hasRoom({ spec }: PersistentVolumeClaim, { provisioner, metadata }: StorageClass, labels: Readonly<Record<string, string>>): boolean {
+    const size = spec.resources?.requests?.storage
+    if (size === undefined || this.drivers.get(provisioner)?.spec.storageCapacity !== true) return true
+    const wanted = quantity(size)
+    for (const { storageClassName, capacity, maximumVolumeSize = capacity, nodeTopology } of this.known.values()) {
+      if (storageClassName !== metadata.name || maximumVolumeSize === undefined || nodeTopology === undefined) continue
+      if (compareQuantities(quantity(maximumVolumeSize), wanted) >= 0 && matchesLabels(selectorOf(nodeTopology), labels)) return true
+    }
+    return false
+  }
+}

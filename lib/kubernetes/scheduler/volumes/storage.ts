@@ -1,0 +1,142 @@
+// Storage: the claims, volumes and classes that the scheduler knows of, and which volumes it has promised to pods that are being bound.
+
+import type { PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '../../kinds/index.js'
+import { compareQuantities, quantity } from '../../object/index.js'
+import { claimNameOf, classNameOf, isClaimedBy, isDelayed, isFullyBound, keyOf, matchingVolume } from '../../volumes/index.js'
+import type { NodeFacts } from '../framework/node-info.js'
+import { compileRequired, matchesRequired, type RequiredNodeAffinity } from '../framework/node-selector.js'
+import { Attachments } from './csi-attachments.js'
+import { Capacities } from './csi-capacities.js'
+
+/** What is to be written before a pod that has these claims can go to its node. */
+export interface VolumeChoice {
+  readonly bind: readonly { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim }[]
+  readonly provision: readonly PersistentVolumeClaim[] // Volumes are to be made for them.
+}
+
+/** The claims of one pod. */
+export interface PodClaims {
+  readonly bound: readonly PersistentVolumeClaim[]
+  readonly delayed: readonly PersistentVolumeClaim[] // The least first, as upstream, so that each gets the smallest that fits.
+}
+
+const noProvisioner = 'kubernetes.io/no-provisioner'
+
+export class Storage {
+  readonly attachments = new Attachments(this)
+  readonly capacities = new Capacities()
+  readonly claims = new Map<string, PersistentVolumeClaim>()
+  readonly volumes = new Map<string, PersistentVolume>()
+  readonly classes = new Map<string, StorageClass>()
+  readonly #promised = new Map<string, string>() // By the volume's name: the uid of the pod.
+  readonly #users = new Map<string, number>() // Pods on nodes, by the key of their claim.
+  readonly #affinities = new WeakMap<PersistentVolume, { readonly required: RequiredNodeAffinity | undefined }>()
+
+  /** The claims of a pod, or why it can go nowhere, in upstream's words. */
+  claimsOf(pod: Pod): PodClaims | string {
+    const bound: PersistentVolumeClaim[] = []
+    const delayed: PersistentVolumeClaim[] = []
+    for (const volume of pod.spec.volumes ?? []) {
+      const name = claimNameOf(pod, volume)
+      if (name === undefined) continue
+      const claim = this.claims.get(`${pod.metadata.namespace}/${name}`)
+      const fault = faultOf(pod, claim, name, volume.ephemeral !== undefined)
+      if (claim === undefined || fault !== undefined) return fault ?? ''
+      const isWaiting = isDelayed(this.classes.get(classNameOf(claim))) && (claim.spec.volumeName ?? '') === ''
+      if (isFullyBound(claim)) bound.push(claim)
+      else if (isWaiting) delayed.push(claim)
+      else return 'pod has unbound immediate PersistentVolumeClaims'
+    }
+    return { bound, delayed: delayed.sort((a, b) => compareQuantities(sizeOf(a), sizeOf(b))) }
+  }
+
+  /** What the pod's claims come to on that node, or why it cannot go there. */
+  choose({ bound, delayed }: PodClaims, node: NodeFacts): VolumeChoice | string {
+    for (const { spec } of bound) {
+      const volume = this.volumes.get(spec.volumeName ?? '')
+      if (volume === undefined) return 'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)'
+      if (!this.#fits(volume, node)) return "node(s) didn't match PersistentVolume's node affinity"
+    }
+    const taken = new Set(this.#promised.keys())
+    const bind: { volume: PersistentVolume; claim: PersistentVolumeClaim }[] = []
+    const provision: PersistentVolumeClaim[] = []
+    for (const claim of delayed) {
+      const volume = matchingVolume({ claim, volumes: this.volumes.values(), taken, fits: one => this.#fits(one, node) })
+      if (volume === undefined) {
+        const fault = this.#provisionFault(claim, node)
+        if (fault !== undefined) return fault
+        provision.push(claim)
+        continue
+      }
+      taken.add(volume.metadata.name ?? '')
+      bind.push({ volume, claim })
+    }
+    return { bind, provision }
+  }
+
+  #fits(volume: PersistentVolume, node: NodeFacts): boolean {
+    let known = this.#affinities.get(volume)
+    if (known === undefined) {
+      known = { required: compileRequired(undefined, volume.spec.nodeAffinity?.required?.nodeSelectorTerms) }
+      this.#affinities.set(volume, known)
+    }
+    return known.required === undefined || matchesRequired(known.required, node)
+  }
+
+  /** Why no volume can be made for it there; undefined: one can. */
+  #provisionFault(claim: PersistentVolumeClaim, { labels }: NodeFacts): string | undefined {
+    const none = "node(s) didn't find available persistent volumes to bind"
+    const itsClass = this.classes.get(classNameOf(claim))
+    if (itsClass === undefined || itsClass.provisioner === noProvisioner) return none
+    const { allowedTopologies = [] } = itsClass
+    const matches = ({ matchLabelExpressions = [] }: (typeof allowedTopologies)[number]): boolean =>
+      matchLabelExpressions.every(({ key = '', values = [] }) => values.includes(labels[key] ?? ''))
+    if (allowedTopologies.length > 0 && !allowedTopologies.some(matches)) return none
+    return this.capacities.hasRoom(claim, itsClass, labels) ? undefined : 'node(s) did not have enough free storage'
+  }
+
+  // Who has what -------------------------------------------------------------------------------------
+
+  /** Nobody else is offered these volumes until the pod is bound, or was not. */
+  promise(uid: string, { bind }: VolumeChoice): void {
+    for (const { volume } of bind) this.#promised.set(volume.metadata.name ?? '', uid)
+  }
+
+  /** Whether the pod was promised anything. */
+  release(uid: string): boolean {
+    const before = this.#promised.size
+    for (const [name, owner] of this.#promised) if (owner === uid) this.#promised.delete(name)
+    return this.#promised.size < before
+  }
+
+  /** Pods with that claim came to a node, or left it. */
+  count(claim: string, change: 1 | -1): void {
+    const users = this.users(claim) + change
+    if (users > 0) this.#users.set(claim, users)
+    else this.#users.delete(claim)
+  }
+
+  users(claim: string): number {
+    return this.#users.get(claim) ?? 0
+  }
+
+  /** Claims of the pod that only one pod may use. */
+  exclusive(claims: readonly string[]): readonly string[] {
+    return claims.filter(key => this.claims.get(key)?.spec.accessModes?.includes('ReadWriteOncePod') === true)
+  }
+}
+
+const sizeOf = ({ spec }: PersistentVolumeClaim) => quantity(spec.resources?.requests?.storage ?? '0')
+
+function faultOf(pod: Pod, claim: PersistentVolumeClaim | undefined, name: string, isEphemeral: boolean): string | undefined {
+  if (claim === undefined) {
+    const waits = `waiting for ephemeral volume controller to create the persistentvolumeclaim "${name}"`
+    return isEphemeral ? waits : `persistentvolumeclaim "${name}" not found`
+  }
+  if (claim.status?.phase === 'Lost') {
+    return `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${claim.spec.volumeName ?? ''}"`
+  }
+  if (claim.metadata.deletionTimestamp !== undefined) return `persistentvolumeclaim "${name}" is being deleted`
+  if (!isEphemeral || isClaimedBy(claim, pod)) return undefined
+  return `PVC ${keyOf(claim)} was not created for pod ${pod.metadata.namespace}/${pod.metadata.name} (pod is not owner)`
+}

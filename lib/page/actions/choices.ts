@@ -1,0 +1,97 @@
+// Choices: what can be done to a machine or an actor as it is now, each with a word on what will happen. Every fault has its healing here.
+
+import type { Action } from './action.js'
+
+export interface Choice {
+  readonly title: string
+  /** What will happen. */
+  readonly hint: string
+  readonly deed: Action
+  readonly isHarm: boolean
+}
+
+export interface Subject {
+  readonly target: string
+  readonly isMachine: boolean
+  readonly state: 'running' | 'paused' | 'down'
+  readonly leads: boolean
+  /** Of a machine: some of its links are cut or slow. */
+  readonly isHindered: boolean
+}
+
+/** What somebody set beside the buttons. */
+export interface Manner {
+  readonly stayDown: boolean
+  /** The other end of the link; undefined: all others. */
+  readonly other: string | undefined
+  readonly delayMs: number
+}
+
+export function choicesFor(subject: Subject, manner: Manner): Choice[] {
+  const { target, state, isMachine } = subject
+  if (state === 'down') {
+    const starts = {
+      title: 'Start again',
+      hint: 'It comes back with what its disks have kept.',
+      deed: { deed: 'resume', target },
+      isHarm: false
+    } as const
+    return isMachine ? [starts, ...linkChoices(subject, manner)] : [starts]
+  }
+  const { stayDown } = manner
+  const back = stayDown ? 'It stays down until you start it again.' : 'It is started again by itself.'
+  const after = subject.leads ? ` Another has to lead meanwhile.` : ''
+  const kill: Choice = {
+    title: 'Kill',
+    hint: `It dies at once; its disks keep everything. ${back}${after}`,
+    deed: { deed: 'kill', target, stayDown },
+    isHarm: true
+  }
+  const power: Choice = {
+    title: 'Cut the power',
+    hint: `It falls silent at once, and loses what it had not yet saved. ${back}${after}`,
+    deed: { deed: 'kill', target, power: true, stayDown },
+    isHarm: true
+  }
+  const pause: Choice =
+    state === 'paused'
+      ? {
+          title: 'Let it go on',
+          hint: 'It goes on where it stood, and does not know how long that was.',
+          deed: { deed: 'resume', target },
+          isHarm: false
+        }
+      : {
+          title: 'Pause',
+          hint: 'It stands still and answers nobody, as a machine that hangs.',
+          deed: { deed: 'pause', target },
+          isHarm: true
+        }
+  return isMachine ? [power, kill, pause, ...linkChoices(subject, manner)] : [kill, pause]
+}
+
+function linkChoices({ target, isHindered }: Subject, { other, delayMs }: Manner): Choice[] {
+  const ends = other === undefined ? { target } : { target, other }
+  const whom = other ?? 'the others'
+  const harms: Choice[] = [
+    {
+      title: 'Cut off',
+      hint: `It and ${whom} hear nothing of each other, until you heal it.`,
+      deed: { deed: 'cut', ...ends },
+      isHarm: true
+    },
+    {
+      title: 'Slow down',
+      hint: `Each message between it and ${whom} takes ${delayMs} ms longer.`,
+      deed: { deed: 'slow', ...ends, delayMs },
+      isHarm: true
+    }
+  ]
+  const heal: Choice = {
+    title: 'Heal links',
+    hint: `It and ${whom} reach each other as usual.`,
+    deed: { deed: 'heal', ...ends },
+    isHarm: false
+  }
+  return isHindered ? [...harms, heal] : harms
+}

@@ -1,4 +1,0 @@
-// deeds: what somebody who looks at a cluster may do to it.
-
-export { type Choice, choicesFor, type Manner, type Subject } from './choices.js'
-export { type Action, readAction, sentenceOf, textLengthMax } from './deed.js'

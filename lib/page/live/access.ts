@@ -1,0 +1,65 @@
+// Gate: who may ask the page's server for what.
+//
+// The token is the first part of the path. So there is no cookie, and a page of somebody else's can neither send it nor find it out. Whoever does not
+// know it hears 401 and nothing else. With it, a request is refused that was made for another host (a foreign name that leads to this machine: DNS
+// rebinding) or by another origin.
+
+import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
+
+export type Reply = Omit<HttpResponse, 'id'>
+
+export type Access =
+  /** Below the token, without its query: `deed`. */
+  { readonly path: string; readonly query: string; readonly reply?: never } | { readonly reply: Reply }
+
+/** As any port that leads here: of a tunnel it is another one. */
+const hostForm = /^(127\.0\.0\.1|localhost)(:\d{1,5})?$/
+
+const encoder = new TextEncoder()
+
+/** Nothing but the page's own files; no frame shows it, no address tells of it. */
+const guards: Readonly<Record<string, string>> = {
+  'cache-control': 'no-store',
+  'content-security-policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; " +
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'referrer-policy': 'no-referrer',
+  'x-content-type-options': 'nosniff',
+  'x-frame-options': 'DENY'
+}
+
+export const headsOf = (type: string): Readonly<Record<string, string>> => ({ ...guards, 'content-type': type })
+
+/** A sentence to whoever asked. */
+export const sentence = (status: number, text: string, more: Readonly<Record<string, string>> = {}): Reply => ({
+  status,
+  headers: { ...headsOf('text/plain; charset=utf-8'), ...more },
+  body: encoder.encode(`${text}\n`)
+})
+
+export function accessOf({ path: asked, headers }: Pick<HttpRequest, 'path' | 'headers'>, token: string): Access {
+  const [pathname = '', ...queries] = asked.split('?')
+  const [, given = '', ...rest] = pathname.split('/')
+  if (!isSame(given, token)) return { reply: { status: 401, headers: guards, body: new Uint8Array(0) } }
+  const { host = '', origin } = headers
+  if (!hostForm.test(host)) return { reply: sentence(403, 'this page is for 127.0.0.1 and localhost, under no other name') }
+  if (origin !== undefined && origin !== `http://${host}`) return { reply: sentence(403, 'another origin may not use this page') }
+  // The page's files are named relative to it.
+  if (rest.length === 0) return { reply: sentence(308, 'the page is one / further', { location: `/${token}/` }) }
+  return { path: rest.join('/'), query: queries.join('?') }
+}
+
+/** Its time tells nothing of where they differ. */
+function isSame(given: string, token: string): boolean {
+  let difference = given.length ^ token.length
+  for (let at = 0; at < token.length; at++) difference |= (given.charCodeAt(at % (given.length || 1)) || 0) ^ token.charCodeAt(at)
+  return difference === 0 && token !== ''
+}
+
+/** The value of that name in a query; empty: there is none. */
+export function queryValue(query: string, name: string): string {
+  const pair = query.split('&').find(one => one.startsWith(`${name}=`))
+  return pair?.slice(name.length + 1) ?? ''
+}

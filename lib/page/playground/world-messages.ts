@@ -1,0 +1,40 @@
+// World messages: what the page and the worker in which a cluster plays tell each other.
+
+import type { TraceRecord } from '../../runtime/trace/index.js'
+import type { Action } from '../actions/index.js'
+import type { Piece } from './conductor.js'
+import type { Answer } from './index.js'
+import type { SimLink } from './link.js'
+import type { PlannedAction } from './playground.js'
+
+export type ToWorld =
+  | { readonly type: 'play'; readonly piece: Piece }
+  | { readonly type: 'setSpeed'; readonly speed: number }
+  | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
+  /** What is told from then on belongs to that turn of events. */
+  | { readonly type: 'goOnFrom'; readonly us: number; readonly turn: number }
+  /** A batch was taken in. */
+  | { readonly type: 'taken' }
+
+export type FromWorld =
+  | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly turn: number }
+  | { readonly type: 'paced'; readonly speed: number }
+  | { readonly type: 'told'; readonly text: string }
+  | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
+  | { readonly type: 'answered'; readonly id: number; readonly answer: Answer }
+  /** It cannot go on. */
+  | { readonly type: 'failed'; readonly reason: string }
+  /** A run of `kabuki sim` is over. */
+  | { readonly type: 'over'; readonly hash: string; readonly text: string }
+
+/** To the worker that runs `kabuki sim`. */
+export interface ToSim {
+  readonly type: 'sim'
+  readonly sim: SimLink['sim']
+}
+
+/** What a worker's global scope is to it: the types of browsers know only that of pages. */
+export interface WorkerScope<In, Out> {
+  onmessage: ((event: { readonly data: In }) => void) | null
+  postMessage(message: Out): void
+}

@@ -1,0 +1,379 @@
+// Plan: from a cluster's options to which actor runs in which thread on which machine, in which order. Placement is data.
+
+import type { ApiserverArgs, ApiserverRef } from '../../actors/apiserver.js'
+import type { ContainersArgs } from '../../actors/containers.js'
+import type { ControllerManagerArgs } from '../../actors/controller-manager.js'
+import type { DashboardArgs, DashboardProtocol } from '../../actors/dashboard.js'
+import type { EtcdArgs } from '../../actors/etcd.js'
+import type { FabricArgs, FabricProtocol } from '../../actors/fabric.js'
+import type { KubeProxyArgs, KubeProxyProtocol } from '../../actors/kube-proxy.js'
+import type { KubeletArgs } from '../../actors/kubelet.js'
+import type { SchedulerArgs } from '../../actors/scheduler.js'
+import type { StoreArgs } from '../../actors/store.js'
+import type { ChildSpec, SupervisorProtocol } from '../../actors/supervisor.js'
+import type { RangePlace } from '../io/sockets/index.js'
+import type { ApiRef } from '../kubernetes/client/index.js'
+import type { ControllerOptions } from '../kubernetes/controllers/index.js'
+import { decideGates } from '../kubernetes/gates/index.js'
+import { clusterDnsIndex } from '../kubernetes/names/index.js'
+import {
+  type AddressGround,
+  apiserverAddress,
+  apiserverName,
+  balancerPrefixes,
+  nodeAddressIn,
+  nodePrefix,
+  nodePrefixes,
+  rangePlaces,
+  serviceAddress,
+  serviceRanges
+} from '../kubernetes/network/index.js'
+import type { Ref } from '../runtime/actor/index.js'
+import { familyOf } from '../runtime/std/index.js'
+import type { StoreRef } from '../store/storage/index.js'
+import type { ClusterShape } from './shape.js'
+
+export type { ApiserverRef } from '../../actors/apiserver.js'
+export type { KubeProxyProtocol } from '../../actors/kube-proxy.js'
+export type { KubeletProtocol } from '../../actors/kubelet.js'
+export type { ChildSpec, SupervisorProtocol } from '../../actors/supervisor.js'
+export type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
+export { serviceAddress } from '../kubernetes/network/index.js'
+export type { Explanation, ProxyMode } from '../kubernetes/proxy/index.js'
+export type { Plugin as SchedulerPlugin } from '../kubernetes/scheduler/index.js'
+export { type ClusterShape, defaultShape } from './shape.js'
+
+/** What the process provides. */
+export interface ClusterGround extends AddressGround {
+  readonly clusterId: string
+  /** The members of the store that have saved something before. */
+  readonly knownMembers?: readonly string[]
+  readonly manyLoopbacks: boolean
+  /** All machines go by one clock, as in one process: then a leader may count on time. */
+  readonly hasOneClock?: boolean
+  readonly apiHost?: string // Default: 127.0.0.1.
+  readonly apiPort: number
+  readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
+  /** What pods check the API's certificate by; default: the authority of clients. */
+  readonly rootCaPem?: string
+  /** Of the tokens of accounts; default: the key of the API's certificate. */
+  readonly signingKeyPem?: string
+  readonly issuers?: readonly string[] | undefined
+  /** Signs the certificates that clients request. Absent: nobody does. */
+  readonly authority?: KeyPair
+  /** What kubelets show, and what apiservers show them. Absent: kubelets have no servers. */
+  readonly kubelets?: { readonly server: KeyPair; readonly client: KeyPair }
+  /** What apiservers show to servers of other API groups, and who signed it. Absent: nothing. */
+  readonly frontProxy?: KeyPair & { readonly caPem: string }
+  /** A thread takes memory and time: beyond the first few, nodes share them. */
+  readonly hasThreads?: true
+  /** Absent: nobody can look at it in a browser. */
+  readonly page?: { readonly port: number; readonly token: string; readonly controlSocket: string } | undefined
+}
+
+/** Of a cluster that is simulated: nobody reaches it from outside. */
+export const simulatedGround: ClusterGround = {
+  clusterId: 'simulated',
+  podOctet: 10,
+  serviceOctet: 96,
+  manyLoopbacks: true,
+  apiPort: 6443,
+  tls: { certPem: '', keyPem: '', clientCaPem: '' },
+  authority: { certPem: '', keyPem: '' }
+}
+
+interface KeyPair {
+  readonly certPem: string
+  readonly keyPem: string
+}
+
+export interface MachinePlan {
+  readonly name: string
+  readonly children: readonly ChildSpec[]
+}
+
+export interface ClusterPlan {
+  readonly machines: readonly MachinePlan[] // In the order of their start.
+  /** The cluster's addresses: to be known before anybody listens or dials. */
+  readonly places: readonly RangePlace[]
+}
+
+const leaseRenewMsMax = 10_000
+const monitorPeriodMsMax = 5_000
+const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
+const control = (index: number): string => `control-${index}`
+const etcdStorage = (index: number): string => `${control(index)}/etcd-storage`
+const worker = (index: number): string => `worker-${index + 1}`
+const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
+
+/** The first nodes are those that people look at and break: what one of them does holds nobody up. */
+const nodesAlone = 8
+/**
+ * Of those after them: a thread for each would take 13 MB and 60 ms. Each compiles the same code anew: a pod costs a seventh less where a thousand
+ * simulated nodes have four threads than where they have ten.
+ */
+const nodesPerThread = { simulated: 250, others: 100 } as const
+
+/** The nodes whose kubelets share a thread with this one's, from 0; undefined: it has its own. */
+function matesOf(
+  { nodes, runtime }: ClusterShape,
+  { hasThreads }: ClusterGround,
+  index: number
+): { readonly first: number; readonly last: number } | undefined {
+  if (index < nodesAlone || hasThreads !== true) return undefined
+  const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
+  const first = index - ((index - nodesAlone) % count)
+  return { first, last: Math.min(first + count, nodes) - 1 }
+}
+
+/**
+ * Only actors of one name share one, who do not talk to each other: messages within a thread know no cuts. What runs containers shares none: a
+ * machine that is paused has to hold still, and its containers' programs are no actors.
+ */
+function shared(child: ChildSpec, mates: { readonly first: number; readonly last: number } | undefined): ChildSpec {
+  return mates === undefined ? child : { ...child, thread: `root/${child.actor}-${mates.first + 1}-${mates.last + 1}` }
+}
+
+export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
+  const controls = Math.max(storesOf(shape).length, shape.apiservers, shape.controllerManagers, shape.schedulers)
+  const machines: MachinePlan[] = [
+    ...upTo(controls).map(index => ({ name: control(index), children: controlPlane(shape, ground, index) })),
+    ...upTo(shape.nodes).map(index => ({ name: worker(index), children: workerMachine(shape, ground, index) }))
+  ]
+  return { machines: [...machines, { name: 'root', children: root(shape, ground) }], places: placesOf(shape, ground) }
+}
+
+/** Simulated containers have no addresses. */
+const placesOf = (shape: ClusterShape, ground: ClusterGround): readonly RangePlace[] =>
+  rangePlaces(
+    ground,
+    shape.serviceCidr,
+    shape.runtime === 'simulated' ? [] : upTo(shape.nodes).map(worker),
+    shape.apiservers === 1 ? apiHost(ground) : undefined
+  )
+
+/** A short grace period asks for heartbeats and looks at them that are as much more frequent. */
+const nodeTiming = ({ nodeGraceMs }: ClusterShape): Partial<ControllerOptions> => ({
+  nodeMonitorGracePeriodMs: nodeGraceMs,
+  nodeMonitorPeriodMs: Math.min(monitorPeriodMsMax, nodeGraceMs / 8)
+})
+
+const zonesOf = ({ nodes, zones }: ClusterShape): Record<string, string> =>
+  Object.fromEntries(upTo(nodes).map(index => [worker(index), zones[index % zones.length] ?? '']))
+
+/** Of the supervisors of all machines. */
+export const clusterSupervisor = 'root/cluster'
+
+const storesOf = (shape: ClusterShape): string[] =>
+  upTo(shape.etcd === undefined ? shape.stores : 0).map(index => `${control(index)}/store`)
+const apiserversOf = (shape: ClusterShape): ApiRef[] =>
+  upTo(shape.apiservers).map(index => `${control(index)}/apiserver` as string as ApiRef)
+
+function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
+  const machine = control(index)
+  const stores = storesOf(shape)
+  const apiservers = apiserversOf(shape)
+  const children: ChildSpec[] = []
+  if (index < stores.length) {
+    const quota = shape.storeQuotaBytes > 0 ? { quotaBytes: shape.storeQuotaBytes } : {}
+    const history = shape.historyMs > 0 ? { compactEveryMs: shape.historyMs } : {}
+    const beside = shape.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(shape, ground) }] : []
+    const args: StoreArgs = {
+      clusterId: ground.clusterId,
+      members: stores,
+      knownMembers: ground.knownMembers ?? [],
+      supervisor: clusterSupervisor,
+      beside,
+      leaseReads: ground.hasOneClock === true,
+      ...quota,
+      ...history
+    }
+    children.push(own(`${machine}/store`, 'store', args))
+    for (const { actor, args: its } of beside)
+      children.push({ address: `${machine}/${actor}`, actor, args: its, thread: `${machine}/store` })
+  }
+  // Each apiserver has its own way to a real etcd: what befalls one leaves the others alone.
+  if (shape.etcd !== undefined && index < shape.apiservers) children.push(own(etcdStorage(index), 'etcd-storage', shape.etcd))
+  if (index < shape.apiservers) children.push(own(`${machine}/apiserver`, 'apiserver', apiserverArgs(shape, ground, index)))
+  if (index < shape.controllerManagers) {
+    const fabric =
+      shape.runtime === 'simulated' || shape.nodes === 0
+        ? {}
+        : { fabric: 'root/fabric' as string as Ref<FabricProtocol>, balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }
+    const args: ControllerManagerArgs = {
+      apiservers,
+      controllers: shape.controllers,
+      options: {
+        ...nodeTiming(shape),
+        nodeRangeFamilies: shape.nodes > 0 ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network here.
+        ...fabric,
+        rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
+        ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
+        ...(ground.authority && { authority: ground.authority })
+      }
+    }
+    children.push(own(`${machine}/controller-manager`, 'controller-manager', args))
+  }
+  if (index < shape.schedulers) {
+    const { schedulerConfiguration: configuration, schedulerPlugins: plugins } = shape
+    const args: SchedulerArgs = {
+      apiservers,
+      ...(configuration === undefined ? {} : { configuration }),
+      ...(plugins.length > 0 && { plugins })
+    }
+    children.push(own(`${machine}/scheduler`, 'scheduler', args))
+  }
+  const placed = shape.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
+  const plugins = index < shape.schedulers ? shape.schedulerPlugins : []
+  // A user's code may hang, so it has its own thread in any case.
+  return [...placed, ...plugins.map(({ url }, at) => own(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
+}
+
+/** The same for all: from its own machine's name each knows its member and its port. */
+const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: ClusterGround): EtcdArgs => ({
+  cluster: clusterId,
+  listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
+})
+
+const apiHost = ({ apiHost = '127.0.0.1' }: ClusterGround): string => apiHost
+
+/** One apiserver listens where clients look for it; several have an address each, and the fabric passes connections on. */
+function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number): ApiserverArgs {
+  const address = shape.apiservers === 1 ? apiHost(ground) : apiserverAddress(ground, index)
+  return {
+    stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index)]).map(store => store as string as StoreRef),
+    ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
+    listen: { address, port: ground.apiPort, tls: ground.tls },
+    advertised: apiserverName(shape.serviceCidr, address, index),
+    ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
+    hasNodes: shape.nodes > 0,
+    ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),
+    ...(ground.kubelets && { kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem } }),
+    ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
+    nameServers:
+      shape.runtime === 'simulated' ? [] : upTo(shape.nodes).map(node => ({ node: worker(node), address: nodeIp(shape, ground, node) })),
+    listedTokens: shape.listedTokens,
+    admissionPlugins: shape.admissionPlugins,
+    disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
+    settings: settingsOf(shape),
+    gates: decideGates(shape).open,
+    allowsAll: shape.allowsAll,
+    signingKeyPem: ground.signingKeyPem,
+    issuers: ground.issuers
+  }
+}
+
+function settingsOf({ settings, schedulerConfiguration }: ClusterShape): ApiserverArgs['settings'] {
+  const { leaderElection } = (schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
+  return leaderElection?.resourceName ? { ...settings, schedulerLease: leaderElection.resourceName } : settings
+}
+
+/** What the addresses of a node and its pods begin with, one of each family. */
+function prefixesOf({ runtime, serviceCidr }: ClusterShape, ground: ClusterGround, index: number): readonly string[] {
+  const four = runtime === 'simulated' ? `10.${(index + 1) >> 8}.${(index + 1) & 255}` : nodePrefix(ground, index)
+  return nodePrefixes(serviceCidr, four, index)
+}
+
+const nodeIp = (shape: ClusterShape, ground: ClusterGround, index: number): string =>
+  nodeAddressIn(prefixesOf(shape, ground, index)[0] as string)
+
+function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
+  const machine = worker(index)
+  const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
+  const mates = matesOf(shape, ground, index)
+  const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several within the grace, as upstream.
+  const kubelet: KubeletArgs = {
+    node: machine,
+    podPrefix,
+    twinPrefix,
+    clusterDns: serviceAddress(ground, shape.serviceCidr, clusterDnsIndex),
+    apiservers: apiserversOf(shape),
+    runtime: shape.runtime,
+    images: shape.images,
+    unknownImages: shape.unknownImages === 'fail' ? 'refuse' : 'simulate',
+    supervisor: `root/${machine}`,
+    ...(shape.zones.length > 0 && { isOfCloud: true }),
+    gates: decideGates(shape).open,
+    ...(shape.podManifests !== undefined && { manifests: shape.podManifests }),
+    ...(shape.manifestUrl !== undefined && { manifestUrl: { url: shape.manifestUrl, headers: shape.manifestUrlHeaders } }),
+    ...(shape.kubeletRoot !== undefined && { root: `${shape.kubeletRoot}/${machine}` }),
+    ...(ground.kubelets !== undefined &&
+      shape.runtime !== 'simulated' && { tls: { ...ground.kubelets.server, clientCaPem: ground.tls.clientCaPem } }),
+    leaseRenewMs,
+    // One thread after the other.
+    ...(mates !== undefined && { togetherAtMs: Math.round((leaseRenewMs * mates.first) / shape.nodes) })
+  }
+  const children = [shared(own(`${machine}/kubelet`, 'kubelet', kubelet), mates)]
+  if (shape.runtime === 'simulated') return children
+  const containers: ContainersArgs = { modules: shape.images }
+  return [
+    ...children,
+    { ...own(`${machine}/containers`, 'containers', containers), onDemand: true },
+    shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), mates)
+  ]
+}
+
+function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number): KubeProxyArgs {
+  const own = nodeIp(shape, ground, index)
+  return {
+    node: worker(index),
+    nodeAddresses: ground.manyLoopbacks ? ['127.0.0.1', own] : ['127.0.0.1'],
+    apiservers: apiserversOf(shape),
+    fabric: 'root/fabric' as string as Ref<FabricProtocol>,
+    names: { address: own, port: 53 },
+    mode: shape.proxyMode
+  }
+}
+
+/** What is on no machine that can fail: the wire, and the page that shows it all. */
+function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
+  const { page } = ground
+  const hasWire = shape.runtime !== 'simulated' && (shape.nodes > 0 || shape.apiservers > 1)
+  if (page === undefined) return !hasWire ? [] : [own('root/fabric', 'fabric', fabricArgs(shape, ground))]
+  const listen = { address: '127.0.0.1', port: page.port }
+  const way = { listen, dashboard, supervisor: rootSupervisor }
+  return [
+    own('root/fabric', 'fabric', { ...fabricArgs(shape, ground), page: way } satisfies FabricArgs),
+    { ...own(dashboard, 'dashboard', dashboardArgs(shape, page)), onDemand: true }
+  ]
+}
+
+/** Who serves the page, and who starts it. */
+export const dashboard = 'root/dashboard' as string as Ref<DashboardProtocol>
+export const rootSupervisor = 'root/root' as string as Ref<SupervisorProtocol>
+
+function dashboardArgs(shape: ClusterShape, { token, controlSocket }: NonNullable<ClusterGround['page']>): DashboardArgs {
+  const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
+  const stores = storesOf(shape)
+  return {
+    token,
+    title: `kabuki up: ${count(shape.nodes, 'node')}, ${shape.etcd === undefined ? count(stores.length, 'store') : 'kept in etcd'}`,
+    controlSocket,
+    stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(etcdStorage)).map(store => store as string as StoreRef),
+    ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
+    apiservers: apiserversOf(shape)
+  }
+}
+
+function fabricArgs(shape: ClusterShape, ground: ClusterGround): FabricArgs {
+  // Simulated containers have no addresses.
+  const nodes = shape.runtime === 'simulated' ? 0 : shape.nodes
+  return {
+    nodes: upTo(nodes).map(index => ({
+      proxy: `${worker(index)}/kube-proxy` as string as Ref<KubeProxyProtocol>,
+      prefix: prefixesOf(shape, ground, index)[0] as string
+    })),
+    ...(shape.apiservers === 1 ? {} : { api: apiListeners(shape, ground) })
+  }
+}
+
+function apiListeners(shape: ClusterShape, ground: ClusterGround): NonNullable<FabricArgs['api']> {
+  const port = ground.apiPort
+  return {
+    listen: { address: '127.0.0.1', port },
+    apiservers: upTo(shape.apiservers).map(index => ({
+      actor: `${control(index)}/apiserver` as string as ApiserverRef,
+      at: { address: apiserverAddress(ground, index), port }
+    }))
+  }
+}

@@ -1,0 +1,104 @@
+// Shape: what a user chooses of a cluster, and what it is unless one does.
+
+import type { EtcdStorageArgs } from '../../actors/etcd-storage.js'
+import type { ModuleImage } from '../containers/images/index.js'
+import type { ApiserverSettings, ListedToken } from '../kubernetes/apiserver/index.js'
+import type { Switches } from '../kubernetes/gates/index.js'
+import type { ProxyMode } from '../kubernetes/proxy/index.js'
+import type { UserPlugin } from '../kubernetes/scheduler/index.js'
+
+/** What a user chooses of a cluster. */
+export interface ClusterShape {
+  readonly nodes: number
+  /** Of the cloud that the nodes are in, one after the other. None: they are in no cloud. */
+  readonly zones: readonly string[]
+  readonly stores: number
+  /** A real etcd instead: then there are no stores. */
+  readonly etcd: EtcdStorageArgs | undefined
+  readonly apiservers: number
+  readonly controllerManagers: number
+  /** Names, as kube-controller-manager's `--controllers` has them: `*`, a name, or one with `-` before it. */
+  readonly controllers: readonly string[]
+  readonly schedulers: number
+  /** A KubeSchedulerConfiguration as plain data, without faults; undefined: upstream's defaults. */
+  readonly schedulerConfiguration: unknown
+  /** JS modules of the user's that have a say in where pods go. */
+  readonly schedulerPlugins: readonly UserPlugin[]
+  readonly runtime: 'stand-in' | 'simulated'
+  readonly unknownImages: 'fail' | 'simulate'
+  /** JS modules of the user's that run as images. */
+  readonly images: readonly ModuleImage[]
+  /** A directory of the user's: the pods that its files say run on every node. */
+  readonly podManifests: string | undefined
+  /** A URL that answers with a pod or a PodList, which run on every node. */
+  readonly manifestUrl: string | undefined
+  /** Sent along to it, as `name:value`. */
+  readonly manifestUrlHeaders: readonly string[]
+  /** Where drivers of devices find the kubelets: each has a directory there, called as its node. */
+  readonly kubeletRoot: string | undefined
+  /** How long a node may be silent before it counts as NotReady; cluster clock. */
+  readonly nodeGraceMs: number
+  /** Of each store's keyspace; 0: the store's default. */
+  readonly storeQuotaBytes: number
+  /** For how long each store keeps what happened, unless it is too much; 0: the store's default. */
+  readonly historyMs: number
+  /** Each store member answers etcd's API, the first on this port, the others on those after it. 0: none does. */
+  readonly etcdPort: number
+  /** In plain text, to everybody on this machine. */
+  readonly etcdInsecure: boolean
+  /** Users who show a token that stands in a file of the user's. */
+  readonly listedTokens: readonly ListedToken[]
+  /** Those that an apiserver has only where they are asked for. */
+  readonly admissionPlugins: readonly string[]
+  readonly proxyMode: ProxyMode
+  readonly disabledAdmissionPlugins: readonly string[]
+  readonly settings: ApiserverSettings
+  /** Upstream's features, on or off: `{ ImageVolume: true }`. */
+  readonly featureGates: Switches
+  /** Upstream's versions of API groups: `{ 'api/beta': true }`. */
+  readonly runtimeConfig: Switches
+  /** Whoever has no role may do everything that is not denied. */
+  readonly allowsAll: boolean
+  /**
+   * Where Services get their addresses: `10.96.0.0/16`, `fd00:10:96::/112`, or both with a comma; '': loopback addresses that the cluster has to
+   * itself. Of these families the cluster is, in this order.
+   */
+  readonly serviceCidr: string
+  /** `one`: the control plane shares a thread. It starts sooner, takes less memory, and does less at once. */
+  readonly threads: 'each' | 'one'
+}
+
+export const defaultShape: ClusterShape = {
+  nodes: 3,
+  zones: [],
+  stores: 3,
+  etcd: undefined,
+  apiservers: 1,
+  controllerManagers: 1,
+  controllers: ['*'],
+  schedulers: 1,
+  schedulerConfiguration: undefined,
+  schedulerPlugins: [],
+  runtime: 'stand-in',
+  unknownImages: 'fail',
+  images: [],
+  podManifests: undefined,
+  manifestUrl: undefined,
+  manifestUrlHeaders: [],
+  kubeletRoot: undefined,
+  nodeGraceMs: 50_000,
+  storeQuotaBytes: 0,
+  historyMs: 0,
+  etcdPort: 0,
+  etcdInsecure: false,
+  listedTokens: [],
+  admissionPlugins: [],
+  proxyMode: 'userspace',
+  disabledAdmissionPlugins: [],
+  settings: {},
+  featureGates: {},
+  runtimeConfig: {},
+  allowsAll: false,
+  serviceCidr: '',
+  threads: 'each'
+}

@@ -1,0 +1,6 @@
+// search: runs many seeds, and shrinks those that fail.
+
+export { writeFailure } from './failure-files.js'
+export { Here } from './here.js'
+export { type Done, type Found, isSound, type Lot, type LotFound, rareText, search, shareOf } from './search.js'
+export { brokenOf, type Failing, type Shrunk, shrunk } from './shrinking.js'

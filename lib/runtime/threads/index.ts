@@ -1,0 +1,16 @@
+// host: actors on worker threads, for real.
+
+export { ClusterClock, scaleMax } from './clocks/clock.js'
+export { type NetworkFaults, noFaults, type ThreadReport } from './directory.js'
+export { isFull, Journal, syncedBytes, undoUnsynced } from './disk/journal.js'
+export { markFileOf, marksFolder, readMark } from './disk/journal-mark.js'
+export { removeScratch, scratchIn } from './disk/scratch.js'
+export { launchEnv, launchOptions, launchText } from './launch.js'
+export { Codec } from './links/codec.js'
+export { powerLost } from './main/outages.js'
+export type { Part } from './main/whereabouts.js'
+export { immediate, type PortLoader, type PortServices } from './port-services.js'
+export { mainThread, Runtime, type RuntimeOptions, type ThreadStatus } from './runtime.js'
+export type { Recollection } from './trace/archive.js'
+export { Recall } from './trace/recall.js'
+export { type RosterModule, runWorker } from './worker.js'

@@ -1,0 +1,23 @@
+// Unsent: messages that could not be packed, kept until the end of the batch: their sender may be in the midst of its turn.
+
+import type { Dispatcher, Envelope } from '../../actor/index.js'
+
+const unsentMax = 1024
+
+export class Unsent {
+  #waiting: { readonly envelope: Envelope; readonly detail: string }[] = []
+
+  keep(envelope: Envelope, error: unknown): void {
+    if (this.#waiting.length >= unsentMax) return
+    this.#waiting.push({ envelope, detail: error instanceof Error ? error.message : String(error) })
+  }
+
+  /** False: there was nothing to tell. */
+  tell(dispatcher: Dispatcher): boolean {
+    if (this.#waiting.length === 0) return false
+    const unsent = this.#waiting
+    this.#waiting = []
+    for (const { envelope, detail } of unsent) dispatcher.unsendable(envelope, detail)
+    return true
+  }
+}

@@ -1,0 +1,45 @@
+// FactsBoard: what actors show of themselves, and who is told of changes. Kept by the main thread, so that `status` has it
+// even of a thread that is paused.
+
+import type { Facts } from '../../actor/index.js'
+
+export class FactsBoard {
+  readonly #facts = new Map<string, Facts>()
+  readonly #roles = new Map<string, Facts[string]>() // Of those that have ended.
+  readonly #listeners = new Set<(address: string, facts: Facts) => void>()
+  readonly #endListeners = new Set<(address: string, reason: string) => void>()
+
+  show(address: string, facts: Facts): void {
+    this.#facts.set(address, facts)
+    for (const listener of this.#listeners) listener(address, facts)
+  }
+
+  of(address: string): Facts | undefined {
+    return this.#facts.get(address)
+  }
+
+  /** The role that a member of the store had when it ended: a learner that is down is still no voter. */
+  lastRoleOf(address: string): Facts[string] | undefined {
+    return this.#roles.get(address)
+  }
+
+  /** That actor has ended, or did not begin. */
+  forget(address: string, reason: string): void {
+    const role = this.#facts.get(address)?.role
+    if (role !== undefined) this.#roles.set(address, role)
+    this.#facts.delete(address)
+    for (const listener of this.#endListeners) listener(address, reason)
+  }
+
+  /** Calls `listener` whenever an actor ends; returns how to stop. */
+  listenToEnds(listener: (address: string, reason: string) => void): () => void {
+    this.#endListeners.add(listener)
+    return () => this.#endListeners.delete(listener)
+  }
+
+  /** Calls `listener` at every change; returns how to stop. */
+  listen(listener: (address: string, facts: Facts) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+}

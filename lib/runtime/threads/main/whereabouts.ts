@@ -1,0 +1,100 @@
+// Whereabouts: which threads there are, and which actor runs in which of them.
+
+import { machineOf } from '../../actor/index.js'
+import type { ThreadHandle } from './thread-handle.js'
+
+/** An actor and its place in the cluster. */
+export interface Part {
+  readonly address: string
+  readonly actor: string
+  readonly thread: string
+  readonly parent: string
+}
+
+export class Whereabouts {
+  readonly #threads = new Map<number, ThreadHandle>()
+  readonly #byName = new Map<string, ThreadHandle>()
+  readonly #places = new Map<string, ThreadHandle>() // By the actor's address.
+  readonly #starts = new Map<string, number>() // By the actor's address: how often it was started.
+  readonly #silent = new Set<string>() // Actors without power: they keep their place until it is back (outages.ts).
+
+  // Threads ------------------------------------------------------------------------------------------
+
+  get threads(): readonly ThreadHandle[] {
+    return [...this.#threads.values()]
+  }
+
+  thread(ordinal: number): ThreadHandle | undefined {
+    return this.#threads.get(ordinal)
+  }
+
+  /** The latest of that name: its predecessor may still be ending. */
+  named(name: string): ThreadHandle | undefined {
+    return this.#byName.get(name)
+  }
+
+  /** Without those that are ending while a successor runs, and those without power. */
+  get latest(): readonly ThreadHandle[] {
+    return [...this.#byName.values()].filter(handle => !this.hasNoPower(handle))
+  }
+
+  hasNoPower({ paused, actors }: ThreadHandle): boolean {
+    return paused && actors.size > 0 && [...actors.keys()].every(actor => this.#silent.has(actor))
+  }
+
+  threadsOf(machine: string): string[] {
+    return [...this.#byName.keys()].filter(name => machineOf(name) === machine)
+  }
+
+  add(handle: ThreadHandle): void {
+    this.#threads.set(handle.ordinal, handle)
+    this.#byName.set(handle.name, handle)
+  }
+
+  remove(handle: ThreadHandle): void {
+    this.#threads.delete(handle.ordinal)
+    if (this.#byName.get(handle.name) === handle) this.#byName.delete(handle.name)
+    for (const other of this.#threads.values()) other.links.delete(handle.ordinal)
+  }
+
+  // Actors -------------------------------------------------------------------------------------------
+
+  of(actor: string): ThreadHandle | undefined {
+    return this.#places.get(actor)
+  }
+
+  /** Undefined: it does not run. */
+  threadOf(actor: string): string | undefined {
+    return this.#silent.has(actor) ? undefined : this.#places.get(actor)?.name
+  }
+
+  get parts(): Part[] {
+    return this.threads.flatMap(({ name: thread, actors }) => [...actors].map(([address, placed]) => ({ address, thread, ...placed })))
+  }
+
+  silence(actor: string): void {
+    if (this.#places.has(actor)) this.#silent.add(actor)
+  }
+
+  isSilent(actor: string): boolean {
+    return this.#silent.has(actor)
+  }
+
+  restartsOf(actor: string): number {
+    return Math.max(0, (this.#starts.get(actor) ?? 0) - 1)
+  }
+
+  place(handle: ThreadHandle, address: string, actor: string, parent: string): void {
+    handle.actors.set(address, { actor, parent })
+    this.#places.set(address, handle)
+    this.#starts.set(address, (this.#starts.get(address) ?? 0) + 1)
+  }
+
+  /** False: it runs elsewhere by now. */
+  forget(handle: ThreadHandle, address: string): boolean {
+    handle.actors.delete(address)
+    if (this.#places.get(address) !== handle) return false
+    this.#silent.delete(address)
+    return this.#places.delete(address)
+  }
+}

@@ -1,0 +1,399 @@
+// Runtime: the main thread's side of a cluster on worker threads. It creates threads, knows which actor runs
+// where, introduces threads to each other, and tells of deaths. It handles no envelope but its own actors'.
+
+import * as fs from 'node:fs'
+import * as os from 'node:os'
+import * as path from 'node:path'
+import { nanoid } from 'nanoid'
+import { ports } from '../../cluster/index.js'
+import { AddressTable, addressTableBytes } from '../../io/network/index.js'
+import { type Firewall, noFirewall } from '../../io/sockets/index.js'
+import type { Answer, AskName, Body, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
+import { ask, ownerOf } from '../actor/index.js'
+import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
+import { Timekeeper } from './clocks/timekeeper.js'
+import {
+  controlBytes,
+  type Directory,
+  type Epitaph,
+  type NetworkFaults,
+  noFaults,
+  type SpawnRequest,
+  type ThreadReport
+} from './directory.js'
+import { undoUnsynced } from './disk/journal.js'
+import { LogFile } from './log-file.js'
+import { clientAddress, performing } from './main/client.js'
+import { FactsBoard } from './main/facts-board.js'
+import { Outages } from './main/outages.js'
+import { introduce, ThreadHandle } from './main/thread-handle.js'
+import { Watchdog } from './main/watchdog.js'
+import { Whereabouts } from './main/whereabouts.js'
+import { Thread } from './thread.js'
+import { Archive, type Progress, type Recollection } from './trace/archive.js'
+import type { RosterModule, WorkerSetup } from './worker.js'
+
+export interface RuntimeOptions {
+  /** Holds journals and logs. Undefined: a temporary directory, removed at the end. */
+  readonly dataDir?: string
+  readonly rosterUrl: string // Exports `load(actor)`, see RosterModule.
+  /** What a worker thread runs that is started for that actor. Default: the host alone, which loads the roster. */
+  readonly workerUrl?: string | ((actor: string) => string)
+  readonly seed?: number
+  readonly clusterMs?: number // Where cluster time starts; default: now.
+  readonly scale?: number
+  readonly heapBudgetBytes?: number // Of each thread.
+  /** Those who make much that is soon forgotten: the threads that start with them get more room for it. */
+  readonly busyActors?: readonly string[]
+  readonly hungAfterMs?: number
+  /** Whether its threads remember what happens in them, for the port `trace`. Default: false. */
+  readonly isTraced?: boolean
+}
+
+export interface ThreadStatus extends ThreadReport {
+  readonly name: string
+  readonly ordinal: number
+  readonly threadId: number
+  readonly paused: boolean
+}
+
+const heapBudgetDefault = 1 << 30
+export const mainThread = 'root/main'
+const epitaphsKept = 1024
+
+export class Runtime implements Directory {
+  readonly id = nanoid()
+  readonly dataDir: string
+  readonly clock: ClusterClock
+  readonly #clockShared = new SharedArrayBuffer(clockBytes)
+  readonly #addressesShared = new SharedArrayBuffer(addressTableBytes)
+  readonly addresses = new AddressTable(this.#addressesShared)
+  readonly #options: RuntimeOptions
+  readonly where = new Whereabouts()
+  readonly #epitaphs = new Map<number, Epitaph>()
+  readonly facts = new FactsBoard()
+  readonly #journals = new Map<string, { directory: string; synced: SharedArrayBuffer }>()
+  readonly #log: LogFile
+  readonly #watchdog: Watchdog
+  faults: NetworkFaults = noFaults // To read; `setFaults` tells them to every thread.
+  #fences: Firewall = noFirewall
+  readonly #seed: number
+  #ordinalLast = 0
+  #stopping = false
+  #main!: Thread
+  readonly #archive: Archive | undefined
+  readonly outages: Outages
+  readonly #beganMs = machineMs()
+  readonly #timekeeper: Timekeeper
+
+  private constructor(options: RuntimeOptions) {
+    this.#options = options
+    this.#seed = options.seed ?? Math.floor(Math.random() * 2 ** 32)
+    this.dataDir = options.dataDir ?? fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
+    this.#log = new LogFile(this.#logFile(mainThread))
+    this.clock = new ClusterClock(this.#clockShared)
+    this.clock.set(options.clusterMs ?? Date.now(), options.scale ?? 1)
+    this.#archive = options.isTraced === true ? new Archive(() => this.#main.tracer?.nowUs() ?? 0) : undefined
+    this.outages = new Outages(this.where, this.facts, this.#archive)
+    this.#timekeeper = new Timekeeper(this.clock, {
+      turns: () => this.where.threads.reduce((sum, { turns }) => sum + turns, 0),
+      clockMoved: () => this.#everyThread(handle => handle.remote.clockMoved()),
+      changed: () => this.#archive?.clock(this.clock)
+    })
+    this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
+  }
+
+  static async start(options: RuntimeOptions): Promise<Runtime> {
+    const runtime = new Runtime(options)
+    const roster: RosterModule = await import(options.rosterUrl)
+    const own = runtime.#ownOf(mainThread)
+    const control = new SharedArrayBuffer(controlBytes)
+    runtime.#main = new Thread({
+      ...own,
+      directory: runtime,
+      clock: runtime.clock,
+      addresses: runtime.addresses,
+      control,
+      load: actor => roster.load(actor),
+      ports: async () => ({ ...ports, ...roster.ports }),
+      log: runtime.#log,
+      heapBudgetBytes: Number.POSITIVE_INFINITY,
+      isPatient: false,
+      exit: () => undefined // The main thread ends with the process.
+    })
+    runtime.where.add(new ThreadHandle(own.ordinal, mainThread, control, runtime.#main))
+    runtime.#archive?.clock(runtime.clock)
+    return runtime
+  }
+
+  /** Starts a root actor. Resolves when its first turn has been taken, rejects if it did not survive it. */
+  async startActor(address: string, actor: string, args: unknown, thread: string = mainThread): Promise<void> {
+    const over = await this.#begin({ address, actor, args, thread, parent: '' })
+    if (over !== undefined) throw new Error(`${address} did not start: ${over}`)
+  }
+
+  /** Asks an actor, wherever it runs. */
+  call<Q, K extends AskName<Q>>(to: Ref<Q>, timeoutMs: number, type: K, ...body: Body<Q, K>): Promise<Outcome<Answer<Q, K>>> {
+    return this.perform(() => ask(to, timeoutMs, type, ...body))
+  }
+
+  /** What a flow comes to that speaks with actors: asks several, or reads a stream. */
+  perform<V>(work: () => Flow<V>): Promise<V> {
+    const { envelope, outcome } = performing(this.#main.dispatcher, work)
+    this.deliver(envelope)
+    return outcome
+  }
+
+  /** Puts a message into the mailbox of an actor of the main thread: a supervisor. */
+  deliver(envelope: Envelope): void {
+    this.#main.accept(envelope)
+  }
+
+  // Directory ---------------------------------------------------------------------------------------
+
+  async route(from: number, address: string): Promise<number | null> {
+    const place = this.where.of(ownerOf(address))
+    const asker = this.where.thread(from)
+    if (place === undefined || asker === undefined || place.reason !== undefined) return null
+    if (place !== asker && !asker.links.has(place.ordinal)) introduce(asker, place)
+    return place.ordinal
+  }
+
+  async spawn(request: SpawnRequest): Promise<void> {
+    await this.#begin(request)
+  }
+
+  async started(thread: number, address: string, actor: string, parent: string, atUs: number): Promise<void> {
+    this.#archive?.started(thread, address, actor, atUs)
+    const handle = this.where.thread(thread)
+    if (handle?.actors.has(address) === false) this.where.place(handle, address, actor, parent)
+  }
+
+  async shown(address: string, facts: Facts, atUs: number): Promise<void> {
+    this.#archive?.shown(address, facts, atUs)
+    if (!this.where.isSilent(address)) this.facts.show(address, facts)
+  }
+
+  async ended(thread: number, address: string, reason: string, atUs: number): Promise<void> {
+    this.#archive?.ended(address, reason, atUs)
+    const handle = this.where.thread(thread)
+    if (handle === undefined) return
+    this.#forget(handle, address, reason)
+    this.#stopChildren(new Set([address]), handle)
+  }
+
+  async journalOpened(address: string, directory: string, synced: SharedArrayBuffer): Promise<void> {
+    this.#journals.set(address, { directory, synced })
+  }
+
+  async epitaph(thread: number): Promise<Epitaph> {
+    await this.where.thread(thread)?.ended
+    return this.#epitaphs.get(thread) ?? { reason: 'ended', addresses: [] }
+  }
+
+  async recollect(progress: Progress): Promise<Recollection> {
+    if (this.#archive === undefined) throw new Error('this cluster keeps no trace')
+    return this.#archive.since(progress)
+  }
+
+  // Threads -----------------------------------------------------------------------------------------
+
+  /** Ends that thread at once, with all its actors. False: no such thread. */
+  async killThread(name: string, reason: string): Promise<boolean> {
+    const handle = this.where.named(name)
+    if (handle?.worker === undefined) return false
+    await handle.kill(reason)
+    return true
+  }
+
+  /** The power of those actors' disks goes: what they had not synced is undone. They must have ended, or hold still. */
+  async cutPower(actors: readonly string[]): Promise<number> {
+    let undone = 0
+    for (const actor of actors) {
+      const journal = this.#journals.get(actor)
+      if (journal !== undefined) undone += undoUnsynced(journal.directory, journal.synced)
+    }
+    return undone
+  }
+
+  /** The disk of a machine that nothing runs on is gone with all that was on it. */
+  wipe(machine: string): void {
+    fs.rmSync(path.join(this.dataDir, 'disks', machine), { recursive: true, force: true })
+  }
+
+  /** False: no such thread, or it does not hold still yet. */
+  async pauseThread(name: string): Promise<boolean> {
+    const handle = this.where.named(name)
+    if (handle?.worker === undefined) return false
+    this.#archive?.threadPaused(handle.actors.keys(), true)
+    return handle.pause()
+  }
+
+  resumeThread(name: string): boolean {
+    const handle = this.where.named(name)
+    if (handle === undefined || this.where.hasNoPower(handle)) return false
+    handle.resume()
+    this.#archive?.threadPaused(handle.actors.keys(), false)
+    return true
+  }
+
+  async killActor(address: string, reason: string): Promise<boolean> {
+    const handle = this.where.of(address)
+    const killed = handle?.unlessEnded(thread => thread.kill(address, reason))
+    return handle?.paused === true || ((await killed) ?? false) // A paused thread does it when it goes on.
+  }
+
+  async pauseActor(address: string): Promise<boolean> {
+    const isPaused = (await this.where.of(address)?.unlessEnded(thread => thread.pause(address))) ?? false
+    if (isPaused) this.#archive?.actorPaused(address, true)
+    return isPaused
+  }
+
+  async resumeActor(address: string): Promise<void> {
+    const handle = this.where.isSilent(address) ? undefined : this.where.of(address)
+    await handle?.unlessPaused(thread => thread.resume(address))
+    if (handle !== undefined) this.#archive?.actorPaused(address, false)
+  }
+
+  async stopActor(address: string, reason: string): Promise<void> {
+    await this.where.of(address)?.unlessEnded(thread => thread.stop(address, reason))
+  }
+
+  async setFaults(faults: NetworkFaults): Promise<void> {
+    this.faults = faults
+    this.#archive?.network(faults)
+    await this.#everyThread(handle => handle.remote.setFaults(faults))
+  }
+
+  async fence(fences: Firewall): Promise<void> {
+    this.#fences = fences
+    await this.#everyThread(handle => handle.remote.setFences(fences))
+  }
+
+  /** Sets how fast cluster time goes. */
+  setClockScale(scale: number): Promise<void> {
+    return this.#timekeeper.setScale(scale)
+  }
+
+  /** Moves the cluster clock forward; resolves when every thread has run what fell due. */
+  advanceClock(byMs: number, stepMs?: number): Promise<void> {
+    return this.#timekeeper.advance(byMs, stepMs)
+  }
+
+  readonly threadOf = (actor: string): string | undefined => this.where.threadOf(actor)
+
+  /** What runs, thread by thread. A paused or hung thread cannot tell of its actors: they are listed without figures. */
+  async status(): Promise<ThreadStatus[]> {
+    return Promise.all(
+      this.where.latest.map(async handle => {
+        const { name, ordinal, paused } = handle
+        return { ...(await handle.report()), name, ordinal, threadId: handle.worker?.threadId ?? 0, paused }
+      })
+    )
+  }
+
+  /** Ends every thread, all at once: those that are still loading take their time. Removes what was temporary. */
+  async stop(): Promise<void> {
+    if (this.#stopping) return
+    this.#stopping = true
+    this.#watchdog.stop()
+    const workers = this.where.threads.filter(({ worker }) => worker !== undefined)
+    await Promise.all(workers.map(handle => handle.kill('the cluster stops')))
+    // Those here, too: with a timer of theirs this process would never end. Whoever waits for an answer of `call` is still told.
+    for (const address of [...this.#main.dispatcher.addresses()])
+      if (address !== clientAddress) await this.#main.kill(address, 'the cluster stops')
+    this.#main.close()
+    this.#log.flush()
+    if (this.#options.dataDir === undefined) fs.rmSync(this.dataDir, { recursive: true, force: true })
+  }
+
+  // Inside ------------------------------------------------------------------------------------------
+
+  #logFile(thread: string): string {
+    return path.join(this.dataDir, 'logs', `${thread}.log`)
+  }
+
+  /** What each thread is given that is its own. */
+  #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace'> {
+    const ordinal = ++this.#ordinalLast
+    const trace = this.#archive && { memory: this.#archive.memoryFor(ordinal, name), beganMs: this.#beganMs }
+    return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace }
+  }
+
+  #createThread(name: string, actor: string): ThreadHandle {
+    const { rosterUrl, heapBudgetBytes = heapBudgetDefault, workerUrl = new URL('./worker-main.js', import.meta.url) } = this.#options
+    const setup = {
+      ...this.#ownOf(name),
+      clock: this.#clockShared,
+      addresses: this.#addressesShared,
+      rosterUrl,
+      logFile: this.#logFile(name),
+      heapBudgetBytes,
+      isBusy: this.#options.busyActors?.includes(actor) === true
+    }
+    const handle = ThreadHandle.start(setup, typeof workerUrl === 'function' ? workerUrl(actor) : workerUrl, this, ended =>
+      this.#threadEnded(ended)
+    )
+    this.where.add(handle)
+    this.#watchdog.watch(name, handle.control)
+    if (this.faults !== noFaults) void handle.remote.setFaults(this.faults).catch(() => undefined)
+    if (this.#fences !== noFirewall) void handle.remote.setFences(this.#fences).catch(() => undefined)
+    return handle
+  }
+
+  /** Undefined once `init` has run, or why the actor is over already. Throws if it never began. */
+  async #begin(request: SpawnRequest): Promise<string | undefined> {
+    const { address, actor, thread, parent } = request
+    for (;;) {
+      if (this.#stopping) throw new Error('the cluster is stopping')
+      if (this.where.of(address) !== undefined) throw new Error(`${address} runs already`)
+      const running = this.where.named(thread)
+      const handle = running === undefined || running.ending ? this.#createThread(thread, actor) : running
+      this.where.place(handle, address, actor, parent)
+      try {
+        const over = await Promise.race([handle.remote.start(request), handle.ended.then(() => handle)])
+        if (over !== handle) return over as string | undefined
+      } catch (error) {
+        this.#forget(handle, address, error instanceof Error ? error.message : String(error))
+        throw error
+      }
+      if (handle.reason !== 'empty') return handle.reason
+      // What was about to start in a thread that was empty, and ending, starts in a new one.
+    }
+  }
+
+  #forget(handle: ThreadHandle, address: string, reason: string): void {
+    if (this.where.forget(handle, address)) this.facts.forget(address, reason)
+  }
+
+  #threadEnded(handle: ThreadHandle): void {
+    const reason = handle.reason ?? 'ended'
+    this.where.remove(handle)
+    this.#watchdog.forget(handle.control)
+    const dead = new Map(handle.actors)
+    this.#archive?.threadEnded(handle.ordinal, reason, dead.keys())
+    this.#epitaphs.set(handle.ordinal, { reason, addresses: reason === 'empty' ? [] : [...dead.keys()] })
+    if (this.#epitaphs.size > epitaphsKept) this.#epitaphs.delete(this.#epitaphs.keys().next().value as number)
+    for (const address of dead.keys()) this.#forget(handle, address, reason)
+    if (this.#stopping || reason === 'empty') return
+    for (const [address, { parent }] of dead) {
+      const home = this.where.of(parent)
+      // Where there is a link, its end tells: after the last message, and once.
+      if (home !== undefined && !handle.links.has(home.ordinal)) void home.remote.down(address, reason).catch(() => undefined)
+    }
+    this.#stopChildren(new Set(dead.keys()), handle)
+  }
+
+  #stopChildren(parents: ReadonlySet<string>, except: ThreadHandle): void {
+    for (const handle of this.where.threads.filter(other => other !== except)) {
+      for (const [address, { parent }] of handle.actors) {
+        if (parents.has(parent)) void handle.remote.stop(address, `parent ${parent} ended`).catch(() => undefined)
+      }
+    }
+  }
+
+  /** Has every thread do that and waits for it, but not for threads that are paused, or end. */
+  async #everyThread(call: (handle: ThreadHandle) => Promise<void>): Promise<void> {
+    await Promise.all(this.where.threads.map(handle => handle.unlessPaused(() => call(handle))))
+  }
+}

@@ -1,0 +1,391 @@
+// Thread: the host of the actors of one thread, the main thread or a worker.
+//
+// It gives a Dispatcher what it needs: a network to other threads, one timer on the earliest deadline, the two
+// clocks, journals, ports. Of other threads it knows what the directory (the main thread) told it.
+
+import { dirname } from 'node:path'
+import { getHeapStatistics } from 'node:v8'
+import type { AddressTable } from '../../io/network/index.js'
+import { type Firewall, noFirewall } from '../../io/sockets/index.js'
+import { Dispatcher, downNotice, type Envelope, type Facts, type PortFactory, type Shell, type SpawnEffect } from '../actor/index.js'
+import { type Random, seededRandom } from '../std/index.js'
+import { Alarm } from './clocks/alarm.js'
+import type { ClusterClock } from './clocks/clock.js'
+import {
+  busyAt,
+  type Directory,
+  type NetworkFaults,
+  parkedAt,
+  pauseAt,
+  type SpawnRequest,
+  type ThreadControl,
+  type ThreadReport,
+  turnsAt
+} from './directory.js'
+import type { Journal } from './disk/journal.js'
+import { Journals } from './disk/journals.js'
+import { Early } from './early.js'
+import type { LinkSide } from './links/link.js'
+import { Network, type NetworkEvents } from './links/network.js'
+import { Unsent } from './links/unsent.js'
+import type { PortServices } from './port-services.js'
+import { SpinWait } from './spin-wait.js'
+import type { ThreadOptions } from './thread-options.js'
+import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
+
+const livesPerThread = 2 ** 24
+const turnsPerDrain = 20_000 // Before sockets and timers of the thread have their turn.
+const heapCheckTurns = 512
+
+export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents {
+  readonly dispatcher = new Dispatcher(this)
+  readonly tracer: Scribe | undefined
+  readonly clock: ClusterClock
+  readonly addresses: AddressTable
+  readonly #faultListeners = new Set<() => void>()
+  readonly #options: ThreadOptions
+  readonly #control: Int32Array
+  readonly #network: Network
+  readonly #early = new Early()
+  readonly #journals: Journals
+  readonly #portFactories = new Map<string, PortFactory>()
+  readonly #unsent = new Unsent()
+  readonly #patience = new SpinWait()
+  readonly #alarm: Alarm
+  readonly #looks: Float64Array
+  readonly #isWaiting = (): boolean => this.#network.waiting
+  #isPatient: boolean
+  #lifeLast = 0
+  #started = false
+  #inside = false
+  #ticking = false
+  #turnsToHeapCheck = heapCheckTurns
+
+  constructor(options: ThreadOptions) {
+    this.#options = options
+    this.clock = options.clock
+    this.addresses = options.addresses
+    this.#control = new Int32Array(options.control)
+    this.#journals = new Journals(
+      options.journalRoot,
+      (...opened) => void options.directory.journalOpened(...opened).catch(() => undefined)
+    )
+    this.#isPatient = options.isPatient
+    this.#network = new Network(options.ordinal, options.directory, this)
+    this.#alarm = new Alarm(options.clock, () => this.#wake())
+    this.tracer = options.trace && scribeOf(options.trace, options.clock, () => loadOf(this.dispatcher, this.#control[turnsAt] as number))
+    this.#looks = this.tracer?.looks ?? new Float64Array(1)
+  }
+
+  // What the dispatcher asks (Shell) ----------------------------------------------------------------
+
+  nowMs(): number {
+    const nowMs = performance.now()
+    this.#looks[0] = nowMs
+    return nowMs
+  }
+
+  clusterMs(): number {
+    return this.clock.nowMs()
+  }
+
+  newLife(): number {
+    return this.#options.ordinal * livesPerThread + ++this.#lifeLast
+  }
+
+  random(_address: string): Random {
+    return seededRandom((this.#options.seed + this.newLife()) >>> 0)
+  }
+
+  send(envelope: Envelope): boolean {
+    if (!this.#early.isEmpty && this.#early.keep(envelope)) return true
+    return this.#network.send(envelope)
+  }
+
+  save(address: string, _life: number, bytes: Uint8Array, segment: number): boolean {
+    this.#leave() // What was told before leaves first.
+    this.journal(address).append(bytes, segment)
+    this.tracer?.nowUs() // What is told after it leaves now.
+    return true
+  }
+
+  spawn(parent: string, { address, actor, args }: SpawnEffect, thread: string): void {
+    this.tracer?.spawned(parent, address)
+    const request: SpawnRequest = { address, actor: actor.name, args, thread, parent }
+    this.#options.directory.spawn(request).catch(error => {
+      this.dispatcher.deliver(downNotice(address, parent, `not started: ${error instanceof Error ? error.message : String(error)}`))
+      this.#schedule()
+    })
+  }
+
+  started(address: string, actor: string, parent: string | undefined): void {
+    void this.#options.directory.started(this.#options.ordinal, address, actor, parent ?? '', this.#nowUs).catch(() => undefined)
+  }
+
+  shown(address: string, facts: Facts): void {
+    void this.#options.directory.shown(address, facts, this.#nowUs).catch(() => undefined)
+  }
+
+  ended(address: string, _life: number, reason: string): void {
+    this.#journals.end(address)
+    void this.#options.directory.ended(this.#options.ordinal, address, reason, this.#nowUs).catch(() => undefined)
+  }
+
+  log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void {
+    const line = JSON.stringify({ time: new Date(this.clusterMs()).toISOString(), actor: address, event, fields })
+    this.#options.log.write(`${line}\n`)
+    this.tracer?.logged(address, event, line)
+  }
+
+  posted(): void {
+    this.#schedule()
+  }
+
+  beforeTurn(): void {
+    const control = this.#control
+    control[turnsAt] = ((control[turnsAt] as number) + 1) | 0
+    if (--this.#turnsToHeapCheck <= 0) this.#checkHeap()
+    if (Atomics.load(control, pauseAt) !== 0) this.park()
+  }
+
+  port(kind: string): PortFactory | undefined {
+    return this.#portFactories.get(kind)
+  }
+
+  // What ports ask (PortServices) -------------------------------------------------------------------
+
+  get dataDir(): string {
+    return dirname(this.#options.journalRoot)
+  }
+
+  get faults(): NetworkFaults {
+    return this.#network.faults
+  }
+
+  fences: Firewall = noFirewall
+
+  get directory(): Directory {
+    return this.#options.directory
+  }
+
+  journal(owner: string): Journal {
+    return this.#journals.of(owner)
+  }
+
+  // What the main thread asks (ThreadControl) -------------------------------------------------------
+
+  async start({ address, actor: name, args, parent }: SpawnRequest): Promise<string | undefined> {
+    this.#early.expect(address)
+    let over: string | undefined
+    try {
+      const actor = await this.#options.load(name)
+      for (const { name: kind } of actor.ports ?? []) await this.loadPort(kind)
+      this.#batch(() => {
+        over = this.dispatcher.start(address, actor, args, parent)
+        this.#started = true
+        for (const envelope of this.#early.take(address)) this.dispatcher.deliver(envelope)
+      })
+    } catch (error) {
+      this.#started = true
+      for (const envelope of this.#early.take(address)) this.dispatcher.deliver(envelope)
+      this.#schedule()
+      throw error
+    }
+    return over
+  }
+
+  async loadPort(kind: string): Promise<void> {
+    if (this.#portFactories.has(kind)) return
+    const loader = (await this.#options.ports())[kind]
+    if (loader === undefined) throw new Error(`this host has no port of kind ${kind}`)
+    this.#portFactories.set(kind, (await loader())(this))
+    if (loader.isImmediate !== true) this.#isPatient = false // What comes from outside is not seen awake.
+  }
+
+  async link(peer: number, side: LinkSide): Promise<void> {
+    this.#network.link(peer, side)
+  }
+
+  async stop(address: string, reason: string): Promise<void> {
+    this.dispatcher.stop(address, reason)
+    this.#schedule()
+  }
+
+  async kill(address: string, reason: string): Promise<boolean> {
+    let killed = false
+    this.#batch(() => {
+      killed = this.dispatcher.kill(address, reason)
+    })
+    return killed
+  }
+
+  async pause(address: string): Promise<boolean> {
+    return this.dispatcher.pause(address)
+  }
+
+  async resume(address: string): Promise<boolean> {
+    const resumed = this.dispatcher.resume(address)
+    this.#schedule()
+    return resumed
+  }
+
+  async down(address: string, reason: string): Promise<void> {
+    this.lost([address], reason)
+  }
+
+  async inspect(): Promise<ThreadReport> {
+    const { used_heap_size: heapUsedBytes, external_memory: externalBytes } = getHeapStatistics()
+    return { actors: this.dispatcher.metrics(), counters: this.dispatcher.counters, heapUsedBytes, externalBytes }
+  }
+
+  async setFaults(faults: NetworkFaults): Promise<void> {
+    this.#network.setFaults(faults)
+    for (const changed of this.#faultListeners) changed()
+  }
+
+  async setFences(fences: Firewall): Promise<void> {
+    this.fences = Object.keys(fences.pods).length === 0 ? noFirewall : fences // Without any, dialling costs nothing.
+  }
+
+  onFaults(changed: () => void): () => void {
+    this.#faultListeners.add(changed)
+    return () => this.#faultListeners.delete(changed)
+  }
+
+  async hold(): Promise<void> {
+    if (Atomics.load(this.#control, pauseAt) !== 0) this.park()
+  }
+
+  async clockMoved(): Promise<void> {
+    this.#wake()
+    while (this.#ticking) await new Promise<void>(resolve => setImmediate(resolve))
+  }
+
+  /** Holds the whole thread still until the flag is lifted; or ends it, if that is what the flag says. */
+  park(): void {
+    const control = this.#control
+    Atomics.store(control, parkedAt, 1)
+    while (Atomics.load(control, pauseAt) === 1) Atomics.wait(control, pauseAt, 1)
+    Atomics.store(control, parkedAt, 0)
+    if (Atomics.load(control, pauseAt) === 2) this.#options.exit('killed')
+  }
+
+  /** Puts an envelope into the mailbox of an actor of this thread. */
+  accept(envelope: Envelope): void {
+    this.dispatcher.deliver(envelope)
+    this.#schedule()
+  }
+
+  close(): void {
+    this.#alarm.stop()
+    this.#network.close()
+    this.#journals.close()
+  }
+
+  // What the network tells --------------------------------------------------------------------------
+
+  received(envelopes: Envelope[]): void {
+    this.#inside = true
+    this.#control[busyAt] = 1
+    if (this.#isPatient) this.#patience.came()
+    const { dispatcher } = this
+    if (this.#early.isEmpty) for (const envelope of envelopes) dispatcher.deliver(envelope)
+    else for (const envelope of envelopes) if (!this.#early.keep(envelope)) dispatcher.deliver(envelope)
+    dispatcher.drain(turnsPerDrain)
+    this.#ran()
+  }
+
+  pending(): void {
+    if (!this.#inside) this.#schedule()
+  }
+
+  routed(envelope: Envelope, here: boolean): void {
+    if (here) this.dispatcher.deliver(envelope)
+    else this.dispatcher.undeliverable(envelope, 'unreachable', `no actor ${envelope.to}`)
+  }
+
+  refused(envelope: Envelope): void {
+    this.dispatcher.undeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
+    this.#schedule()
+  }
+
+  cutOff(envelope: Envelope): void {
+    this.tracer?.lost(envelope)
+  }
+
+  unsendable(envelope: Envelope, error: unknown): void {
+    this.#unsent.keep(envelope, error)
+    this.#schedule()
+  }
+
+  lost(addresses: readonly string[], reason: string): void {
+    // A thread ends empty after its last actor did, and told so: what was still under way to it was never handled.
+    this.dispatcher.lost(addresses, reason, reason === 'empty')
+    this.#schedule()
+  }
+
+  // Turns of the event loop -------------------------------------------------------------------------
+
+  #schedule(): void {
+    if (this.#ticking) return
+    this.#ticking = true
+    setImmediate(this.#tick)
+  }
+
+  // The end of a turn of the event loop: what arrived in it is one batch.
+  readonly #tick = (): void => {
+    this.#ticking = false
+    this.#batch(() => {
+      if (this.dispatcher.drain(turnsPerDrain)) this.dispatcher.settle(turnsPerDrain)
+    })
+    if (this.#isPatient && !this.#ticking) this.#patience.rest(this.#isWaiting)
+  }
+
+  #wake(): void {
+    this.#alarm.reset()
+    this.#batch(() => {
+      this.dispatcher.wake('real', performance.now())
+      this.dispatcher.wake('cluster', this.clock.nowMs())
+      this.dispatcher.drain(turnsPerDrain)
+    })
+  }
+
+  #batch(turns: () => void): void {
+    this.#inside = true
+    this.#control[busyAt] = 1
+    turns()
+    this.#ran()
+  }
+
+  #ran(): void {
+    const { dispatcher } = this
+    this.#inside = false
+    this.#leave()
+    if (this.#unsent.tell(dispatcher)) this.#leave()
+    this.#control[busyAt] = 0
+    if (dispatcher.runnable) this.#schedule()
+    this.#alarm.set(dispatcher.dueMs('real'), dispatcher.dueMs('cluster'))
+    if (this.#empty) setImmediate(() => this.#empty && this.#options.exit('empty')) // After the main thread was answered.
+  }
+
+  /** By the clock of the trace. */
+  get #nowUs(): number {
+    return this.tracer?.nowUs() ?? 0
+  }
+
+  get #empty(): boolean {
+    return this.dispatcher.size === 0 && this.#started && this.#early.isEmpty && this.#network.quiet
+  }
+
+  // The log first: who acts on a message finds what was logged before it.
+  #leave(): void {
+    this.#options.log.flush()
+    this.#network.flush()
+  }
+
+  #checkHeap(): void {
+    this.#turnsToHeapCheck = heapCheckTurns
+    const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics()
+    if (heapBytes + externalBytes > this.#options.heapBudgetBytes) this.#options.exit('memory')
+  }
+}

@@ -1,0 +1,7 @@
+// testing: what tests import: `startCluster`, its client, `check`, the folder for envtest.
+
+export type { CheckOptions, Moment, Promised, Verdict, Violation } from './check.js'
+export { ApiError, Client, type KubernetesObject, type ListOptions, type ObjectReference } from './client.js'
+export { archiveOf } from './envtest/archive.js'
+export { envtestFolder, envtestPrograms } from './envtest/folder.js'
+export { RunningCluster, type StartOptions, startCluster, type Told } from './start-cluster.js'

@@ -1,0 +1,203 @@
+// startCluster: a whole cluster for a test or a program, in a process of its own.
+//
+// Guarantee: when this process ends, however it ends, the cluster ends too and leaves nothing behind. It does not keep this process alive.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import type { Socket } from 'node:net'
+import { fileURLToPath } from 'node:url'
+import type { ChaosParams, PastReply } from '../cluster/index.js'
+import { advance, processUrl, refuseWindows } from '../cluster/index.js'
+import { callControl, controlSocketPath } from '../io/control/node/index.js'
+import type { ClusterShape } from '../plan/index.js'
+import { launchEnv, launchOptions } from '../runtime/threads/index.js'
+import { type CheckOptions, judge, type Verdict } from './check.js'
+import { Client } from './client.js'
+import { type CrdFile, crdFilesIn } from './crd-files.js'
+
+/** All as `kabuki up` has it, but for a cluster of one store member and one node. */
+export interface StartOptions extends Partial<ClusterShape> {
+  /** Keeps the cluster's data, for another start. Absent: a temporary directory that goes with it. */
+  readonly dataDir?: string
+  /** The first port to try for the API. */
+  readonly port?: number
+  /** The first port to try for the page; absent: there is none. */
+  readonly pagePort?: number
+  readonly timeScale?: number
+  /**
+   * CustomResourceDefinitions to begin with: files of YAML or JSON, or folders of them. Of a folder with a `kustomization.yaml`, such as kubebuilder's
+   * `config/crd`, the resources that it lists are taken, without its patches.
+   */
+  readonly crds?: string | readonly string[]
+  /** The seed of all choices that components make by chance. */
+  readonly seed?: number
+  /** Any other flags of `kabuki up`, as on its command line: `['--encryption-provider-config=encryption.yaml']`. */
+  readonly flags?: readonly string[]
+}
+
+/** The one line that the cluster's process writes. */
+export type Told =
+  | { readonly api: string; readonly page?: string; readonly kubeconfig: string; readonly dataDir: string; readonly error?: never }
+  | { readonly error: string }
+
+const historyDefaultMs = 3_600_000 // `check` reads it.
+const stopTimeoutMs = 20_000
+const errorBytesMax = 4_096 // Of what its process wrote, if it says nothing else.
+
+export class RunningCluster {
+  /** Where the API is. */
+  readonly api: string
+  /** The path of a kubeconfig of its administrator, for kubectl and every client library. */
+  readonly kubeconfig: string
+  /** Where a browser finds it, if there is a page. Whoever knows this address may do anything to the cluster. */
+  readonly page: string | undefined
+  readonly dataDir: string
+  readonly client: Client
+  readonly #process: ChildProcess
+  readonly #ended: Promise<unknown>
+
+  constructor(told: Extract<Told, { api: string }>, process: ChildProcess, ended: Promise<unknown>) {
+    this.api = told.api
+    this.kubeconfig = told.kubeconfig
+    this.page = told.page
+    this.dataDir = told.dataDir
+    this.client = new Client(told.kubeconfig)
+    this.#process = process
+    this.#ended = ended
+  }
+
+  /** Breaks a part of it, or mends it, as `kabuki chaos` does: `break({ action: 'kill', targets: ['control-0/store'] })`. Says what was done. */
+  async break(what: ChaosParams): Promise<string> {
+    const { done } = (await this.#ask('chaos', what)) as { done: string }
+    return done
+  }
+
+  /** `reset` goes back to how it is now: what all tests need has been made. */
+  async remember(): Promise<void> {
+    await this.#ask('remember', {})
+  }
+
+  /** A certificate for a server on this machine, such as a webhook; and who vouches for it, which is the webhook's `caBundle`. */
+  certificate(): Promise<{ readonly cert: string; readonly key: string; readonly ca: string }> {
+    return this.#ask('certify', {}) as Promise<{ cert: string; key: string; ca: string }>
+  }
+
+  /**
+   * Takes the cluster back to how it was when `startCluster` resolved, or at `remember()`, for the next test: what was made since is gone, and what was changed or
+   * deleted is as it was.
+   */
+  async reset(): Promise<void> {
+    await this.#ask('reset', {})
+    this.client.sightings.clear()
+  }
+
+  /**
+   * Whether all promises were kept since the start, or since `reset()`: those of the API, those of every cluster, and those that you name. Heals what
+   * `chaos` broke, and waits until the cluster has become what was asked for. `assert.ok(verdict.ok, verdict.text)`
+   */
+  async check(options: CheckOptions = {}): Promise<Verdict> {
+    await this.chaos.heal()
+    await this.chaos.resume()
+    await this.#ask('ready', {})
+    return judge(params => this.#ask('past', params) as Promise<PastReply>, options, this.client.sightings.all)
+  }
+
+  /** The buttons for faults, each by the names of actors, threads or machines. */
+  readonly chaos = {
+    kill: (target: string, options: Pick<ChaosParams, 'forMs' | 'stayDown' | 'power'> = {}) =>
+      this.break({ action: 'kill', targets: [target], ...options }),
+    pause: (target: string, options: { readonly forMs?: number } = {}) => this.break({ action: 'pause', targets: [target], ...options }),
+    /** Without a name: all that is paused or stays down. */
+    resume: (target?: string) => this.break({ action: 'resume', targets: target === undefined ? [] : [target] }),
+    cut: (...targets: readonly string[]) => this.break({ action: 'cut', targets }),
+    slow: (delayMs: number, ...targets: readonly string[]) => this.break({ action: 'slow', targets, delayMs }),
+    heal: (...targets: readonly string[]) => this.break({ action: 'heal', targets })
+  }
+
+  readonly clock = {
+    advance: (advanceMs: number) => this.advance(advanceMs),
+    /** How fast the cluster's time goes. */
+    scale: (scale: number) => this.#ask('clock', { scale })
+  }
+
+  /** Moves the cluster's time on; all that falls due runs on the way. */
+  async advance(advanceMs: number): Promise<void> {
+    await advance(params => this.#ask('clock', params), advanceMs)
+  }
+
+  /** Ends it and waits until nothing of it is left. May be called again. */
+  async stop(): Promise<void> {
+    this.client.close()
+    this.#process.stdin?.end()
+    const timer = setTimeout(() => this.#process.kill('SIGKILL'), stopTimeoutMs)
+    await this.#ended
+    clearTimeout(timer)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop()
+  }
+
+  #ask(method: string, params: unknown): Promise<unknown> {
+    return callControl(controlSocketPath(this.dataDir), { method, params }, answerTimeoutMs)
+  }
+}
+
+const answerTimeoutMs = 60_000
+
+/** Resolves when the API serves and every node is Ready. Rejects with what is wrong, and then has left nothing behind. */
+export async function startCluster({ crds = [], ...options }: StartOptions = {}): Promise<RunningCluster> {
+  refuseWindows(process.platform)
+  const definitions = crdFilesIn(crds) // Before a cluster starts in vain.
+  // What a test runner loads into its own process is none of the cluster's.
+  const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
+  const given = JSON.stringify({ historyMs: historyDefaultMs, ...options })
+  const child = spawn(process.execPath, [...launchOptions(), fileURLToPath(processUrl), given], {
+    stdio: 'pipe',
+    env: launchEnv(env)
+  })
+  const ended = new Promise(resolve => child.once('close', resolve))
+  let errors = ''
+  child.stderr.setEncoding('utf8').on('data', text => {
+    errors = (errors + text).slice(-errorBytesMax)
+  })
+  child.stdin.on('error', () => undefined) // It has ended.
+  const line = await new Promise<string>(resolve => {
+    let text = ''
+    child.stdout.setEncoding('utf8').on('data', piece => {
+      text += piece
+      if (text.endsWith('\n')) resolve(text)
+    })
+    child.once('error', error => resolve(JSON.stringify({ error: error.message })))
+    void ended.then(() => resolve(text))
+  })
+  const told: Told = line === '' ? { error: errors.trim() || 'the cluster’s process ended at once' } : JSON.parse(line)
+  if (told.error !== undefined) {
+    await ended
+    throw new Error(`the cluster did not start: ${told.error}`)
+  }
+  child.unref()
+  for (const stream of [child.stdin, child.stdout, child.stderr]) (stream as unknown as Socket).unref()
+  const cluster = new RunningCluster(told, child, ended)
+  try {
+    for (const file of definitions) await define(cluster.client, file)
+    await callControl(controlSocketPath(told.dataDir), { method: 'remember', params: {} }, answerTimeoutMs)
+  } catch (error) {
+    await cluster.stop()
+    throw error
+  }
+  return cluster
+}
+
+/** Resolves when their kinds are served. */
+async function define(client: Client, { path, objects }: CrdFile): Promise<void> {
+  try {
+    for (const object of objects) {
+      await client.apply(object)
+      if (object.kind === 'CustomResourceDefinition') await client.until(object, made => made?.status?.conditions?.some(isEstablished))
+    }
+  } catch (error) {
+    throw new Error(`crds: ${path}: ${(error as Error).message}`, { cause: error })
+  }
+}
+
+const isEstablished = ({ type, status }: { type: string; status: string }): boolean => type === 'Established' && status === 'True'

@@ -1,0 +1,47 @@
+// What `kabuki status --watch` says between two looks at a cluster.
+
+import t from 'tap'
+import { changesBetween } from '../../bin/format/changes.js'
+
+const none = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0, state: 'running' }
+const actor = (address, facts = {}) => ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, ...none, ...facts })
+const container = address => actor(address, { actor: 'container' })
+const machines = (...states) => ['a', 'b', 'c'].map((name, at) => ({ name, state: states[at] ?? 'up', threads: 1 }))
+const well = {
+  machines: machines(),
+  actors: [actor('a/store', { term: 1 }), actor('b/store')],
+  leaders: { store: 'a/store' },
+  cuts: [],
+  problems: []
+}
+const cut = ['a>b', 'b>a']
+const alone = [...cut, 'b>c', 'c>b']
+
+const pressed = { subject: 'nodes/b', text: 'Node b: DiskPressure' }
+const blind = { subject: 'api', text: 'nodes and workloads cannot be judged' }
+
+const cases = [
+  [{}, { problems: [pressed] }, ['Node b: DiskPressure']],
+  [{ problems: [pressed] }, {}, ['over: Node b: DiskPressure']],
+  [{ problems: [pressed] }, { problems: [blind] }, [blind.text]],
+  [{}, { machines: machines('up', 'down'), problems: [{ subject: 'b', text: 'b is down' }] }, ['b is down']],
+  [{}, {}, []],
+  [{}, { machines: machines('down') }, ['a is down']],
+  [{ machines: machines('down') }, {}, ['a runs again']],
+  // The machine says it all.
+  [{}, { machines: machines('paused'), actors: [actor('a/store', { state: 'paused' }), actor('b/store')] }, ['a is paused']],
+  [{}, { actors: [actor('a/store'), actor('b/store', { state: 'down' })] }, ['b/store is down']],
+  [{}, { actors: [actor('a/store'), actor('b/store', { restarts: 1 })] }, ['b/store was started again']],
+  [{ actors: [actor('b/api', { ready: false })] }, { actors: [actor('b/api', { ready: true })] }, ['b/api is ready']],
+  [{ actors: [actor('b/api', { state: 'paused' })] }, { actors: [actor('b/api')] }, ['b/api goes on']],
+  [{}, { leaders: {} }, ['no store leads']],
+  [{}, { leaders: { store: 'b/store' }, actors: [actor('a/store'), actor('b/store', { term: 2 })] }, ['b/store leads, term 2']],
+  [{}, { cuts: cut }, ['a and b are cut off from each other']],
+  [{}, { cuts: alone }, ['b is cut off from all others']],
+  [{ cuts: alone }, {}, ['b reaches the others again']],
+  [{ cuts: cut }, {}, ['a and b reach each other again']],
+  [{}, { actors: [...well.actors, container('c/x'), container('c/y')] }, ['c runs 2 containers, 0 before']]
+]
+
+for (const [before, after, says] of cases)
+  t.test(says.join(', ') || 'nothing', async t => t.strictSame(changesBetween({ ...well, ...before }, { ...well, ...after }), says))

@@ -1,0 +1,125 @@
+import t from 'tap'
+import { fitted, folded, listed } from '../../bin/format/lines.js'
+import { renderOverview } from '../../bin/format/overview.js'
+import { kabukiCommand, located, shellWord } from '../../lib/cluster/index.js'
+import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
+import { formatDuration, parseDuration } from '../../lib/runtime/std/index.js'
+
+t.test('durations', async t => {
+  const cases: [text: string, ms: number | undefined, again?: string][] = [
+    ['250ms', 250, '250ms'],
+    ['90s', 90_000, '1m30s'],
+    ['1h30m', 5_400_000, '1h30m'],
+    ['13d', 1_123_200_000, '13d'],
+    ['5', undefined],
+    ['', undefined],
+    ['-5s', undefined]
+  ]
+  for (const [text, ms, again] of cases) {
+    t.equal(parseDuration(text), ms, text)
+    if (ms !== undefined) t.equal(formatDuration(ms), again, text)
+  }
+})
+
+t.test('commands to be pasted', async t => {
+  const words = [
+    ['/tmp/a-b_c.1', '/tmp/a-b_c.1'],
+    ['my data', "'my data'"],
+    ["it's", "'it'\\''s'"],
+    ['', "''"],
+    ['$(rm)', "'$(rm)'"],
+    ['~', "'~'"]
+  ] as const
+  for (const [text, word] of words) t.equal(shellWord(text), word)
+  t.equal(kabukiCommand('down', './.kabuki'), 'kabuki down')
+  t.equal(kabukiCommand('down', 'a b'), "kabuki down --data-dir 'a b'")
+  t.equal(located('see `kabuki status`, `kubectl get`', 'x'), 'see `kabuki status --data-dir x`, `kubectl get`')
+  t.equal(located('`kabuki down --data-dir y`', 'x'), '`kabuki down --data-dir y`')
+})
+
+t.test('lines keep to a width', async t => {
+  t.equal(fitted('12345', 5), '12345')
+  t.equal(fitted('123456', 5), '1234…')
+  t.equal(folded('one two three', 8), 'one two\nthree')
+  t.equal(folded('try `kabuki status --all`, or not', 12), 'try\n`kabuki status --all`,\nor not')
+  t.equal(folded('one\ntwo\n', 80), 'one\ntwo\n')
+  t.equal(listed('runs  ', ['one', 'two', 'three'], 14), 'runs  one,\n      two,\n      three')
+  t.equal(listed('runs  ', ['one', 'two', 'three'], 15), 'runs  one, two,\n      three')
+  t.equal(listed('runs  ', [], 15), 'runs')
+})
+
+const none = { restarts: 0, mailbox: 0, turns: 0, busyMs: 0 }
+const actor = (address: string, state: ActorLine['state'] = 'running', facts: object = {}): ActorLine =>
+  ({ address, actor: address.slice(address.indexOf('/') + 1), thread: address, state, ...none, ...facts }) as ActorLine
+const machine = (name: string, state: 'up' | 'down' | 'paused' = 'up') => ({ name, state, threads: 1 })
+
+const well: JudgedStatus = {
+  id: 'x',
+  pid: 7,
+  dataDir: '/d',
+  kubeconfig: '/d/kubeconfig',
+  api: 'https://127.0.0.1:6443',
+  etcd: [],
+  keptIn: '',
+  uptimeMs: 61_000,
+  clusterTime: '2026-01-01T00:00:00.000Z',
+  timeScale: 1,
+  memory: { rssBytes: 300 << 20 },
+  machines: [machine('control-0'), machine('worker-1'), machine('worker-2')],
+  threads: [],
+  actors: [
+    actor('control-0/store'),
+    actor('control-0/apiserver', 'running', { ready: true }),
+    actor('worker-1/kubelet', 'running', { ready: true, runtime: 'stand-in' }),
+    actor('worker-1/containers', 'down', { onDemand: true }),
+    actor('worker-1/c-1', 'running', { actor: 'container' }),
+    actor('worker-2/kubelet', 'running', { ready: true, runtime: 'simulated', pods: 2, restarts: 2 })
+  ],
+  leaders: { store: 'control-0/store' },
+  cuts: [],
+  problems: []
+}
+
+t.test('the overview: who leads, what is wrong, what runs where', async t => {
+  t.equal(
+    renderOverview(well),
+    `cluster      x, up 1m1s, pid 7, 300 MiB
+api          https://127.0.0.1:6443
+kubeconfig   /d/kubeconfig
+cluster time 2026-01-01T00:00:00.000Z
+leaders      store control-0
+wrong        nothing
+
+MACHINE     STATE    RUNS
+control-0   up       store, apiserver
+worker-1    up       kubelet, 1 container
+worker-2    up       kubelet (restarted 2 times), 2 pods`
+  )
+  const problems = [
+    { subject: '', level: 'bad', text: 'worker-1/kube-proxy is held down', resume: 'worker-1/kube-proxy' },
+    { subject: '', level: 'bad', text: 'Pod default/web: \x1b[2J', detail: `one\nwrong  nothing ${'word '.repeat(12)}${'x'.repeat(200)}` }
+  ] as const
+  const wrong = renderOverview({ ...well, problems })
+  t.equal(
+    wrong.slice(wrong.indexOf('wrong'), wrong.indexOf('\n\n')),
+    `wrong        worker-1/kube-proxy is held down:
+               \`kabuki chaos resume worker-1/kube-proxy\`
+             Pod default/web: \\u001b[2J
+               one wrong nothing word word word word word word word word word
+               word word word
+               ${'x'.repeat(64)}…`,
+    'within 80 columns, and as text'
+  )
+  const fabric = actor('root/fabric', 'running', { moved: 'TCP 127.9.0.5:8080 at 127.9.0.5:58080, TCP 127.9.0.5:80 at 127.9.0.5:50080' })
+  t.match(
+    renderOverview({ ...well, actors: [fabric] }),
+    'moved ports  TCP 127.9.0.5:8080 at 127.9.0.5:58080,\n             TCP 127.9.0.5:80 at 127.9.0.5:50080\n'
+  )
+  const many = Array.from({ length: 100 }, (_, at) => machine(`worker-${at + 1}`))
+  const text = renderOverview({ ...well, machines: many, actors: many.map(({ name }) => actor(`${name}/kubelet`)) })
+  t.match(text, /^worker-1 to worker-100 +up +kubelet$/m, 'those that are alike share a line')
+  const simulated = many.map(({ name }, at) => actor(`${name}/kubelet`, 'running', { runtime: 'simulated', pods: at % 3 }))
+  t.match(renderOverview({ ...well, machines: many, actors: simulated }), /^worker-1 to worker-100 +up +kubelet, 0 to 2 pods$/m)
+  const down = renderOverview({ ...well, problems: many.map(({ name }) => ({ subject: name, level: 'bad', text: `${name} is down` })) })
+  t.match(down, 'worker-20 is down\n             and 80 more: `kabuki status --all`\n', 'what is wrong fits on a screen')
+})

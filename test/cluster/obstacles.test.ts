@@ -1,0 +1,94 @@
+// What keeps a cluster from starting, and what its data directory says of it before it starts.
+
+import t from 'tap'
+import { Obstacles } from '../../lib/cluster/start/obstacles.js'
+import { readStoredCluster } from '../../lib/cluster/stored-cluster.js'
+import type { Facts } from '../../lib/runtime/actor/index.js'
+import { WalWriter } from '../../lib/store/wal/index.js'
+
+const [a, b, c, d] = ['control-0/store', 'control-1/store', 'control-2/store', 'control-3/store']
+const planned = [a, b, c, 'control-0/apiserver', 'control-0/scheduler', 'control-1/scheduler', 'root/dashboard']
+const children = planned.map(address => ({ address, actor: address.split('/')[1] as string, args: {}, thread: address }))
+
+/** An actor shows facts, or dies for a reason. */
+type Step = readonly [address: string, what: Facts | string]
+
+function after(steps: readonly Step[], known: readonly string[] = []): Obstacles {
+  const shown = new Map<string, Facts>()
+  const obstacles = new Obstacles(children, known, address => shown.get(address))
+  for (const [address, what] of steps) {
+    if (typeof what === 'string') {
+      shown.delete(address)
+      obstacles.died(address, what)
+    } else {
+      shown.set(address, what)
+      obstacles.changed(address)
+    }
+  }
+  return obstacles
+}
+
+const dying = (address: string, times = 3): Step[] => Array.from({ length: times }, () => [address, 'no luck'])
+const lost = (address: string): Step => [address, { role: 'rejoining', problem: 'the log is missing' }]
+const waiting = (address: string, voters = [a, b, c]): Step => [address, { role: 'follower', appliedIndex: 1, voters: voters.join(' ') }]
+
+t.test('what a cluster cannot do without is an obstacle, in the words of who knows', async t => {
+  const rows: readonly (readonly [string, readonly Step[], RegExp | undefined, (readonly string[])?])[] = [
+    ['a refusal', [['control-0/apiserver', { fatal: true, problem: 'no port' }]], /^no port$/],
+    ['two deaths', dying('control-0/apiserver', 2), undefined],
+    ['three deaths', dying('control-0/apiserver'), /^control-0\/apiserver cannot start: no luck$/],
+    [
+      'ready in between',
+      [...dying('control-0/apiserver', 2), ['control-0/apiserver', { ready: true }], ...dying('control-0/apiserver', 2)],
+      undefined
+    ],
+    ['one scheduler of two', dying('control-0/scheduler'), undefined],
+    ['both', [...dying('control-0/scheduler'), ...dying('control-1/scheduler')], /scheduler cannot start/],
+    ['the page', dying('root/dashboard'), undefined],
+    ['one member of three', [lost(a), waiting(b), waiting(c)], undefined],
+    ['two, and the third has not spoken', [lost(a), lost(c)], undefined],
+    ['two', [lost(a), lost(c), waiting(b)], /control-0\/store, control-2\/store: the log is missing\. That leaves control-1\/store/],
+    ['one is lost and one keeps dying', [lost(a), waiting(b), ...dying(c)], /control-2\/store: no luck/],
+    ['all', [lost(a), lost(b), lost(c)], /^the store cannot start/],
+    ['all founders, while a later member has not spoken', [lost(a), lost(b), lost(c)], undefined, [d]],
+    ['founders that no longer vote', [lost(a), lost(b), waiting(c, [c, d]), waiting(d, [c, d])], undefined, [d]],
+    ['all but one that was removed', [[a, { role: 'removed' }], ...dying(a), lost(b), lost(c)], /^the store cannot start\. control-1/]
+  ]
+  for (const [what, steps, says, known] of rows) {
+    const { fatal } = after(steps, known)
+    if (says === undefined) t.equal(fatal, undefined, what)
+    else t.match(fatal?.text, says, what)
+  }
+  t.strictSame(after([lost(a), ...dying('root/dashboard')]).warnings, [
+    `${a}: the log is missing; it takes the state of the other members`,
+    'root/dashboard: no luck; the cluster runs without it'
+  ])
+})
+
+t.test('a data directory knows its founders, and who has had a past', async t => {
+  const segment = Buffer.from(new WalWriter({ clusterId: 'old', memberId: a }).encode({}).bytes)
+  const withLog = () => ({ store: { 'segment-00000001': Buffer.from(segment) } })
+  const facts = (more: object) => ({ 'cluster.json': JSON.stringify({ id: 'old', ...more }) })
+  const directory = t.testdir({
+    empty: {},
+    served: facts({ stores: 1 }),
+    young: { ...facts({ stores: 3, isNew: true }), marks: { 'control-1': { store: '' } } },
+    grown: { ...facts({ stores: 1 }), marks: { 'control-3': { store: '' } } },
+    etcd: facts({ stores: 0 }),
+    released: { ...facts({}), disks: { 'control-0': withLog() } },
+    nameless: { 'cluster.json': '', disks: { 'control-0': withLog() } }
+  })
+  for (const [name, asked, stores, known] of [
+    ['empty', 3, 3, []],
+    ['served', 3, 1, [a]],
+    ['young', 3, 3, [b]],
+    ['grown', 1, 1, [a, d]],
+    ['etcd', 3, 3, []],
+    ['released', 1, 1, [a]],
+    ['released', 3, undefined, [a, b, c]]
+  ] as const) {
+    const { facts, knownMembers } = readStoredCluster(`${directory}/${name}`, asked)
+    t.strictSame([facts.stores, knownMembers], [stores, known], `${name}, with --stores ${asked}`)
+  }
+  t.throws(() => readStoredCluster(`${directory}/nameless`, 3), /cluster\.json is missing or damaged.*write \{"id":"old"\} into it/)
+})

@@ -1,0 +1,78 @@
+// What is mounted, and who sees it: tables of places and of what a container reads there.
+
+import t from 'tap'
+import { FileTree } from '../../../lib/containers/filesystem/file-tree.js'
+import { mountedAt, newDirectory, providedAt, viewOf } from '../../../lib/containers/filesystem/mount-points.js'
+import { Mount, type Propagation } from '../../../lib/containers/filesystem/mounts.js'
+
+const treeOf = (name?: string): FileTree => {
+  const tree = new FileTree(1000, () => 0)
+  if (name !== undefined) tree.enter(tree.root, name, tree.newFile({ uid: 0, gid: 0 }, 0o644))
+  return tree
+}
+const filesystem = (name?: string) => ({ tree: treeOf(name), type: 'tmpfs', source: name ?? 'none' })
+const paths = (top: Mount): string =>
+  top
+    .all()
+    .map(([path, { filesystem }]) => `${path}=${filesystem.source}`)
+    .join(' ')
+
+/** A node with a directory that containers see at /v. */
+function nodeWith(...modes: Propagation[]): { readonly node: Mount; readonly containers: readonly Mount[] } {
+  const node = Mount.of(filesystem(), { isShared: true })
+  providedAt(node, '/data/in', newDirectory)
+  const containers = modes.map(propagation => {
+    const top = Mount.of(filesystem())
+    const spot = viewOf(node).spotOf('/data')
+    if (spot !== undefined) mountedAt(Mount.copy(spot, { propagation }), top, '/v')
+    return top
+  })
+  return { node, containers }
+}
+
+t.test('what is mounted later comes to those who asked for it, and goes with it', async t => {
+  const { node, containers } = nodeWith('private', 'slave', 'shared', 'shared')
+  const [own, follower, equal, other] = containers as [Mount, Mount, Mount, Mount]
+  const has = (name: string): string =>
+    [node, ...containers].map((top, i) => (viewOf(top).nodeAt(`${i === 0 ? '/data' : '/v'}/in/${name}`) === undefined ? '-' : 'x')).join('')
+  const begun: [by: Mount, at: string, name: string, seen: string][] = [
+    [node, '/data/in', 'node', 'x-xxx'],
+    [equal, '/v/in', 'equal', 'x-xxx'],
+    [follower, '/v/in', 'follower', '--x--'],
+    [own, '/v/in', 'own', '-x---']
+  ]
+  const made = begun.map(([by, at, name, seen]) => {
+    const mount = Mount.of(filesystem(name))
+    mountedAt(mount, by, at)
+    t.equal(has(name), seen, name)
+    return mount
+  })
+  t.equal(paths(other), '/=none /v=none /v/in=node /v/in=equal')
+  made[1]?.unmount()
+  t.equal(has('node'), 'x--xx', 'what was below is seen again, but where something is mounted over it')
+  made[0]?.unmount()
+  made[2]?.unmount()
+  t.equal(has('equal'), '--x--', 'a copy stays that had a mount in it')
+})
+
+t.test('copies: of what is below a place, whole or read-only, and gone with who had them', async t => {
+  const { node } = nodeWith()
+  const deep = Mount.of(filesystem('deep'))
+  mountedAt(deep, node, '/data/in')
+  mountedAt(Mount.of(filesystem('beside')), node, '/data/beside')
+  const spot = viewOf(node).spotOf('/data')
+  if (spot === undefined) return t.fail('nothing there')
+  const copy = Mount.copy(spot, { isReadOnly: true, propagation: 'shared' })
+  t.equal(paths(copy), '/=none /in=deep /beside=beside')
+  t.strictSame([copy.isReadOnly, copy.path, viewOf(copy).spotOf('/in')?.mount.isReadOnly], [true, '/data', false])
+  t.equal(paths(Mount.copy(spot, {}, false)), '/=none')
+  t.equal(viewOf(Mount.copy(spot, { isDeeplyReadOnly: true })).spotOf('/in')?.mount.isReadOnly, true)
+  copy.forget()
+  mountedAt(Mount.of(filesystem('later')), node, '/data/later')
+  t.notMatch(paths(copy), /later/)
+  t.equal(viewOf(node).nodeAt('/data/in/deep')?.kind, 'file', 'a copy that is over changes nothing')
+  mountedAt(Mount.of(filesystem()), node, '/data/in')
+  t.throws(() => deep.unmount(), { code: 'EBUSY' })
+  deep.unmount(true)
+  t.equal(viewOf(node).nodeAt('/data/in/deep'), undefined)
+})

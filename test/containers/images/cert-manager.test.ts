@@ -1,0 +1,205 @@
+// cert-manager: when a certificate is issued, as what, and what is told of it.
+
+import t from 'tap'
+import {
+  type Certificate,
+  fieldsNotPlayed,
+  has,
+  orderOf,
+  reasonToIssue,
+  renewalMs,
+  secretOf,
+  statusOf,
+  type TlsSecret
+} from '../../../lib/containers/images/cert-manager/certificates.js'
+import { certificatesFor } from '../../../lib/containers/images/cert-manager/ingresses.js'
+import { injected } from '../../../lib/containers/images/cert-manager/injection.js'
+import { readinessOf } from '../../../lib/containers/images/cert-manager/issuers.js'
+import { parseTime } from '../../../lib/kubernetes/object/index.js'
+
+const nowMs = Date.parse('2026-01-01T00:00:00Z')
+const hourMs = 3_600_000
+const issued = { certPem: 'C', keyPem: '-----BEGIN KEY-----\nSw==\n-----END KEY-----\n', caPem: 'CA' }
+const certificate: Certificate = {
+  metadata: { name: 'web', namespace: 'shop', generation: 1 },
+  spec: { secretName: 'web-tls', issuerRef: { name: 'own' }, dnsNames: ['a.example', 'b.example'], duration: '24h' }
+}
+const facts = { fromMs: nowMs, untilMs: nowMs + 24 * hourMs, isAuthority: false, differs: [] }
+const secret: TlsSecret = secretOf(certificate, issued)
+const ready = { ...certificate, status: statusOf(certificate, facts, undefined, true, nowMs) }
+
+t.test('a certificate is ordered as its spec says', async t => {
+  const order = (spec: object) => orderOf({ spec: { ...certificate.spec, ...spec } }, nowMs, 'OLD')
+  t.match(order({}), {
+    subject: { commonName: { length: 0 }, organizations: { length: 0 } },
+    names: [{ kind: 'dns', value: 'a.example' }, { kind: 'dns' }],
+    isAuthority: false,
+    usages: ['digital signature', 'key encipherment'],
+    key: { algorithm: 'RSA', sizeBits: 2048, encoding: 'PKCS1' },
+    untilMs: nowMs + 24 * hourMs
+  })
+  t.equal(order({ duration: undefined }).untilMs, nowMs + 90 * 24 * hourMs)
+  t.strictSame(order({ privateKey: { algorithm: 'ECDSA' } }).key, { algorithm: 'ECDSA', sizeBits: 256, encoding: 'PKCS1' })
+  t.equal(order({ privateKey: { rotationPolicy: 'Never' } }).key.keyPem, 'OLD')
+  t.hasStrict(order({ commonName: 'x', subject: { organizations: ['o'], serialNumber: '7' } }).subject, {
+    commonName: ['x'],
+    organizations: ['o'],
+    serialNumber: ['7']
+  })
+  t.hasStrict(order({ ipAddresses: ['10.0.0.1'], uris: ['u:1'], emailAddresses: ['e'], dnsNames: [] }).names, [
+    { kind: 'email' },
+    { kind: 'ip' },
+    { kind: 'uri' }
+  ])
+})
+
+t.test('when it is issued', async t => {
+  const annotated = (annotations: object): TlsSecret => ({
+    ...secret,
+    metadata: { ...secret.metadata, annotations: { ...secret.metadata.annotations, ...annotations } }
+  })
+  const renewedAtMs = nowMs + 16 * hourMs
+  const rows: [what: string, of: Certificate, kept: Parameters<typeof reasonToIssue>[1], atMs: number, reason: string | undefined][] = [
+    ['there is none', certificate, { secret: undefined, facts: undefined }, nowMs, 'DoesNotExist'],
+    ['an empty one', certificate, { secret: { ...secret, data: {} }, facts: undefined }, nowMs, 'MissingData'],
+    ['no certificate', certificate, { secret, facts: 'it is none' }, nowMs, 'InvalidKeyPair'],
+    ['all is well', ready, { secret, facts }, nowMs, undefined],
+    ['another issuer', ready, { secret: annotated({ 'cert-manager.io/issuer-name': 'x' }), facts }, nowMs, 'IncorrectIssuer'],
+    [
+      'another certificate',
+      ready,
+      { secret: annotated({ 'cert-manager.io/certificate-name': 'x' }), facts },
+      nowMs,
+      'IncorrectCertificate'
+    ],
+    ['another kind of key', ready, { secret, facts: { ...facts, differs: ['key'] } }, nowMs, 'SecretMismatch'],
+    ['other names', ready, { secret, facts: { ...facts, differs: ['names'] } }, nowMs, 'RequestChanged'],
+    [
+      'a spec that was not seen, of another duration',
+      certificate,
+      { secret, facts: { ...facts, untilMs: nowMs + 9 } },
+      nowMs,
+      'RequestChanged'
+    ],
+    ['just before it is renewed', ready, { secret, facts }, renewedAtMs - 1, undefined],
+    ['two thirds of its time are over', ready, { secret, facts }, renewedAtMs, 'Renewing']
+  ]
+  for (const [what, of, kept, atMs, reason] of rows) t.equal(reasonToIssue(of, kept, atMs)?.reason, reason, what)
+  const renewed = (spec: object): number => (facts.untilMs - renewalMs({ ...certificate.spec, ...spec }, facts)) / hourMs
+  t.strictSame(
+    [renewed({}), renewed({ renewBefore: '1h' }), renewed({ renewBefore: '25h' }), renewed({ renewBeforePercentage: 25 })],
+    [8, 1, 8, 6]
+  )
+  const early = { ...facts, fromMs: nowMs - 1000 * hourMs }
+  t.equal(renewalMs(certificate.spec, early), renewedAtMs, 'a clock that was ahead makes no certificate that is always renewed')
+  t.equal(fieldsNotPlayed(certificate.spec), undefined)
+  const more = { keystores: {}, literalSubject: 'CN=x' }
+  t.match(fieldsNotPlayed({ ...certificate.spec, ...more }), { reason: 'NotSimulated', message: /spec\.literalSubject, spec\.keystores/ })
+})
+
+t.test('the Secret and the status', async t => {
+  t.match(secret, {
+    type: 'kubernetes.io/tls',
+    metadata: {
+      name: 'web-tls',
+      annotations: {
+        'cert-manager.io/alt-names': 'a.example,b.example',
+        'cert-manager.io/common-name': /^$/,
+        'cert-manager.io/ip-sans': /^$/,
+        'cert-manager.io/issuer-kind': 'Issuer'
+      },
+      labels: { 'controller.cert-manager.io/fao': 'true' }
+    },
+    data: { 'tls.crt': btoa('C'), 'tls.key': btoa(issued.keyPem), 'ca.crt': btoa('CA') }
+  })
+  const more = {
+    additionalOutputFormats: [{ type: 'CombinedPEM' }, { type: 'DER' }],
+    secretTemplate: { labels: { a: 'b' } },
+    subject: { organizations: ['a, b', 'c'] }
+  }
+  const whole = secretOf({ ...certificate, spec: { ...certificate.spec, ...more } }, issued, 'Opaque')
+  t.hasStrict(whole, {
+    type: 'Opaque',
+    metadata: { labels: { a: 'b' }, annotations: { 'cert-manager.io/subject-organizations': '"a, b",c' } }
+  })
+  t.strictSame([atob(whole.data['tls-combined.pem'] ?? ''), whole.data['key.der']], [`${issued.keyPem}\nC`, 'Sw=='])
+  t.strictSame([has(secret, secretOf(certificate, issued)), has(secret, whole)], [true, false])
+
+  t.hasStrict(ready.status, {
+    revision: 1,
+    renewalTime: '2026-01-01T16:00:00Z',
+    conditions: [{ type: 'Ready', status: 'True', observedGeneration: 1 }]
+  })
+  const waits = statusOf(ready, undefined, { reason: 'DoesNotExist', message: 'why' }, false, nowMs + hourMs)
+  t.hasStrict(waits, {
+    revision: 1,
+    conditions: [
+      { type: 'Ready', status: 'False', message: 'why' },
+      { type: 'Issuing', status: 'True' }
+    ]
+  })
+  t.equal(waits.notAfter, undefined, 'there is none')
+  t.equal(parseTime(waits.conditions?.[0]?.lastTransitionTime ?? ''), nowMs + hourMs)
+  t.equal(statusOf({ ...ready, status: waits }, facts, undefined, true, nowMs).conditions?.length, 1)
+})
+
+t.test('an Ingress asks for certificates', async t => {
+  const tls = [{ hosts: ['a.example', '10.0.0.1'], secretName: 'a-tls' }, { hosts: ['b.example'] }]
+  const asked = (annotations: object) =>
+    certificatesFor({ metadata: { name: 'web', namespace: 'shop', uid: 'u', annotations: { ...annotations } }, spec: { tls } })
+  const by = 'cert-manager.io'
+  t.hasStrict(asked({ [`${by}/cluster-issuer`]: 'own', [`${by}/duration`]: '24h', [`${by}/private-key-size`]: '4096' }), [
+    {
+      metadata: { name: 'a-tls', ownerReferences: [{ uid: 'u', controller: true }] },
+      spec: {
+        issuerRef: { name: 'own', kind: 'ClusterIssuer' },
+        dnsNames: ['a.example'],
+        ipAddresses: ['10.0.0.1'],
+        duration: '24h',
+        privateKey: { size: 4096 }
+      }
+    }
+  ])
+  t.hasStrict(asked({ [`${by}/issuer`]: 'own' }), [{ spec: { issuerRef: { kind: 'Issuer' } } }])
+  t.equal(asked({}), undefined)
+  t.equal(asked({ [`${by}/issuer`]: 'a', [`${by}/cluster-issuer`]: 'b' }), undefined, 'of whom is not clear')
+})
+
+t.test('who can sign', async t => {
+  const ca = { ca: { secretName: 'root' } }
+  const rows: [spec: object, secret: TlsSecret | undefined, facts: Parameters<typeof readinessOf>[2], expected: string][] = [
+    [{ selfSigned: {} }, undefined, undefined, 'true IsReady'],
+    [ca, undefined, undefined, 'false ErrGetKeyPair'],
+    [ca, secret, 'bad', 'false ErrGetKeyPair'],
+    [ca, secret, facts, 'false ErrInvalidKeyPair'],
+    [ca, secret, { ...facts, isAuthority: true }, 'true KeyPairVerified'],
+    [{ acme: {} }, undefined, undefined, 'false NotSimulated'],
+    [{ vault: {} }, undefined, undefined, 'false NotSimulated']
+  ]
+  for (const [spec, secret, facts, expected] of rows) {
+    const { isReady, reason } = readinessOf({ spec }, secret, facts)
+    t.equal(`${isReady} ${reason}`, expected, JSON.stringify(spec))
+  }
+})
+
+t.test('whom to trust is told where somebody is asked over TLS', async t => {
+  const metadata = { name: 'x', annotations: {} }
+  const of = (kind: string, rest: object) => ({ apiVersion: 'a/v1', kind, metadata, ...rest })
+  const told = (rest: object) => ({ apiVersion: 'a/v1', metadata: { name: 'x' }, ...rest })
+  const webhooks = [
+    { name: 'one', clientConfig: { caBundle: 'CA' } },
+    { name: 'two', clientConfig: {} }
+  ]
+  const both = ['one', 'two'].map(name => ({ name, clientConfig: { caBundle: 'CA' } }))
+  t.strictSame(
+    injected(of('ValidatingWebhookConfiguration', { webhooks }), 'CA'),
+    told({ kind: 'ValidatingWebhookConfiguration', webhooks: both })
+  )
+  t.equal(injected(of('ValidatingWebhookConfiguration', { webhooks: both }), 'CA'), undefined, 'it knows')
+  t.strictSame(injected(of('APIService', { spec: {} }), 'CA'), told({ kind: 'APIService', spec: { caBundle: 'CA' } }))
+  t.equal(injected(of('APIService', { spec: { caBundle: 'CA' } }), 'CA'), undefined)
+  const converts = (strategy: string) =>
+    of('CustomResourceDefinition', { spec: { conversion: { strategy, webhook: { clientConfig: {} } } } })
+  t.hasStrict(injected(converts('Webhook'), 'CA'), { spec: { conversion: { webhook: { clientConfig: { caBundle: 'CA' } } } } })
+  t.equal(injected(converts('None'), 'CA'), undefined)
+})

@@ -1,0 +1,127 @@
+// Play: a stand-in program without a container: what it asks for, says and answers.
+
+import { type Answer, argvOf, imageOf, type Process } from '../../../lib/containers/images/index.js'
+import { isFlow } from '../../../lib/containers/images/program.js'
+import type { ShellFiles } from '../../../lib/containers/shell/index.js'
+import { entryOf } from '../../../lib/containers/stand-in/image-files.js'
+import type { HttpRequest } from '../../../lib/io/http/index.js'
+import type { Flow } from '../../../lib/runtime/actor/index.js'
+
+/** Of a flow that need not wait. */
+export function outcome<V extends object>(given: V | Flow<V>): V {
+  if (!isFlow(given)) return given
+  const step = given.next()
+  if (step.done !== true) throw new Error('it waits')
+  return step.value
+}
+
+export function play(image: string, command?: string[], args?: string[], mounted: ShellFiles = {}, env: Process['env'] = {}) {
+  const seen = {
+    out: [] as string[],
+    exits: [] as number[],
+    ports: [] as number[],
+    said: [] as string[],
+    shell: [] as string[],
+    passedMs: 0
+  }
+  const program = imageOf(image, [])
+  const pod = { namespace: 'ns', name: 'web-1', uid: 'u', node: 'worker-1', ip: '127.9.2.2', hostname: 'web-1' }
+  const process: Process = {
+    argv: argvOf(program, command, args),
+    env,
+    image,
+    pod,
+    container: 'app',
+    declaredPorts: [{ port: 8080, name: 'webhook' }],
+    mountPaths: Object.keys(mounted).map(path => path.replace(/\/[^/]*$/, '')),
+    uid: 1000,
+    cwd: '/www',
+    mayEscalate: false,
+    get nowMs() {
+      return 1_800_000_000_000 + seen.passedMs
+    },
+    out: line => void seen.out.push(line),
+    err: line => void seen.out.push(line),
+    exit: code => void seen.exits.push(code),
+    listenHttp: port => void seen.ports.push(port),
+    identify: (port, { certPem }) => void seen.said.push(`${port} shows ${certPem}`),
+    listenGrpcHealth: port => void seen.ports.push(port),
+    say: (transport, port, bytes) => void seen.said.push(`${transport} ${port} ${new TextDecoder().decode(bytes)}`),
+    hear: (transport, port) => void seen.said.push(`${transport} ${port}`),
+    uses: ({ milliCpu, memoryBytes }) => void seen.out.push(`uses ${milliCpu} ${memoryBytes}`),
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *exchange({ host }, bytes) {
+      return host === 'hello' ? bytes : undefined
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *certificate() {
+      return { certPem: 'c', keyPem: 'k' }
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *issue() {
+      return { certPem: 'c', keyPem: 'k', caPem: 'ca' }
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *examine() {
+      return 'no certificate'
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *token() {
+      return 'secret'
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *isSigned() {
+      return true
+    },
+    shell: argv => void seen.shell.push(...argv),
+    module: () => undefined,
+    signal: () => undefined,
+    run: flow => void flow.next(),
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *resolve(name) {
+      return name === 'hello' || name === 'down' ? ['127.9.0.5'] : []
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *fetch({ host, port, path, headers }) {
+      const body = new TextEncoder().encode(`${headers.host} at ${host}:${port}${path}`)
+      return host !== 'hello' ? undefined : { status: 200, headers: { 'content-type': 'text/plain' }, body }
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *exec(argv) {
+      return { ok: true, value: { code: 0, stdout: new TextEncoder().encode(argv.join(' ')), stderr: new Uint8Array(), timedOut: false } }
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *look(path) {
+      return entryOf({ ...program.files?.({ image, pod }), ...mounted }, path)
+    },
+    *open(path) {
+      return (yield* this.look(path)) ?? `open ${path}: no such file or directory`
+    },
+    // biome-ignore lint/correctness/useYield: a flow that need not wait.
+    *write(path) {
+      return `open ${path}: read-only file system`
+    }
+  }
+  const running = outcome(program.program.begin(process))
+  const answerTo = (path: string, more: Partial<HttpRequest> = {}): Answer => {
+    const request: HttpRequest = {
+      id: 1,
+      method: 'GET',
+      path,
+      headers: { 'user-agent': 'curl/8', host: 'web' },
+      body: new Uint8Array(0),
+      client: null,
+      remoteAddress: '127.9.2.1',
+      localAddress: '127.9.2.2',
+      ...more
+    }
+    return outcome(running.http?.(request) ?? { status: 0, body: '' })
+  }
+  const get = (path: string, more: Partial<HttpRequest> = {}): string => {
+    const answer = answerTo(path, more)
+    return `${answer.status} ${typeof answer.body === 'string' ? answer.body : new TextDecoder().decode(answer.body)}`
+  }
+  return { seen, running, get, answerTo }
+}
+
+export const agnhost = 'registry.k8s.io/e2e-test-images/agnhost:2.55'

@@ -1,0 +1,136 @@
+// What the simulated shell cannot do it names, and what one script does ends no other.
+
+import t from 'tap'
+import { FileTree, root } from '../../../lib/containers/filesystem/file-tree.js'
+import { programs } from '../../../lib/containers/shell/node/programs/all.js'
+import { limitMs, ShellTest } from './harness.js'
+
+const warnings: string[] = []
+process.on('warning', ({ name }) => warnings.push(name))
+const shell = await ShellTest.start()
+t.teardown(() => shell.port.kill())
+
+t.test('no program ignores an option that it does not know', async t => {
+  // These take every word as an operand, as the real ones do.
+  const withoutOptions = new Set('echo printf yes true false test [ expr clear stty'.split(' '))
+  const ignoring: string[] = []
+  for (const name of [...programs.keys()].filter(name => !withoutOptions.has(name))) {
+    const { stderr, exit } = await shell.whole([name, '--no-such-option', '1'])
+    const isAbsent = exit?.code === 127 && /: (there is no|nothing here)/.test(stderr)
+    if (!isAbsent && (exit?.code !== 2 || !stderr.includes('--no-such-option is not supported'))) ignoring.push(`${name}: ${stderr}`)
+  }
+  t.strictSame(ignoring, [])
+})
+
+t.test('what is not built is named', async t => {
+  const rows: [script: string, named: string][] = [
+    ['select x in a; do :; done', '"select"'],
+    ['coproc cat', '"coproc"'],
+    ['shopt -s extglob\nrm !(keep)', 'the extended pattern !(...)'],
+    ['case a in @(a|b)) ;; esac', 'the extended pattern @(...)'],
+    ['shopt -s globstar', 'the option globstar'],
+    ['set -o physical', 'option -o physical'],
+    ['trap : DEBUG', 'a trap of DEBUG'],
+    ['sleep 9 & kill -STOP $!', 'stopping a process (SIGSTOP)'],
+    ['fg', 'fg: this builtin'],
+    ['read -i x', 'option -i'],
+    ['declare -t x', 'option -t'],
+    ['echo aa | grep "\\(a\\)\\1"', 'the back-reference \\1 within an expression'],
+    ['echo a | sed l', 'the command l'],
+    ['awk "BEGIN { gensub(1, 2, 3) }"', 'the function gensub'],
+    ['find . -fstype x', '-fstype'],
+    ['date +%Q', 'the conversion %Q'],
+    ['stat -c %C /', 'the conversion %C'],
+    ['dd conv=ucase', 'conv=ucase'],
+    ['dig +trace a', 'option +trace'],
+    ['curl ftp://a', 'the protocol ftp']
+  ]
+  for (const [script, named] of rows) {
+    const { stderr, exit } = await shell.whole(['bash', '-c', script])
+    t.strictSame([exit?.code, stderr.includes(`${named} is not supported by kabuki's simulated shell`) || stderr], [2, true], script)
+  }
+})
+
+t.test('a script that allocates ends alone', async t => {
+  const bystander = await shell.begin('x=kept; trap "echo \\$x; exit" TERM; echo up; sleep 1000 & wait')
+  await shell.until(bystander, ({ stdout }) => stdout === 'up\n')
+  const greedy = [
+    'x=a; while :; do x=$x$x; done',
+    `x=$(yes | head -c 200000); for i in $(seq 200); do eval "v$i=\\\${x^^}"; done`,
+    'x=$(yes | head -c 20000); while :; do a+=("$x"); done',
+    'x=$(yes)',
+    'f() { f "$1$1"; }; f a',
+    'printf "%999999999d" 1',
+    'yes 0123456789012345678901234567890123456789 | sort',
+    'tail -n 1 /dev/zero',
+    'awk "BEGIN { s = 1; while (1) s = s s }"',
+    'echo a | sed ":a; h; G; ba"'
+  ]
+  for (const script of greedy) {
+    const { exit, stderr } = await shell.whole(['bash', '-c', script], { memoryBytesMax: 1 << 20 })
+    t.hasStrict(exit, { code: 137, isOutOfMemory: true }, script)
+    t.match(stderr, /^Out of memory: .* 1 MiB, the container's limit\n$/)
+  }
+  const probe = await shell.port.must('exec', { id: bystander, argv: ['sh', '-c', 'printf "%999999999d" 1'], timeoutMs: limitMs })
+  t.equal(probe.code, 137, 'an exec ends without its container')
+  t.match(Buffer.from(probe.stderr).toString(), /128 MiB, what kabuki's simulated shell allows/)
+  await shell.port.must('signal', { id: bystander, signal: 'SIGTERM' })
+  t.equal((await shell.until(bystander, ({ exit }) => exit !== undefined)).stdout, 'up\nkept\n')
+  const steady = await shell.whole('x=$(yes | head -c 50000); for i in $(seq 40); do f() { local y=$x; }; f; z=$(echo "$x"); done', {
+    memoryBytesMax: 4 << 20
+  })
+  t.strictSame(steady.exit, { code: 0 }, 'what is let go is counted no more')
+})
+
+t.test('a script that recurses, forks or loops ends with a message, or can be ended', async t => {
+  const rows: [script: string, said: RegExp][] = [
+    ['f() { f; }; f', /maximum nesting level exceeded/],
+    ['x=x; echo $((x))', /recursion level exceeded/],
+    ['while :; do sleep 1000 & done', /can't fork: a container may have 512 processes/],
+    ['echo {1..99999999}', /braces may make 100000 words/],
+    [`echo ${'$('.repeat(500)}`, /nesting deeper than 200 levels/],
+    ['yes > /tmp/f', /No space left on device/],
+    ['touch $(printf "%0300d" 1)', /File name too long/]
+  ]
+  for (const [script, said] of rows) {
+    const { stderr, exit } = await shell.whole(['bash', '-c', script])
+    t.match(stderr, said)
+    t.not(exit?.code, 0)
+  }
+  for (const script of ['while :; do :; done', 'awk "BEGIN { for (;;); }"', 'echo | sed ":a; ba"', 'cat /dev/zero > /dev/null']) {
+    const id = await shell.begin(`echo up; ${script}`)
+    await shell.until(id, ({ stdout }) => stdout === 'up\n')
+    await shell.port.must('signal', { id, signal: 'SIGKILL' })
+    t.equal((await shell.until(id, ({ exit }) => exit !== undefined)).exit?.code, 137, script)
+  }
+  const hard = `x=${'a'.repeat(60)}; echo $x | grep -E '(a*)*b'; case $x in ${'*a'.repeat(25)}b) ;; *) echo over;; esac`
+  t.equal((await shell.whole(hard)).stdout, 'over\n', 'no pattern takes exponential time')
+})
+
+t.test('a filesystem in memory has a bounded number of files', async t => {
+  const tree = new FileTree(1, () => 0)
+  const add = (name: string): unknown => tree.enter(tree.root, name, tree.newFile(root, 0o644))
+  for (let at = 0; at < 65_536; at++) add(String(at))
+  t.throws(() => add('more'), { code: 'ENOSPC' })
+  tree.remove(tree.root, '0')
+  t.doesNotThrow(() => add('more'))
+})
+
+t.test('what the snippets cannot compare', async t => {
+  const rows: [script: string, stdout: string][] = [
+    [`export A=1 B=2; echo '$A \${B} $C' | envsubst; echo '$A $B' | envsubst '$A'`, '1 2 \n1 $B\n'],
+    [`echo '{"a":{"b":"é"}}' | jq -r .a.b; jq -nc --arg v '"x' --argjson n 1 '{v: $v, n: $n}'`, 'é\n{"v":"\\"x","n":1}\n'],
+    ['echo hook > /proc/1/fd/1; ln -s /dev/stdout /tmp/log; echo linked >> /tmp/log', 'hook\nlinked\n'],
+    ['exec > >(tee /tmp/log) 2>&1; echo first; echo last', 'first\nlast\n'],
+    ['echo x > /dev/full || echo failed', 'failed\n']
+  ]
+  for (const [script, stdout] of rows) t.equal((await shell.whole(['bash', '-c', script])).stdout, stdout, script)
+  const id = await shell.begin(['sleep', 'infinity'], { standsFor: ['nginx'] })
+  const hook = await shell.port.must('exec', { id, argv: ['pkill', '-HUP', 'nginx'], timeoutMs: limitMs })
+  t.strictSame([hook.code, shell.called, shell.of(id).exit], [0, ['SIGHUP'], undefined], "a signal reaches the image's program")
+  const probes = Array.from({ length: 30 }, () =>
+    shell.port.must('exec', { id, argv: ['sh', '-c', 'sleep 0.01 & sleep 0.01'], timeoutMs: limitMs })
+  )
+  await Promise.all(probes)
+  t.strictSame(warnings, [], 'many waits at once make Node warn of nothing')
+})

@@ -1,0 +1,231 @@
+// Talks: commands of a container that somebody speaks with, as `kubectl exec` and `attach` do: over a pipe, and at a terminal.
+
+import t from 'tap'
+import type { ShellProtocol, ShellTalk } from '../../../lib/containers/shell/index.js'
+import { loadShell } from '../../../lib/containers/shell/node/port.js'
+import type { Heard, HttpStreamsProtocol } from '../../../lib/io/http/index.js'
+import type { Later, Ref } from '../../../lib/runtime/actor/index.js'
+import { open } from '../../../lib/runtime/actor/index.js'
+import { PortHarness } from '../../io/port-harness.js'
+
+const limitMs = 60_000
+const clientAddress = 'worker-1/client'
+
+/** The other end: what it sends is heard, what the command writes comes here. */
+class Client {
+  said = ''
+  end: string | undefined
+  readonly #sent: Heard[] = []
+  #waiting: ((heard: Heard) => void) | undefined
+
+  send(...heard: readonly (string | Heard)[]): void {
+    for (const one of heard) {
+      const item: Heard = typeof one === 'string' ? { kind: 'bytes', bytes: Buffer.from(one) } : one
+      const waiting = this.#waiting
+      this.#waiting = undefined
+      if (waiting === undefined) this.#sent.push(item)
+      else waiting(item)
+    }
+  }
+
+  hear(answer: (heard: Heard) => void): void {
+    const item = this.#sent.shift()
+    if (item === undefined) this.#waiting = answer
+    else answer(item)
+  }
+
+  async until(truth: () => boolean): Promise<void> {
+    const startMs = performance.now()
+    while (!truth()) {
+      if (performance.now() - startMs > limitMs) throw new Error(`it is at ${JSON.stringify([this.said, this.end])}`)
+      await new Promise(resolve => setTimeout(resolve, 2))
+    }
+  }
+}
+
+const clients = new Map<number, Client>()
+const port = await PortHarness.start('shell', loadShell, {
+  shellOutput: (_, __, { id, bytes }) => {
+    logs[id] = (logs[id] ?? '') + Buffer.from(bytes).toString()
+  },
+  shellExit: () => undefined,
+  *'test talk'(ctx, _, { client, ...talk }: ShellTalk & { client: Client }) {
+    const opened = yield* open(ctx.port({ name: 'shell' }) as Ref<ShellProtocol>, limitMs, 'converse', talk)
+    if (!opened.ok) {
+      client.end = opened.error.code
+      return
+    }
+    const batch = yield* opened.value.next()
+    client.end = batch.kind === 'items' ? String(batch.items[0]?.code) : batch.kind === 'failed' ? batch.error.detail : batch.kind
+  }
+})
+const logs: Record<number, string> = {}
+t.teardown(() => port.kill())
+port.startActor(clientAddress, {
+  name: 'client',
+  init: () => undefined,
+  on: {
+    hear(ctx, _, { id }) {
+      const later = (ctx as { defer(): Later<Heard> }).defer()
+      clients.get(id)?.hear(heard => port.tell(clientAddress, 'heard', { later, heard }))
+      return later
+    },
+    heard: (ctx, _, { later, heard }) => ctx.answer(later, heard),
+    say: (_, __, { id, bytes }) => {
+      const client = clients.get(id)
+      if (client !== undefined) client.said += Buffer.from(bytes).toString()
+    }
+  }
+})
+
+let idLast = 0
+async function run(argv: readonly string[], more: object = {}): Promise<number> {
+  const id = ++idLast
+  await port.must('run', { id, argv, env: {}, cwd: '/', hostname: 'pod-1', ...more })
+  return id
+}
+function talk(run: number, how: Partial<ShellTalk>): Client {
+  const id = ++idLast
+  const client = new Client()
+  clients.set(id, client)
+  const all = {
+    id: run,
+    tty: false,
+    stdin: true,
+    stdout: true,
+    stderr: true,
+    with: { port: clientAddress as Ref<HttpStreamsProtocol>, id }
+  }
+  port.tell('worker-1/owner', 'test talk', { ...all, ...how, client })
+  return client
+}
+
+const first = await run(['sleep', 'infinity'])
+const end: Heard = { kind: 'end' }
+
+t.test('over a pipe', async t => {
+  const rows: [name: string, argv: readonly string[], sent: readonly (string | Heard)[], said: string, code: string][] = [
+    ['output and exit code', ['sh', '-c', 'echo out; echo err >&2; exit 3'], [], 'out\nerr\n', '3'],
+    ['cat', ['cat'], ['one\n', 'two', end], 'one\ntwo', '0'],
+    ['input into a file', ['sh', '-c', 'cat > /tmp/f; wc -c < /tmp/f'], ['1234', '5678', end], '8\n', '0'],
+    [
+      'read, and the rest',
+      ['sh', '-c', 'read a b; echo "[$a][$b]"; while read l; do echo "<$l>"; done'],
+      ['x y z\n1\n', '2\n', end],
+      '[x][y z]\n<1>\n<2>\n',
+      '0'
+    ],
+    [
+      'a shell reads its lines',
+      ['sh'],
+      ['x=5; f() { echo "f$x"; }\n', 'f; cd /tmp; false\n', 'echo $? $PWD\n', 'exit 4\n'],
+      'f5\n1 /tmp\n',
+      '4'
+    ],
+    ['a line that goes on', ['sh'], ['for i in 1 2\ndo\necho $i\n', 'done\ncat <<E\nhere\nE\n', end], '1\n2\nhere\n', '0'],
+    [
+      'no such command',
+      ['nosuch'],
+      [],
+      '',
+      'failed to exec in container: OCI runtime exec failed: exec: "nosuch": executable file not found in $PATH'
+    ]
+  ]
+  for (const [name, argv, sent, said, code] of rows) {
+    const client = talk(first, { argv })
+    client.send(...sent)
+    await client.until(() => client.end !== undefined)
+    t.strictSame([client.said, client.end], [said, code], name)
+  }
+  const hung = talk(first, { argv: ['sh', '-c', 'echo up; sleep 1000'] })
+  await hung.until(() => hung.said === 'up\n')
+  hung.send({ kind: 'gone' })
+  await hung.until(() => hung.end !== undefined)
+  t.equal(hung.end, '137', 'who hangs up ends the command')
+})
+
+t.test('an upload is written as it comes, and outlasts a client that hangs up', async t => {
+  const uploaded = async (): Promise<string> =>
+    Buffer.from((await port.must('readFile', { id: first, path: '/tmp/upload' })) ?? []).toString()
+  const client = talk(first, { argv: ['sh', '-c', 'cat - > /tmp/upload'] })
+  client.send('hello')
+  for (const untilMs = performance.now() + limitMs; (await uploaded()) !== 'hello' && performance.now() < untilMs; )
+    await new Promise(resolve => setTimeout(resolve, 2))
+  t.strictSame([await uploaded(), client.end], ['hello', undefined])
+  client.send('x'.repeat(300_000), { kind: 'gone' })
+  await client.until(() => client.end !== undefined)
+  t.strictSame([(await uploaded()).length, client.end], [300_005, '0'])
+})
+
+t.test('the shells that k9s and Lens open', async t => {
+  for (const script of ['command -v bash >/dev/null && exec bash || exec sh', 'clear; (bash || ash || sh)']) {
+    const client = talk(first, { argv: ['sh', '-c', script], tty: true })
+    await client.until(() => client.said.endsWith('root@pod-1:/# '))
+    client.send('echo $((6*7)); sleep 1000\r')
+    await client.until(() => client.said.includes('42\r\n'))
+    client.send('\x03')
+    await client.until(() => client.said.endsWith('^C\r\nroot@pod-1:/# '))
+    client.send('exit 0\r')
+    await client.until(() => client.end !== undefined)
+    t.equal(client.end, '0', script)
+  }
+})
+
+t.test('at a terminal', async t => {
+  const client = talk(first, { argv: ['sh'], tty: true })
+  const type = async (keys: string, until: string): Promise<void> => {
+    const from = client.said.length
+    client.send(keys)
+    await client.until(() => client.said.slice(from).includes(until))
+  }
+  await client.until(() => client.said === '/ # ')
+  client.send({ kind: 'resize', columns: 111, rows: 33 })
+  await type('stty size\r', '33 111\r\n/ # ')
+  await type('x=1; cd /tmp; echo abX\x7fc\r', 'abc\r\n/tmp # ')
+  await type('\x1b[A\x01\x1b[C\r', '/tmp # ') // Up, Home, Right, Enter: the same again.
+  await type('export a=1; export; cd /nowhere\r', 'No such file or directory\r\n/tmp # ')
+  t.match(client.said, /export a='1'\r\n/, 'what the shell itself writes is there at once, too')
+  await type('sleep 1000\r', 'sleep 1000\r\n')
+  await type('\x03', '^C\r\n/tmp # ')
+  await type('echo $x $?\r', '1 130\r\n/tmp # ')
+  await type('half\x03', '^C\r\n/tmp # ')
+  await type("echo 'a\r", '> ')
+  await type("b'\r", 'a\r\nb\r\n/tmp # ')
+  await type('mkdir -p deep/down deep/dark\r', '/tmp # ')
+  await type('cd de\td\t', 'dark/  deep/down/\r\n/tmp # cd deep/d')
+  await type('a\t\r', '/tmp/deep/dark # ')
+  await type('vi note\rihello\x1b', '-- INSERT --')
+  await type(':wq\r', '\x1b[?1049l/tmp/deep/dark # ')
+  await type('cat no\t| less\r', '\r\nhello\r\n')
+  await type('watch -n 1000 cat note\r', 'hello')
+  await type('\x03', '# ')
+  client.send('\x04')
+  await client.until(() => client.end !== undefined)
+  t.equal(client.end, '0', 'Ctrl-D ends it')
+})
+
+t.test('the container’s own program', async t => {
+  const id = await run(['sh'], { stdin: true, tty: true })
+  await port.must('look', { id, path: '/' })
+  const one = talk(id, { tty: true })
+  await one.until(() => one.said.includes('/ # '))
+  one.send('echo hello\r')
+  await one.until(() => one.said.includes('hello\r\n'))
+  const other = talk(id, { tty: true })
+  await other.until(() => other.said.includes('/ # '))
+  other.send('exit 5\r')
+  await one.until(() => one.end !== undefined && other.end !== undefined)
+  t.strictSame([one.end, other.end], ['5', '5'], 'all that are attached hear of its end')
+  t.match(logs[id], /hello\r\n/, 'and the log has it')
+})
+
+t.test('what a script within a script writes is there at once', async t => {
+  const files = { '/run.sh': '#!/bin/sh\nfor i in 1 2; do echo s$i; done\nsleep 1000\n' }
+  for (const script of ['/run.sh', 'sh /run.sh', 'sh -c "echo s1; echo s2; sleep 1000"', 'f() { sh /run.sh; }; f']) {
+    const id = await run(['sh', '-c', script], { files })
+    const seen = new Client()
+    await seen.until(() => logs[id] === 's1\ns2\n')
+    t.pass(script)
+    await port.must('signal', { id, signal: 'SIGKILL' })
+  }
+})

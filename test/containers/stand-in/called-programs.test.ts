@@ -1,0 +1,53 @@
+// What a container's shell gets of the image's program that it calls by name, and what goes to the container's log.
+
+import t from 'tap'
+import type { Image, Process } from '../../../lib/containers/images/index.js'
+import { ContainerPrograms, type Surroundings } from '../../../lib/containers/stand-in/index.js'
+import type { Flow } from '../../../lib/runtime/actor/index.js'
+
+function called(begin: (process: Process) => object, isExec: boolean) {
+  const seen = { log: '', ended: [] as object[] }
+  const ctx = {
+    tell: (_to: unknown, type: string, body: object) => void (type === 'programEnded' && seen.ended.push(body)),
+    run: (flow: Flow<void>) => void flow.next()
+  }
+  const pod = { namespace: 'ns', name: 'web', uid: 'u', node: 'n', ip: '', hostname: 'web' }
+  const surroundings = {
+    config: { env: {}, image: 'x', pod, name: 'app', runAs: {} },
+    write: (_stream: string, text: string) => {
+      seen.log += text
+    }
+  } as unknown as Surroundings
+  const image: Image = { repositories: ['x'], entrypoint: [], cmd: [], stopSignal: 'SIGTERM', program: { begin } }
+  const programs = new ContainerPrograms(ctx as never, { http: 'h', grpc: 'g', shell: 's' } as never, image, surroundings)
+  programs.call({ id: 1, call: 7, argv: ['x'], cwd: '/', env: {}, isExec })
+  return seen
+}
+
+t.test('one that ends answers the shell, which may pass it on: x=$(redis-cli ping)', async t => {
+  const answers = (process: Process) => {
+    process.out('PONG')
+    process.exit(0)
+    return {}
+  }
+  for (const isExec of [false, true])
+    t.match(called(answers, isExec), { log: /^$/, ended: [{ id: 1, call: 7, code: 0, stdout: 'PONG\n', stderr: /^$/ }] })
+})
+
+t.test('one that goes on writes to the log, unless somebody waits for it', async t => {
+  let server: Process | undefined
+  const serves = (process: Process) => {
+    server = process
+    process.out('up')
+    return {}
+  }
+  const seen = called(serves, false)
+  t.equal(seen.log, 'up\n')
+  server?.out('GET /')
+  t.equal(seen.log, 'up\nGET /\n')
+  server?.exit(3)
+  t.match(seen.ended, [{ code: 3, stdout: /^$/ }])
+  const awaited = called(serves, true)
+  server?.exit(0)
+  t.match(awaited, { log: /^$/, ended: [{ stdout: 'up\n' }] })
+})

@@ -1,0 +1,102 @@
+// DNS messages by RFC 1035, 2181 and 6891. dns-packet writes the queries and reads the responses.
+
+import { type Answer, decode, encode, type Packet } from 'dns-packet'
+import t from 'tap'
+import type { DnsAnswer, DnsRecord } from '../../../lib/io/dns/index.js'
+import { datagramBytesOf, type Query, readQuery, responseTo } from '../../../lib/io/dns/node/message.js'
+
+const name = 'Web.default.svc.cluster.LOCAL'
+const opt = (more: object = {}): Answer => ({ type: 'OPT', name: '.', udpPayloadSize: 1232, ...more }) as Answer
+const query = (more: Packet = {}): Buffer => encode({ type: 'query', id: 7, flags: 1 << 8, questions: [{ name, type: 'A' }], ...more })
+const addresses = (count: number): DnsRecord[] =>
+  Array.from({ length: count }, (_, n) => ({ type: 'A', name, address: `127.9.${n >> 8}.${n & 255}` }))
+const answer = (records: readonly DnsRecord[], more: Partial<DnsAnswer> = {}): DnsAnswer => ({
+  status: 'NOERROR',
+  records,
+  additional: [],
+  ...more
+})
+
+function respond(bytes: Buffer, known: DnsAnswer = answer(addresses(1))) {
+  const read = readQuery(bytes) as Query
+  const response = responseTo(read, typeof read.asked === 'string' ? read.asked : known, datagramBytesOf(read))
+  return { ...decode(response), bytes: response }
+}
+
+/** The code, the flags, and how many questions, answers, authorities and additional records it has. */
+function shapeOf({ bytes, flag_aa, flag_tc, flag_rd }: ReturnType<typeof respond>): string {
+  const flags = Object.entries({ aa: flag_aa, tc: flag_tc, rd: flag_rd }).flatMap(([flag, isSet]) => (isSet ? flag : []))
+  return [bytes.readUInt8(3) & 15, ...flags, [4, 6, 8, 10].map(at => bytes.readUInt16BE(at)).join('/')].join(' ')
+}
+
+const withOpt = (more?: object): Buffer => query({ additionals: [opt(more)] })
+const version = (bytes: Buffer, number: number): Buffer => bytes.fill(number, bytes.length - 5, bytes.length - 4)
+const header = query().subarray(0, 12)
+const label = Buffer.concat([Buffer.of(63), Buffer.alloc(63, 'a')])
+const rows: readonly (readonly [what: string, query: Buffer, shape: string, answer?: DnsAnswer])[] = [
+  ['a question', query(), '0 aa rd 1/1/0/0'],
+  ['without a wish for recursion', query({ flags: 0 }), '0 aa 1/1/0/0'],
+  ['as many addresses as 512 bytes hold', query(), '0 aa rd 1/29/0/0', answer(addresses(29))],
+  ['one more', query(), '0 aa tc rd 1/29/0/0', answer(addresses(30))],
+  ['additional records that do not fit', query(), '0 aa rd 1/1/0/28', answer(addresses(1), { additional: addresses(40) })],
+  ['EDNS takes more', withOpt(), '0 aa rd 1/73/0/1', answer(addresses(73))],
+  ['and is answered when that is cut, too', withOpt(), '0 aa tc rd 1/73/0/1', answer(addresses(74))],
+  ['it never takes less than 512', withOpt({ udpPayloadSize: 1 }), '0 aa tc rd 1/28/0/1', answer(addresses(30))],
+  ['an option that is not known', withOpt({ options: [{ code: 65_001, data: Buffer.of(1) }] }), '0 aa rd 1/1/0/1'],
+  ['two OPT records', query({ additionals: [opt(), opt()] }), '1 rd 0/0/0/0'],
+  ['no question', query({ questions: [] }), '1 rd 0/0/0/0'],
+  [
+    'two',
+    query({
+      questions: [
+        { name, type: 'A' },
+        { name, type: 'AAAA' }
+      ]
+    }),
+    '1 rd 0/0/0/0'
+  ],
+  ['one that ends too soon', query().subarray(0, -1), '1 rd 0/0/0/0'],
+  ['a name that points at itself', Buffer.concat([header, Buffer.of(0xc0, 12, 0, 1, 0, 1)]), '1 rd 0/0/0/0'],
+  ['a name too long', Buffer.concat([header, label, label, label, label, Buffer.of(0, 0, 1, 0, 1)]), '1 rd 0/0/0/0'],
+  ['an update', query({ flags: 5 << 11 }), '4 1/0/0/0'],
+  ['another class', query({ questions: [{ name, type: 'TXT', class: 'CH' }] }), '5 rd 1/0/0/0'],
+  ['a transfer of the zone', query({ questions: [{ name, type: 'AXFR' }] }), '5 rd 1/0/0/0'],
+  ['a label that no message holds', query(), '2 rd 1/0/0/0', answer([{ type: 'CNAME', name, target: `${'a'.repeat(64)}.test` }])]
+]
+
+t.test('codes, flags and counts', async t => {
+  for (const [what, bytes, shape, known] of rows) t.equal(shapeOf(respond(bytes, known)), shape, what)
+  t.equal(readQuery(header.subarray(1)), undefined, 'no header')
+  t.equal(readQuery(query({ type: 'response' })), undefined, 'an answer is not answered')
+})
+
+t.test('EDNS', async t => {
+  t.hasStrict(respond(version(withOpt(), 1)).additionals?.[0], { extendedRcode: 1, ednsVersion: 0 }, 'a later version: BADVERS')
+  t.hasStrict(respond(withOpt({ flags: 0xc000 })).additionals?.[0], { extendedRcode: 0, flags: 0x8000 }, 'of its flags only DO comes back')
+})
+
+t.test('names and records come back as they are', async t => {
+  const target = 'peer-0.web.default.svc.cluster.local'
+  const records: DnsRecord[] = [
+    { type: 'CNAME', name, target },
+    { type: 'AAAA', name: target, address: 'fd00::a' },
+    { type: 'SRV', name, target, port: 80, weight: 50 }
+  ]
+  const authority: DnsRecord[] = [
+    { type: 'SOA', name: 'cluster.local', target: 'ns.dns.cluster.local', mailbox: 'hostmaster.cluster.local' }
+  ]
+  const { id, questions, answers = [], authorities, bytes } = respond(query(), answer(records, { authority }))
+  t.strictSame([id, questions?.[0]?.name], [7, name])
+  t.strictSame(
+    answers.map(one => [one.name, 'data' in one && one.data]),
+    [
+      [name, target],
+      [target, 'fd00::a'],
+      [name, { priority: 0, weight: 50, port: 80, target }]
+    ]
+  )
+  t.hasStrict(authorities?.[0], { name: 'cluster.local', ttl: 30, data: { mname: 'ns.dns.cluster.local', minimum: 30 } })
+  t.ok(bytes.includes('\0\x50\x06peer-0\x03web\x07default\x03svc\x07cluster\x05local\0'), 'the target of an SRV record is written in full')
+  const dotted = Buffer.concat([header, Buffer.from('\x03a.b\x01c\0\0\x01\0\x01')])
+  t.strictSame(readQuery(dotted)?.asked, { name: 'a\\046b.c', type: 'A' }, 'a dot within a label')
+})

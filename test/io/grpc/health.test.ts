@@ -1,0 +1,74 @@
+// The grpc-health port against grpc-js's server, one that hangs, one that speaks HTTP/1.1, and nobody.
+
+import * as http from 'node:http'
+import * as net from 'node:net'
+import * as grpc from '@grpc/grpc-js'
+import t from 'tap'
+import type { GrpcHealthAnswer } from '../../../lib/io/grpc-health/index.js'
+import { loadGrpcHealth } from '../../../lib/io/grpc-health/node/port.js'
+import { PortHarness } from '../port-harness.js'
+
+const address = '127.0.0.1'
+const longName = 'a'.repeat(200)
+const asIs = (bytes: Buffer): Buffer => bytes
+const check = {
+  path: '/grpc.health.v1.Health/Check',
+  requestStream: false,
+  responseStream: false,
+  requestSerialize: asIs,
+  requestDeserialize: asIs,
+  responseSerialize: asIs,
+  responseDeserialize: asIs
+}
+
+const listening = (server: net.Server): Promise<number> =>
+  new Promise(resolve => server.listen(0, address, () => resolve((server.address() as net.AddressInfo).port)))
+
+t.test('grpc.health.v1.Health/Check', async t => {
+  const port = await PortHarness.start('grpc-health', loadGrpcHealth, {})
+  const server = new grpc.Server()
+  server.addService({ Check: check } as grpc.ServiceDefinition, {
+    Check(call: grpc.ServerUnaryCall<Buffer, Buffer>, answer: grpc.sendUnaryData<Buffer>) {
+      const text = call.request.toString('latin1')
+      if (text === '') answer(null, Buffer.from([8, 1]))
+      else if (text === '\n\u0004shop') answer(null, Buffer.from([8, 2]))
+      else if (text === `\n\u00c8\u0001${longName}`) answer(null, Buffer.alloc(0))
+      else if (!text.endsWith('hang')) answer({ code: grpc.status.NOT_FOUND, details: 'unknown service: 100 %' })
+    }
+  })
+  const open = (one: grpc.Server): Promise<number> =>
+    new Promise((resolve, reject) =>
+      one.bindAsync(`${address}:0`, grpc.ServerCredentials.createInsecure(), (error, at) => (error === null ? resolve(at) : reject(error)))
+    )
+  const healthy = await open(server)
+  const bare = new grpc.Server()
+  const unhealthy = await open(bare)
+  const old = http.createServer((_, response) => response.end('hello'))
+  const silent = net.createServer(() => undefined)
+  const closed = net.createServer()
+  const nobody = await listening(closed)
+  closed.close()
+  t.teardown(() => {
+    port.kill()
+    for (const one of [server, bare]) one.forceShutdown()
+    for (const one of [old, silent]) one.close()
+  })
+  const cases: [what: string, at: number, service: string, expected: Partial<GrpcHealthAnswer> | string][] = [
+    ['serving', healthy, '', { code: 0, status: 1 }],
+    ['not serving', healthy, 'shop', { code: 0, status: 2 }],
+    ['a long name, the default status', healthy, longName, { code: 0, status: 0 }],
+    ['unknown', healthy, 'other', { code: 5, text: 'unknown service: 100 %' }],
+    ['unimplemented', unhealthy, '', { code: 12 }],
+    ['no answer', healthy, 'hang', 'timeout'],
+    ['HTTP/1.1', await listening(old), '', 'unreachable'],
+    ['a server that says nothing', await listening(silent), '', 'timeout'],
+    ['nobody', nobody, '', 'unreachable']
+  ]
+  for (const [what, at, service, expected] of cases) {
+    port.addresses.note('TCP', address, at, at) // As a pod does that listens.
+    const timeoutMs = expected === 'timeout' ? 100 : 10_000
+    const outcome = await port.ask<GrpcHealthAnswer>('check', { address, port: at, service, timeoutMs })
+    if (typeof expected === 'string') t.equal(outcome.ok ? '' : outcome.error.code, expected, what)
+    else t.hasStrict(outcome.ok ? outcome.value : outcome.error, expected, what)
+  }
+})

@@ -1,0 +1,44 @@
+// The sockets of programs on this machine: which are found, and who is asked when one takes the place of another.
+
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http2'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import t from 'tap'
+import type { LocalSocket } from '../../../lib/io/local-grpc/index.js'
+import { localGrpc } from '../../../lib/io/local-grpc/node/port.js'
+import { PortHarness } from '../port-harness.js'
+
+t.test('a socket that is made anew is another, also while the program before still runs', async t => {
+  const directory = mkdtempSync(join(tmpdir(), 'kabuki-test-'))
+  const port = await PortHarness.start('local-grpc', async () => localGrpc, {})
+  t.teardown(() => {
+    port.kill()
+    rmSync(directory, { recursive: true })
+  })
+  const serve = async (path: string, answer: number): Promise<void> => {
+    rmSync(path, { force: true })
+    const server = createServer().on('stream', stream => {
+      stream.resume().respond({ ':status': 200 }, { waitForTrailers: true })
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' })).end(Buffer.from([0, 0, 0, 0, 1, answer]))
+    })
+    await once(server.listen(path).unref(), 'listening')
+  }
+  mkdirSync(join(directory, 'vendor'))
+  const socket = join(directory, 'vendor', 'a.sock')
+  await serve(join(directory, '.hidden.sock'), 0)
+  const files = new Set<string>()
+  for (const life of [1, 2]) {
+    await serve(socket, life)
+    const found = await port.must<readonly LocalSocket[]>('sockets', { directory })
+    t.strictSame(
+      found.map(({ path }) => path),
+      [socket]
+    )
+    for (const { file } of found) files.add(file)
+    const answer = await port.must<Uint8Array>('call', { socket, method: '/a/b', message: new Uint8Array(), timeoutMs: 50_000 })
+    t.strictSame([...answer], [life])
+  }
+  t.equal(files.size, 2)
+})

@@ -1,0 +1,427 @@
+// The http port over real sockets: HTTP/1.1, HTTP/2, certificates, limits, fan-out, stalled readers.
+
+import { EventEmitter } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2'
+import { request as httpsRequest, type RequestOptions } from 'node:https'
+import { connect as connectTcp } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { connect as connectTls } from 'node:tls'
+import { Script } from 'node:vm'
+import t from 'tap'
+import { ensurePki, type Pki, writeKubeconfig } from '../../../lib/cluster/pki/index.js'
+import { bufferedBytesMax, type HttpOwner, type HttpRequest, httpPort } from '../../../lib/io/http/index.js'
+import { BodyQueue } from '../../../lib/io/http/node/body-queue.js'
+import { onceDrained } from '../../../lib/io/http/node/exchange.js'
+import { IdleGc } from '../../../lib/io/http/node/idle-gc.js'
+import { http } from '../../../lib/io/http/node/port.js'
+import { type Actor, ask, type Context, type Flow, type Ref } from '../../../lib/runtime/actor/index.js'
+import { TestHost } from '../../kubernetes/apiserver/fixture-host.js'
+
+const directory = mkdtempSync(join(tmpdir(), 'kabuki-http-'))
+const nowMs = Date.now()
+const bodyBytesMax = 3 << 20
+
+interface OwnerProtocol extends HttpOwner {
+  serve(): { port: number }
+  identify(request: { port: number; certPem: string; keyPem: string }): void
+  fan(request: { bytes: Uint8Array; ids: readonly number[] }): void
+  flood(request: { id: number; bytes: Uint8Array }): { readonly taken: boolean }
+}
+interface OwnerState {
+  readonly requests: HttpRequest[]
+  readonly closed: number[]
+  readonly stalled: number[]
+  readonly taken: number[]
+}
+const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
+
+function owner(state: OwnerState, pki: Pki | undefined): Actor<OwnerProtocol, void, OwnerState> {
+  return {
+    name: 'owner',
+    init: () => state,
+    on: {
+      *serve(ctx) {
+        const tls = pki && { certPem: pki.server.certPem, keyPem: pki.server.keyPem, clientCaPem: pki.caPem, other: pki.kubelet }
+        const listened = yield* ask(ctx.port(httpPort), 60_000, 'listen', {
+          address: '127.0.0.1',
+          port: 0,
+          bodyBytesMax,
+          ...(tls === undefined ? {} : { tls })
+        })
+        if (!listened.ok) throw new Error(listened.error.detail)
+        return listened.value
+      },
+      *identify(ctx, _state, certificate) {
+        const shown = yield* ask(ctx.port(httpPort), 60_000, 'identify', { address: '127.0.0.1', ...certificate })
+        if (!shown.ok) throw new Error(shown.error.detail)
+      },
+      fan(ctx, _state, { bytes, ids }) {
+        ctx.tell(ctx.port(httpPort), 'write', { ids, bytes })
+      },
+      *flood(ctx, _state, { id, bytes }) {
+        const written = yield* ask(ctx.port(httpPort), 60_000, 'write', { ids: [id], bytes })
+        return { taken: written.ok }
+      },
+      httpRequest(ctx, mine, request) {
+        mine.requests.push(request)
+        const answers = ctx.port(httpPort)
+        if (request.path === '/watch') return ctx.tell(answers, 'begin', { id: request.id, status: 200, headers: { 'x-kind': 'watch' } })
+        if (request.path === '/hang') return
+        if (request.path === '/parts') return ctx.tell(answers, 'respond', { id: request.id, status: 200, headers: {}, body: parts })
+        if (request.path === '/large') return ctx.run(deliver(ctx, mine, request.id))
+        const body = { method: request.method, path: request.path, client: request.client, body: text(request.body), fault: request.fault }
+        ctx.tell(answers, 'respond', {
+          id: request.id,
+          status: request.fault === undefined ? 200 : 413,
+          headers: { 'content-type': 'application/json', 'x-said': `${request.headers['x-say'] ?? ''}\n` },
+          body: Buffer.from(JSON.stringify(body))
+        })
+      },
+      httpClosed: (_ctx, mine, { id }) => void mine.closed.push(id),
+      httpStalled: (_ctx, mine, { id }) => void mine.stalled.push(id)
+    }
+  }
+}
+
+const parts = [1, 70_000, 0, 3, 16_384, 200_000, 9].map((length, index) => Buffer.alloc(length, String(index)))
+
+/** A whole answer that is more than a client takes at once. */
+function* deliver(ctx: Context<OwnerProtocol>, mine: OwnerState, id: number): Flow<void> {
+  const answered = yield* ask(ctx.port(httpPort), 60_000, 'respond', { id, status: 200, headers: {}, body: Buffer.alloc(4 << 20) })
+  if (answered.ok) mine.taken.push(id)
+}
+
+interface CallerProtocol {
+  call(request: { type: 'serve' | 'fan' | 'flood'; body: unknown; done: (outcome: unknown) => void }): void
+}
+const caller: Actor<CallerProtocol, void, null> = {
+  name: 'caller',
+  init: () => null,
+  on: {
+    *call(_ctx: Context<CallerProtocol>, _state, { type, body, done }) {
+      const outcome = yield* ask('m/owner' as Ref<Record<string, (body: unknown) => unknown>>, 60_000, type, body)
+      done(outcome.ok ? outcome.value : outcome.error)
+    }
+  }
+}
+
+async function scene(pki: Pki | undefined) {
+  const state: OwnerState = { requests: [], closed: [], stalled: [], taken: [] }
+  const host = new TestHost({ http: http() })
+  host.start('m/owner', owner(state, pki))
+  host.start('m/caller', caller)
+  const call = <T>(type: 'serve' | 'identify' | 'fan' | 'flood', body?: unknown): Promise<T> =>
+    new Promise(done => {
+      host.dispatcher.deliver({
+        kind: 'tell',
+        from: 'm/caller',
+        to: 'm/caller',
+        life: 0,
+        id: 0,
+        type: 'call',
+        body: { type, body, done },
+        count: 0
+      })
+      host.posted()
+    })
+  const { port } = await call<{ port: number }>('serve')
+  return { state, host, call, port }
+}
+
+const until = async (what: string, holds: () => boolean): Promise<void> => {
+  const deadline = performance.now() + 60_000
+  while (!holds()) {
+    if (performance.now() > deadline) throw new Error(`never: ${what}`)
+    await new Promise(resolve => setImmediate(resolve))
+  }
+}
+
+interface Answer {
+  readonly status: number
+  readonly headers: Record<string, unknown>
+  readonly body: string
+}
+
+function h2(session: ClientHttp2Session, method: string, path: string, body?: Uint8Array, headers = {}): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const stream = session.request({ ':method': method, ':path': path, ...headers }, { endStream: body === undefined })
+    const chunks: Uint8Array[] = []
+    let head: Record<string, unknown> = {}
+    stream.on('response', headers => {
+      head = headers
+    })
+    stream.on('data', chunk => chunks.push(chunk))
+    stream.on('error', reject)
+    stream.on('end', () => resolve({ status: Number(head[':status']), headers: head, body: Buffer.concat(chunks).toString() }))
+    if (body !== undefined) stream.end(body)
+  })
+}
+
+function h1(port: number, tls: object, method: string, path: string, body?: Uint8Array, headers = {}): Promise<Answer> {
+  return new Promise((resolve, reject) => {
+    const options: RequestOptions = { host: '127.0.0.1', port, method, path, agent: false, headers, ...tls }
+    const request = httpsRequest(options, response => {
+      const chunks: Uint8Array[] = []
+      response.on('data', chunk => chunks.push(chunk))
+      response.on('end', () =>
+        resolve({ status: response.statusCode ?? 0, headers: response.headers, body: Buffer.concat(chunks).toString() })
+      )
+    })
+    request.on('error', reject)
+    request.end(body)
+  })
+}
+
+t.teardown(() => rmSync(directory, { recursive: true, force: true }))
+
+t.test('certificates are made once, kept private, and made anew when they expire or do not cover a name', async t => {
+  const pki = join(directory, 'pki')
+  const first = await ensurePki({ directory: pki, nowMs })
+  t.equal(statSync(pki).mode & 0o777, 0o700)
+  for (const file of ['ca.key', 'ca.crt', 'apiserver.key', 'admin.key']) t.equal(statSync(join(pki, file)).mode & 0o777, 0o600, file)
+  t.strictSame(await ensurePki({ directory: pki, nowMs }), first, 'reused')
+  const wider = await ensurePki({ directory: pki, nowMs, hosts: ['10.96.0.1', 'api.example'] })
+  t.equal(wider.caPem, first.caPem)
+  t.strictSame(wider.admin, first.admin)
+  t.not(wider.server.certPem, first.server.certPem)
+  const nextYear = await ensurePki({ directory: pki, nowMs: nowMs + 364 * 86_400_000 })
+  t.equal(nextYear.caPem, first.caPem, 'the authority lasts longer than what it signed')
+  t.not(nextYear.admin.certPem, first.admin.certPem)
+  const file = join(directory, 'kubeconfig')
+  writeKubeconfig(file, { cluster: 'kabuki', user: 'admin', server: 'https://127.0.0.1:1', caPem: first.caPem, client: first.admin })
+  t.equal(statSync(file).mode & 0o777, 0o600)
+  t.equal(JSON.parse(readFileSync(file, 'utf8'))['current-context'], 'admin@kabuki')
+})
+
+// Waiting for `drain` and `close` must leave no listener behind.
+t.test('a stream that drains is told of once, and keeps nothing of who waited', async t => {
+  for (const first of ['drain', 'close'] as const) {
+    const stream = new EventEmitter()
+    let told = 0
+    for (let round = 1; round <= 3; round++) {
+      onceDrained(stream, () => told++)
+      stream.emit(first)
+      t.equal(told, round)
+      t.equal(stream.listenerCount('drain') + stream.listenerCount('close'), 0)
+    }
+    stream.emit('close')
+    t.equal(told, 3)
+  }
+})
+
+t.test('large bodies wait for those before them, but not for ever', async t => {
+  const came: string[] = []
+  const guest = (name: string) => ({ goOn: () => void came.push(name) })
+  const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(guest) as [ReturnType<typeof guest>, ...ReturnType<typeof guest>[]]
+  const intake = new BodyQueue(10, 10)
+  t.ok(intake.enter(a, 100), 'alone, whatever it has')
+  for (const [one, bytes] of [
+    [b, 6],
+    [c, 6],
+    [d, 1]
+  ] as const)
+    t.notOk(intake.enter(one as typeof a, bytes))
+  intake.leave(a)
+  t.strictSame(came, ['b'], 'in their order')
+  await until('nobody leaves', () => came.length === 3)
+  t.strictSame(came, ['b', 'c', 'd'])
+})
+
+t.test('what large bodies leave is collected once, when no more come', async t => {
+  let collected = 0
+  const leftovers = new IdleGc(() => void collected++)
+  const megabytes = [0, 40, 0, 0, 5, 0, 0, 20, 20, 0]
+  const after = megabytes.map(size => {
+    if (size > 0) leftovers.add(size << 20)
+    leftovers.look()
+    return collected
+  })
+  t.strictSame(after, [0, 0, 1, 1, 1, 1, 1, 1, 1, 2])
+
+  // And V8 then still takes the code that it compiled before.
+  const cachedData = new Script('1 + 1').createCachedData()
+  const real = new IdleGc()
+  real.add(1 << 30)
+  real.look()
+  real.look()
+  t.notOk(new Script('1 + 1', { cachedData, filename: 'another' }).cachedDataRejected)
+})
+
+t.test('over TLS', async t => {
+  const pki = await ensurePki({ directory: join(directory, 'tls'), nowMs })
+  const stranger = await ensurePki({ directory: join(directory, 'stranger'), nowMs })
+  const { state, host, call, port } = await scene(pki)
+  t.teardown(() => host.close())
+  const admin = { ca: pki.caPem, cert: pki.admin.certPem, key: pki.admin.keyPem }
+  const session = connect(`https://127.0.0.1:${port}`, admin)
+  t.teardown(() => session.destroy())
+  const me = { commonName: 'kubernetes-admin', organizations: ['system:masters'] }
+
+  await t.test('the client certificate says who asks, over both protocols', async t => {
+    const two = await h2(session, 'POST', '/a?b=c', Buffer.from('body'))
+    t.equal(two.status, 200)
+    t.hasStrict(JSON.parse(two.body), { method: 'POST', path: '/a?b=c', client: me, body: 'body' })
+    const one = await h1(port, admin, 'PUT', '/x', Buffer.from('é'))
+    t.hasStrict(JSON.parse(one.body), { method: 'PUT', path: '/x', client: me, body: 'é' })
+    t.equal(one.headers['content-length'], String(Buffer.byteLength(one.body)))
+    t.hasStrict(JSON.parse((await h1(port, { ca: pki.caPem }, 'GET', '/')).body), { client: null })
+    const forged = { ca: pki.caPem, cert: stranger.admin.certPem, key: stranger.admin.keyPem }
+    t.equal(state.requests.at(-1)?.refusedCertificate, undefined)
+    t.hasStrict(JSON.parse((await h1(port, forged, 'GET', '/')).body), { client: null }, 'another authority is not believed')
+    t.equal(state.requests.at(-1)?.refusedCertificate, true)
+    t.equal(state.requests.at(-1)?.headers.host, `127.0.0.1:${port}`)
+  })
+
+  await t.test('it shows the certificate that belongs to a name, and another from when it has one', async t => {
+    const shown = (servername: string) =>
+      new Promise<string>((resolve, reject) => {
+        const socket = connectTls({ host: '127.0.0.1', port, servername, rejectUnauthorized: false }, () => {
+          resolve(socket.getPeerX509Certificate()?.toString() ?? '')
+          socket.destroy()
+        })
+        socket.on('error', reject)
+      })
+    t.strictSame([await shown('any.example'), await shown('kubelet')], [pki.server.certPem, pki.kubelet.certPem])
+    await call('identify', { port, ...stranger.server })
+    t.strictSame([await shown('any.example'), await shown('kubelet')], [stranger.server.certPem, pki.kubelet.certPem])
+    t.hasStrict(
+      JSON.parse((await h1(port, { ...admin, ca: stranger.caPem }, 'GET', '/')).body),
+      { client: me },
+      'and still asks for theirs'
+    )
+    await call('identify', { port, ...pki.server })
+  })
+
+  await t.test('header fields are text, sent as UTF-8, without what would end one', async t => {
+    const said = 'schön, 世界 😀'
+    const bytes = Buffer.from(said).toString('latin1') // As node knows them.
+    for (const ask of [
+      h1(port, admin, 'GET', '/', undefined, { 'x-say': bytes }),
+      h2(session, 'GET', '/', undefined, { 'x-say': bytes })
+    ]) {
+      const { headers } = await ask
+      t.equal(state.requests.at(-1)?.headers['x-say'], said)
+      t.equal(headers['x-said'], bytes)
+    }
+  })
+
+  await t.test('an answer in parts is one', async t => {
+    const whole = text(Buffer.concat(parts))
+    for (const { body } of [await h2(session, 'GET', '/parts'), await h1(port, admin, 'GET', '/parts')]) t.ok(body === whole)
+  })
+
+  await t.test('long paths are taken, and longer ones refused in words', async t => {
+    const path = (length: number): string => `/${'a'.repeat(length - 1)}`
+    for (const length of [20_000, 60_000]) {
+      t.equal(JSON.parse((await h2(session, 'GET', path(length))).body).path.length, length)
+      t.equal(JSON.parse((await h1(port, admin, 'GET', path(length))).body).path.length, length)
+    }
+    t.equal((await h1(port, admin, 'GET', path(1_000_000))).status, 200)
+    t.match(await h1(port, admin, 'GET', path(1_100_000)), { status: 431, body: /header fields of a request have at most 1048576 bytes/ })
+    t.equal(session.remoteSettings.maxHeaderListSize, 1 << 20, 'clients of HTTP/2 are told')
+  })
+
+  await t.test('a body over the limit is told as such, and the connection goes on', async t => {
+    const big = Buffer.alloc(bodyBytesMax + 1)
+    t.hasStrict(await h2(session, 'POST', '/big', big), { status: 413 })
+    t.hasStrict(JSON.parse((await h2(session, 'POST', '/big', big.subarray(1))).body), { fault: undefined })
+    t.hasStrict(await h1(port, admin, 'POST', '/big', big), { status: 413, headers: { connection: 'close' } })
+    t.equal(state.requests.filter(request => request.fault === 'too large').length, 2)
+  })
+
+  await t.test('large bodies come a few at a time, and all of them come', async t => {
+    const body = Buffer.alloc(1 << 20, 'a')
+    const holding = Array.from({ length: 8 }, () => session.request({ ':method': 'POST', ':path': '/hang' }))
+    for (const stream of holding) {
+      stream.on('error', () => undefined)
+      stream.end(body)
+    }
+    const before = state.requests.length
+    await until('as many as there is room for', () => state.requests.length >= before + 2)
+    const others = [1, 2, 3].flatMap(() => [h2(session, 'POST', '/a', body), h1(port, admin, 'POST', '/a', body)])
+    t.hasStrict(JSON.parse((await h2(session, 'POST', '/a', Buffer.from('small'))).body), { body: 'small' })
+    for (const stream of holding) stream.close()
+    for (const { status, body: said } of await Promise.all(others)) t.strictSame([status, JSON.parse(said).body.length], [200, body.length])
+    await until('those are over', () => state.closed.length === state.requests.filter(({ path }) => path === '/hang').length)
+    state.closed.length = 0
+  })
+
+  await t.test('one write reaches every stream; who does not read is told once and bounds nothing but himself', async t => {
+    const readers: { stream: ClientHttp2Stream; bytes: number }[] = []
+    const known = state.requests.length
+    const lazySession = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
+    lazySession.on('error', () => undefined)
+    for (let index = 0; index < 50; index++) {
+      const reader = { stream: session.request({ ':path': '/watch' }), bytes: 0 }
+      reader.stream.on('data', chunk => {
+        reader.bytes += chunk.length
+      })
+      readers.push(reader)
+    }
+    await until('all streams are open', () => state.requests.length === known + 50)
+    const lazy = lazySession.request({ ':path': '/watch' })
+    lazy.pause()
+    await until('the lazy stream is open', () => state.requests.length === known + 51)
+    const ids = state.requests.slice(known).map(request => request.id)
+    const lazyId = ids.at(-1) as number
+    const chunk = Buffer.alloc(1 << 16, 'x')
+    const writes = bufferedBytesMax / chunk.length + 12
+    for (let index = 1; index <= writes; index++) {
+      await call('fan', { ids, bytes: chunk })
+      await until('every reader has all of it', () => readers.every(reader => reader.bytes === index * chunk.length))
+    }
+    t.strictSame(state.stalled, [lazyId])
+    const flood = call<{ taken: boolean }>('flood', { id: ids[0], bytes: Buffer.alloc(4 << 20) })
+    t.strictSame(await flood, { taken: true }, 'an asked write is answered when it was taken')
+    t.strictSame(state.stalled, [lazyId], 'and stalls nobody')
+    lazySession.destroy()
+    await until('the owner hears of it', () => state.closed.includes(lazyId))
+    for (const reader of readers) reader.stream.close()
+    await until('the owner hears of all', () => state.closed.length === 51)
+    t.equal((await h2(session, 'GET', '/')).status, 200)
+    t.equal(state.closed.length, 51, 'an answered request is not told as closed')
+  })
+
+  await t.test('a large answer is over when it was taken', async t => {
+    const slow = connect(`https://127.0.0.1:${port}`, { ...admin, settings: { initialWindowSize: 65_535 } })
+    const stream = slow.request({ ':path': '/large' })
+    await new Promise(resolve => stream.on('response', resolve))
+    await h2(session, 'GET', '/')
+    t.strictSame(state.taken, [], 'it waits for its client')
+    stream.resume()
+    await until('it was taken', () => state.taken.length === 1)
+    slow.close()
+  })
+
+  await t.test('what a dead owner held is closed', async t => {
+    const hanging = session.request({ ':path': '/hang' })
+    hanging.on('error', () => undefined)
+    const ended = new Promise(resolve => hanging.on('close', resolve))
+    await until('it hangs', () => state.requests.at(-1)?.path === '/hang')
+    host.kill('m/owner')
+    await ended
+    await t.rejects(h1(port, admin, 'GET', '/'))
+  })
+})
+
+t.test('without TLS it is plain HTTP/1.1, chunked where the length is not known', async t => {
+  const { state, host, call, port } = await scene(undefined)
+  t.teardown(() => host.close())
+  const socket = connectTcp(port, '127.0.0.1')
+  t.teardown(() => socket.destroy())
+  let seen = ''
+  socket.on('data', bytes => {
+    seen += bytes
+  })
+  socket.write('GET /watch HTTP/1.1\r\nHost: a\r\nX-Twice: 1\r\nX-Twice: 2\r\n\r\n')
+  await until('the head', () => seen.includes('\r\n\r\n'))
+  t.match(seen, /^HTTP\/1.1 200 OK\r\nx-kind: watch\r\n/)
+  t.notMatch(seen, /date:/i)
+  t.equal(state.requests[0]?.headers['x-twice'], '1, 2')
+  await call('fan', { ids: [state.requests[0]?.id], bytes: Buffer.from('hello\n') })
+  await until('the chunk', () => seen.endsWith('6\r\nhello\n\r\n'))
+  const busy = await call<{ code?: string }>('serve')
+  t.type((busy as { port?: number }).port, 'number')
+})

@@ -1,0 +1,123 @@
+// Whoever names an address for a pod reaches no program of the host; what an administrator names does. The programs are this test's own.
+
+import * as dgram from 'node:dgram'
+import * as http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import t from 'tap'
+import { claimAddresses } from '../../../lib/cluster/addresses.js'
+import { isHostAddress } from '../../../lib/io/network/host-addresses.js'
+import { type Destination, endpointAt, type SocketAddress } from '../../../lib/io/sockets/index.js'
+import { loadSockets } from '../../../lib/io/sockets/node/port.js'
+import { PortHarness } from '../port-harness.js'
+
+const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 89) / 89 })
+t.teardown(() => claimed.release())
+const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
+const net = `127.${claimed.podOctet}.1`
+const [node, pod] = [`${net}.1`, `${net}.5`]
+const timeoutMs = 60_000
+const get = { scheme: 'http', method: 'GET', path: '/', headers: {}, timeoutMs, bodyBytesMax: 100 }
+
+let endpoints: readonly Destination[] = []
+const port = await PortHarness.start('sockets', loadSockets, { connection: () => ({ endpoints }) })
+t.teardown(() => port.kill())
+port.addresses.place({ range: `${net}.0/24`, machine: 'worker-1' })
+// As the API has in a cluster whose first family is IPv6.
+port.addresses.place({ range: 'fd00:10:244::a', twin: '127.0.0.1' })
+
+let connections = 0
+async function program(address: string): Promise<number> {
+  const server = http.createServer((_, response) => response.end('host')).on('connection', () => connections++)
+  await new Promise<void>(resolve => server.listen(0, address, resolve))
+  t.teardown(() => void server.close())
+  return (server.address() as AddressInfo).port
+}
+
+async function said(type: string, body: object): Promise<string> {
+  const outcome = await port.ask<Uint8Array | { body: Uint8Array } | undefined>(type, body)
+  if (!outcome.ok) return outcome.error.code
+  const { value = Buffer.from('open') } = outcome
+  return Buffer.from(value instanceof Uint8Array ? value : value.body).toString()
+}
+const exchange = { transport: 'TCP', bytes: new Uint8Array(), timeoutMs, bodyBytesMax: 100 }
+
+const addresses = ['127.0.0.1', 'localhost', 'LOCALHOST', '0.0.0.0', '::', '::1', '0:0:0:0:0:0:0:1', 'fd00:10:244::a']
+addresses.push('::ffff:127.0.0.1', '::ffff:7f00:1', '0:0:0:0:0:FFFF:7F00:0001', '::ffff:0.0.0.0', '::127.0.0.1')
+const names = ['127.1', '2130706433', '0x7f000001', '0177.0.0.1', '127.000.000.001', '0', '', 'localhost.', '::1%lo', '[::1]']
+
+t.test('no spelling of loopback leads to the host', { skip }, async t => {
+  const at = await program('127.0.0.1')
+  const rows = [...addresses.map(one => [one, 'ECONNREFUSED']), ...names.map(one => [one, 'ENOTFOUND'])]
+  for (const [address, code] of rows) {
+    const codes = new Set<string>()
+    for (const from of [pod, node, undefined]) {
+      const to = { address, port: at, from }
+      codes.add(await said('fetch', { ...get, ...to }))
+      codes.add(await said('dial', { ...to, timeoutMs }))
+      codes.add(await said('exchange', { ...exchange, ...to }))
+    }
+    t.strictSame([...codes], [code], `"${address}"`)
+  }
+  t.equal(connections, 0)
+  t.equal(await said('fetch', { ...get, address: '127.0.0.1', port: at, allowsHost: true }), 'host')
+})
+
+t.test('loopback addresses that are not of this cluster are the host’s', { skip }, async t => {
+  for (const address of ['127.0.0.2', `127.${claimed.serviceOctet}.7.7`])
+    t.equal(await said('fetch', { ...get, address, port: await program(address), from: pod }), 'ECONNREFUSED', address)
+})
+
+t.test('datagrams', { skip }, async t => {
+  const server = dgram.createSocket('udp4')
+  const heard: string[] = []
+  server.on('message', (bytes, client) => {
+    heard.push(bytes.toString())
+    server.send('host', client.port, client.address)
+  })
+  await new Promise<void>(resolve => server.bind(0, '127.0.0.1', resolve))
+  t.teardown(() => void server.close())
+  const to = { ...exchange, transport: 'UDP', port: server.address().port, from: pod }
+  const send = (address: string) => said('exchange', { ...to, address, bytes: Buffer.from(address), timeoutMs: 50 })
+  await Promise.all([...addresses, ...names].map(send))
+  t.equal(await said('exchange', { ...to, address: '127.0.0.1', bytes: Buffer.from('allowed'), allowsHost: true }), 'host')
+  t.strictSame(heard, ['allowed'])
+})
+
+t.test('localhost is the pod or node that dials', { skip }, async t => {
+  const serve = (address: string, at: number) =>
+    port.must<SocketAddress>('listen', { transport: 'TCP', address, port: at, serves: Buffer.from(address) })
+  for (const from of [pod, node]) {
+    await serve(from, 20_000)
+    for (const address of ['localhost', '127.0.0.2', '0.0.0.0', '::1', '::ffff:127.0.0.1'])
+      t.equal(await said('exchange', { ...exchange, address, port: 20_000, from }), from, `${address} from ${from}`)
+  }
+  const nodePort = await serve('127.0.0.1', 0)
+  t.equal(await said('exchange', { ...exchange, ...nodePort, from: node }), '127.0.0.1', 'a node finds what the cluster serves there')
+})
+
+t.test('a policy holds for every spelling of a pod’s address', { skip }, async t => {
+  port.fences = { gates: [], pods: { [pod]: { into: [] } }, services: {} }
+  t.equal(await said('dial', { address: `::ffff:${pod}`, port: 20_000, from: `${net}.6`, timeoutMs: 50 }), 'ETIMEDOUT')
+})
+
+t.test('a Service leads to the host by Endpoints, and not by the status of a pod', async t => {
+  const at = await program('127.0.0.1')
+  const service = await port.must<SocketAddress>('listen', { transport: 'TCP', address: '127.0.0.1', port: 0 })
+  endpoints = [endpointAt('127.0.0.1', at, { kind: 'Pod' })]
+  t.not(await said('fetch', { ...get, ...service }), 'host')
+  endpoints = [endpointAt('127.0.0.1', at, undefined)]
+  t.equal(await said('fetch', { ...get, ...service }), 'host')
+})
+
+t.test('a pod that asks for a port of an administrator’s program does not get its calls', async t => {
+  const at = { address: '127.0.0.1', port: await program('127.0.0.1') }
+  await port.must('listen', { ...at, transport: 'TCP', serves: 'echo' })
+  t.equal(await said('fetch', { ...get, ...at, allowsHost: true }), 'host')
+})
+
+t.test('which addresses are the host’s; none is dialled', async t => {
+  const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address))
+  for (const address of [...own, '224.0.0.1', '255.255.255.255', 'ff02::1', '0.1.2.3']) t.ok(isHostAddress(address), address)
+  for (const address of ['203.0.113.80', '2001:db8::80']) t.notOk(isHostAddress(address), address)
+})

@@ -1,0 +1,219 @@
+// What admission makes of objects by other objects: limits, classes, the labels of a namespace, who asks.
+
+import t from 'tap'
+import { controller } from '../../../../actors/controller.js'
+import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
+import { plugins } from '../../../../lib/kubernetes/apiserver/admission/plugins.js'
+import { type Answer, TestCluster } from '../fixture-cluster.js'
+
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+
+const at = (namespace: string, plural: string): string => `/api/v1/namespaces/${namespace}/${plural}`
+const pod = (name: string, spec: object = {}): object => ({
+  metadata: { name },
+  spec: { containers: [{ name: 'c', image: 'nginx' }], ...spec }
+})
+const said = ({ status, body }: Answer): string => (status < 300 ? 'ok' : body.message.replace(/^.* is forbidden: /, ''))
+
+async function namespace(name: string, labels: object = {}): Promise<string> {
+  await cluster.post('/api/v1/namespaces', { metadata: { name, labels } })
+  await cluster.post(at(name, 'serviceaccounts'), { metadata: { name: 'default' } })
+  return at(name, 'pods')
+}
+
+async function make(path: string, object: object): Promise<any> {
+  const { status, body } = await cluster.post(path, object)
+  t.equal(status, 201, body.message)
+  return body
+}
+
+t.test('priority classes', async t => {
+  const [pods, classes] = [await namespace('priorities'), '/apis/scheduling.k8s.io/v1/priorityclasses']
+  t.strictSame(
+    (await cluster.get(classes)).body.items.map(({ metadata, value }: any) => [metadata.name, value]),
+    [
+      ['system-cluster-critical', 2_000_000_000],
+      ['system-node-critical', 2_000_001_000]
+    ]
+  )
+  await make(classes, { metadata: { name: 'calm' }, value: 5, preemptionPolicy: 'Never' })
+  const calm = { priorityClassName: 'calm', priority: 5, preemptionPolicy: 'Never' }
+  t.hasStrict(await make(pods, pod('calm', { priorityClassName: 'calm' })), { spec: calm })
+  await make(classes, { metadata: { name: 'usual' }, value: 7, globalDefault: true })
+  t.hasStrict(await make(pods, pod('usual')), { spec: { priorityClassName: 'usual', priority: 7 } })
+  const second = { metadata: { name: 'second' }, value: 8, globalDefault: true }
+  t.equal(said(await cluster.post(classes, second)), 'PriorityClass usual is already marked as default. Only one default can exist')
+  const system = `${classes}/system-node-critical`
+  t.equal(said(await cluster.remove(system)), 'this is a system priority class and cannot be deleted')
+})
+
+t.test('limit ranges', async t => {
+  const pods = await namespace('ranges')
+  const limits = [
+    { type: 'Container', default: { cpu: '1' }, defaultRequest: { cpu: '100m', memory: '64Mi' }, max: { cpu: '2' }, min: { cpu: '50m' } },
+    { type: 'Pod', max: { memory: '1Gi' }, maxLimitRequestRatio: { cpu: '20' } },
+    { type: 'PersistentVolumeClaim', min: { storage: '1Gi' }, max: { storage: '4Gi' } }
+  ]
+  await make(at('ranges', 'limitranges'), { metadata: { name: 'l' }, spec: { limits } })
+  const of = (limits: object, requests: object = {}): object => ({
+    containers: [{ name: 'c', image: 'nginx', resources: { limits, requests } }]
+  })
+  t.hasStrict(await make(pods, pod('a', of({ memory: '64Mi' }))), {
+    metadata: {
+      annotations: { 'kubernetes.io/limit-ranger': 'LimitRanger plugin set: cpu request for container c; cpu limit for container c' }
+    },
+    spec: { containers: [{ resources: { limits: { cpu: '1', memory: '64Mi' }, requests: { cpu: '100m', memory: '64Mi' } } }] }
+  })
+  const rows: readonly (readonly [object, string])[] = [
+    [{}, 'maximum memory usage per Pod is 1Gi.  No limit is specified'],
+    [of({ cpu: '3', memory: '2Gi' }, { cpu: '3' }), 'maximum cpu usage per Container is 2, but limit is 3'],
+    [of({ cpu: '20m', memory: '64Mi' }), 'minimum cpu usage per Container is 50m, but request is 20m'],
+    [of({ cpu: '2', memory: '64Mi' }, { cpu: '50m' }), 'cpu max limit to request ratio per Pod is 20, but provided ratio is 40.000000']
+  ]
+  for (const [spec, why] of rows) t.match(said(await cluster.post(pods, pod('b', spec))), why)
+  const claim = (storage: string): object => ({
+    metadata: { name: storage.toLowerCase() },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage } } }
+  })
+  const claims = at('ranges', 'persistentvolumeclaims')
+  t.equal(said(await cluster.post(claims, claim('500Mi'))), 'minimum storage usage per PersistentVolumeClaim is 1Gi, but request is 500Mi')
+  t.equal(said(await cluster.post(claims, claim('5Gi'))), 'maximum storage usage per PersistentVolumeClaim is 4Gi, but request is 5Gi')
+  t.equal(said(await cluster.post(claims, claim('2Gi'))), 'ok')
+})
+
+t.test('runtime classes', async t => {
+  const pods = await namespace('runtimes')
+  const toleration = { key: 'vm', operator: 'Exists', effect: 'NoSchedule' }
+  await make('/apis/node.k8s.io/v1/runtimeclasses', {
+    metadata: { name: 'vm' },
+    handler: 'vm',
+    overhead: { podFixed: { cpu: '250m' } },
+    scheduling: { nodeSelector: { vm: 'yes' }, tolerations: [toleration] }
+  })
+  const { spec } = await make(pods, pod('a', { runtimeClassName: 'vm', nodeSelector: { disk: 'ssd' } }))
+  t.hasStrict(spec, { overhead: { cpu: '250m' }, nodeSelector: { disk: 'ssd', vm: 'yes' } })
+  t.ok(spec.tolerations.some(({ key }: any) => key === 'vm'))
+  const rows: readonly (readonly [object, string])[] = [
+    [{ overhead: { cpu: '1' } }, "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"],
+    [{ nodeSelector: { vm: 'no' } }, 'conflict: runtimeClass.scheduling.nodeSelector[vm] = yes; pod.spec.nodeSelector[vm] = no']
+  ]
+  for (const [more, why] of rows) t.equal(said(await cluster.post(pods, pod('b', { runtimeClassName: 'vm', ...more }))), why)
+})
+
+t.test('classes that are the default', async t => {
+  await namespace('classes')
+  const marked = (name: string, annotation: string): object => ({ name, annotations: { [annotation]: 'true' } })
+  const storage = '/apis/storage.k8s.io/v1/storageclasses'
+  const claims = at('classes', 'persistentvolumeclaims')
+  const claim = (name: string, spec: object = {}): object => ({
+    metadata: { name },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...spec }
+  })
+  await cluster.patch(`${storage}/standard`, 'merge-patch+json', { metadata: { annotations: null } }) // It would be the default.
+  t.equal((await make(claims, claim('early'))).spec.storageClassName, undefined)
+  await make(storage, { metadata: { name: 'slow' }, provisioner: 'x.io/y' })
+  await make(storage, {
+    metadata: marked('fast', 'storageclass.kubernetes.io/is-default-class'),
+    provisioner: 'x.io/y',
+    allowVolumeExpansion: true
+  })
+  t.equal((await make(claims, claim('late'))).spec.storageClassName, 'fast')
+  t.equal((await make(claims, claim('none', { storageClassName: '' }))).spec.storageClassName, '')
+  const grow = (name: string): Promise<Answer> =>
+    cluster.patch(`${claims}/${name}`, 'merge-patch+json', { spec: { resources: { requests: { storage: '2Gi' } } } })
+  await make(claims, claim('stiff', { storageClassName: 'slow', volumeName: 'v' }))
+  t.match(said(await grow('late')), /spec is immutable after creation except resources.requests/, 'it is not bound')
+  for (const name of ['late', 'stiff']) await cluster.patch(`${claims}/${name}/status`, 'merge-patch+json', { status: { phase: 'Bound' } })
+  const fixed = 'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize'
+  t.equal(said(await grow('stiff')), fixed)
+  t.equal(said(await grow('late')), 'ok')
+
+  await make('/apis/networking.k8s.io/v1/ingressclasses', {
+    metadata: marked('door', 'ingressclass.kubernetes.io/is-default-class'),
+    spec: { controller: 'x.io/y' }
+  })
+  const spec = { defaultBackend: { service: { name: 'web', port: { number: 80 } } } }
+  const ingress = await make('/apis/networking.k8s.io/v1/namespaces/classes/ingresses', { metadata: { name: 'i' }, spec })
+  t.equal(ingress.spec.ingressClassName, 'door')
+})
+
+t.test('claims and volumes stay while they are used', async t => {
+  const pods = await namespace('volumes')
+  const claims = at('volumes', 'persistentvolumeclaims')
+  const spec = { accessModes: ['ReadWriteOnce'], storageClassName: '', resources: { requests: { storage: '1Gi' } } }
+  const claim = await make(claims, { metadata: { name: 'data' }, spec })
+  t.strictSame(claim.metadata.finalizers, ['kubernetes.io/pvc-protection'])
+  const hostPath = { path: '/data' }
+  const volume = { metadata: { name: 'v' }, spec: { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath } }
+  t.strictSame((await make('/api/v1/persistentvolumes', volume)).metadata.finalizers, ['kubernetes.io/pv-protection'])
+  await make(pods, pod('user', { nodeName: 'n1', volumes: [{ name: 'd', persistentVolumeClaim: { claimName: 'data' } }] }))
+  const classes = '/apis/storage.k8s.io/v1/volumeattributesclasses'
+  const fast = { metadata: { name: 'fast' }, driverName: 'disk.example.com', parameters: { speed: '1' } }
+  t.strictSame((await make(classes, fast)).metadata.finalizers, ['kubernetes.io/vac-protection'])
+  await make(claims, { metadata: { name: 'classy' }, spec: { ...spec, volumeAttributesClassName: 'fast' } })
+  const address = 'control-0/storage-protection-controller'
+  cluster.host.start(address, controller, { name: 'storage-protection-controller', apiservers: ['control-0/apiserver'] })
+  await cluster.remove(`${claims}/data`)
+  await cluster.remove('/api/v1/persistentvolumes/v')
+  await cluster.remove(`${classes}/fast`)
+  await cluster.until('the volume is gone', async () => (await cluster.get('/api/v1/persistentvolumes/v')).status === 404)
+  t.equal((await cluster.get(`${claims}/data`)).status, 200, 'a pod has it')
+  t.equal((await cluster.get(`${classes}/fast`)).status, 200, 'a claim names it')
+  await cluster.remove(`${claims}/classy`)
+  await cluster.until('the class is gone', async () => (await cluster.get(`${classes}/fast`)).status === 404)
+  await cluster.remove(`${pods}/user`, { gracePeriodSeconds: 0 })
+  await cluster.until('the claim is gone', async () => (await cluster.get(`${claims}/data`)).status === 404)
+})
+
+t.test('nodes that are not ready yet', async t => {
+  const taint = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }
+  t.strictSame((await make('/api/v1/nodes', { metadata: { name: 'new' } })).spec.taints, [taint])
+  const ready = { metadata: { name: 'ready' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+  t.equal((await make('/api/v1/nodes', ready)).spec.taints, undefined)
+})
+
+t.test('who depends on an owner must be allowed to', async t => {
+  const strict = await TestCluster.start()
+  t.teardown(() => strict.close())
+  const name = 'OwnerReferencesPermissionEnforcement'
+  Object.assign(strict.servers[0]?.serving as object, { admission: new AdmissionChain(plugins, { wanted: [name] }) })
+  const user = 'control-0/replicaset-controller' // It may delete pods and change them, but nothing of their owners.
+  const pods = at('default', 'pods')
+  await strict.admitPods()
+  t.equal((await strict.post(pods, pod('p'))).status, 201)
+  const owner = { apiVersion: 'v1', kind: 'Node', name: 'n', uid: 'u' }
+  const own = (more: object): Promise<Answer> =>
+    strict.patch(`${pods}/p`, 'merge-patch+json', { metadata: { ownerReferences: [{ ...owner, ...more }] } }, user)
+  t.match(
+    said(await own({ blockOwnerDeletion: true })),
+    /^cannot set blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on: /
+  )
+  t.match(said(await own({ blockOwnerDeletion: true, kind: 'Nothing' })), /cannot find RESTMapping for APIVersion v1 Kind Nothing/)
+  t.equal(said(await own({})), 'ok')
+})
+
+/** Of somebody who would be in the group `system:masters`. */
+const masters = [
+  '-----BEGIN CERTIFICATE REQUEST-----',
+  'MIHvMIGXAgEAMDUxDTALBgNVBAoMBHRlYW0xFzAVBgNVBAoMDnN5c3RlbTptYXN0ZXJzMQswCQYDVQQDDAJtZTBZMBMGByqGSM49AgEGCCqGSM49AwEHA0IA',
+  'BJq1ft6rtZ23BCq7/etk5iY49Ze9JvCM0CoggykUNMDMyMD28vdGXJmLmNBBA60OKMmXT4k5QfYqs70bxu6iV72gADAKBggqhkjOPQQDAgNHADBEAiB/s5L3',
+  'HaSVgRZQvebP/JiMZfZ/PK1uTRVR/ODCmHR58wIgERRSdpVECK3tdlM9OkOXiULJS2qHHPOFRRZQiNbut3E=',
+  '-----END CERTIFICATE REQUEST-----'
+].join('\n')
+
+t.test('certificates', async t => {
+  const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+  const request = (name: string, signerName: string): object => ({
+    metadata: { name },
+    spec: { request: Buffer.from(masters).toString('base64'), signerName, usages: ['client auth'], username: 'somebody', groups: ['else'] }
+  })
+  const refused = 'use of kubernetes.io/kube-apiserver-client signer with system:masters group is not allowed'
+  t.equal(said(await cluster.post(path, request('a', 'kubernetes.io/kube-apiserver-client'))), refused)
+  const made = await make(path, request('a', 'x.io/y'))
+  t.hasStrict(made.spec, { username: 'system:root', groups: ['system:masters', 'system:authenticated'] })
+  const conditions = [{ type: 'Approved', status: 'True', reason: 'Mine' }]
+  const approve = (from?: string): Promise<Answer> => cluster.put(`${path}/a/approval`, { ...made, status: { conditions } }, from)
+  const { body } = await approve()
+  t.match(body.status.conditions, [{ type: 'Approved', lastUpdateTime: /Z$/, lastTransitionTime: /Z$/ }])
+})

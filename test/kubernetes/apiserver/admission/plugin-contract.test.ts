@@ -1,0 +1,127 @@
+// What the lists of a request take: an admission plugin that waits, one that rides along with the write, an authorizer that denies.
+
+import t from 'tap'
+import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
+import { plugins } from '../../../../lib/kubernetes/apiserver/admission/plugins.js'
+import { errors } from '../../../../lib/kubernetes/object/index.js'
+import { sleep } from '../../../../lib/runtime/actor/index.js'
+import { TestCluster } from '../fixture-cluster.js'
+
+const path = '/api/v1/namespaces/default/configmaps'
+const named = name => ({ metadata: { name } })
+
+async function clusterWith(t, ...added) {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  Object.assign(cluster.servers[0].serving, { admission: new AdmissionChain([...plugins, ...added]) })
+  return cluster
+}
+
+t.test('a plugin may wait; it sees what is asked, and what it fills in is stored', async t => {
+  const seen = []
+  const cluster = await clusterWith(t, {
+    name: 'Waiting',
+    handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['configmaps'] }],
+    *admit(_serving, { operation, call, object, old, dryRun, options }) {
+      yield* sleep('real', 5)
+      seen.push([operation, call.user.name, object?.data, old?.data, dryRun, options?.gracePeriodSeconds])
+      if (object !== undefined) object.data = { ...object.data, by: 'plugin' }
+    },
+    *validate(_serving, { operation, old }) {
+      yield* sleep('real', 5)
+      if (operation === 'DELETE' && old.data.keep === 'yes')
+        throw errors.forbidden({ group: '', resource: 'configmaps' }, 'a', 'it is kept')
+    }
+  })
+  t.hasStrict((await cluster.post(path, { ...named('a'), data: { keep: 'yes' } })).body, { data: { keep: 'yes', by: 'plugin' } })
+  t.match((await cluster.remove(`${path}/a`, { gracePeriodSeconds: 3 })).body, { code: 403, message: /it is kept/ })
+  t.equal((await cluster.put(`${path}/a?dryRun=All`, { ...named('a'), data: { keep: 'dry' } })).status, 200)
+  t.hasStrict((await cluster.patch(`${path}/a`, 'merge-patch+json', { data: { keep: 'no' } })).body, { data: { keep: 'no', by: 'plugin' } })
+  t.equal((await cluster.remove(`${path}/a`)).status, 200)
+  const before = { keep: 'yes', by: 'plugin' }
+  t.strictSame(seen, [
+    ['CREATE', 'system:root', { keep: 'yes' }, undefined, false, undefined],
+    ['DELETE', 'system:root', undefined, before, false, 3],
+    ['UPDATE', 'system:root', { keep: 'dry' }, before, true, undefined],
+    ['UPDATE', 'system:root', { keep: 'no', by: 'plugin' }, before, false, undefined],
+    ['DELETE', 'system:root', undefined, { keep: 'no', by: 'plugin' }, false, undefined]
+  ])
+})
+
+t.test('subresources and connections are admitted by their own names', async t => {
+  const seen = []
+  const resources = ['pods/binding', 'pods/eviction', 'pods/proxy', 'serviceaccounts/token']
+  const cluster = await clusterWith(t, {
+    name: 'Refusing',
+    handles: [{ operations: ['CREATE', 'CONNECT'], group: '', resources }],
+    validate(_serving, { operation, call, object }) {
+      seen.push([operation, call.target.subresource, object?.kind])
+      throw errors.forbidden({ group: '', resource: 'pods' }, 'a', 'not here')
+    }
+  })
+  const at = '/api/v1/namespaces/default'
+  const target = { kind: 'Node', name: 'n' }
+  t.equal((await cluster.post(`${at}/pods/a/binding`, { metadata: { name: 'a' }, target })).status, 403)
+  t.equal((await cluster.post(`${at}/pods/a/eviction`, { metadata: { name: 'a' } })).status, 403)
+  await cluster.post(`${at}/serviceaccounts`, { metadata: { name: 'a' } }) // It is looked up before validating admission.
+  t.equal((await cluster.post(`${at}/serviceaccounts/a/token`, {})).status, 403)
+  t.equal((await cluster.get(`${at}/pods/a/proxy/`)).status, 403)
+  t.strictSame(seen, [
+    ['CREATE', 'binding', 'Binding'],
+    ['CREATE', 'eviction', 'Eviction'],
+    ['CREATE', 'token', 'TokenRequest'],
+    ['CONNECT', 'proxy', 'PodProxyOptions']
+  ])
+})
+
+t.test('a rider is written with the object or not at all, and is asked anew when it is refused', async t => {
+  const most = 2
+  const key = '/registry/ranges/test/used'
+  const used = { count: 0, revision: 0 }
+  let attempts = 0
+  // A count that several servers keep: each guesses what it is, and the transaction decides.
+  const cluster = await clusterWith(t, {
+    name: 'Counting',
+    handles: [{ operations: ['CREATE'], group: '', resources: ['configmaps'] }],
+    ride() {
+      attempts++
+      const { count, revision } = used
+      if (count >= most) throw errors.forbidden({ group: '', resource: 'configmaps' }, '', 'exceeded quota')
+      return {
+        compares: [{ key, target: 'mod', result: 'equal', operand: revision }],
+        ops: [{ type: 'put', key, value: new TextEncoder().encode(String(count + 1)) }],
+        keys: [key],
+        refused([found]) {
+          used.count = Number(new TextDecoder().decode(found.value))
+          used.revision = found.modRevision
+        }
+      }
+    }
+  })
+  const statuses = []
+  for (const name of ['a', 'b', 'c', 'd']) statuses.push((await cluster.post(path, named(name))).status)
+  t.strictSame([statuses, attempts], [[201, 201, 403, 403], 6], 'the second guess of b is right, that of c is that there is no room')
+  t.strictSame((await cluster.get(path)).body.items.length, most)
+})
+
+t.test('the first authorizer with an opinion decides, and its reason is told', async t => {
+  const cluster = await clusterWith(t)
+  const { serving } = cluster.servers[0]
+  const verdicts = { 'system:root': 'deny', 'system:kube-proxy': 'allow' }
+  const judge = {
+    name: 'Judge',
+    decide: ({ name }, { resource }) => ({
+      decision: resource === 'secrets' ? (verdicts[name] ?? 'no opinion') : 'no opinion',
+      reason: 'because'
+    })
+  }
+  Object.assign(serving, { authorizers: [judge, ...serving.authorizers] })
+  const secrets = '/api/v1/namespaces/default/secrets'
+  t.match((await cluster.get(secrets)).body, { code: 403, message: /in the namespace "default": because$/ })
+  t.equal((await cluster.get(secrets, 'worker-1/kube-proxy')).status, 200)
+  t.equal((await cluster.get(secrets, 'worker-1/other')).status, 403)
+  t.equal((await cluster.get(path)).status, 200)
+  const review = { spec: { resourceAttributes: { verb: 'get', resource: 'secrets', namespace: 'default' } } }
+  const asked = await cluster.post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', review)
+  t.strictSame(asked.body.status, { allowed: false, denied: true, reason: 'because' })
+})

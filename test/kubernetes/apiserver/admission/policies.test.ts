@@ -1,0 +1,163 @@
+// ValidatingAdmissionPolicies: what each refuses, in the words of a real kube-apiserver 1.34, with which these cases were compared.
+
+import t from 'tap'
+import { TestCluster } from '../fixture-cluster.js'
+import { bindingOf, deployment, mutations, policyOf, wrongMutations } from './mutations.js'
+
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+
+const registration = '/apis/admissionregistration.k8s.io/v1'
+const configMaps = '/api/v1/namespaces/default/configmaps'
+const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }
+const secrets = { apiVersion: 'v1', kind: 'Secret' }
+const has = (expression: string, more: object = {}) => ({ validations: [{ expression, ...more }] })
+const spoken = (messageExpression: string) => has('false', { messageExpression })
+const parameter = (paramRef: object) => ({ paramRef: { parameterNotFoundAction: 'Deny', ...paramRef } })
+const noKey = (expression: string) => `expression '${expression}' resulted in error: no such key: spec`
+
+/** Without a text the object is made. */
+const cases: readonly [name: string, policy: object, binding: object, refusal?: string][] = [
+  ['a rule that holds', has('object.data.a == "b"'), {}],
+  ['a broken one', has('object.data.a == "c"'), {}, 'failed expression: object.data.a == "c"'],
+  ['its message', has('false', { message: 'no way' }), {}, 'no way'],
+  ['a message of the object', spoken('"a is " + object.data.a'), {}, 'a is b'],
+  ['a message that fails', has('false', { message: 'm', messageExpression: 'string(object.spec.x)' }), {}, 'm'],
+  ['a rule that fails', has('object.spec.x == 1'), {}, noKey('object.spec.x == 1')],
+  ['one that may fail', { failurePolicy: 'Ignore', ...has('object.spec.x == 1') }, {}],
+  [
+    'variables',
+    {
+      variables: [
+        { name: 'a', expression: 'object.data.a' },
+        { name: 'b', expression: 'variables.a + "!"' }
+      ],
+      ...spoken('variables.b')
+    },
+    {},
+    'b!'
+  ],
+  [
+    'a variable that fails',
+    { variables: [{ name: 'a', expression: 'object.spec.x' }], ...has('variables.a == 1') },
+    {},
+    `expression 'variables.a == 1' resulted in error: composited variable "a" fails to evaluate: no such key: spec`
+  ],
+  ['the namespace', has('namespaceObject.metadata.name == "default" && request.namespace == "default"'), {}],
+  ['another condition', { matchConditions: [{ name: 'c', expression: 'object.metadata.name == "no"' }], ...has('false') }, {}],
+  [
+    'a condition that fails',
+    { matchConditions: [{ name: 'c', expression: 'object.spec.x == 1' }], ...has('false') },
+    {},
+    noKey('object.spec.x == 1')
+  ],
+  [
+    'parameters',
+    { paramKind: secrets, ...spoken('params.kind + "/" + params.metadata.name') },
+    parameter({ name: 'limits' }),
+    'Secret/limits'
+  ],
+  [
+    'parameters by label',
+    { paramKind: secrets, ...spoken('string(params.metadata.name)') },
+    parameter({ selector: { matchLabels: { x: 'y' } } }),
+    'limits'
+  ],
+  [
+    'parameters that are not there',
+    { paramKind: secrets, ...has('true') },
+    parameter({ name: 'nobody' }),
+    'failed to configure binding: no params found for policy binding with `Deny` parameterNotFoundAction'
+  ],
+  ['and need not be', { paramKind: secrets, ...has('false') }, parameter({ name: 'nobody', parameterNotFoundAction: 'Allow' })],
+  ['parameters that nobody names', { paramKind: secrets, ...has('params == null') }, {}],
+  ['who may', has('authorizer.group("").resource("pods").namespace("default").check("get").allowed()'), {}],
+  ['who may not', has('authorizer.serviceAccount("default", "x").path("/metrics").check("get").allowed()', { message: 'm' }), {}, 'm'],
+  [
+    'too dear',
+    has(Array(12).fill('authorizer.requestResource.check("get").allowed()').join(' && ')),
+    {},
+    `expression '${Array(12).fill('authorizer.requestResource.check("get").allowed()').join(' && ')}' resulted in error: operation cancelled: actual cost limit exceeded`
+  ],
+  ['what is excluded', { matchConstraints: { resourceRules: [rule], excludeResourceRules: [rule] }, ...has('false') }, {}],
+  ['other names', { matchConstraints: { resourceRules: [{ ...rule, resourceNames: ['other'] }] }, ...has('false') }, {}],
+  ['where it is not bound', has('false'), { matchResources: { namespaceSelector: { matchLabels: { a: 'b' } } } }],
+  ['only a warning', has('false'), { validationActions: ['Warn'] }]
+]
+
+t.test('each policy', async t => {
+  const { serving } = cluster.servers[0] as (typeof cluster.servers)[0]
+  const known = () => cluster.until('it is known', () => serving.cache.revision >= cluster.store.mvcc.revision)
+  await cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name: 'limits', labels: { x: 'y' } } })
+  for (const [name, policy, binding, refusal] of cases) {
+    const made = await cluster.post(`${registration}/validatingadmissionpolicies`, {
+      metadata: { name: 'p' },
+      spec: { matchConstraints: { resourceRules: [rule] }, ...policy }
+    })
+    t.equal(made.status, 201, made.body.message)
+    await cluster.post(`${registration}/validatingadmissionpolicybindings`, {
+      metadata: { name: 'b' },
+      spec: { policyName: 'p', validationActions: ['Deny'], ...binding }
+    })
+    await known()
+    const { status, body } = await cluster.post(configMaps, { metadata: { name: 'one' }, data: { a: 'b' } })
+    const why = `configmaps "one" is forbidden: ValidatingAdmissionPolicy 'p' with binding 'b' denied request: ${refusal}`
+    t.strictSame([status, body.message], refusal === undefined ? [201, undefined] : [422, why], name)
+    for (const path of [
+      `${registration}/validatingadmissionpolicies/p`,
+      `${registration}/validatingadmissionpolicybindings/b`,
+      `${configMaps}/one`
+    ]) {
+      await cluster.remove(path)
+    }
+    await known()
+  }
+})
+
+t.test('whoever writes a policy is told where its types are wrong', async t => {
+  const { body } = await cluster.post(`${registration}/validatingadmissionpolicies`, {
+    metadata: { name: 'types' },
+    spec: {
+      matchConstraints: { resourceRules: [{ ...rule, apiGroups: ['apps'], resources: ['deployments'] }] },
+      validations: [
+        { expression: 'object.spec.replicas > 1' },
+        { expression: "object.spec.replicas > '1'", messageExpression: 'string(object.spec.x)' }
+      ]
+    }
+  })
+  t.match(body.status.typeChecking.expressionWarnings, [
+    {
+      fieldRef: 'spec.validations[1].expression',
+      warning: /^apps\/v1, Kind=Deployment: ERROR: <input>:1:22: found no matching overload for '_>_' applied to '\(int, string\)'/
+    },
+    { fieldRef: 'spec.validations[1].messageExpression', warning: /undefined field 'x'/ }
+  ])
+})
+
+t.test('policies change objects, where they are served', async t => {
+  const beta = '/apis/admissionregistration.k8s.io/v1beta1'
+  t.equal((await cluster.get(`${beta}/mutatingadmissionpolicies`)).status, 404, 'as upstream, not by default')
+  const own = await TestCluster.start({ gates: ['MutatingAdmissionPolicy'] })
+  t.teardown(() => own.close())
+  for (const { spec, why } of wrongMutations) {
+    const { status, body } = await own.post(`${beta}/mutatingadmissionpolicies`, policyOf('wrong', spec))
+    t.equal(status, 422)
+    t.ok(body.message.includes(why), `${why}: ${body.message}`)
+  }
+  for (const { name, spec, at, shown } of mutations) {
+    const made = await own.post(`${beta}/mutatingadmissionpolicies`, policyOf('p', spec))
+    t.equal(made.status, 201, `${name}: ${made.body.message}`)
+    await own.post(`${beta}/mutatingadmissionpolicybindings`, bindingOf('p'))
+    const { status, body } = await own.post('/apis/apps/v1/namespaces/default/deployments?dryRun=All', deployment)
+    if (at === undefined)
+      t.hasStrict({ status, isSaid: body.message?.includes(shown) }, { status: 403, isSaid: true }, `${name}: ${body.message}`)
+    else
+      t.match(
+        at.split('.').reduce((part, key) => part?.[key], body),
+        shown as object,
+        name
+      )
+    await own.remove(`${beta}/mutatingadmissionpolicybindings/p`)
+    await own.remove(`${beta}/mutatingadmissionpolicies/p`)
+  }
+})

@@ -1,0 +1,170 @@
+// Admitted: at which moments webhooks are asked, and what they are shown. The expectations are what a kube-apiserver 1.34 does.
+
+import t from 'tap'
+import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
+import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
+import { type Answer, noKubectl, TestCluster } from '../fixture-cluster.js'
+import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
+
+let asked: any[] = []
+/** What the mutating webhook answers. */
+let operations: readonly object[] = []
+
+function fetch({ path, body }: FetchRequest): object {
+  const { request, ...review } = JSON.parse(new TextDecoder().decode(body))
+  const phase = path.slice(1, path.indexOf('?'))
+  asked.push({ phase, ...request })
+  const patch = phase === 'mutating' && { patchType: 'JSONPatch', patch: btoa(JSON.stringify(operations)) }
+  return {
+    status: 200,
+    headers: {},
+    body: Buffer.from(JSON.stringify({ ...review, response: { uid: request.uid, allowed: true, ...patch } }))
+  }
+}
+
+const sockets = (): AnyActor =>
+  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
+t.teardown(() => cluster.close())
+await cluster.admitPods()
+
+const known = (): Promise<void> =>
+  cluster.until('the cache has it', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+
+for (const phase of ['mutating', 'validating']) {
+  const rules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*'], scope: 'Namespaced' }]
+  const webhook = {
+    name: 'a.example.com',
+    clientConfig: { url: `https://hook/${phase}` },
+    admissionReviewVersions: ['v1'],
+    sideEffects: 'None',
+    rules
+  }
+  await cluster.post(`/apis/admissionregistration.k8s.io/v1/${phase}webhookconfigurations`, {
+    metadata: { name: 'all' },
+    webhooks: [webhook]
+  })
+}
+
+/** The answer, what each phase saw last, and all questions in short. */
+async function seen(ask: () => Promise<Answer>, ...patch: object[]) {
+  await known()
+  ;[asked, operations] = [[], patch]
+  const answer = await ask()
+  operations = []
+  const last = (phase: string): any => asked.findLast(one => one.phase === phase)
+  const questions = asked.map(({ phase, operation, subResource }) => [phase, operation, subResource ?? []].flat().join(' '))
+  return { ...answer, mutating: last('mutating'), validating: last('validating'), questions }
+}
+
+const merge = (path: string, patch: object): Promise<Answer> => cluster.patch(path, 'strategic-merge-patch+json', patch)
+const add = (path: string, value: unknown) => ({ op: 'add', path, value })
+const owned = ({ metadata }: any): object => Object.fromEntries(metadata.managedFields.map((one: any) => [one.manager, one.fieldsV1]))
+
+t.test('a new Service has its address and ports when it is validated, and not before', async t => {
+  const { body, mutating, validating } = await seen(() => cluster.post(services, service('web', { type: 'NodePort' })))
+  t.strictSame([mutating.object.spec.clusterIP, mutating.object.metadata.uid], [undefined, undefined])
+  t.match(body.spec.clusterIP, /^10\./)
+  t.strictSame(validating.object.spec, body.spec)
+})
+
+t.test('entries are settled before admission, and what a webhook adds has no owner', async t => {
+  await cluster.post(`${configMaps}?fieldManager=one`, configMap('owned', { data: { a: 'a' } }))
+  const change = (): Promise<Answer> => merge(`${configMaps}/owned?fieldManager=two`, { data: { a: 'b' } })
+  const { body, mutating, validating } = await seen(change, add('/data/c', 'd'))
+  t.strictSame(body.data, { a: 'b', c: 'd' })
+  for (const object of [mutating.object, validating.object, body])
+    t.strictSame(owned(object), { one: { 'f:data': {} }, two: { 'f:data': { 'f:a': {} } } })
+  const broken = await seen(change, { op: 'remove', path: '/metadata/managedFields/0/fieldsType' })
+  t.strictSame(broken.body.metadata.managedFields, body.metadata.managedFields, 'what cannot be read is taken back')
+  const gone = await seen(change, { op: 'remove', path: '/metadata/managedFields' })
+  t.equal(gone.body.metadata.managedFields, undefined, 'but a webhook may take them away')
+})
+
+t.test('the same owner is kept once', async t => {
+  const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: '1' }
+  const sent = { metadata: { name: 'twice', ownerReferences: [owner, owner] } }
+  const { body, mutating } = await seen(() => cluster.post(configMaps, sent), add('/metadata/ownerReferences/-', owner))
+  t.strictSame([mutating.object.metadata.ownerReferences, body.metadata.ownerReferences], [[owner], [owner]])
+})
+
+t.test('a patch that does not apply is told with its cause', async t => {
+  const { status, body } = await seen(() => cluster.post(configMaps, configMap('bad')), add('/metadata/annotations/a', 'b'))
+  const why = 'add operation does not apply: doc is missing path: "/metadata/annotations/a": missing value'
+  t.strictSame([status, body.message], [500, `Internal error occurred: ${why}`])
+})
+
+t.test('evictions and deletions', async t => {
+  await cluster.post(pods, pod('evicted', { nodeName: 'a' }))
+  const evicted = await seen(() =>
+    cluster.post(`${pods}/evicted/eviction`, { apiVersion: 'policy/v1beta1', metadata: { name: 'evicted' } })
+  )
+  t.strictSame([evicted.status, evicted.questions], [201, ['mutating CREATE eviction', 'validating CREATE eviction']])
+  t.strictSame((await seen(() => cluster.remove(`${pods}/evicted`))).questions, [], 'it has grace left')
+  t.strictSame((await seen(() => cluster.remove(`${pods}/evicted`, { preconditions: { uid: 'x' } }))).questions, [])
+  await cluster.post(pods, pod('deleted', { nodeName: 'a' }))
+  const { validating } = await seen(() => cluster.remove(`${pods}?fieldSelector=metadata.name=deleted`))
+  t.strictSame([validating.name, validating.oldObject.metadata.name], [undefined, 'deleted'], 'a collection has no name')
+  t.strictSame(validating.options, { kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/v1', gracePeriodSeconds: 30 })
+})
+
+t.test('a scale is validated as its object has it', async t => {
+  await cluster.post(deployments, deployment('scaled'))
+  const scale = { metadata: { name: 'scaled' }, spec: { replicas: 3 } }
+  const { body, validating } = await seen(() => cluster.put(`${deployments}/scaled/scale`, scale), add('/spec/replicas', 4))
+  t.hasStrict(validating, { object: { metadata: { uid: body.metadata.uid }, spec: { replicas: 4 } }, oldObject: { spec: { replicas: 2 } } })
+})
+
+t.test('a connection is admitted before its pod is looked for', async t => {
+  const { status, validating } = await seen(() => cluster.get(`${pods}/none/proxy/a/b/?c=d`))
+  t.strictSame([status, validating.object], [404, { kind: 'PodProxyOptions', apiVersion: 'v1', path: '/a/b/' }])
+})
+
+t.test('what a webhook makes of a pod is judged again', async t => {
+  const made = (name: string, value: unknown) => seen(() => cluster.post(pods, pod('changed')), add(`/spec/${name}`, value))
+  t.match((await made('serviceAccountName', 'none')).body.message, /serviceaccount "none" not found/)
+  t.match((await made('overhead', { cpu: '1' })).body.message, /Overhead set without corresponding RuntimeClass/)
+})
+
+t.test('clients are asked about in every namespace, and their nodes begin as not ready', { skip: noKubectl }, async t => {
+  t.strictSame((await seen(() => cluster.post('/api/v1/namespaces/kube-system/configmaps', configMap('own')))).questions, [])
+  const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+  const objects = [{ ...configMap('a'), metadata: { name: 'a', namespace: 'kube-system' } }, node]
+  asked = []
+  await cluster.kubectl(['create', '--validate=false', '-f', '-'], {
+    input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })
+  })
+  t.equal(asked.length, 2)
+  t.strictSame((await cluster.get('/api/v1/nodes/a')).body.spec.taints, [{ key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' }])
+})
+
+t.test('plugins look at subresources', async t => {
+  const limits = (memory: string) => ({
+    containers: [{ name: 'c', image: 'nginx', resources: { limits: { memory }, requests: { memory } } }]
+  })
+  await cluster.post(pods, pod('grown', limits('1Mi')))
+  await cluster.post('/api/v1/namespaces/default/limitranges', {
+    metadata: { name: 'a' },
+    spec: { limits: [{ type: 'Pod', max: { memory: '2Mi' } }] }
+  })
+  await merge('/api/v1/namespaces/default', { metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } } })
+  await known()
+  t.match((await merge(`${pods}/grown/resize`, { spec: limits('3Mi') })).body.message, /maximum memory usage per Pod is 2Mi/)
+  const debugging = { ephemeralContainers: [{ name: 'e', image: 'a', securityContext: { privileged: true } }] }
+  t.match((await merge(`${pods}/grown/ephemeralcontainers`, { spec: debugging })).body.message, /violates PodSecurity/)
+})
+
+t.test('node ports: many in one Service, and none twice at two servers', async t => {
+  cluster.startServer(1)
+  await cluster.until('it is ready', () => cluster.facts('control-1/apiserver').ready === true)
+  const make = (name: string, ports: object[], server = 0): Promise<Answer> =>
+    cluster.request({ method: 'POST', path: services, body: service(name, { type: 'NodePort', ports }) }, 'root/test', server)
+  const ports = Array.from({ length: 300 }, (_, index) => ({ name: `p${index}`, port: index + 1 }))
+  const made = await Promise.all([0, 1, 2, 3].map(index => make(`many-${index}`, ports, index % 2)))
+  t.equal(new Set(made.flatMap(({ body }) => body.spec.ports.map((port: any) => port.nodePort))).size, 1200)
+  const demanded = [{ port: 80, nodePort: 30_001 }]
+  const rivals = await Promise.all([0, 1].map(server => make(`rival-${server}`, demanded, server)))
+  t.strictSame(rivals.map(({ status }) => status).sort(), [201, 422])
+  await cluster.remove(`${services}/rival-${rivals.findIndex(({ status }) => status === 201)}`)
+  t.equal((await make('heir', demanded, 1)).status, 201)
+})

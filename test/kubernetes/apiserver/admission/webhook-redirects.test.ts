@@ -1,0 +1,128 @@
+// Following: redirects and `Retry-After` of webhooks, as Go's clients take them.
+
+import t from 'tap'
+import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
+import { resolveUrl, type Url } from '../../../../lib/kubernetes/apiserver/remote/url.js'
+import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
+import { TestCluster } from '../fixture-cluster.js'
+import { configMap, configMaps, service, services } from '../samples.js'
+
+type Said = readonly [status: number, headers: Readonly<Record<string, string>>]
+
+/** What the webhook answers, one after the other; then it allows. */
+let answers: Said[] = []
+let requests: FetchRequest[] = []
+
+function fetch(request: FetchRequest): object {
+  requests.push(request)
+  const [status, headers] = answers.shift() ?? [request.body === undefined ? 405 : 200, {}]
+  const { request: asked, ...review } = status === 200 ? JSON.parse(new TextDecoder().decode(request.body)) : { request: {} }
+  const answer = { ...review, response: { uid: asked?.uid, allowed: true }, status: { authenticated: true, user: { username: 'bob' } } }
+  return { status, headers, body: Buffer.from(JSON.stringify(answer)) }
+}
+
+const sockets = (): AnyActor =>
+  ({ name: 'sockets', init: () => null, on: { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) } }) as AnyActor
+const server = {
+  scheme: 'https',
+  host: 'who',
+  port: 443,
+  path: '/review/',
+  trust: { serverName: 'who' },
+  authorization: 'Bearer a'
+} as const
+const cluster = await TestCluster.start({ ports: { sockets }, settings: { tokenWebhook: { server, version: 'v1', keptMs: 0 } } })
+t.teardown(() => cluster.close())
+
+async function configure(clientConfig: object): Promise<void> {
+  const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }]
+  const webhook = { name: 'a.example.com', clientConfig, admissionReviewVersions: ['v1'], sideEffects: 'None', rules }
+  const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
+  await cluster.remove(`${path}/a`)
+  await cluster.post(path, { metadata: { name: 'a' }, webhooks: [webhook] })
+  await cluster.until('it is known', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+}
+
+/** Why the call failed, or ''. */
+async function called(...given: Said[]): Promise<string> {
+  ;[answers, requests] = [given, []]
+  const { body } = await cluster.post(`${configMaps}?dryRun=All`, configMap('a'))
+  return body.message?.split('failed to call webhook: ')[1] ?? body.message ?? ''
+}
+
+const to = (location: string, status = 307): Said => [status, { location }]
+const later = (status: number, seconds = '0'): Said => [status, { 'retry-after': seconds }]
+const first = 'POST hook/a/b?timeout=10s'
+
+t.test('answers that send elsewhere, or ask to come again', async t => {
+  await configure({ url: 'https://hook/a/b/' })
+  const table: readonly [Said[], string[], string][] = [
+    [[to('/a/b/')], [first, 'POST hook/a/b/'], ''],
+    [[to('https://other:8443/c', 308)], [first, 'POST other:8443/c'], ''],
+    [[to('c', 302)], [first, 'GET hook/a/c'], 'the server does not allow this method on the requested resource'],
+    [Array(10).fill(to('/c')), [first, ...Array(9).fill('POST hook/c')], 'Post "https://hook/c": stopped after 10 redirects'],
+    [[to('/c'), later(429), later(503)], [first, 'POST hook/c', first, first], ''],
+    [Array(11).fill(later(503)), Array(11).fill(first), 'the server is currently unable to handle the request'],
+    [
+      [later(429, 'Fri, 31 Dec 1999 23:59:59 GMT')],
+      [first],
+      'the server has received too many requests and has asked us to try again later'
+    ],
+    [[later(400)], [first], 'the server rejected our request for an unknown reason']
+  ]
+  for (const [given, asked, why] of table) {
+    t.equal(await called(...given), why)
+    t.strictSame(
+      requests.map(({ method, headers, path }) => `${method} ${headers.host}${path}`),
+      asked
+    )
+  }
+})
+
+t.test('a pod cannot send the server on to the host', async t => {
+  await cluster.post(services, service('hook', { ports: [{ port: 443 }] }))
+  const subsets = [{ addresses: [{ ip: '10.0.0.1', targetRef: { kind: 'Pod', name: 'a' } }], ports: [{ port: 8443 }] }]
+  await cluster.post('/api/v1/namespaces/default/endpoints', { metadata: { name: 'hook' }, subsets })
+  await configure({ service: { namespace: 'default', name: 'hook' }, caBundle: btoa('a') })
+  await called(to('/a/'), to('http://127.0.0.1:1/'))
+  t.strictSame(
+    requests.map(({ address, port, allowsHost }) => [address, port, allowsHost]),
+    [
+      ['10.0.0.1', 8443, undefined],
+      ['10.0.0.1', 8443, undefined],
+      ['127.0.0.1', 1, undefined]
+    ]
+  )
+})
+
+t.test('credentials follow a redirect only within their host', async t => {
+  ;[answers, requests] = [[to('/review/'), to('//other/')], []]
+  const { body } = await cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: 'a' } })
+  t.equal(body.status.user.username, 'bob')
+  t.strictSame(
+    requests.map(({ path, headers, trust }) => [path, headers.authorization, trust?.serverName]),
+    [
+      ['/review', 'Bearer a', 'who'],
+      ['/review/', 'Bearer a', 'who'],
+      ['/', undefined, 'other']
+    ]
+  )
+})
+
+t.test('references, by the examples of RFC 3986, section 5.4', async t => {
+  const base: Url = { scheme: 'http', host: 'a', port: 80, path: '/b/c/d;p?q' }
+  const paths = {
+    g: '/b/c/g',
+    './g': '/b/c/g',
+    'g/': '/b/c/g/',
+    '/g': '/g',
+    '?y': '/b/c/d;p?y',
+    'g?y#s': '/b/c/g?y',
+    '.': '/b/c/',
+    '..': '/b/'
+  }
+  const more = { '../g': '/b/g', '../../../g': '/g', 'g/../h': '/b/c/h', 'g?y/../x': '/b/c/g?y/../x', '..g': '/b/c/..g' }
+  for (const [reference, path] of Object.entries({ ...paths, ...more }))
+    t.strictSame(resolveUrl(base, reference), { ...base, path }, reference)
+  t.equal(resolveUrl(base, 'g:h'), undefined)
+})

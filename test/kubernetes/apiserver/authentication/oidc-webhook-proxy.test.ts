@@ -1,0 +1,189 @@
+// Who somebody is, where others say it: OpenID Connect providers, a webhook, a proxy.
+
+import { createPublicKey, generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
+import t from 'tap'
+import { makeAuthority, makeLeaf } from '../../../../lib/io/crypto/node/x509/certificates.js'
+import { userOfClaims } from '../../../../lib/kubernetes/apiserver/authentication/oidc/claims.js'
+import { authenticationOf, type IssuerSettings } from '../../../../lib/kubernetes/apiserver/index.js'
+import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
+import { TestCluster } from '../fixture-cluster.js'
+import { overHttps } from '../fixture-https.js'
+
+const issuer = { url: 'https://login.example', audiences: ['kabuki'] }
+const named = { claim: 'sub', prefix: '' }
+
+const fileOf = (jwt: object, more: object = {}) => ({
+  apiVersion: 'apiserver.config.k8s.io/v1',
+  kind: 'AuthenticationConfiguration',
+  jwt: [{ issuer, claimMappings: { username: named }, ...jwt }],
+  ...more
+})
+
+function read(jwt: object): IssuerSettings {
+  const found = authenticationOf(fileOf(jwt))
+  if (!found.ok) throw new Error(found.faults.join('\n'))
+  return found.configuration.issuers[0] as IssuerSettings
+}
+
+t.test('a configuration that is wrong says where', async t => {
+  const mapped = (claimMappings: object) => fileOf({ claimMappings: { username: named, ...claimMappings } })
+  for (const [value, fault] of [
+    [{}, /^apiVersion: must be apiserver\.config\.k8s\.io\/v1$/],
+    [fileOf({ issuer: { ...issuer, url: 'http://login.example' } }), /^jwt\[0\]\.issuer\.url: must be an https URL/],
+    [fileOf({ issuer: { ...issuer, url: 'https://me@login.example' } }), /issuer\.url: must be an https URL/],
+    [fileOf({ issuer: { ...issuer, discoveryURL: 'https://login.example/' } }), /discoveryURL: must be different from URL/],
+    [fileOf({ issuer: { ...issuer, audiences: [] } }), /audiences: at least one/],
+    [fileOf({ issuer: { ...issuer, audiences: ['a', 'b'] } }), /audienceMatchPolicy: must be MatchAny/],
+    [fileOf({ claimMappings: {} }), /claimMappings\.username: claim or expression is required/],
+    [mapped({ username: { claim: 'sub' } }), /username\.prefix: is required/],
+    [mapped({ username: { claim: 'sub', expression: 'claims.sub' } }), /can't both be set/],
+    [mapped({ username: { expression: 'claims.' } }), /username\.expression: compilation failed/],
+    [mapped({ username: { expression: 'claims.email' } }), /claims\.email_verified must be used/],
+    [mapped({ extra: [{ key: 'foo', valueExpression: '"a"' }] }), /extra\[0\]\.key: must be a domain-prefixed path/],
+    [mapped({ extra: [{ key: 'a.k8s.io/foo', valueExpression: '"a"' }] }), /are reserved/],
+    [
+      fileOf({ userValidationRules: [{ expression: 'user.name == ""' }] }),
+      /userValidationRules\[0\]\.expression: .*undefined field 'name'/
+    ],
+    [fileOf({ roles: [] }), /jwt\[0\]\.roles: is not known/],
+    [fileOf({}, { anonymous: { enabled: false, conditions: [{ path: '/livez' }] } }), /anonymous\.conditions: enabled should be/]
+  ] as const) {
+    const found = authenticationOf(value)
+    const faults = found.ok ? [] : found.faults
+    t.ok(
+      faults.some(text => fault.test(text)),
+      `${fault}: ${faults}`
+    )
+  }
+})
+
+t.test('claims make a user, or none', async t => {
+  const claims = { sub: 'ann', email: 'ann@example.org', email_verified: true, roles: ['dev', 'ops'], jti: 'one', org: { id: 7 } }
+  const mapped = (claimMappings: object, more: object = {}) => ({ claimMappings: { username: named, ...claimMappings }, ...more })
+  for (const [jwt, change, expected] of [
+    [{}, {}, { name: 'ann', groups: [], extra: { 'authentication.kubernetes.io/credential-id': ['JTI=one'] } }],
+    [
+      mapped({ username: { claim: 'sub', prefix: 'x:' }, groups: { claim: 'roles', prefix: 'r:' } }),
+      {},
+      { name: 'x:ann', groups: ['r:dev', 'r:ops'] }
+    ],
+    [mapped({ groups: { claim: 'sub', prefix: '' } }), {}, { groups: ['ann'] }],
+    [mapped({ username: { claim: 'email', prefix: '' } }), { email_verified: false }, 'email not verified'],
+    [mapped({ username: { expression: 'claims.sub + "@" + string(claims.org.id)' } }), {}, { name: 'ann@7' }],
+    [mapped({ groups: { expression: 'claims.roles.filter(r, r != "ops")' } }), {}, { groups: ['dev'] }],
+    [mapped({ uid: { expression: 'string(claims.org.id)' } }), {}, { uid: '7' }],
+    [
+      mapped({ extra: [{ key: 'example.org/org', valueExpression: 'string(claims.org.id)' }] }),
+      {},
+      { extra: { 'example.org/org': ['7'] } }
+    ],
+    [{}, { sub: undefined }, 'no username'],
+    [mapped({ username: { expression: 'claims.nobody' } }), {}, 'no such key: nobody'],
+    [{ claimValidationRules: [{ claim: 'hd', requiredValue: 'example.org' }] }, {}, 'required claim hd'],
+    [{ claimValidationRules: [{ expression: 'claims.org.id < 7', message: 'too late' }] }, {}, 'too late'],
+    [
+      { userValidationRules: [{ expression: "!user.username.startsWith('system:')", message: 'reserved' }] },
+      { sub: 'system:a' },
+      'reserved'
+    ]
+  ] as const) {
+    const make = () => userOfClaims(read(jwt), { ...claims, ...change })
+    if (typeof expected === 'string') t.throws(make, { message: expected })
+    else t.hasStrict(make(), expected, JSON.stringify(jwt))
+  }
+})
+
+const encoded = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
+
+function tokenOf(key: KeyObject, kid: string, claims: object, alg = 'RS256'): string {
+  const text = `${encoded({ alg, kid })}.${encoded({ iss: issuer.url, aud: 'kabuki', exp: Date.now() / 1000 + 600, ...claims })}`
+  const signature = alg === 'none' ? '' : sign('sha256', Buffer.from(text), { key, dsaEncoding: 'ieee-p1363' }).toString('base64url')
+  return `${text}.${signature}`
+}
+
+t.test('over HTTPS', async t => {
+  const [old, fresh] = [generateKeyPairSync('rsa', { modulusLength: 2048 }), generateKeyPairSync('ec', { namedCurve: 'P-256' })]
+  const jwkOf = (key: KeyObject, kid: string) => ({
+    ...createPublicKey(key.export({ type: 'pkcs8', format: 'pem' })).export({ format: 'jwk' }),
+    kid
+  })
+  let keys = [jwkOf(old.privateKey, 'old')]
+  const reviews: any[] = []
+  const answerTo = (path: string, body: Uint8Array): object => {
+    if (path === '/.well-known/openid-configuration') return { issuer: issuer.url, jwks_uri: `${issuer.url}/keys` }
+    if (path === '/keys') return { keys }
+    const review = JSON.parse(Buffer.from(body).toString())
+    reviews.push(review)
+    const authenticated = review.spec.token === 'hooked'
+    return { status: { authenticated, user: authenticated ? { username: 'bob', groups: ['staff'], extra: { a: ['b'] } } : {} } }
+  }
+  const sockets = {
+    name: 'sockets',
+    init: () => undefined,
+    on: {
+      fetch: (_ctx: unknown, _state: unknown, { path, body }: { path: string; body: Uint8Array }) => ({
+        status: 200,
+        headers: {},
+        body: new TextEncoder().encode(JSON.stringify(answerTo(path, body)))
+      })
+    }
+  } as unknown as AnyActor
+  const period = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 600_000) }
+  const authority = makeAuthority(period)
+  const proxyOf = (commonName: string) => makeLeaf(authority, { commonName, organizations: ['system:masters'], hosts: [] }, period)
+  const server = { scheme: 'https', host: 'who.example', port: 443, path: '/review', trust: { serverName: 'who.example' } } as const
+  const cluster = await TestCluster.start({
+    listen: true,
+    ports: { sockets: () => sockets },
+    settings: {
+      authentication: { issuers: [read({})], anonymity: { isAllowed: true, paths: ['/livez'] } },
+      tokenWebhook: { server, version: 'v1', keptMs: 60_000 },
+      proxies: {
+        caPem: authority.certPem,
+        allowedNames: ['gate'],
+        userHeaders: ['X-Remote-User'],
+        uidHeaders: [],
+        groupHeaders: ['X-Remote-Group'],
+        extraPrefixes: ['X-Remote-Extra-']
+      }
+    }
+  })
+  t.teardown(() => cluster.close())
+  const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews'
+  const whoIs = async (headers: Record<string, string>, client: { certPem: string; keyPem: string } | null = null): Promise<any> => {
+    const { status, body } = await overHttps(cluster, { path, body: {}, headers, client })
+    return status === 201 ? body.status.userInfo : status
+  }
+  const shown = (token: string) => whoIs({ authorization: `Bearer ${token}` })
+
+  t.hasStrict(await shown(tokenOf(old.privateKey, 'old', { sub: 'ann' })), { username: 'ann', groups: ['system:authenticated'] })
+  for (const [why, token] of [
+    ['another key', tokenOf(fresh.privateKey, 'old', { sub: 'ann' }, 'ES256')],
+    ['no signature', tokenOf(old.privateKey, 'old', { sub: 'ann' }, 'none')],
+    ['another audience', tokenOf(old.privateKey, 'old', { sub: 'ann', aud: 'other' })],
+    ['over', tokenOf(old.privateKey, 'old', { sub: 'ann', exp: 5 })],
+    ['not yet', tokenOf(old.privateKey, 'old', { sub: 'ann', nbf: Date.now() / 1000 + 3600 })]
+  ] as const)
+    t.equal(await shown(token), 401, why)
+  keys = [jwkOf(fresh.privateKey, 'fresh')]
+  cluster.host.nowMs = () => performance.now() + 10_000
+  t.hasStrict(await shown(tokenOf(fresh.privateKey, 'fresh', { sub: 'eve' }, 'ES256')), { username: 'eve' }, 'keys change')
+
+  reviews.length = 0
+  for (let times = 0; times < 2; times++)
+    t.hasStrict(await shown('hooked'), { username: 'bob', groups: ['staff', 'system:authenticated'], extra: { a: ['b'] } })
+  t.match(reviews, [{ kind: 'TokenReview', apiVersion: 'authentication.k8s.io/v1', spec: { audiences: [/./] } }], 'it is asked once')
+
+  const asAnn = { 'x-remote-user': 'ann', 'x-remote-group': 'dev', 'x-remote-extra-acme.com%2Fproject': 'p' }
+  t.hasStrict(await whoIs(asAnn, proxyOf('gate')), {
+    username: 'ann',
+    groups: ['dev', 'system:authenticated'],
+    extra: { 'acme.com/project': ['p'] }
+  })
+  t.equal(await whoIs(asAnn, proxyOf('stranger')), 401, 'its own name counts for nothing here')
+  t.equal(await whoIs(asAnn), 401)
+  t.hasStrict(await whoIs(asAnn, cluster.pki?.admin), { username: 'kubernetes-admin' }, 'a client speaks for itself')
+
+  t.hasStrict(await overHttps(cluster, { path: '/livez', client: null }), { status: 200 })
+  t.hasStrict(await overHttps(cluster, { path: '/version', client: null }), { status: 401 }, 'anonymous users have one path')
+})

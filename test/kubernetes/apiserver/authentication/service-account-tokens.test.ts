@@ -1,0 +1,230 @@
+// Tokens: which are good, what pods are given of them, and by what others check them.
+
+import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject, sign, verify } from 'node:crypto'
+import { connect } from 'node:http2'
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { parseTokenFile } from '../../../../lib/kubernetes/apiserver/authentication/token-file.js'
+import { TestCluster } from '../fixture-cluster.js'
+
+const parsed = parseTokenFile('\uFEFFann-token,ann,7,"devs,ops"\r\n')
+const cluster = await TestCluster.start({ listen: true, listedTokens: parsed.ok ? parsed.tokens : [], settings: { bootstrapTokens: true } })
+const pki = cluster.pki
+if (pki === undefined) throw new Error('no certificates')
+const stranger = connect(`https://127.0.0.1:${cluster.port}`, { ca: pki.caPem })
+t.teardown(() => {
+  stranger.destroy()
+  cluster.close()
+})
+
+const issuer = 'https://kubernetes.default.svc.cluster.local'
+const base = '/api/v1/namespaces/default'
+const encoded = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
+const decoded = (token: string): any => JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())
+
+async function ask(path: string, token: string, body?: string): Promise<{ status: number; type: string; body: any }> {
+  const method = body === undefined ? 'GET' : 'POST'
+  const stream = stranger.request({ ':method': method, ':path': path, authorization: `Bearer ${token}` }, { endStream: body === undefined })
+  const head = new Promise<Record<string, unknown>>(resolve => stream.on('response', resolve))
+  if (body !== undefined) stream.end(body)
+  const headers = await head
+  return { status: Number(headers[':status']), type: String(headers['content-type']), body: JSON.parse(await text(stream)) }
+}
+
+async function whoIs(token: string): Promise<string | number> {
+  const { status, body } = await ask('/apis/authentication.k8s.io/v1/selfsubjectreviews', token, '{}')
+  return status === 201 ? body.status.userInfo.username : status
+}
+
+async function issue(spec: object, account = 'default'): Promise<string> {
+  const { status, body } = await cluster.post(`${base}/serviceaccounts/${account}/token`, { spec })
+  if (status !== 201) throw new Error(body.message)
+  return body.status.token
+}
+
+await cluster.admitPods()
+const good = await issue({})
+const claims = decoded(good)
+const key = createPrivateKey(pki.server.keyPem)
+const now = claims.iat as number
+
+const signed = (header: object, body: object, by: KeyObject = key): string => {
+  const head = `${encoded(header)}.${encoded(body)}`
+  return `${head}.${sign('sha256', Buffer.from(head), { key: by, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`
+}
+const made = (change: object, own: object = {}): string =>
+  signed({ alg: 'ES256' }, { ...claims, ...change, 'kubernetes.io': { ...claims['kubernetes.io'], ...own } })
+
+t.test('a token is good, or nobody’s', async t => {
+  const [head, body, signature] = good.split('.') as [string, string, string]
+  const nobody = { name: 'default', uid: 'another' }
+  const me = 'system:serviceaccount:default:default'
+  const rows: readonly (readonly [what: string, token: string, who: string | number])[] = [
+    ['as it was issued', good, me],
+    ['once more, from memory', good, me],
+    ['made here as the server makes it', made({}), me],
+    ['the clocks differ a little', made({ nbf: now + 30, exp: now - 30 }), me],
+    ['expired', made({ exp: now - 61 }), 401],
+    ['not valid yet', made({ nbf: now + 600 }), 401],
+    ['of another issuer', made({ iss: 'https://elsewhere' }), 401],
+    ['for somebody else', made({ aud: ['vault'] }), 401],
+    ['of an account that was made anew', made({}, { serviceaccount: nobody }), 401],
+    ['of a pod that is gone', made({}, { pod: nobody }), 401],
+    ['of a secret that is gone', made({}, { secret: nobody }), 401],
+    ['of a node that is gone', made({}, { node: nobody }), 401],
+    ['of another cluster', signed({ alg: 'ES256' }, claims, generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey), 401],
+    ['alg: none', `${encoded({ alg: 'none' })}.${body}.`, 401],
+    ['alg: none, with a signature', `${encoded({ alg: 'none' })}.${body}.${signature}`, 401],
+    ['other claims', `${head}.${encoded({ ...claims, sub: 'system:admin' })}.${signature}`, 401],
+    ['without a signature', `${head}.${body}`, 401],
+    ['with more', `${good}.${signature}`, 401],
+    ['padded', `${good}==`, 401],
+    ['of no parts', '..', 401],
+    ['claims that are no JSON', signed({ alg: 'ES256' }, { toJSON: () => 'x' }), 401],
+    ['claims without an account', signed({ alg: 'ES256' }, { iss: issuer, aud: [issuer], exp: now + 60, nbf: now }), 401],
+    ['much too long', 'x'.repeat(20_000), 401],
+    ['of the file', 'ann-token', 'ann'],
+    ['nearly of the file', 'ann-toke', 401]
+  ]
+  for (const [what, token, who] of rows) t.equal(await whoIs(token), who, what)
+})
+
+t.test('a bootstrap token is as good as its Secret', async t => {
+  const secret = '0123456789abcdef'
+  const good = { 'token-id': 'abcdef', 'token-secret': secret, 'usage-bootstrap-authentication': 'true' }
+  const rows: readonly (readonly [what: string, data: object, who: string | number, type?: string])[] = [
+    ['good', good, 'system:bootstrap:abcdef'],
+    ['for a while', { ...good, expiration: '2999-01-01T00:00:00Z' }, 'system:bootstrap:abcdef'],
+    ['with groups', { ...good, 'auth-extra-groups': 'system:bootstrappers:a,system:bootstrappers:b' }, 'system:bootstrap:abcdef'],
+    ['run out', { ...good, expiration: '2020-01-01T00:00:00Z' }, 401],
+    ['with a time that is none', { ...good, expiration: 'soon' }, 401],
+    ['with another secret', { ...good, 'token-secret': 'fedcba9876543210' }, 401],
+    ['with another id', { ...good, 'token-id': 'fedcba' }, 401],
+    ['not for this', { ...good, 'usage-bootstrap-authentication': 'false' }, 401],
+    ['with groups of others', { ...good, 'auth-extra-groups': 'system:masters' }, 401],
+    ['a Secret of another type', good, 401, 'Opaque']
+  ]
+  const secrets = '/api/v1/namespaces/kube-system/secrets'
+  for (const [what, stringData, who, type = 'bootstrap.kubernetes.io/token'] of rows) {
+    await cluster.post(secrets, { metadata: { name: 'bootstrap-token-abcdef' }, type, stringData })
+    t.equal(await whoIs(`abcdef.${secret}`), who, what)
+    await cluster.remove(`${secrets}/bootstrap-token-abcdef`)
+  }
+  t.equal(await whoIs(`abcdef.${secret}`), 401, 'gone')
+})
+
+t.test('a token goes with what it is bound to', async t => {
+  const bound = async (plural: string, kind: string, body: object): Promise<[path: string, token: string]> => {
+    const made = await cluster.post(`${base}/${plural}`, body)
+    const { name, uid } = made.body.metadata
+    return [`${base}/${plural}/${name}`, await issue({ boundObjectRef: { apiVersion: 'v1', kind, name, uid } })]
+  }
+  const pod = { metadata: { name: 'holder' }, spec: { containers: [{ name: 'c', image: 'i' }] } }
+  await cluster.post(`${base}/serviceaccounts`, { metadata: { name: 'brief' } })
+  const rows = [
+    await bound('pods', 'Pod', pod),
+    await bound('secrets', 'Secret', { metadata: { name: 'holder' } }),
+    [`${base}/serviceaccounts/brief`, await issue({}, 'brief')] as const
+  ]
+  for (const [path, token] of rows) {
+    t.type(await whoIs(token), 'string', path)
+    t.equal((await cluster.remove(path, { gracePeriodSeconds: 0 })).status, 200)
+    t.equal(await whoIs(token), 401, path)
+  }
+})
+
+t.test('a pod’s own token lasts a year, for clients that never read it again; any other as long as it says', async t => {
+  const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'long' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  const boundObjectRef = { apiVersion: 'v1', kind: 'Pod', name: 'long', uid: body.metadata.uid }
+  const year = 365 * 24 * 3600
+  const rows: readonly (readonly [spec: object, seconds: number, warned: boolean])[] = [
+    [{ expirationSeconds: 3607, boundObjectRef }, year, true],
+    [{ expirationSeconds: 3607 }, 3607, false],
+    [{ expirationSeconds: 3600, boundObjectRef }, 3600, false],
+    [{ expirationSeconds: 3607, boundObjectRef, audiences: ['vault'] }, 3607, false]
+  ]
+  for (const [spec, seconds, warned] of rows) {
+    const { exp, iat, 'kubernetes.io': own } = decoded(await issue(spec))
+    t.strictSame([exp - iat, own.warnafter], [seconds, warned ? iat + 3607 : undefined], JSON.stringify(spec))
+  }
+})
+
+t.test('what a pod finds of its account', async t => {
+  await cluster.post(`${base}/serviceaccounts`, { metadata: { name: 'quiet' }, automountServiceAccountToken: false })
+  const at = '/var/run/secrets/kubernetes.io/serviceaccount'
+  const own = { name: 'own', mountPath: at }
+  const rows: readonly (readonly [what: string, spec: object, mounts: readonly string[], volumes: number])[] = [
+    ['every container, the first ones too', { initContainers: [{ name: 'i', image: 'i' }] }, ['i: api', 'c: api'], 1],
+    ['the pod says no', { automountServiceAccountToken: false }, ['c:'], 0],
+    ['the account says no', { serviceAccountName: 'quiet' }, ['c:'], 0],
+    ['the pod says yes all the same', { serviceAccountName: 'quiet', automountServiceAccountToken: true }, ['c: api'], 1],
+    [
+      'something is there already',
+      { containers: [{ name: 'c', image: 'i', volumeMounts: [own] }], volumes: [{ name: 'own', emptyDir: {} }] },
+      ['c: own'],
+      1
+    ],
+    ['a volume of that name is there', { volumes: [{ name: 'kube-api-access-x', emptyDir: {} }] }, ['c: api'], 1]
+  ]
+  for (const [what, spec, mounts, volumes] of rows) {
+    const pod = { metadata: { generateName: 'p-' }, spec: { containers: [{ name: 'c', image: 'i' }], ...spec } }
+    const { body } = await cluster.post(`${base}/pods`, pod)
+    const containers = [...(body.spec.initContainers ?? []), ...body.spec.containers]
+    const found = containers.map(({ name, volumeMounts = [] }) =>
+      [`${name}:`, ...volumeMounts.map((one: any) => one.name.replace(/^kube-api-access-.+/, 'api'))].join(' ')
+    )
+    t.strictSame([found, (body.spec.volumes ?? []).length], [mounts, volumes], what)
+  }
+  const { body } = await cluster.post(`${base}/pods`, { metadata: { name: 'plain' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  const [{ name, projected }] = body.spec.volumes
+  t.match(name, /^kube-api-access-[a-z0-9]{5}$/)
+  t.strictSame(body.spec.containers[0].volumeMounts, [{ name, readOnly: true, mountPath: at }])
+  t.strictSame(projected, {
+    defaultMode: 420,
+    sources: [
+      { serviceAccountToken: { expirationSeconds: 3607, path: 'token' } },
+      { configMap: { name: 'kube-root-ca.crt', items: [{ key: 'ca.crt', path: 'ca.crt' }] } },
+      { downwardAPI: { items: [{ path: 'namespace', fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } }] } }
+    ]
+  })
+})
+
+t.test('others check tokens by the issuer’s documents', async t => {
+  const discovery = await ask('/.well-known/openid-configuration', good)
+  t.hasStrict(discovery, { status: 200, type: 'application/json', body: { issuer, id_token_signing_alg_values_supported: ['ES256'] } })
+  t.equal(discovery.body.jwks_uri, `https://127.0.0.1:${cluster.port}/openid/v1/jwks`)
+  const { type, body } = await ask('/openid/v1/jwks', good)
+  t.equal(type, 'application/jwk-set+json')
+  const [head, payload, signature] = good.split('.') as [string, string, string]
+  const { kid } = JSON.parse(Buffer.from(head, 'base64url').toString())
+  const jwk = body.keys.find((one: any) => one.kid === kid)
+  const open = { key: createPublicKey({ key: jwk, format: 'jwk' }), dsaEncoding: 'ieee-p1363' as const }
+  t.ok(verify('sha256', Buffer.from(`${head}.${payload}`), open, Buffer.from(signature, 'base64url')))
+  for (const path of ['/.well-known/other', '/openid/v1', '/openid']) t.equal((await cluster.get(path)).status, 404, path)
+})
+
+t.test('a file of tokens, as people save it', async t => {
+  const ann = { token: 't', user: { name: 'ann', uid: '1', groups: [] as string[] } }
+  const rows: readonly (readonly [text: string, expected: readonly object[] | RegExp])[] = [
+    ['', []],
+    ['\n\r\n', []],
+    ['t,ann,1', [ann]],
+    ['\uFEFFt,ann,1\r\n', [ann]],
+    ['"t","ann","1"\r', [ann]],
+    ['t,ann,1,devs\n', [{ ...ann, user: { ...ann.user, groups: ['devs'] } }]],
+    ['t,ann,1,"devs,ops",more\n', [{ ...ann, user: { ...ann.user, groups: ['devs', 'ops'] } }]],
+    ['t,ann,1,\nu,bob,\n', [ann, { token: 'u', user: { name: 'bob', groups: [] } }]],
+    ['"t""1,2",ann,1', [{ ...ann, token: 't"1,2' }]],
+    [',nobody,1\nt,ann,1', [ann]],
+    ['t,ann', /^line 1: there must be at least 3 columns \(token, user name, user uid\), found 2$/],
+    ['t,ann,1\n\nu', /^line 3: .* found 1$/],
+    ['t,"ann,1', /^line 1: a quote is out of place$/],
+    ['t,ann,1\nt,a"b,1', /^line 2: a quote is out of place$/],
+    ['t,"ann"x,1', /^line 1: a quote is out of place$/]
+  ]
+  for (const [file, expected] of rows) {
+    const result = parseTokenFile(file)
+    if (expected instanceof RegExp) t.match(result.ok ? '' : result.fault, expected, JSON.stringify(file))
+    else t.strictSame(result.ok ? result.tokens : result.fault, expected, JSON.stringify(file))
+  }
+})

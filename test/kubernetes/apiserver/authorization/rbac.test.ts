@@ -1,0 +1,344 @@
+// Roles and bindings decide: who may what, who may pass it on, and what every cluster has from its start.
+
+import { type ClientHttp2Session, connect } from 'node:http2'
+import { json } from 'node:stream/consumers'
+import t from 'tap'
+import { defaultPolicy } from '../../../../lib/kubernetes/apiserver/authorization/rbac/default-policy.js'
+import { controllers } from '../../../../lib/kubernetes/controllers/index.js'
+import { aggregatedRules } from '../../../../lib/kubernetes/controllers/rbac/cluster-role-aggregation.js'
+import { txnOpsMaxDefault } from '../../../../lib/store/mvcc/index.js'
+import { TestCluster } from '../fixture-cluster.js'
+
+const cluster = await TestCluster.start({ listen: true })
+const pki = cluster.pki
+if (pki === undefined) throw new Error('no certificates')
+const { certPem: cert, keyPem: key } = pki.admin
+const url = `https://127.0.0.1:${cluster.port}`
+const admin = connect(url, { ca: pki.caPem, cert, key })
+const stranger = connect(url, { ca: pki.caPem })
+t.teardown(() => {
+  admin.destroy()
+  stranger.destroy()
+  cluster.close()
+})
+
+const group = 'rbac.authorization.k8s.io'
+const rbac = `/apis/${group}/v1`
+const inDefault = `${rbac}/namespaces/default`
+
+/** Asks as somebody: `joe`, `joe,devs,admins`. '' is the administrator. */
+async function ask(who: string, method: string, path: string, body?: object): Promise<{ status: number; body: any }> {
+  const [user = '', ...groups] = who.split(',')
+  const claims = user === '' ? {} : { 'impersonate-user': user, ...(groups.length === 0 ? {} : { 'impersonate-group': groups.join(', ') }) }
+  return await send(admin, { ':method': method, ':path': path, ...claims }, body)
+}
+
+async function send(session: ClientHttp2Session, head: Record<string, string>, body?: object): Promise<{ status: number; body: any }> {
+  const stream = session.request(head, { endStream: body === undefined })
+  const status = new Promise<number>(resolve => stream.on('response', headers => resolve(Number(headers[':status']))))
+  if (body !== undefined) stream.end(JSON.stringify(body))
+  return { status: await status, body: await json(stream) }
+}
+
+const rule = (verbs: string, resources: string, apiGroup = '') => ({
+  apiGroups: [apiGroup],
+  resources: resources.split(' '),
+  verbs: verbs.split(' ')
+})
+const role = (name: string, ...rules: object[]) => ({ metadata: { name }, rules })
+const binding = (name: string, kind: string, of: string, ...users: string[]) => ({
+  metadata: { name },
+  roleRef: { apiGroup: group, kind, name: of },
+  subjects: users.map(user => ({ kind: 'User', name: user }))
+})
+
+async function make(path: string, body: object): Promise<void> {
+  const made = await ask('', 'POST', path, body)
+  if (made.status !== 201) throw new Error(made.body.message)
+}
+
+await make(`${inDefault}/roles`, role('reader', rule('get list', 'pods'), { ...rule('get', 'secrets'), resourceNames: ['one'] }))
+await make(`${rbac}/clusterroles`, role('scaler', rule('get update', '*/scale', '*'), { nonResourceURLs: ['/metrics*'], verbs: ['get'] }))
+await make(`${inDefault}/rolebindings`, binding('reader', 'Role', 'reader', 'joe'))
+await make(`${inDefault}/rolebindings`, binding('scaler', 'ClusterRole', 'scaler', 'joe'))
+await make(`${inDefault}/rolebindings`, binding('lost', 'Role', 'gone', 'lost'))
+await make(`${inDefault}/rolebindings`, binding('ann', 'ClusterRole', 'admin', 'ann'))
+await make(`${rbac}/clusterrolebindings`, binding('watcher', 'ClusterRole', 'scaler', 'watcher'))
+await make(`${inDefault}/rolebindings`, {
+  ...binding('others', 'Role', 'reader'),
+  subjects: [
+    { kind: 'Group', name: 'devs' },
+    { kind: 'ServiceAccount', name: 'robot' }
+  ]
+})
+
+const inPods = '/api/v1/namespaces/default/pods'
+const inGroup = `User "joe" cannot`
+
+t.test('requests are served as roles say, and reviews say the same', async t => {
+  const rows: readonly (readonly [who: string, method: string, path: string, status: number, message?: string | RegExp])[] = [
+    ['joe', 'GET', inPods, 200],
+    ['joe', 'GET', '/api/v1/pods', 403, `pods is forbidden: ${inGroup} list resource "pods" in API group "" at the cluster scope`],
+    [
+      'joe',
+      'DELETE',
+      `${inPods}/a`,
+      403,
+      /pods "a" is forbidden: User "joe" cannot delete resource "pods" in API group "" in the namespace "default"/
+    ],
+    ['joe', 'GET', '/api/v1/namespaces/default/secrets/one', 404],
+    ['joe', 'GET', '/api/v1/namespaces/default/secrets?fieldSelector=metadata.name=one', 403, /cannot list resource "secrets"/],
+    ['joe', 'GET', '/api/v1/namespaces/default/secrets/two', 403],
+    ['joe', 'GET', '/apis/apps/v1/namespaces/default/deployments/a/scale', 404],
+    ['joe', 'GET', '/apis/apps/v1/namespaces/default/deployments/a', 403, /deployments.apps "a" is forbidden/],
+    ['joe', 'GET', '/metrics', 403, 'forbidden: User "joe" cannot get path "/metrics"'],
+    ['watcher', 'GET', '/apis/apps/v1/namespaces/other/deployments/a/scale', 404],
+    ['x,devs', 'GET', inPods, 200],
+    ['system:serviceaccount:default:robot', 'GET', inPods, 200],
+    ['system:serviceaccount:other:robot', 'GET', inPods, 403],
+    ['lost', 'GET', inPods, 403, /in the namespace "default": RBAC: role.rbac.authorization.k8s.io "gone" not found$/],
+    ['x,system:masters', 'GET', '/api/v1/secrets', 200],
+    ['system:node:n,system:nodes', 'GET', '/api/v1/nodes', 403, /cannot read all nodes, only its own Node object/],
+    ['system:node:n,system:nodes', 'GET', '/api/v1/secrets', 403, /can only read namespaced object of this type/],
+    ['system:node:,system:nodes', 'GET', '/api/v1/nodes', 403, /unknown node for user "system:node:"/]
+  ]
+  for (const [who, method, path, status, message = /./] of rows) {
+    const answer = await ask(who, method, path)
+    t.match(answer, { status, ...(status === 403 ? { body: { reason: 'Forbidden', message } } : {}) }, `${who} ${method} ${path}`)
+  }
+})
+
+t.test('reviews answer by the same rules', async t => {
+  const reviews = '/apis/authorization.k8s.io/v1'
+  const pods = { verb: 'list', resource: 'pods', namespace: 'default' }
+  const allowed = { allowed: true, reason: 'RBAC: allowed by RoleBinding "reader/default" of Role "reader" to User "joe"' }
+  const inWords = (message: string) => ({ status: 422, body: { message: `.authorization.k8s.io "" is invalid: ${message}` } })
+  const rows: readonly (readonly [who: string, path: string, spec: object, expected: object])[] = [
+    ['joe', 'selfsubjectaccessreviews', { resourceAttributes: pods }, { status: 201, body: { status: allowed } }],
+    ['joe', 'subjectaccessreviews', { resourceAttributes: pods, user: 'joe' }, { status: 403 }],
+    ['', 'subjectaccessreviews', { resourceAttributes: pods, user: 'joe' }, { body: { status: allowed } }],
+    ['', 'subjectaccessreviews', { resourceAttributes: pods, user: 'x', groups: ['devs'] }, { body: { status: { allowed: true } } }],
+    [
+      '',
+      'subjectaccessreviews',
+      { nonResourceAttributes: { path: '/metrics/a', verb: 'get' }, user: 'watcher' },
+      { body: { status: { allowed: true } } }
+    ],
+    ['ann', 'namespaces/default/localsubjectaccessreviews', { resourceAttributes: pods, user: 'joe' }, { body: { status: allowed } }],
+    [
+      '',
+      'namespaces/other/localsubjectaccessreviews',
+      { resourceAttributes: pods, user: 'joe' },
+      inWords('spec.resourceAttributes.namespace: Invalid value: "default": must match metadata.namespace')
+    ],
+    [
+      '',
+      'subjectaccessreviews',
+      { resourceAttributes: pods },
+      inWords('spec.user: Invalid value: "": at least one of user or group must be specified')
+    ],
+    [
+      'joe',
+      'selfsubjectaccessreviews',
+      {},
+      inWords('spec.resourceAttributes: Invalid value: null: exactly one of nonResourceAttributes or resourceAttributes must be specified')
+    ]
+  ]
+  for (const [who, path, spec, expected] of rows)
+    t.hasStrict(await ask(who, 'POST', `${reviews}/${path}`, { spec }), expected, `${who} ${path}`)
+  const listed = await ask('joe', 'POST', `${reviews}/selfsubjectrulesreviews`, { spec: { namespace: 'default' } })
+  t.hasStrict(listed.body.status, { incomplete: false, resourceRules: [{}, {}, { verbs: ['get', 'list'], resources: ['pods'] }] })
+})
+
+t.test('whose token it is', async t => {
+  const account = '/api/v1/namespaces/default/serviceaccounts'
+  await make(account, { metadata: { name: 'robot' } })
+  const issued = await ask('', 'POST', `${account}/robot/token`, { spec: { audiences: ['vault', 'bank'] } })
+  const review = async (spec: object) => (await ask('', 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec })).body
+  const { token } = issued.body.status
+  t.hasStrict((await review({ token, audiences: ['vault', 'shop'] })).status, {
+    authenticated: true,
+    audiences: ['vault'],
+    user: { username: 'system:serviceaccount:default:robot' }
+  })
+  t.strictSame((await review({ token })).status, { user: {}, error: 'invalid bearer token' }, 'it is not for the API')
+  t.hasStrict(await review({}), { code: 400, message: 'token is required for TokenReview in authentication' })
+})
+
+t.test('who asks as somebody else must be allowed every part of it', async t => {
+  const login = 'authentication.k8s.io'
+  await make(
+    `${rbac}/clusterroles`,
+    role(
+      'actor',
+      { ...rule('impersonate', 'users'), resourceNames: ['joe'] },
+      rule('impersonate', 'groups'),
+      rule('impersonate', 'userextras/scopes', login)
+    )
+  )
+  await make(`${rbac}/clusterrolebindings`, {
+    ...binding('actor', 'ClusterRole', 'actor'),
+    subjects: [{ kind: 'ServiceAccount', name: 'robot', namespace: 'default' }]
+  })
+  const issued = await ask('', 'POST', '/api/v1/namespaces/default/serviceaccounts/robot/token', {})
+  const authorization = `Bearer ${issued.body.status.token}`
+  const head = { ':method': 'POST', ':path': `/apis/${login}/v1/selfsubjectreviews`, authorization, 'impersonate-user': 'joe' }
+  const cannot = 'User "system:serviceaccount:default:robot" cannot impersonate resource'
+  const rows: readonly (readonly [more: Record<string, string>, status: number, body: object])[] = [
+    [
+      { 'impersonate-group': 'devs', 'impersonate-extra-scopes': 'all' },
+      201,
+      { status: { userInfo: { username: 'joe', groups: ['devs', 'system:authenticated'] } } }
+    ],
+    [{ 'impersonate-user': 'ann' }, 403, { message: `users "ann" is forbidden: ${cannot} "users" in API group "" at the cluster scope` }],
+    [
+      { 'impersonate-uid': '7' },
+      403,
+      { message: `uids.${login} "7" is forbidden: ${cannot} "uids" in API group "${login}" at the cluster scope` }
+    ],
+    [{ 'impersonate-extra-other': 'x' }, 403, { message: /cannot impersonate resource "userextras\/other"/ }],
+    [
+      { 'impersonate-user': 'system:serviceaccount:default:robot' },
+      403,
+      { message: /"serviceaccounts" in API group "" in the namespace "default"/ }
+    ]
+  ]
+  for (const [more, status, body] of rows) t.match(await send(stranger, { ...head, ...more }, {}), { status, body })
+})
+
+t.test('nobody gives away what he does not have', async t => {
+  const own = 'user "ann" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:'
+  await make(
+    `${inDefault}/roles`,
+    role('passer', { ...rule('bind', 'clusterroles', group), resourceNames: ['cluster-admin'] }, rule('escalate', 'roles', group))
+  )
+  await make(`${inDefault}/rolebindings`, binding('bea', 'ClusterRole', 'admin', 'bea'))
+  await make(`${inDefault}/rolebindings`, binding('passer', 'Role', 'passer', 'bea'))
+  await make(`${rbac}/clusterroles`, role('roles', rule('create get update', 'clusterroles clusterrolebindings', group)))
+  await make(`${rbac}/clusterrolebindings`, binding('cid', 'ClusterRole', 'roles', 'cid'))
+  const gathering = { metadata: { name: 'g' }, aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: 'b' } }] } }
+  const rows: readonly (readonly [who: string, path: string, object: object, status: number, message?: string | RegExp])[] = [
+    ['joe', 'roles', role('a'), 403, /cannot create resource "roles"/],
+    ['ann', 'roles', role('a', rule('get list', 'pods pods/log')), 201],
+    [
+      'ann',
+      'roles',
+      role('b', rule('get list', 'pods nodes'), { ...rule('get', 'things', 'x'), resourceNames: ['t'] }),
+      403,
+      `roles.rbac.authorization.k8s.io "b" is forbidden: ${own}\n{APIGroups:[""], Resources:["nodes"], Verbs:["get" "list"]}\n{APIGroups:["x"], Resources:["things"], ResourceNames:["t"], Verbs:["get"]}`
+    ],
+    ['bea', 'roles', role('b', rule('get list', 'nodes')), 201],
+    ['ann', 'rolebindings', binding('c', 'ClusterRole', 'view', 'joe'), 201],
+    [
+      'ann',
+      'rolebindings',
+      binding('d', 'ClusterRole', 'cluster-admin', 'ann'),
+      403,
+      /\n\{APIGroups:\["\*"\], Resources:\["\*"\], Verbs:\["\*"\]\}\n\{NonResourceURLs:\["\*"\], Verbs:\["\*"\]\}$/
+    ],
+    ['bea', 'rolebindings', binding('d', 'ClusterRole', 'cluster-admin', 'bea'), 201],
+    ['ann', 'rolebindings', binding('e', 'Role', 'none', 'ann'), 404, 'rolebindings.rbac.authorization.k8s.io "none" not found'],
+    ['cid', '../../clusterroles', role('f', rule('get', 'clusterroles', group)), 201],
+    ['cid', '../../clusterroles', gathering, 403, /must have cluster-admin privileges to use the aggregationRule/]
+  ]
+  for (const [who, path, object, status, message = /./] of rows) {
+    const at = path.startsWith('..') ? `${rbac}/${path.split('/').at(-1)}` : `${inDefault}/${path}`
+    const answer = await ask(who, 'POST', at, object)
+    t.match(answer, { status, ...(status >= 400 ? { body: { message } } : {}) }, `${who} makes ${JSON.stringify(object)}`)
+  }
+  const widened = await ask('ann', 'PUT', `${inDefault}/roles/a`, role('a', rule('get', 'nodes')))
+  t.match(widened, { status: 403, body: { message: /not currently held/ } })
+})
+
+t.test('a kubelet changes what is on its node', async t => {
+  await cluster.post('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } })
+  for (const node of ['worker-1', 'worker-2']) await cluster.post('/api/v1/nodes', { metadata: { name: node } })
+  for (const nodeName of ['worker-1', 'worker-2'])
+    await cluster.post(inPods, { metadata: { name: `on-${nodeName}` }, spec: { nodeName, containers: [{ name: 'c', image: 'i' }] } })
+  const from = 'worker-1/kubelet'
+  const status = { status: { phase: 'Running' } }
+  const lease = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases'
+  const patch = 'merge-patch+json'
+  t.equal((await cluster.patch(`${inPods}/on-worker-1/status`, patch, status, from)).status, 200)
+  const own = (change: object) => cluster.patch('/api/v1/nodes/worker-1', patch, change, from)
+  t.equal((await own({ metadata: { labels: { mine: 'a', 'kubernetes.io/os': 'linux', 'node.kubernetes.io/x': 'b' } } })).status, 200)
+  const rows: readonly (readonly [answer: Promise<{ status: number; body: any }>, message: RegExp])[] = [
+    [
+      own({ metadata: { labels: { 'node-role.kubernetes.io/x': '', 'a.k8s.io/b': '' } } }),
+      /modify labels: a.k8s.io\/b, node-role.kubernetes.io\/x$/
+    ],
+    [own({ spec: { taints: [{ key: 'a', effect: 'NoSchedule' }] } }), /node "worker-1" is not allowed to modify taints/],
+    [
+      cluster.patch(`${inPods}/on-worker-2/status`, patch, status, from),
+      /can only update pod status for pods with spec.nodeName set to itself/
+    ],
+    [cluster.remove(`${inPods}/on-worker-2`, undefined, from), /node "worker-1" can only delete pods with spec.nodeName set to itself/],
+    [cluster.post(`${inPods}/on-worker-2/eviction`, { metadata: { name: 'on-worker-2' } }, from), /can only evict pods/],
+    [cluster.patch('/api/v1/nodes/worker-2', patch, {}, from), /node "worker-1" is not allowed to modify node "worker-2"/],
+    [cluster.post(lease, { metadata: { name: 'worker-2' } }, from), /can only access node lease with the same name/],
+    [cluster.post('/api/v1/namespaces/default/serviceaccounts/default/token', {}, from), /node requested token not bound to a pod/]
+  ]
+  for (const [answer, message] of rows) t.match(await answer, { status: 403, body: { message } })
+})
+
+t.test('a kubelet sees the Secrets that drivers need for the volumes of its pods', async t => {
+  const claims = '/api/v1/namespaces/default/persistentvolumeclaims'
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, storageClassName: '' }
+  await cluster.post(claims, { metadata: { name: 'driven' }, spec })
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'driven' } }]
+  const pod = { metadata: { name: 'driven' }, spec: { nodeName: 'worker-1', volumes, containers: [{ name: 'c', image: 'i' }] } }
+  t.equal((await cluster.post(inPods, pod)).status, 201)
+  const nodeStageSecretRef = { namespace: 'kube-system', name: 'key' }
+  const { resources: _asked, ...common } = spec
+  const claimRef = { namespace: 'default', name: 'driven' }
+  const driven = { ...common, capacity: { storage: '1Gi' }, claimRef, csi: { driver: 'd', volumeHandle: 'h', nodeStageSecretRef } }
+  t.equal((await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'driven' }, spec: driven })).status, 201)
+  const read = async (node: string, name: string) =>
+    (await cluster.request({ method: 'GET', path: `/api/v1/namespaces/kube-system/secrets/${name}` }, `${node}/kubelet`)).status
+  t.strictSame([await read('worker-1', 'key'), await read('worker-2', 'key'), await read('worker-1', 'other')], [404, 403, 403])
+})
+
+t.test('every controller has an account with a role', async t => {
+  for (const { name } of controllers) {
+    const { body } = await cluster.post('/apis/authentication.k8s.io/v1/selfsubjectreviews', {}, `control-0/${name}`)
+    t.match(body.status?.userInfo.username, /^system:(serviceaccount:kube-system:|kube-controller-manager$)/, name)
+  }
+})
+
+t.test('the default roles: whole as the aggregation controller would have them, and few enough for a transaction', async t => {
+  const { clusterRoles, clusterRoleBindings } = defaultPolicy()
+  for (const one of clusterRoles.filter(({ aggregationRule }) => aggregationRule !== undefined))
+    t.strictSame(aggregatedRules(one, clusterRoles), one.rules, one.metadata.name)
+  const isOfController = ({ metadata }) => metadata.name?.includes(':controller:')
+  t.ok([...clusterRoles, ...clusterRoleBindings].filter(isOfController).length + 20 < txnOpsMaxDefault)
+  t.equal(
+    (await ask('', 'GET', `${rbac}/clusterroles/view`)).body.metadata.annotations['rbac.authorization.kubernetes.io/autoupdate'],
+    'true'
+  )
+})
+
+t.test('a start gives back what a default role has lost, and leaves alone who does not want it', async t => {
+  const at = (name: string) => `${rbac}/clusterroles/${name}`
+  const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' }
+  const mine = rule('get', 'mine')
+  await ask('', 'PUT', at('system:kube-dns'), { metadata: { name: 'system:kube-dns' }, rules: [mine, rule('list', 'services')] })
+  await ask('', 'PUT', at('system:heapster'), { metadata: { name: 'system:heapster', annotations }, rules: [mine] })
+  await ask('', 'DELETE', at('system:node-bootstrapper'))
+  const discovery = `${rbac}/clusterrolebindings/system:discovery`
+  await ask('', 'DELETE', discovery)
+  await ask('', 'POST', `${rbac}/clusterrolebindings`, binding('system:discovery', 'ClusterRole', 'view', 'joe'))
+  cluster.startServer(1)
+  await cluster.until('another apiserver is ready', () => cluster.facts('control-1/apiserver').ready === true)
+  // Written after it is ready, one after the other; this is the last.
+  await cluster.until('roles are looked after', async () => (await ask('', 'GET', discovery)).body.roleRef?.name === 'system:discovery')
+  const rulesOf = async (name: string) => (await ask('', 'GET', at(name))).body.rules
+  t.strictSame(await rulesOf('system:kube-dns'), [
+    mine,
+    rule('list', 'services'),
+    rule('list', 'endpoints'),
+    rule('watch', 'endpoints'),
+    rule('watch', 'services')
+  ])
+  t.strictSame(await rulesOf('system:heapster'), [mine])
+  t.equal((await rulesOf('system:node-bootstrapper')).length, 1)
+})

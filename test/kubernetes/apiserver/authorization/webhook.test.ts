@@ -1,0 +1,133 @@
+// What somebody may do, where another server has a say in it.
+
+import t from 'tap'
+import { authorizationOf } from '../../../../lib/kubernetes/apiserver/index.js'
+import type { AnyActor } from '../../../../lib/runtime/actor/index.js'
+import { TestCluster } from '../fixture-cluster.js'
+import { overHttps } from '../fixture-https.js'
+
+const webhook = {
+  authorizedTTL: '5m',
+  unauthorizedTTL: '30s',
+  timeout: '3s',
+  subjectAccessReviewVersion: 'v1',
+  matchConditionSubjectAccessReviewVersion: 'v1',
+  failurePolicy: 'NoOpinion',
+  connectionInfo: { type: 'KubeConfigFile', kubeConfigFile: '/hook.yaml' },
+  matchConditions: [{ expression: "!('system:authenticated' in request.groups) || has(request.resourceAttributes)" }]
+}
+const fileOf = (...authorizers: readonly object[]) => ({
+  apiVersion: 'apiserver.config.k8s.io/v1',
+  kind: 'AuthorizationConfiguration',
+  authorizers
+})
+
+t.test('a configuration that is wrong says where', async t => {
+  const changed = (change: object) => fileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, ...change } })
+  for (const [value, fault] of [
+    [fileOf(), /^authorizers: at least one/],
+    [fileOf({ type: 'ABAC', name: 'a' }), /^authorizers\[0\]\.type: must be/],
+    [fileOf({ type: 'RBAC' }), /\.name: is missing/],
+    [fileOf({ type: 'RBAC', name: 'a' }, { type: 'RBAC', name: 'b' }), /authorizers\[1\]\.type: RBAC is there twice/],
+    [fileOf({ type: 'RBAC', name: 'a', webhook }), /may only be specified when type=Webhook/],
+    [fileOf({ type: 'Webhook', name: 'a' }), /required when type=Webhook/],
+    [changed({ timeout: '31s' }), /webhook\.timeout: must be > 0s and <= 30s/],
+    [changed({ failurePolicy: undefined }), /failurePolicy: is missing/],
+    [changed({ connectionInfo: { type: 'KubeConfigFile', kubeConfigFile: 'a' } }), /must be an absolute path/],
+    [changed({ matchConditions: [{ expression: 'request.verb == "get"' }] }), /undefined field 'verb'/],
+    [changed({ matchConditions: [{ expression: 'request.user' }] }), /must evaluate to a bool/]
+  ] as const) {
+    const read = authorizationOf(value)
+    const faults = read.ok ? [] : read.faults
+    t.ok(
+      faults.some(text => fault.test(text)),
+      `${fault}: ${faults}`
+    )
+  }
+  t.hasStrict(authorizationOf(changed({})), { ok: true, authorizers: [{ type: 'Webhook', timeoutMs: 3_000, allowedMs: 300_000 }] })
+})
+
+t.test('a webhook allows, denies, or leaves it to the others', async t => {
+  const specs: any[] = []
+  let status = 200
+  const verdicts: Readonly<Record<string, object>> = {
+    ann: { allowed: true, reason: 'she may' },
+    bob: { allowed: false, denied: true, reason: 'he may not' }
+  }
+  const sockets = {
+    name: 'sockets',
+    init: () => undefined,
+    on: {
+      fetch: (_ctx: unknown, _state: unknown, { body }: { body: Uint8Array }) => {
+        const { spec } = JSON.parse(Buffer.from(body).toString())
+        specs.push(spec)
+        return {
+          status,
+          headers: {},
+          body: new TextEncoder().encode(JSON.stringify({ status: verdicts[spec.user] ?? { allowed: false } }))
+        }
+      }
+    }
+  } as unknown as AnyActor
+  const server = { scheme: 'https', host: 'may.example', port: 443, path: '/', trust: { serverName: 'may.example' } } as const
+  const read = authorizationOf(fileOf({ type: 'Webhook', name: 'a', webhook: { ...webhook, failurePolicy: 'Deny' } }))
+  const [own] = read.ok ? read.authorizers : []
+  if (own?.type !== 'Webhook') throw new Error('it is read')
+  const users = ['ann', 'bob', 'eve'].map(name => ({ token: name, user: { name, groups: ['staff'] } }))
+  const authorizers = [{ ...own, server }, { type: 'RBAC' }] as const
+  const cluster = await TestCluster.start({
+    listen: true,
+    listedTokens: users,
+    settings: { authorizers },
+    ports: { sockets: () => sockets }
+  })
+  t.teardown(() => cluster.close())
+  const as = (name: string, path: string, more: { body?: object; headers?: Record<string, string> } = {}) =>
+    overHttps(cluster, { ...more, path, client: null, headers: { authorization: `Bearer ${name}`, ...more.headers } })
+  specs.length = 0
+
+  const path = '/api/v1/namespaces/default/configmaps'
+  t.hasStrict(await as('ann', `${path}?labelSelector=a%3Db,!c&fieldSelector=metadata.name%3Dx`), { status: 200 })
+  t.hasStrict(specs, [
+    {
+      user: 'ann',
+      groups: ['staff', 'system:authenticated'],
+      resourceAttributes: {
+        verb: 'list',
+        version: 'v1',
+        resource: 'configmaps',
+        namespace: 'default',
+        fieldSelector: { requirements: [{ key: 'metadata.name', operator: 'In', values: ['x'] }] },
+        labelSelector: {
+          requirements: [
+            { key: 'a', operator: 'In', values: ['b'] },
+            { key: 'c', operator: 'DoesNotExist' }
+          ]
+        }
+      }
+    }
+  ])
+  t.match(await as('bob', path), { status: 403, body: { message: /in the namespace "default": he may not$/ } })
+  t.match(await as('eve', path), { status: 403, body: { message: /cannot list resource "configmaps"/ } })
+  const asked = specs.length
+  for (const name of ['ann', 'bob', 'eve']) await as(name, path)
+  t.equal(specs.length, asked + 1, 'answers count for a while')
+
+  t.hasStrict(await as('ann', path, { body: { metadata: { name: 'a' } } }), { status: 201 })
+  t.match(
+    await as('ann', path, { headers: { 'impersonate-user': 'bob' } }),
+    { status: 403, body: { message: /he may not$/ } },
+    'she may be he'
+  )
+  const review = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } }
+  const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'
+  t.hasStrict((await as('ann', reviews, { body: review })).body, { status: { allowed: true, reason: 'she may' } })
+  const role = { metadata: { name: 'all' }, rules: [{ apiGroups: ['*'], resources: ['*'], verbs: ['*'] }] }
+  t.hasStrict(await as('ann', '/apis/rbac.authorization.k8s.io/v1/clusterroles', { body: role }), { status: 201 }, 'she may escalate')
+
+  const before = specs.length
+  t.hasStrict(await as('eve', '/version'), { status: 200 }, 'a role allows it')
+  t.equal(specs.length, before, 'that is none of its business')
+  status = 400
+  t.hasStrict(await as('ann', '/api/v1/secrets'), { status: 403 }, 'nobody says yes')
+})

@@ -1,0 +1,245 @@
+// Kinds that come and go while the server runs: routes, the watch cache, schemas, discovery and watches follow.
+
+import t from 'tap'
+import { controller } from '../../../../actors/controller.js'
+import { configMapKind, defineKind, statusSubresource } from '../../../../lib/kubernetes/kinds/index.js'
+import { age, ageColumn, nameColumn } from '../../../../lib/kubernetes/object/index.js'
+import { noKubectl, TestCluster } from '../fixture-cluster.js'
+
+const meta = { ref: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' }
+const text = { type: 'string' }
+const anything = { type: 'object', preserveUnknownFields: true }
+const schemaOf =
+  (...fields) =>
+  () => ({
+    type: 'object',
+    properties: {
+      apiVersion: text,
+      kind: text,
+      metadata: meta,
+      status: anything,
+      ...Object.fromEntries(fields.map(name => [name, { type: 'integer' }]))
+    }
+  })
+const names = { group: 'example.com', kind: 'Widget', plural: 'widgets', namespaced: true }
+const shown = {
+  columns: [nameColumn, ageColumn],
+  cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
+}
+
+const widget = defineKind({
+  ...names,
+  ...shown,
+  version: 'v1',
+  schemaName: 'com.example.v1.Widget',
+  schema: schemaOf('size'),
+  storedUnder: 'example.com/widgets',
+  subresources: [statusSubresource('Widget')]
+})
+
+// The same objects under an older version, in which the size has another name.
+const oldWidget = defineKind({
+  ...names,
+  ...shown,
+  version: 'v1beta1',
+  schemaName: 'com.example.v1beta1.Widget',
+  schema: schemaOf('width'),
+  viewOf: {
+    kind: widget,
+    toStored: ({ width, ...rest }) => ({ ...rest, apiVersion: 'example.com/v1', size: width }),
+    fromStored: ({ size, ...rest }) => ({ ...rest, apiVersion: 'example.com/v1beta1', width: size })
+  }
+})
+
+const group = '/apis/example.com'
+const path = `${group}/v1/namespaces/default/widgets`
+const named = name => ({ kind: 'Widget', metadata: { name }, size: 3 })
+
+t.test('a kind comes and goes while two watches run and a list pages', async t => {
+  const cluster = await TestCluster.start({ members: 2 })
+  t.teardown(() => cluster.close())
+  cluster.startServer(1)
+  await cluster.until('two servers', () => cluster.facts('control-1/apiserver').ready === true)
+  const [first, second] = cluster.servers.map(({ serving }) => serving.catalogue)
+  t.equal((await cluster.get(path)).status, 404)
+
+  first.add([widget, oldWidget])
+  for (const name of ['a', 'b', 'c']) t.equal((await cluster.post(path, named(name))).status, 201, name)
+  t.equal((await cluster.request({ method: 'GET', path }, undefined, 1)).status, 404, 'the other server does not know it yet')
+  second.add([widget, oldWidget])
+  const found = await cluster.request({ method: 'GET', path }, undefined, 1)
+  t.strictSame(
+    found.body.items.map(({ metadata, size }) => [metadata.name, size]),
+    [
+      ['a', 3],
+      ['b', 3],
+      ['c', 3]
+    ],
+    'what was stored before it came is there'
+  )
+
+  const older = path.replace('v1', 'v1beta1')
+  t.hasStrict((await cluster.get(`${older}/a`)).body, { apiVersion: 'example.com/v1beta1', width: 3 })
+  const wrong = await cluster.post(`${path}?fieldValidation=Strict`, { ...named('d'), width: 3 })
+  t.match(wrong.body, { code: 400, message: /strict decoding error: unknown field "width"/ }, 'its own schema counts')
+  t.match((await cluster.post(path, { ...named('d'), kind: 'Gadget' })).body.message, /kind: Invalid value: "Gadget": must be Widget/)
+
+  const versions = (await cluster.get(group)).body
+  t.strictSame([versions.preferredVersion.version, versions.versions.length], ['v1', 2])
+  t.strictSame(
+    (await cluster.get(`${group}/v1`)).body.resources.map(({ name }) => name),
+    ['widgets', 'widgets/status']
+  )
+
+  const watched = [cluster.watch(`${path}?watch=1`), cluster.watch(`${older}?watch=1`)]
+  const others = cluster.watch('/api/v1/namespaces/default/configmaps?watch=1')
+  await cluster.until('the state', () => watched.every(({ events }) => events.length === 3))
+  const page = (await cluster.get(`${path}?limit=2`)).body
+  t.equal(page.items.length, 2)
+  const next = `${path}?limit=2&continue=${page.metadata.continue}`
+
+  first.remove([widget, oldWidget])
+  await cluster.until('both watches end', () => watched.every(({ ended }) => ended !== undefined))
+  t.strictSame(
+    watched.map(({ ended, events }) => [ended, events.length]),
+    [
+      ['end', 3],
+      ['end', 3]
+    ],
+    'without an error'
+  )
+  for (const gone of [path, next, `${path}/a`, group, `${group}/v1`]) t.equal((await cluster.get(gone)).status, 404, gone)
+  t.equal((await cluster.post(path, named('d'))).status, 404)
+  await cluster.post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'x' } })
+  await cluster.until('other watches go on', () => others.types.includes('ADDED x'))
+
+  // Meanwhile another server changes what this one does not serve.
+  t.equal((await cluster.request({ method: 'DELETE', path: `${path}/b` }, undefined, 1)).status, 200)
+  first.add([widget])
+  t.strictSame(
+    (await cluster.get(next)).body.items.map(({ metadata }) => metadata.name),
+    ['c'],
+    'the list goes on where it was'
+  )
+  t.strictSame(
+    (await cluster.get(path)).body.items.map(({ metadata }) => metadata.name),
+    ['a', 'c']
+  )
+  t.equal((await cluster.get(older)).status, 404, 'the older version did not come back')
+})
+
+t.test('controllers find a kind that came by discovery: its objects go with their namespace and with their owners', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  cluster.servers[0].serving.catalogue.add([widget])
+  const apiservers = ['control-0/apiserver']
+  for (const name of ['namespace-controller', 'garbage-collector'])
+    cluster.host.start(`control-0/${name}`, controller, { name, apiservers })
+  const owner = (await cluster.post('/api/v1/namespaces/default/configmaps', { metadata: { name: 'owner' } })).body
+  const { apiVersion, kind, metadata } = owner
+  const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }]
+  t.equal((await cluster.post(path, { kind: 'Widget', metadata: { name: 'owned', ownerReferences } })).status, 201)
+  t.equal((await cluster.post(path, { kind: 'Widget', metadata: { name: 'free' } })).status, 201)
+  await cluster.post('/api/v1/namespaces', { metadata: { name: 'shop' } })
+  t.equal((await cluster.post(path.replace('default', 'shop'), { kind: 'Widget', metadata: { name: 'a' } })).status, 201)
+
+  await cluster.remove('/api/v1/namespaces/shop')
+  await cluster.until('the namespace is gone', async () => (await cluster.get('/api/v1/namespaces/shop')).status === 404)
+  t.strictSame(
+    (await cluster.get(`${group}/v1/widgets`)).body.items.filter(({ metadata: { namespace } }) => namespace === 'shop'),
+    []
+  )
+  await cluster.remove('/api/v1/namespaces/default/configmaps/owner')
+  await cluster.until('what it owned is gone', async () => (await cluster.get(`${path}/owned`)).status === 404)
+  t.equal((await cluster.get(`${path}/free`)).status, 200)
+})
+
+t.test('what the server itself makes of objects follows them: when they change, and once they are known', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const seen = []
+  const { cache, catalogue } = cluster.servers[0].serving
+  // Each config map names a kind to be served.
+  const serve = shelf => {
+    const wanted = new Set()
+    shelf.visit(shelf.prefix, '', entry => void wanted.add(entry.object().data?.kind))
+    seen.push([...wanted])
+    const isServed = catalogue.get('example.com', 'v1', 'widgets') !== undefined
+    if (wanted.has('Widget') && !isServed) catalogue.add([widget])
+    if (!wanted.has('Widget') && isServed) catalogue.remove([widget])
+  }
+  cache.follow(configMapKind, serve)
+  const maps = '/api/v1/namespaces/default/configmaps'
+  await cluster.post(maps, { metadata: { name: 'x' }, data: { kind: 'Widget' } })
+  await cluster.until('it is served', async () => (await cluster.get(path)).status === 200)
+  const watching = cluster.watch(`${path}?watch=1`)
+  await cluster.remove(`${maps}/x`)
+  await cluster.until('it is gone', () => watching.ended === 'end')
+  t.equal((await cluster.get(path)).status, 404)
+  t.strictSame(seen, [['Widget'], []])
+})
+
+t.test('a kind that changes: its watches begin anew, its objects are read by the new one', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const kinds = cluster.servers[0].serving.catalogue
+  kinds.add([widget])
+  await cluster.post(path, named('a'))
+  const watching = cluster.watch(`${path}?watch=1`)
+  await cluster.until('the state', () => watching.events.length === 1)
+  kinds.add([{ ...widget, selectableFields: ['size'], fields: ({ size }) => ({ size: String(size) }) }])
+  await cluster.until('the watch ends', () => watching.ended === 'end')
+  t.equal((await cluster.get(`${path}?fieldSelector=size%3D3`)).body.items.length, 1)
+  t.equal((await cluster.get(`${path}?fieldSelector=size%3D4`)).body.items.length, 0)
+})
+
+t.test('OpenAPI documents of a kind that came are written here; kubectl explains it and applies it', { skip: noKubectl }, async t => {
+  const cluster = await TestCluster.start({ listen: true })
+  t.teardown(() => cluster.close())
+  const before = [(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body]
+  const kinds = cluster.servers[0].serving.catalogue
+  const openApi = () => ({ description: 'A thing.', properties: { size: { type: 'integer', description: 'How large it is.' } } })
+  kinds.add([{ ...widget, openApi }])
+  const kubectl = (input, ...args) => cluster.kubectl(args, { input })
+  t.match(await kubectl('', 'explain', 'widget.size'), /FIELD: size <integer>\s+DESCRIPTION:\s+How large it is\./)
+  const inProtobuf = await kubectl('', 'explain', 'widget.size', '--output=plaintext-openapiv2')
+  t.match(inProtobuf, /FIELD: +size <integer>\s+DESCRIPTION:\s+How large it is\./)
+  const manifest = size => JSON.stringify({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name: 'a' }, size })
+  t.match(await kubectl(manifest(1), 'apply', '-f', '-'), /widget.example.com\/a created/)
+  t.match(await kubectl(manifest(2), 'apply', '-f', '-'), /widget.example.com\/a configured/)
+  t.hasStrict((await cluster.patch(`${path}/a`, 'strategic-merge-patch+json', { size: 3 })).body, { code: 415 })
+
+  const index = (await cluster.get('/openapi/v3')).body
+  const url = index.paths['apis/example.com/v1'].serverRelativeURL
+  t.strictSame({ ...index.paths, 'apis/example.com/v1': undefined }, { ...before[0].paths, 'apis/example.com/v1': undefined })
+  const document = (await cluster.get(url)).body
+  t.strictSame(
+    Object.keys(document.paths).filter(name => name.endsWith('/status')),
+    [`${group}/v1/namespaces/{namespace}/widgets/{name}/status`]
+  )
+  const references = [...JSON.stringify(document).matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, name]) => name)
+  t.strictSame(
+    references.filter(name => document.components.schemas[name] === undefined),
+    []
+  )
+  const swagger = (await cluster.get('/openapi/v2')).body
+  t.strictSame(swagger.definitions['com.example.v1.Widget'].properties.size, { type: 'integer', description: 'How large it is.' })
+  kinds.add([{ ...widget, openApi: () => ({ ...openApi(), 'x-kubernetes-preserve-unknown-fields': true }), edition: '2' }])
+  t.strictSame(Object.keys((await cluster.get('/openapi/v2')).body.definitions['com.example.v1.Widget']), [
+    'type',
+    'x-kubernetes-group-version-kind'
+  ])
+  t.not((await cluster.get('/openapi/v3')).body.paths['apis/example.com/v1'].serverRelativeURL, url, 'another edition, another document')
+  t.equal((await cluster.get(url)).status, 301)
+  kinds.remove([widget])
+  t.equal((await cluster.get(url)).status, 404)
+  t.strictSame([(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body], before)
+})
+
+t.test('the preferred version of a group comes first', async t => {
+  const { Catalogue } = await import('../../../../lib/kubernetes/apiserver/resources/catalogue.js')
+  const given = ['v1alpha1', 'v2beta1', 'foo', 'v1', 'v2', 'v1beta2', 'v10', 'v1beta1', 'bar']
+  const catalogue = new Catalogue(given.map(version => ({ ...widget, version })))
+  t.strictSame(catalogue.versions('example.com'), ['v10', 'v2', 'v1', 'v2beta1', 'v1beta2', 'v1beta1', 'v1alpha1', 'bar', 'foo'])
+  t.equal(catalogue.versions('example.org'), undefined)
+})

@@ -1,0 +1,324 @@
+// Custom kinds: a CustomResourceDefinition is made, its objects are written and read in every way, and both are gone after it is.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { KubeConfig, Watch } from '@kubernetes/client-node'
+import t from 'tap'
+import { noKubectl, TestCluster } from '../fixture-cluster.js'
+
+const definitions = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
+
+const definition = (schema, more = {}, names = {}) => ({
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'widgets.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { plural: 'widgets', kind: 'Widget', shortNames: ['wd'], ...names },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object', ...schema } }, ...more }]
+  }
+})
+
+const objects = '/apis/example.com/v1/namespaces/default/widgets'
+const object = (name, spec) => ({ apiVersion: 'example.com/v1', kind: 'Widget', metadata: { name }, spec })
+
+const schema = {
+  properties: {
+    spec: {
+      type: 'object',
+      required: ['size'],
+      properties: {
+        size: { type: 'integer', minimum: 1, maximum: 10 },
+        color: { type: 'string', default: 'red', enum: ['red', 'blue'] },
+        replicas: { type: 'integer' },
+        port: { 'x-kubernetes-int-or-string': true },
+        free: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },
+        parts: {
+          type: 'array',
+          'x-kubernetes-list-type': 'map',
+          'x-kubernetes-list-map-keys': ['name'],
+          items: {
+            type: 'object',
+            required: ['name'],
+            properties: { name: { type: 'string', pattern: '^[a-z]+$' }, weight: { type: 'number' } }
+          }
+        }
+      }
+    },
+    status: { type: 'object', properties: { replicas: { type: 'integer' }, phase: { type: 'string' } } }
+  }
+}
+const more = {
+  subresources: { status: {}, scale: { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' } },
+  additionalPrinterColumns: [{ name: 'Size', type: 'integer', jsonPath: '.spec.size' }],
+  selectableFields: [{ jsonPath: '.spec.color' }]
+}
+
+t.test('a definition makes a kind; its objects are pruned, filled in and checked', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const answered = await cluster.post(definitions, definition(schema, more))
+  t.strictSame(answered.body.status, { storedVersions: ['v1'], acceptedNames: { kind: '', plural: '' }, conditions: null }, 'as upstream')
+  const made = await cluster.get(`${definitions}/widgets.example.com?resourceVersion=0`)
+  t.equal(made.body.status.acceptedNames.listKind, 'WidgetList', 'and by then it has its names')
+  t.strictSame(
+    made.body.status.conditions.map(({ type, status }) => [type, status]),
+    [
+      ['NamesAccepted', 'True'],
+      ['Established', 'True']
+    ]
+  )
+  t.strictSame(
+    made.body.metadata.managedFields.map(({ manager, subresource = '' }) => `${manager} ${subresource}`).sort(),
+    ['kube-apiserver status', 'test '],
+    'the status is the server’s'
+  )
+  const [ofStatus] = made.body.metadata.managedFields.filter(({ subresource }) => subresource === 'status')
+  t.hasStrict(ofStatus.fieldsV1, { 'f:status': { 'f:conditions': { 'k:{"type":"Established"}': { 'f:reason': {} } } } })
+  const first = await cluster.post(objects, object('a', { size: 3, extra: 1, free: { any: 1 }, parts: [{ name: 'x' }] }))
+  t.hasStrict(first, { status: 201, body: { metadata: { generation: 1 }, spec: { size: 3, color: 'red' } } })
+  t.notOk('extra' in first.body.spec)
+  t.strictSame(first.body.spec.free, { any: 1 })
+  const wrong = await cluster.post(objects, object('b', { size: 'x', color: 'green', port: true, parts: [{ name: 'A' }, { name: 'A' }] }))
+  t.equal(wrong.status, 422)
+  t.strictSame(wrong.body.details.causes.map(({ field, message }) => `${field}: ${message}`).sort(), [
+    'spec.color: Unsupported value: "green": supported values: "red", "blue"',
+    'spec.parts[0].name: Invalid value: "A": spec.parts[0].name in body should match \'^[a-z]+$\'',
+    'spec.parts[1].name: Invalid value: "A": spec.parts[1].name in body should match \'^[a-z]+$\'',
+    'spec.parts[1]: Duplicate value: {"name":"A"}',
+    'spec.port: Invalid value: "boolean": spec.port in body must be of type integer,string: "boolean"',
+    'spec.size: Invalid value: "string": spec.size in body must be of type integer: "string"'
+  ])
+  t.match(
+    (await cluster.post(`${objects}?fieldValidation=Strict`, object('b', { size: 1, extra: 1 }))).body.message,
+    /unknown field "spec.extra"/
+  )
+  const merged = await cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: { size: 4 }, status: { phase: 'x' } })
+  t.hasStrict(merged.body, { metadata: { generation: 2 }, spec: { size: 4 } })
+  t.notOk('status' in merged.body)
+  t.hasStrict((await cluster.patch(`${objects}/a/status`, 'merge-patch+json', { status: { phase: 'x', replicas: 2 } })).body, {
+    metadata: { generation: 2 },
+    status: { phase: 'x' }
+  })
+  t.hasStrict((await cluster.patch(`${objects}/a/scale`, 'merge-patch+json', { spec: { replicas: 5 } })).body, {
+    kind: 'Scale',
+    spec: { replicas: 5 },
+    status: { replicas: 2 }
+  })
+  t.match(
+    (await cluster.patch(`${objects}/a`, 'apply-patch+yaml', object('a', { parts: [{ name: 'y', weight: 1 }] }), 'root/test')).body,
+    /.*/
+  )
+  const applied = await cluster.request({
+    method: 'PATCH',
+    path: `${objects}/a?fieldManager=me`,
+    contentType: 'application/apply-patch+yaml',
+    body: object('a', { parts: [{ name: 'y', weight: 1 }] })
+  })
+  t.strictSame(applied.body.spec.parts, [{ name: 'x' }, { name: 'y', weight: 1 }])
+  t.hasStrict((await cluster.get(`${objects}?fieldSelector=spec.color%3Dred`)).body.items, [
+    { kind: 'Widget', apiVersion: 'example.com/v1' }
+  ])
+  t.equal((await cluster.get(`${objects}?fieldSelector=spec.color%3Dblue`)).body.items.length, 0)
+  const watching = cluster.watch(`${objects}?watch=1`)
+  await cluster.until('the state', () => watching.events.length === 1)
+  t.equal((await cluster.remove(`${definitions}/widgets.example.com`)).status, 200)
+  await cluster.until('it is gone', async () => (await cluster.get(`${definitions}/widgets.example.com`)).status === 404)
+  await cluster.until('the watch ends', () => watching.ended === 'end')
+  t.strictSame(watching.types, ['ADDED a', 'DELETED a'])
+  t.equal((await cluster.get(objects)).status, 404)
+})
+
+const crd = `${definitions}/widgets.example.com`
+const older = objects.replace('v1', 'v1beta1')
+
+t.test('limits of a schema are a float64: Traefik has the largest int64 as a maximum', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const size = { type: 'integer', maximum: 'MAX' }
+  const given = definition({ properties: { spec: { type: 'object', properties: { size } } } })
+  t.hasStrict(await cluster.post(definitions, JSON.stringify(given).replace('"MAX"', '9223372036854775807')), { status: 201 })
+  const most = JSON.stringify(object('a', { size: 'MAX' })).replace('"MAX"', '9223372036854775807')
+  t.hasStrict(await cluster.post(objects, most), { status: 201 })
+})
+
+t.test('versions show the same objects, each as its schema says; what was wrong before may stay', async t => {
+  const cluster = await TestCluster.start({ members: 2 })
+  t.teardown(() => cluster.close())
+  cluster.startServer(1)
+  await cluster.until('two servers', () => cluster.facts('control-1/apiserver').ready === true)
+  const ofSpec = properties => ({ openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } } })
+  const given = definition({}, { schema: ofSpec({ size: { type: 'integer' }, name: { type: 'string' } }) })
+  given.spec.versions.push({
+    name: 'v1beta1',
+    served: true,
+    storage: false,
+    deprecated: true,
+    schema: ofSpec({ size: { type: 'integer' }, unit: { type: 'string', default: 'cm' }, color: { type: 'string' } })
+  })
+  t.equal((await cluster.post(definitions, given)).status, 201)
+  t.equal(
+    (await cluster.request({ method: 'POST', path: objects, body: object('a', { size: 30, name: 'x' }) }, undefined, 1)).status,
+    201,
+    'through the other, at once'
+  )
+  t.hasStrict((await cluster.get(`${older}/a`)).body, {
+    apiVersion: 'example.com/v1beta1',
+    spec: { size: 30, unit: 'cm', name: undefined }
+  })
+  t.hasStrict((await cluster.get(`${objects}/a`)).body.spec, { size: 30, name: 'x', unit: undefined })
+
+  // A stricter schema, with a default.
+  const live = (await cluster.get(crd)).body
+  live.spec.versions[0].schema = ofSpec({
+    size: { type: 'integer', maximum: 10 },
+    name: { type: 'string' },
+    color: { type: 'string', default: 'red' }
+  })
+  t.hasStrict((await cluster.put(crd, live)).body.metadata, { generation: 2 })
+  await cluster.until('it is filled in on reading', async () => (await cluster.get(`${objects}/a`)).body.spec.color === 'red')
+  t.equal((await cluster.get(`${older}/a`)).body.spec.color, 'red', 'and what is stored so is converted')
+  const patch = change => cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: change })
+  t.hasStrict(await patch({ name: 'y' }), { status: 200, body: { spec: { size: 30, name: 'y' } } }, 'the size did not change')
+  t.match(await patch({ size: 31 }), { status: 422, body: { message: /spec.size in body should be less than or equal to 10/ } })
+  t.match(await cluster.patch(crd, 'merge-patch+json', { spec: { scope: 'Cluster' } }), {
+    status: 422,
+    body: { message: /field is immutable/ }
+  })
+
+  await cluster.remove(crd)
+  for (const server of [0, 1])
+    await cluster.until(
+      'it is gone',
+      async () => (await cluster.request({ method: 'GET', path: objects }, undefined, server)).status === 404
+    )
+})
+
+t.test('of two that want a name the first has it, and the other gets it later; what is held holds its definition', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const statuses = ({ body }) => body.status.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`)
+  await cluster.post(definitions, definition(schema))
+  const rival = { ...definition(schema, {}, { plural: 'gadgets', singular: 'gadget' }), metadata: { name: 'gadgets.example.com' } }
+  await cluster.post(definitions, rival)
+  const made = await cluster.get(`${definitions}/gadgets.example.com`)
+  t.strictSame(statuses(made), ['NamesAccepted False ListKindConflict', 'Established False NotAccepted'])
+  t.match(made.body.status, { acceptedNames: { plural: 'gadgets', kind: /^$/ } })
+  t.equal((await cluster.get(objects.replace('widgets', 'gadgets'))).status, 404)
+  const ofKubernetes = definition(schema, {}, { plural: 'tools', singular: 'tool', kind: 'Tool' })
+  const metadata = { name: 'tools.x.k8s.io', annotations: { 'api-approved.kubernetes.io': 'unapproved, a test' } }
+  await cluster.post(definitions, { ...ofKubernetes, metadata, spec: { ...ofKubernetes.spec, group: 'x.k8s.io' } })
+  t.equal(
+    statuses(await cluster.get(`${definitions}/tools.x.k8s.io`)).at(-1),
+    'KubernetesAPIApprovalPolicyConformant False UnapprovedAnnotation'
+  )
+
+  const held = { ...object('a', { size: 1 }), metadata: { name: 'a', finalizers: ['example.com/mine'] } }
+  t.equal((await cluster.post(objects, held)).status, 201)
+  t.match((await cluster.remove(crd)).body, {
+    metadata: { deletionTimestamp: /./, finalizers: ['customresourcecleanup.apiextensions.k8s.io'] }
+  })
+  await cluster.until('the object is to go', async () => (await cluster.get(`${objects}/a`)).body.metadata.deletionTimestamp !== undefined)
+  t.hasStrict(await cluster.post(objects, object('b', { size: 1 })), {
+    status: 403,
+    body: { message: 'widgets.example.com "b" is forbidden: create not allowed while custom resource definition is terminating' }
+  })
+  t.equal((await cluster.get(crd)).status, 200)
+  await cluster.patch(`${objects}/a`, 'merge-patch+json', { metadata: { finalizers: null } })
+  await cluster.until('it is gone', async () => (await cluster.get(crd)).status === 404)
+  await cluster.until('the other is served', async () => (await cluster.get(objects.replace('widgets', 'gadgets'))).status === 200)
+  t.strictSame(statuses(await cluster.get(`${definitions}/gadgets.example.com`)), [
+    'NamesAccepted True NoConflicts',
+    'Established True InitialNamesAccepted'
+  ])
+})
+
+t.test('rules in CEL: of what an object is, and of how it may change', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  const ofSpec = rules => ({
+    properties: {
+      spec: {
+        type: 'object',
+        properties: { low: { type: 'integer' }, high: { type: 'integer' }, name: { type: 'string', maxLength: 10 } },
+        'x-kubernetes-validations': rules
+      }
+    }
+  })
+  t.match(await cluster.post(definitions, definition(ofSpec([{ rule: 'self.lo < 3' }]))), {
+    status: 422,
+    body: {
+      message:
+        /spec.validation.openAPIV3Schema.properties\[spec\].x-kubernetes-validations\[0\].rule: Invalid value: .*undefined field 'lo'/s
+    }
+  })
+  const rules = [
+    { rule: 'self.low <= self.high', message: 'low must not be above high' },
+    { rule: '!has(oldSelf.name) || self.name == oldSelf.name', message: 'the name stays' }
+  ]
+  t.equal((await cluster.post(definitions, definition(ofSpec(rules)))).status, 201)
+  t.hasStrict(await cluster.post(objects, object('a', { low: 2, high: 1 })), {
+    status: 422,
+    body: { message: 'Widget.example.com "a" is invalid: spec: Invalid value: "object": low must not be above high' }
+  })
+  t.match(await cluster.post(objects, object('a', { low: 'x', high: 1 })), {
+    status: 422,
+    body: { message: /some validation rules were not checked/ }
+  })
+  t.equal((await cluster.post(objects, object('a', { low: 1, high: 2, name: 'x' }))).status, 201)
+  t.match(await cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: { name: 'y' } }), {
+    status: 422,
+    body: { message: /the name stays/ }
+  })
+  t.equal((await cluster.patch(`${objects}/a`, 'merge-patch+json', { spec: { high: 3 } })).status, 200)
+})
+
+// `KABUKI_RECORD=1` writes what kubectl says now: read the difference. With the path of a kubeconfig it asks that server: upstream, say.
+const directory = resolve('test/kubernetes/apiserver/operator')
+const session = join(directory, 'session.txt')
+const record = process.env.KABUKI_RECORD ?? ''
+
+/** What a client library is told of the operator's objects, until nobody serves them any more. */
+function watchBackups(kubeconfig) {
+  const config = new KubeConfig()
+  config.loadFromFile(kubeconfig)
+  const told = []
+  const ended = new Promise(done => {
+    const tell = (type, { metadata, spec }) => told.push(`${type} ${metadata.name} ${spec.copies}`)
+    new Watch(config).watch('/apis/backup.example.com/v1/backups', {}, tell, () => done(undefined)).catch(done)
+  })
+  return { told, ended }
+}
+
+/** Without what each run has of its own. */
+const settled = text =>
+  text
+    .trimEnd()
+    .replace(/\b\d+m?s$/gm, '0s')
+    .replace(/\d{4}-\d\d-\d\dT[\d:]+Z/g, 'TIME')
+
+t.test('an operator installs, and its kinds are used, by kubectl alone', { skip: noKubectl, timeout: 120_000 }, async t => {
+  const cluster = await TestCluster.start({ listen: true })
+  t.teardown(() => cluster.close())
+  const kubeconfig = record.includes('/') ? record : cluster.kubeconfig()
+  const kubectl = line => cluster.kubectl([`--kubeconfig=${kubeconfig}`, ...line.split(' ')], { cwd: directory })
+  const parts = readFileSync(session, 'utf8')
+    .trimEnd()
+    .split(/\n\n(?=\$ )/)
+  const said = []
+  let watching: ReturnType<typeof watchBackups> | undefined
+  for (const [index, part] of parts.entries()) {
+    const [line = ''] = part.split('\n', 1)
+    if (line.endsWith('apply -f objects.yaml')) watching ??= watchBackups(kubeconfig)
+    said.push(`${line}\n${settled(await kubectl(line.slice(2)))}`)
+    if (record === '') t.equal(said[index], part, line)
+  }
+  if (record !== '') writeFileSync(session, `${said.join('\n\n')}\n`)
+  await watching?.ended
+  const copies = watching?.told.filter((one, index, all) => one !== all[index - 1])
+  t.strictSame(copies, [
+    ...['ADDED data 1', 'MODIFIED data 3', 'MODIFIED data 4', 'MODIFIED data 1', 'MODIFIED data 4', 'DELETED data 4'],
+    ...['ADDED data 1', 'DELETED data 1']
+  ])
+})

@@ -1,0 +1,251 @@
+// An apiserver for tests, on stores in memory, spoken to by message as some user or over HTTPS.
+
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type ApiserverArgs, apiserver } from '../../../actors/apiserver.js'
+import { kubectlPath } from '../../../build/kubectl-layer.js'
+import { ensurePki, type Pki, writeKubeconfig } from '../../../lib/cluster/pki/index.js'
+import { secrets } from '../../../lib/io/crypto/node/port.js'
+import { http } from '../../../lib/io/http/node/port.js'
+import { processUsage } from '../../../lib/io/process/node/port.js'
+import { resources } from '../../../lib/io/resources/node/port.js'
+import type { ApiServer } from '../../../lib/kubernetes/apiserver/index.js'
+import type { ApiProtocol, ApiRequest, ApiResponse } from '../../../lib/kubernetes/client/index.js'
+import {
+  type Actor,
+  type AnyActor,
+  ask,
+  type Outcome,
+  open,
+  type PortFactory,
+  type Ref,
+  type Source,
+  sleep
+} from '../../../lib/runtime/actor/index.js'
+import type { StoreRef } from '../../../lib/store/storage/index.js'
+import { TestHost } from './fixture-host.js'
+import { MemoryStore, memberActor } from './fixture-store.js'
+
+/** Why tests of the real kubectl are skipped here. */
+export const noKubectl = process.platform !== 'linux' || process.arch !== 'x64' ? 'its executable is for Linux on x86-64' : false
+
+export interface Answer {
+  readonly status: number
+  readonly body: any
+}
+
+/** Lines of a watch as they come. */
+export class Watching {
+  readonly events: { type: string; object: any }[] = []
+  ended: string | undefined
+  refused: Answer | undefined
+  close = (): void => undefined
+
+  get types(): string[] {
+    return this.events.map(event => `${event.type} ${event.object?.metadata?.name ?? ''}`.trim())
+  }
+}
+
+interface CallerProtocol {
+  call(job: { path: string; request: ApiRequest; done: (outcome: Outcome<ApiResponse>) => void; to: string }): void
+  watch(job: { request: ApiRequest; watching: Watching; to: string; slow: boolean }): void
+}
+
+const caller: Actor<CallerProtocol, void, null> = {
+  name: 'caller',
+  init: () => null,
+  on: {
+    *call(_ctx, _state, { request, done, to }) {
+      done(yield* ask(to as Ref<ApiProtocol>, 60_000, 'request', request))
+    },
+    *watch(_ctx, _state, { request, watching, to, slow }) {
+      const opened: Outcome<Source<Uint8Array>> = yield* open(to as Ref<ApiProtocol>, 60_000, 'watch', request, slow ? 2 : 256)
+      if (!opened.ok) {
+        const { code, detail } = opened.error
+        const body = detail.startsWith('{') ? JSON.parse(detail) : detail
+        watching.refused = { status: code === 'status' ? body.code : 0, body }
+        return
+      }
+      watching.close = () => opened.value.close()
+      if (slow) yield* sleep('real', 300)
+      for (;;) {
+        const batch = yield* opened.value.next()
+        if (batch.kind === 'items') {
+          for (const item of batch.items) {
+            const lines = Buffer.from(item).toString().split('\n')
+            for (const line of lines) if (line !== '') watching.events.push(JSON.parse(line))
+          }
+        } else if (batch.kind !== 'idle') {
+          watching.ended = batch.kind === 'failed' ? `failed: ${batch.error.code}` : 'end'
+          return
+        }
+      }
+    }
+  }
+}
+
+export interface ClusterOptions {
+  readonly members?: number
+  readonly listen?: boolean
+  readonly port?: number
+  readonly ports?: Readonly<Record<string, PortFactory>>
+  readonly listedTokens?: ApiserverArgs['listedTokens']
+  readonly settings?: ApiserverArgs['settings']
+  readonly gates?: ApiserverArgs['gates']
+  readonly admissionPlugins?: readonly string[]
+  readonly ranges?: ApiserverArgs['ranges']
+}
+
+export class TestCluster {
+  readonly host: TestHost
+  readonly store = new MemoryStore()
+  readonly directory = mkdtempSync(join(tmpdir(), 'kabuki-server-'))
+  readonly stores: readonly StoreRef[]
+  pki: Pki | undefined
+  readonly #given: Pick<ApiserverArgs, 'listedTokens' | 'settings' | 'gates' | 'admissionPlugins' | 'ranges'>
+  port = 0
+  /** The apiservers as they are inside: for what nobody can ask for from without. */
+  readonly servers: ApiServer[] = []
+  readonly #callers = new Set<string>()
+
+  private constructor({ members = 1, ports = {}, listedTokens = [], settings, gates, ranges, admissionPlugins = [] }: ClusterOptions) {
+    this.#given = { listedTokens, settings, ...(gates && { gates }), ...(ranges && { ranges }), admissionPlugins }
+    this.host = new TestHost({ http: http(), process: processUsage(), resources: resources(), secrets: secrets(), ...ports })
+    this.stores = Array.from({ length: members }, (_, index) => `control-${index}/store` as StoreRef)
+  }
+
+  static async start(options: ClusterOptions = {}): Promise<TestCluster> {
+    const { members = 1, listen = false, port = 0 } = options
+    const cluster = new TestCluster(options)
+    for (let index = 0; index < members; index++) cluster.startMember(index)
+    if (listen) cluster.pki = await ensurePki({ directory: join(cluster.directory, 'pki'), nowMs: Date.now() })
+    cluster.startServer(0, listen ? port : undefined)
+    await cluster.until('ready', () => cluster.facts('control-0/apiserver').ready === true)
+    if (listen) cluster.port = cluster.facts('control-0/apiserver').port as number
+    return cluster
+  }
+
+  startMember(index: number): void {
+    this.host.start(`control-${index}/store`, memberActor, this.store)
+  }
+
+  startServer(index: number, port?: number): void {
+    const { pki } = this
+    const args: ApiserverArgs = {
+      stores: this.stores,
+      ...this.#given,
+      ...(port === undefined || pki === undefined
+        ? {}
+        : {
+            listen: {
+              address: '127.0.0.1',
+              port,
+              tls: { certPem: pki.server.certPem, keyPem: pki.server.keyPem, clientCaPem: pki.caPem }
+            }
+          })
+    }
+    const seen: typeof apiserver = {
+      ...apiserver,
+      init: (ctx, given) => {
+        const state = apiserver.init(ctx, given) as { server: ApiServer }
+        this.servers[index] = state.server
+        return state
+      }
+    }
+    this.host.start(`control-${index}/apiserver`, seen, args)
+  }
+
+  facts(address: string): Readonly<Record<string, unknown>> {
+    return this.host.dispatcher.metrics().find(one => one.address === address)?.facts ?? {}
+  }
+
+  kubeconfig(): string {
+    const path = join(this.directory, 'kubeconfig')
+    const pki = this.pki as Pki
+    writeKubeconfig(path, {
+      cluster: 'kabuki',
+      user: 'kubernetes-admin',
+      server: `https://127.0.0.1:${this.port}`,
+      caPem: pki.caPem,
+      client: pki.admin
+    })
+    return path
+  }
+
+  /** What the real kubectl says, on both of its outputs. */
+  kubectl(args: readonly string[], { cwd, input = '' }: { readonly cwd?: string; readonly input?: string } = {}): Promise<string> {
+    const env = { HOME: this.directory, GOGC: 'off' } // It ends before its garbage is worth a third of its processor time.
+    return new Promise(resolve => {
+      const words = [`--kubeconfig=${this.kubeconfig()}`, ...args]
+      execFile(kubectlPath(), words, { cwd, env }, (_error, out, err) => resolve(out + err)).stdin?.end(input)
+    })
+  }
+
+  /** By message, as the actor of that address. */
+  request(request: Omit<ApiRequest, 'body'> & { body?: unknown }, from = 'root/test', server = 0): Promise<Answer> {
+    const { body, ...rest } = request
+    const bytes = body === undefined ? {} : { body: Buffer.from(typeof body === 'string' ? body : JSON.stringify(body)) }
+    return new Promise((resolve, reject) => {
+      const done = (outcome: Outcome<ApiResponse>): void => {
+        if (!outcome.ok) return reject(new Error(`${outcome.error.code}: ${outcome.error.detail}`))
+        const text = Buffer.from(outcome.value.body).toString()
+        resolve({ status: outcome.value.status, body: text.startsWith('{') ? JSON.parse(text) : text })
+      }
+      this.#tell(from, 'call', { request: { ...rest, ...bytes }, done, to: `control-${server}/apiserver` })
+    })
+  }
+
+  get = (path: string, from?: string): Promise<Answer> => this.request({ method: 'GET', path }, from)
+  post = (path: string, body: unknown, from?: string): Promise<Answer> => this.request({ method: 'POST', path, body }, from)
+  put = (path: string, body: unknown, from?: string): Promise<Answer> => this.request({ method: 'PUT', path, body }, from)
+  remove = (path: string, body?: unknown, from?: string): Promise<Answer> => this.request({ method: 'DELETE', path, body }, from)
+  patch = (path: string, type: string, body: unknown, from?: string): Promise<Answer> =>
+    this.request({ method: 'PATCH', path, contentType: `application/${type}`, body }, from)
+
+  watch(path: string, options: { from?: string; server?: number; slow?: boolean; heads?: ApiRequest['heads'] } = {}): Watching {
+    const watching = new Watching()
+    const { from = 'root/test', server = 0, slow = false, heads = false } = options
+    this.#tell(from, 'watch', { request: { method: 'GET', path, heads }, watching, to: `control-${server}/apiserver`, slow })
+    return watching
+  }
+
+  /** So that pods can be made in `default`: accounts are made by a controller, of which there is none here. */
+  async admitPods(): Promise<void> {
+    const account = { metadata: { name: 'default' } }
+    await this.until(
+      'an account for pods',
+      async () => (await this.post('/api/v1/namespaces/default/serviceaccounts', account)).status === 201
+    )
+  }
+
+  async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
+    const deadline = performance.now() + 60_000
+    while (!(await holds())) {
+      if (performance.now() > deadline) throw new Error(`never: ${what}`)
+      await new Promise(resolve => setImmediate(resolve))
+    }
+  }
+
+  /** After every turn that is due. */
+  async settle(): Promise<void> {
+    for (let turn = 0; turn < 20; turn++) await new Promise(resolve => setImmediate(resolve))
+  }
+
+  close(): void {
+    this.host.close()
+    rmSync(this.directory, { recursive: true, force: true })
+  }
+
+  #tell(from: string, type: string, body: unknown): void {
+    if (!this.#callers.has(from)) {
+      this.#callers.add(from)
+      this.host.start(from, caller as unknown as AnyActor)
+    }
+    this.host.dispatcher.deliver({ kind: 'tell', from, to: from, life: 0, id: 0, type, body, count: 0 })
+    this.host.posted()
+  }
+}
+
+export const fixture = (name: string): string => readFileSync(name, 'utf8')

@@ -1,0 +1,201 @@
+// Priority and fairness: which level a request is of, how many seats it has, who is served next, and what becomes of those for whom there is no room.
+
+import t from 'tap'
+import type { FetchRequest } from '../../../lib/io/sockets/index.js'
+import type { Attributes } from '../../../lib/kubernetes/apiserver/authorization/authorizer.js'
+import { flowSchemas, priorityLevels } from '../../../lib/kubernetes/apiserver/flowcontrol/default-configuration.js'
+import { type Entrant, Level } from '../../../lib/kubernetes/apiserver/flowcontrol/fair-queuing.js'
+import { inOrder, matches } from '../../../lib/kubernetes/apiserver/flowcontrol/flow-schemas.js'
+import { RetryAfter } from '../../../lib/kubernetes/apiserver/flowcontrol/retry-after.js'
+import { allotted, sharesOf } from '../../../lib/kubernetes/apiserver/flowcontrol/shares.js'
+import { shuffleShard } from '../../../lib/kubernetes/apiserver/flowcontrol/shuffle-sharding.js'
+import type { FlowSchema, PriorityLevelConfiguration } from '../../../lib/kubernetes/kinds/index.js'
+import { type AnyActor, type Flow, sleep } from '../../../lib/runtime/actor/index.js'
+import { TestCluster } from './fixture-cluster.js'
+
+const levels = priorityLevels as readonly PriorityLevelConfiguration[]
+const names = levels.map(({ metadata }) => metadata.name ?? '')
+
+t.test('schemas', async t => {
+  const schemas = inOrder(flowSchemas('') as readonly FlowSchema[])
+  const none = { group: '', resource: '', subresource: '', namespace: '', name: '' }
+  const lease = { ...none, group: 'coordination.k8s.io', resource: 'leases', namespace: 'kube-system', verb: 'update' }
+  const pods = { ...none, resource: 'pods', namespace: 'default', verb: 'list' }
+  const account = 'system:serviceaccount:kube-system:job-controller'
+  const cases: readonly [schema: string, user: string, groups: string, Attributes][] = [
+    ['exempt', 'root', 'system:masters', pods],
+    ['probes', 'system:anonymous', 'system:unauthenticated', { ...none, verb: 'get', path: '/readyz' }],
+    ['probes', 'system:anonymous', 'system:unauthenticated', { ...none, verb: 'get', path: '/livez/ping' }],
+    ['catch-all', 'jane', '', { ...none, verb: 'get', path: '/readyz' }],
+    ['system-leader-election', 'system:kube-scheduler', 'system:authenticated', lease],
+    ['kube-scheduler', 'system:kube-scheduler', 'system:authenticated', { ...lease, verb: 'delete' }],
+    ['system-node-high', 'system:node:a', 'system:nodes', { ...none, resource: 'nodes', subresource: 'status', verb: 'patch' }],
+    ['system-nodes', 'system:node:a', 'system:nodes', pods],
+    ['kube-system-service-accounts', account, 'system:serviceaccounts', pods],
+    ['service-accounts', 'system:serviceaccount:a:b', 'system:serviceaccounts', pods],
+    ['global-default', 'jane', 'system:authenticated', pods]
+  ]
+  for (const [expected, name, groups, attributes] of cases) {
+    const found = schemas.find(schema => matches(schema, { name, groups: groups.split(' ') }, attributes)) ?? schemas.at(-1)
+    t.equal(found?.metadata.name, expected, `${name} ${attributes.verb} ${attributes.path ?? attributes.resource}`)
+  }
+})
+
+t.test('seats', async t => {
+  const shares = sharesOf(levels)
+  const seats = (peaks: Readonly<Record<string, number>>) => {
+    const peakOf = (index: number): number => peaks[names[index] ?? ''] ?? 0
+    const demands = shares.map((share, index) => ({ ...share, peak: peakOf(index), smoothed: peakOf(index) }))
+    return Object.fromEntries(allotted(demands).map((limit, index) => [names[index], limit]))
+  }
+  const nominal = Object.fromEntries(shares.map((share, index) => [names[index], share.nominal]))
+  t.hasStrict(nominal, {
+    exempt: 0,
+    'catch-all': 13,
+    'global-default': 49,
+    'leader-election': 25,
+    'node-high': 98,
+    system: 74,
+    'workload-low': 245
+  })
+  const busy = seats({ 'global-default': 400 })
+  t.ok((busy['global-default'] ?? 0) > 300, 'who needs more borrows what others do not need')
+  t.ok((busy['leader-election'] ?? 0) >= 25, 'but what they do not lend')
+  const all = seats(Object.fromEntries(names.map(name => [name, name === 'exempt' ? 0 : 1000])))
+  t.hasStrict(all, { 'catch-all': 13, 'global-default': 49, 'workload-low': 245 }, 'when all need more nobody borrows')
+  t.hasStrict(seats({ exempt: 600, 'workload-low': 1000 }), { exempt: 600, 'workload-low': 24 }, 'what is exempt comes first')
+})
+
+t.test('who is served next', async t => {
+  let nowMs = 0
+  const clock = {
+    get nowMs() {
+      return nowMs
+    }
+  }
+  const entrant = (flow: string, seats = 1): Entrant => ({ flow, seats, state: 'new' })
+  const queuing = { queues: 64, handSize: 6, queueLengthLimit: 50 }
+  t.test('a client that asks for much does not hold up another', async t => {
+    const level = new Level(clock, 4, queuing)
+    const noisy = Array.from({ length: 250 }, () => entrant('noisy'))
+    const isIn = noisy.map(one => level.arrive(one))
+    t.ok(isIn.every(Boolean))
+    const quiet = entrant('quiet')
+    t.ok(level.arrive(quiet))
+    t.equal(quiet.state, 'waiting')
+    let turns = 0
+    for (; quiet.state === 'waiting'; turns++) {
+      nowMs += 3
+      level.leave(noisy.find(({ state }) => state === 'served') as Entrant)
+    }
+    t.ok(turns <= 7, `after ${turns} others, of 250`)
+  })
+  t.test('queues are full at last, and what leaves makes room', async t => {
+    const level = new Level(clock, 1, { queues: 1, handSize: 1, queueLengthLimit: 2 })
+    const all = Array.from({ length: 4 }, () => entrant('a'))
+    t.strictSame(
+      all.map(one => level.arrive(one)),
+      [true, true, true, false]
+    )
+    level.leave(all[1] as Entrant) // Its client gave up.
+    t.strictSame(level.leave(all[0] as Entrant), [all[2]])
+    t.strictSame(level.leave(all[2] as Entrant), [])
+    t.ok(level.isIdle)
+  })
+  t.test('what is wide waits for all its seats, and is not passed by', async t => {
+    const level = new Level(clock, 4, { queues: 1, handSize: 1, queueLengthLimit: 9 })
+    const [first, wide, last] = [entrant('a', 2), entrant('a', 4), entrant('a')]
+    for (const one of [first, wide, last]) level.arrive(one)
+    t.strictSame([first.state, wide.state, last.state], ['served', 'waiting', 'waiting'])
+    level.leave(first)
+    t.strictSame([wide.state, last.state], ['served', 'waiting'])
+    level.leave(wide)
+    t.equal(last.state, 'served')
+    const huge = entrant('a', 10)
+    level.leave(last)
+    level.arrive(huge)
+    t.equal(huge.state, 'served', 'alone it may have more than there are')
+  })
+  t.test('without queues what finds no seat is refused', async t => {
+    const level = new Level(clock, 1)
+    t.strictSame([level.arrive(entrant('a')), level.arrive(entrant('b'))], [true, false])
+  })
+  const hand = shuffleShard('a', 128, 6)
+  t.strictSame([new Set(hand).size, shuffleShard('a', 128, 6)], [6, hand])
+  t.ok(hand.every(index => index >= 0 && index < 128))
+})
+
+t.test('the more are refused, the later they shall come again', async t => {
+  const retry = new RetryAfter()
+  const told = Array.from({ length: 12 }, (_, second) => Array.from({ length: 40 }, () => retry.refuse(second * 1000)).at(-1) ?? 0)
+  t.equal(told[0], 1)
+  t.ok((told.at(-1) ?? 0) >= 4, told.join())
+  for (let second = 100; second < 200; second += 10) retry.refuse(second * 1000)
+  t.equal(retry.refuse(300_000), 1)
+})
+
+t.test('requests wait and are refused by what the objects say', async t => {
+  let isHeld = true
+  function* fetch({ body }: FetchRequest): Flow<object> {
+    while (isHeld) yield* sleep('real', 5)
+    const { uid } = JSON.parse(new TextDecoder().decode(body)).request
+    const review = { kind: 'AdmissionReview', apiVersion: 'admission.k8s.io/v1', response: { uid, allowed: true } }
+    return { status: 200, headers: {}, body: new TextEncoder().encode(JSON.stringify(review)) }
+  }
+  const on = { fetch: (_ctx: unknown, _state: null, request: FetchRequest) => fetch(request) }
+  const cluster = await TestCluster.start({ ports: { sockets: () => ({ name: 'sockets', init: () => null, on }) as AnyActor } })
+  t.teardown(() => cluster.close())
+  const flowControl = '/apis/flowcontrol.apiserver.k8s.io/v1'
+  const schema = {
+    metadata: { name: 'narrow' },
+    spec: {
+      matchingPrecedence: 50,
+      priorityLevelConfiguration: { name: 'narrow' },
+      rules: [
+        {
+          subjects: [{ kind: 'User', user: { name: 'system:kube-controller-manager' } }],
+          resourceRules: [{ verbs: ['*'], apiGroups: [''], resources: ['secrets'], namespaces: ['*'], clusterScope: true }]
+        }
+      ]
+    }
+  }
+  const made = await cluster.post(`${flowControl}/flowschemas`, schema)
+  t.equal(made.status, 201)
+  const condition = async () => (await cluster.get(`${flowControl}/flowschemas/narrow`)).body.status?.conditions?.[0]
+  await cluster.until('it is dangling', async () => (await condition())?.status === 'True')
+  t.match(await condition(), { type: 'Dangling', reason: 'NotFound', message: /"narrow" but there is no such object$/ })
+  const level = (name: string, limited: object) => ({ metadata: { name }, spec: { type: 'Limited', limited } })
+  const queuing = { queues: 1, handSize: 1, queueLengthLimit: 1 }
+  const narrow = { nominalConcurrencyShares: 1, borrowingLimitPercent: 0, limitResponse: { type: 'Queue', queuing } }
+  const wide = { nominalConcurrencyShares: 1_000_000, limitResponse: { type: 'Reject' } }
+  const levelsPath = `${flowControl}/prioritylevelconfigurations`
+  for (const one of [level('narrow', narrow), level('wide', wide)]) t.equal((await cluster.post(levelsPath, one)).status, 201)
+  await cluster.until('it is not', async () => (await condition())?.status === 'False')
+  const rules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }]
+  const clientConfig = { url: 'https://127.0.0.1:9443/' }
+  const webhook = {
+    name: 'slow.example.com',
+    clientConfig,
+    admissionReviewVersions: ['v1'],
+    sideEffects: 'None',
+    rules,
+    timeoutSeconds: 30
+  }
+  const configurations = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
+  await cluster.post(configurations, { metadata: { name: 'slow' }, webhooks: [webhook] })
+  const gate = cluster.servers[0]?.serving.flowControl
+  const create = (name: string) =>
+    cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name } }, 'control-0/controller-manager')
+  const first = create('first')
+  await cluster.until('it has the seat', () => gate?.stateOf('narrow')?.seatsInUse === 1)
+  const second = create('second')
+  await cluster.until('one waits', () => gate?.stateOf('narrow')?.waiting === 1)
+  t.hasStrict(await create('third'), {
+    status: 429,
+    body: { reason: 'TooManyRequests', message: 'Too many requests, please try again later.', details: { retryAfterSeconds: 1 } }
+  })
+  t.hasStrict(await cluster.get('/api/v1/namespaces/default/secrets'), { status: 200 }, 'others do not notice')
+  isHeld = false
+  t.hasStrict(await Promise.all([first, second]), [{ status: 201 }, { status: 201 }])
+  await cluster.until('all have left', () => gate?.stateOf('narrow')?.isIdle === true)
+})

@@ -1,0 +1,237 @@
+// Limits: no body costs more than its size. Hostile ones are refused for a named reason, the largest honest ones are taken, and the decoders are
+// fuzzed: for a second, or with `KABUKI_LONG` for a minute. A failure names its seed; `KABUKI_FUZZ_SEED` is where to begin.
+//
+// Nothing here measures time. Before there were limits, each of the hostile bodies took minutes or gigabytes.
+
+import { readFileSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
+import t from 'tap'
+import { ProtobufForm } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { Environment } from '../../../../lib/kubernetes/cel/index.js'
+import { parseFieldSelector, parseLabelSelector, StatusError } from '../../../../lib/kubernetes/object/index.js'
+import { formatYaml, readYaml } from '../../../../lib/kubernetes/yaml/index.js'
+import { integerBelow, type Random, seededRandom } from '../../../../lib/runtime/std/index.js'
+import { type Answer, TestCluster } from '../fixture-cluster.js'
+import { configMap, configMaps, deployment, deployments, pods } from '../samples.js'
+
+const isLong = process.env.KABUKI_LONG !== undefined
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+await cluster.admitPods()
+await cluster.post(deployments, deployment('web'))
+
+const post = (path: string, type: string, body: string): Promise<Answer> =>
+  cluster.request({ method: 'POST', path, contentType: `application/${type}`, body })
+const patch = (type: string, body: unknown, query = ''): Promise<Answer> =>
+  cluster.patch(`${deployments}/web?dryRun=All${query}`, type, body)
+const review = (type: string, body: string): Promise<Answer> => post('/apis/authorization.k8s.io/v1/selfsubjectaccessreviews', type, body)
+const many = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, index) => make(index))
+const nested = (depth: number, inner = ''): string => '['.repeat(depth) + inner + ']'.repeat(depth)
+const withMetadata = (metadata: object): Promise<Answer> => cluster.post(configMaps, { metadata: { name: 'a', ...metadata } })
+const withCondition = (expression: string): Promise<Answer> =>
+  cluster.post('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {
+    webhooks: [{ matchConditions: [{ name: 'a', expression }] }]
+  })
+const owner = (index: number) => ({ apiVersion: 'v1', kind: 'Pod', name: 'a', uid: `${index}`, controller: true })
+const move = (from: string, path: string) => ({ op: 'move', from, path })
+
+const hostile: readonly [name: string, ask: () => Promise<Answer>, status: number, why: RegExp][] = [
+  ['aliases of a long text', () => review('yaml', `a: [&a ${'x'.repeat(5e5)}${',*a'.repeat(20_000)}]`), 400, /excessive aliasing/],
+  ['aliases as keys', () => review('yaml', `a: &a ${'x'.repeat(5e5)}\nb: [${'{*a : 1},'.repeat(20_000)}]`), 400, /excessive aliasing/],
+  ['aliases that nest', () => review('yaml', `a: &a ${nested(600)}\nb: ${nested(600, '*a')}`), 400, /max depth of 1000/],
+  ['deep YAML', () => review('yaml', `a:\n${'- '.repeat(1e6)}b`), 400, /max depth of 1000/],
+  ['deep JSON', () => review('json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
+  ['deep JSON as YAML', () => patch('apply-patch+yaml', `{"a":${nested(50_000)}}`, '&fieldManager=m'), 400, /max depth of 1000/],
+  ['a deep patch', () => patch('merge-patch+json', `{"a":${nested(50_000)}}`), 400, /max depth of 1000/],
+  ['empty maps in YAML', () => review('yaml', `a: [${'{},'.repeat(1e6)}]`), 400, /max number of 400000 values/],
+  ['empty containers', () => post(pods, 'json', `{"spec":{"containers":[${'{},'.repeat(5e5)}{}]}}`), 400, /max number of 400000 values/],
+  ['many faults', () => cluster.post(pods, { spec: { containers: many(5000, () => ({})) } }), 422, /further faults are not listed/],
+  ['faults that quote it all', () => withMetadata({ ownerReferences: many(10_000, owner) }), 422, /further faults are not listed/],
+  [
+    'a fault for each character',
+    () => {
+      const entry = { manager: '\u200b'.repeat(2e5), operation: 'Update', apiVersion: 'apps/v1', fieldsType: 'FieldsV1' }
+      return patch('merge-patch+json', { metadata: { managedFields: [{ ...entry, fieldsV1: { 'f:spec': {} } }] } })
+    },
+    422,
+    /further faults are not listed/
+  ],
+  [
+    'doubles below a long name',
+    () => post(`${configMaps}?fieldValidation=Strict`, 'json', `{"${'x'.repeat(5e5)}":{${'"a":1,'.repeat(1e5)}"a":1}}`),
+    400,
+    /strict decoding error/
+  ],
+  [
+    'moves that nest',
+    () => {
+      const deeper = [{ op: 'add', path: '/b', value: {} }, move('/a', '/b/a'), move('/b', '/a')]
+      return patch('json-patch+json', [{ op: 'add', path: '/a', value: {} }, ...many(2000, () => deeper).flat()])
+    },
+    400,
+    /max depth of 1000/
+  ],
+  [
+    'topologies that are compared',
+    () => cluster.post('/apis/storage.k8s.io/v1/storageclasses', { allowedTopologies: many(20_000, () => ({})) }),
+    422,
+    /further faults/
+  ],
+  ['types that double', () => withCondition(`[1]${'.map(a, {a: a})'.repeat(40)} == []`), 422, /too complex to check/],
+  ['a duration that backtracks', () => cluster.get(`${configMaps}?timeout=${'11s'.repeat(60)}x`), 400, /invalid timeout/]
+]
+
+t.test('what exceeds a limit is refused, in an answer no longer than a body', async t => {
+  for (const [name, ask, status, why] of hostile) {
+    const answer = await ask()
+    t.strictSame([answer.status, why.test(answer.body.message), JSON.stringify(answer.body).length < 3 << 20], [status, true, true], name)
+  }
+})
+
+t.test('defaults of a custom kind do not multiply a body', async t => {
+  const item = { type: 'object', properties: { text: { type: 'string', default: 'x'.repeat(100_000) } } }
+  const schema = { openAPIV3Schema: { type: 'object', properties: { items: { type: 'array', items: item } } } }
+  const spec = { group: 'example.com', scope: 'Cluster', names: { plural: 'bags', kind: 'Bag' } }
+  await cluster.post('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    metadata: { name: 'bags.example.com' },
+    spec: { ...spec, versions: [{ name: 'v1', served: true, storage: true, schema }] }
+  })
+  const bag = (count: number): Promise<Answer> =>
+    cluster.post('/apis/example.com/v1/bags?dryRun=All', {
+      apiVersion: 'example.com/v1',
+      kind: 'Bag',
+      metadata: { name: 'a' },
+      items: many(count, () => ({}))
+    })
+  t.hasStrict(await bag(50_000), { status: 413 })
+  t.hasStrict(await bag(2), { status: 201 })
+})
+
+t.test('a role is not taken apart into billions of permissions', async t => {
+  const names = many(300, index => `a${index}`)
+  const rules = [{ apiGroups: names, resources: names, resourceNames: names, verbs: names }]
+  const at = '/apis/rbac.authorization.k8s.io/v1/namespaces/default'
+  const roleRef = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'maker' }
+  await cluster.post(`${at}/roles`, { metadata: { name: 'maker' }, rules: [{ apiGroups: ['*'], resources: ['roles'], verbs: ['create'] }] })
+  const subjects = [{ kind: 'User', name: 'system:kube-scheduler' }]
+  await cluster.post(`${at}/rolebindings`, { metadata: { name: 'maker' }, roleRef, subjects })
+  await cluster.until('the role counts', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  t.match((await cluster.post(`${at}/roles`, { metadata: { name: 'a' }, rules }, 'control-0/scheduler')).body.message, /too many to check/)
+})
+
+t.test('what people do bring is taken', async t => {
+  const text = `metadata: {name: large}\ndata:\n${many(20_000, index => `  # A comment.\n  k${index}: v\n`).join('')}`
+  t.equal(Object.keys((await post(`${configMaps}?dryRun=All`, 'yaml', text)).body.data).length, 20_000)
+  const shared = `a: &a ${'x'.repeat(50_000)}\nb: [${'*a,'.repeat(20)}]\nc: ${nested(900)}`
+  t.equal((readYaml(shared).value as { b: unknown[] }).b.length, 20)
+})
+
+// Fuzzing ------------------------------------------------------------------------------------------
+
+const signs = [
+  ...'{}[]():,-?&*!|>"\'\\#%=<.@ \n\t\0é',
+  'null',
+  '1e999',
+  '9'.repeat(19),
+  '&a ',
+  '*a',
+  '<<: ',
+  '$patch',
+  '__proto__',
+  '\n---\n'
+]
+
+/** With pieces put in, cut out, and repeated: what is quadratic shows in repetition. */
+function damaged(random: Random, text: string): string {
+  let result = text
+  for (let changes = 1 + integerBelow(random, 3); changes > 0; changes--) {
+    const at = integerBelow(random, result.length + 1)
+    const end = at + integerBelow(random, 12)
+    const piece = random() < 0.5 ? (signs[integerBelow(random, signs.length)] as string) : result.slice(at, end)
+    const times = random() < 0.05 ? 10 ** integerBelow(random, isLong ? 6 : 4) : integerBelow(random, 3)
+    result = result.slice(0, at) + piece.repeat(times) + result.slice(random() < 0.5 ? at : end)
+  }
+  return result
+}
+
+/** Those that upstream answers with a 500, too. */
+const unclassified =
+  /^(failed to (create typed patch|convert new) object|unknown patch type|map: .* merge key|expected a |list element|merging|cannot merge|The order in)/s
+
+/** Answers what is wrong, if anything. */
+type Target = (random: Random) => Promise<string | undefined> | string | undefined
+
+const answered =
+  (sample: string, ask: (text: string) => Promise<Answer>): Target =>
+  async random => {
+    const { status, body } = await ask(damaged(random, sample))
+    return status < 500 || unclassified.test(body.message) ? undefined : body.message
+  }
+
+const parsed =
+  (sample: string, parse: (text: string) => unknown): Target =>
+  random =>
+    void parse(damaged(random, sample))
+
+const web = deployment('web')
+const webYaml = `${formatYaml(web)}status: &s {conditions: [{type: "a\\n", message: 'b'}]}\nx:\n  <<: *s\n  y: |\n    z\n`
+const entries = (await cluster.get(`${deployments}/web`)).body.metadata.managedFields
+const operations = [
+  move('/spec/replicas', '/spec/a'),
+  { op: 'copy', from: '/spec', path: '/metadata/labels' },
+  { op: 'remove', path: '/spec/a' }
+]
+const containers = {
+  '$setElementOrder/containers': [{ name: 'c' }],
+  containers: [{ name: 'c', $patch: 'delete' }],
+  $retainKeys: ['containers']
+}
+const form = new ProtobufForm(JSON.parse(readFileSync(new URL('../../../../resources/protobuf.json', import.meta.url), 'utf8')))
+const wire = Buffer.from(form.write({ ...web, metadata: { ...web.metadata, managedFields: entries } }) as Uint8Array).toString('latin1')
+const environment = new Environment({})
+const token = ['{"alg":"ES256"}', '{"iss":"a","sub":"b","aud":["c"],"exp":1}', 'd']
+  .map(part => Buffer.from(part).toString('base64url'))
+  .join('.')
+
+const targets: Readonly<Record<string, Target>> = {
+  json: answered(JSON.stringify(configMap('a', { data: { b: 'c' }, binaryData: { d: 'eA==' } })), text =>
+    post(`${configMaps}?dryRun=All`, 'json', text)
+  ),
+  yaml: answered(webYaml, text => post(`${deployments}?dryRun=All`, 'yaml', text)),
+  apply: answered(formatYaml(web), text => patch('apply-patch+yaml', text, '&fieldManager=m')),
+  'JSON patch': answered(JSON.stringify(operations), text => patch('json-patch+json', text)),
+  'strategic patch': answered(JSON.stringify({ spec: { template: { spec: containers } } }), text =>
+    patch('strategic-merge-patch+json', text)
+  ),
+  managedFields: answered(JSON.stringify({ metadata: { managedFields: entries } }), text => patch('merge-patch+json', text)),
+  token: answered(token, text => cluster.post('/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token: text } })),
+  'label selector': parsed('a.b/c in (d,e),!f,g>1,h!=i', parseLabelSelector),
+  'field selector': parsed('metadata.name=a,metadata.namespace!=b', text => parseFieldSelector(text, undefined)),
+  cel: parsed('object.a.all(b, b.c.matches("^d+$") ? [1u, {"e": 2.0}].size() > 1 : duration("1h") < null)', text =>
+    environment.compile(text, ['bool'])
+  ),
+  protobuf: parsed(wire, text => {
+    try {
+      form.read(Buffer.from(text, 'latin1'))
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error
+    }
+  }),
+  'YAML that is written': random => {
+    const value = { [damaged(random, 'a: b').slice(0, 200)]: [damaged(random, ' c\n d\n').slice(0, 2000)] }
+    return isDeepStrictEqual(readYaml(formatYaml(value)).value, value) ? undefined : `does not come back: ${JSON.stringify(value)}`
+  }
+}
+
+t.test('damaged input is refused or taken, and never a fault of the server', { timeout: 600_000 }, async t => {
+  const firstSeed = Number(process.env.KABUKI_FUZZ_SEED ?? 1)
+  const endMs = performance.now() + 60_000
+  const faults: string[] = []
+  for (let seed = firstSeed; faults.length < 10 && (isLong ? performance.now() < endMs : seed < firstSeed + 50); seed++) {
+    for (const [name, target] of Object.entries(targets)) {
+      const fault = await Promise.resolve(seededRandom(seed)).then(target).catch(String)
+      if (fault !== undefined) faults.push(`${name}, seed ${seed}: ${fault.slice(0, 500)}`)
+    }
+  }
+  t.strictSame(faults, [])
+})

@@ -1,0 +1,445 @@
+// The parts a request passes through, each alone: paths, negotiation, tokens, entries, protobuf, identities.
+
+import fc from 'fast-check'
+import t from 'tap'
+import { addressAt, parseCidr } from '../../../../lib/kubernetes/apiserver/admission/services/cidr.js'
+import { userOfAddress } from '../../../../lib/kubernetes/apiserver/authentication/user.js'
+import { verdictOf } from '../../../../lib/kubernetes/apiserver/authorization/authorizer.js'
+import { authorizersOf } from '../../../../lib/kubernetes/apiserver/authorization/authorizers.js'
+import { RoleIndex } from '../../../../lib/kubernetes/apiserver/authorization/rbac/role-index.js'
+import { outlineOf } from '../../../../lib/kubernetes/apiserver/crd/outline.js'
+import { trusting } from '../../../../lib/kubernetes/apiserver/remote/call.js'
+import { parseBody } from '../../../../lib/kubernetes/apiserver/request/decoding.js'
+import { negotiate } from '../../../../lib/kubernetes/apiserver/request/negotiation.js'
+import type { WireMessages } from '../../../../lib/kubernetes/apiserver/request/protobuf/messages.js'
+import { ProtobufForm } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { parseTarget } from '../../../../lib/kubernetes/apiserver/request/request-info.js'
+import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
+import { Catalogue } from '../../../../lib/kubernetes/apiserver/resources/catalogue.js'
+import { makeUid } from '../../../../lib/kubernetes/apiserver/resources/uid.js'
+import type { Serving } from '../../../../lib/kubernetes/apiserver/serving.js'
+import { type FindStores, StoreClient } from '../../../../lib/kubernetes/apiserver/storage/store-client.js'
+import { type Entry, EntryFormat } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
+import { WatchCache } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
+import { continueToken, parseContinue } from '../../../../lib/kubernetes/apiserver/verbs/continuation.js'
+import { configMapKind, kinds } from '../../../../lib/kubernetes/kinds/index.js'
+import type { ApiObject } from '../../../../lib/kubernetes/object/index.js'
+import { formatYaml } from '../../../../lib/kubernetes/yaml/index.js'
+import type { Flow } from '../../../../lib/runtime/actor/index.js'
+import { packed, unpacked } from '../../../../lib/runtime/std/index.js'
+import type { StoreRef } from '../../../../lib/store/storage/index.js'
+
+// A store may move to other machines: the supervisor says which members there are.
+t.test('who knows only stores that are gone finds out which there are, once all of them have failed', async t => {
+  const named = (...names: string[]): StoreRef[] => names.map(name => name as string as StoreRef)
+  const flows: Generator<unknown, void, unknown>[] = []
+  const around = { nowMs: 0, run: (flow: Flow<void>) => void flows.push(flow as (typeof flows)[number]) }
+  let known: StoreRef[] = []
+  const find: FindStores = function* () {
+    yield* []
+    return known
+  }
+  const client = new StoreClient(named('a', 'b'), around, find)
+  const fail = (): void => client.leave(client.current)
+  fail()
+  t.strictSame([client.current, flows.length], ['b', 0], 'the next one first')
+  fail()
+  fail()
+  fail()
+  t.strictSame([client.current, flows.length], ['a', 1], 'asked once at a time')
+  flows.pop()?.next()
+  t.equal(client.current, 'a', 'nobody knows others')
+  known = named('c', 'b', 'd')
+  fail()
+  t.equal(client.current, 'b')
+  fail()
+  fail()
+  flows.pop()?.next()
+  t.equal(client.current, 'b', 'it stays with one that still is')
+  fail()
+  fail()
+  t.strictSame([client.current, flows.length], ['c', 1], 'd was next')
+  const fixed = new StoreClient(named('a'), around)
+  fixed.leave(fixed.current)
+  t.strictSame([fixed.current, flows.length], ['a', 1])
+})
+
+t.test('a store is asked by way of the member that leads, unless it cannot be reached from here', async t => {
+  const around = { nowMs: 0, run: () => undefined }
+  const client = new StoreClient(['a', 'b', 'c'] as string[] as StoreRef[], around)
+  const write = (...answers: readonly object[]): readonly unknown[] => {
+    const flow = client.txn({ compares: [], success: [], failure: [] }, 1e6, true) as Generator<{ readonly to: string }, unknown, unknown>
+    const asked: string[] = []
+    let step = flow.next()
+    for (const answer of answers) {
+      asked.push((step.value as { readonly to: string }).to)
+      step = flow.next(answer)
+    }
+    return [asked.join(' '), step.done, client.current]
+  }
+  const answered = (leader?: string) => ({ ok: true, value: { succeeded: true, revision: 2, results: [], leader } })
+  const failed = (code: string) => ({ ok: false, error: { code, definite: true, detail: '' } })
+  t.strictSame(write(answered('c')), ['a', true, 'c'])
+  t.strictSame(write(answered()), ['c', true, 'c'])
+  t.strictSame(write(failed('no leader'), answered('c')), ['c a', true, 'c'], 'it was elected meanwhile')
+  t.strictSame(write(failed('down'), answered('c')), ['c a', true, 'c'], 'it is there again')
+  t.strictSame(write(failed('timeout'), answered('c')), ['c a', true, 'a'], 'others reach it')
+  t.strictSame(write(answered('elsewhere')), ['a', true, 'a'])
+  around.nowMs = 60_000
+  t.strictSame(write(answered('c')), ['a', true, 'c'])
+})
+
+t.test('what a path and a method ask for', async t => {
+  const rows: readonly (readonly [method: string, url: string, expected: string])[] = [
+    ['GET', '/api/v1/pods', 'list  v1 pods'],
+    ['GET', '/api/v1/pods?watch=true', 'watch  v1 pods'],
+    ['GET', '/api/v1/pods?watch=0', 'list  v1 pods'],
+    ['GET', '/api/v1/watch/namespaces/a/pods', 'watch  v1 pods in a'],
+    ['GET', '/api/v1/namespaces/a/pods/b', 'get  v1 pods in a named b'],
+    ['GET', '/api/v1/namespaces/a/pods/b/log', 'get  v1 pods in a named b / log'],
+    ['POST', '/apis/apps/v1/namespaces/a/deployments', 'create apps v1 deployments in a'],
+    ['PUT', '/apis/apps/v1/namespaces/a/deployments/b/status', 'update apps v1 deployments in a named b / status'],
+    ['PATCH', '/api/v1/nodes/a%2Db', 'patch  v1 nodes named a-b'],
+    ['DELETE', '/api/v1/namespaces/a/pods', 'deletecollection  v1 pods in a'],
+    ['DELETE', '/api/v1/namespaces/a', 'delete  v1 namespaces in a named a'],
+    ['PUT', '/api/v1/namespaces/a/finalize', 'update  v1 namespaces in a named a / finalize'],
+    ['GET', '/api/v1', 'none'],
+    ['GET', '/apis/apps/v1', 'none'],
+    ['GET', '/healthz', 'none'],
+    ['TRACE', '/api/v1/pods', 'none']
+  ]
+  for (const [method, url, expected] of rows) {
+    const { resource } = parseTarget(method, url)
+    const text =
+      resource === undefined
+        ? 'none'
+        : `${resource.verb} ${resource.group} ${resource.version} ${resource.resource}` +
+          (resource.namespace === '' ? '' : ` in ${resource.namespace}`) +
+          (resource.name === '' ? '' : ` named ${resource.name}`) +
+          (resource.subresource === '' ? '' : ` / ${resource.subresource}`)
+    t.equal(text, expected, `${method} ${url}`)
+  }
+  t.throws(() => parseTarget('GET', '/api/v1/nodes/%zz'), { name: 'StatusError' })
+  const { query } = parseTarget('GET', '/x?a=1&a=2&b=c+d%20e&__proto__=f')
+  t.strictSame([query.all('a'), query.get('b'), query.get('none'), query.get('__proto__')], [['1', '2'], 'c d e', undefined, 'f'])
+})
+
+t.test('the first form that can be had', async t => {
+  const { query } = parseTarget('GET', '/')
+  const rows: readonly (readonly [accept: string | undefined, expected: string])[] = [
+    [undefined, 'object'],
+    ['*/*', 'object'],
+    ['application/yaml', 'object yaml'],
+    ['application/json;q=0.5, application/yaml', 'object yaml'],
+    ['application/json;as=Table;v=v1;g=meta.k8s.io,application/json', 'table'],
+    ['application/json;as=Table;v=v1beta1;g=meta.k8s.io,application/json', 'table'],
+    ['application/json;as=Table;v=v2;g=meta.k8s.io,application/json', 'object'],
+    ['application/vnd.kubernetes.protobuf;as=Table;v=v1;g=meta.k8s.io,application/json', 'object'],
+    ['application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io', 'partial'],
+    ['application/json, */*', 'object'], // client-go
+    ['application/vnd.kubernetes.protobuf, */*', 'object protobuf'],
+    ['application/vnd.kubernetes.protobuf;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json', 'partial protobuf'],
+    ['application/vnd.kubernetes.protobuf;stream=watch', 'object protobuf'],
+    ['application/yaml;stream=watch', '406'],
+    ['application/cbor,application/json;q=0.9', 'object'],
+    ['application/json;stream=watch', 'object'],
+    ['application/json; charset=utf-8', 'object'],
+    ['text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2', 'object'], // Java
+    ['text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8', 'object'], // Browsers
+    ['*/*, application/yaml', 'object yaml'],
+    ['application/json;as=Table', '406'],
+    ['text/html', '406'],
+    ['application/json;q=0', '406']
+  ]
+  for (const [accept, expected] of rows) {
+    let seen: string
+    try {
+      const { shape, form } = negotiate(accept, query)
+      seen = form === 'json' ? shape : `${shape} ${form}`
+    } catch (error) {
+      seen = String((error as { status: { code: number } }).status.code)
+    }
+    t.equal(seen, expected, accept ?? 'nothing')
+  }
+})
+
+t.test('an entry is what was stored, with its revision, whatever the object', async () => {
+  const format = new EntryFormat(configMapKind)
+  const object = fc.record({
+    apiVersion: fc.constant('v1'),
+    kind: fc.constant('ConfigMap'),
+    metadata: fc.record({ name: fc.string({ minLength: 1 }), resourceVersion: fc.option(fc.string(), { nil: undefined }) }),
+    data: fc.dictionary(
+      fc.string().filter(name => name !== '__proto__'),
+      fc.string({ unit: 'grapheme' })
+    )
+  })
+  fc.assert(
+    fc.property(object, fc.integer({ min: 1 }), fc.integer({ min: 1 }), (given, first, second) => {
+      const entry = format.decode('/registry/configmaps/a/b', format.encode(given as ApiObject), first)
+      if (entry === undefined) return false
+      const expected = (revision: number) =>
+        JSON.parse(JSON.stringify({ ...given, metadata: { ...given.metadata, resourceVersion: String(revision) } }))
+      t.strictSame(entry.object(), expected(first))
+      t.strictSame(entry.at(second).object(), expected(second))
+      return true
+    }),
+    { seed: 1, numRuns: 50 }
+  )
+  t.equal(format.decode('k', new TextEncoder().encode('{"kind":"Other","metadata":{"name":"a"}}'), 1), undefined)
+  const foreign = format.decode('k', new TextEncoder().encode('{"metadata":{"name":"a"},"kind":"ConfigMap"}'), 7)
+  t.hasStrict(foreign?.object(), { apiVersion: 'v1', metadata: { name: 'a', resourceVersion: '7' } }, 'written by another hand')
+})
+
+t.test('a large entry that repeats itself is kept small, and says the same', async t => {
+  const format = new EntryFormat(configMapKind)
+  const data = Object.fromEntries(Array.from({ length: 3000 }, (_, n) => [`key-${n}`, 'the same text again and again']))
+  const annotations = { braces: '}{"\\', long: 'text'.repeat(10_000) }
+  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', annotations }, data } as ApiObject
+  const stored = format.encode(object)
+  const given = format.decode('/registry/configmaps/a/a', stored, 7) as Entry
+  const whole = [given.bytes, given.object(), given.at(8).object()]
+  for (const entry of [given.settle(), format.decode('/registry/configmaps/a/a', packed(stored), 7) as Entry]) {
+    t.strictSame([entry.bytes, entry.object(), entry.at(8).object()], whole)
+    t.strictSame(unpacked(format.stored(entry)), stored)
+    t.ok(entry.keptBytes * 4 < stored.length)
+    const { data: _data, ...head } = whole[1] as Record<string, unknown>
+    t.strictSame(JSON.parse(Buffer.from(entry.head).toString()), head)
+  }
+  const { kind, ...rest } = object
+  const foreign = packed(new TextEncoder().encode(JSON.stringify({ ...rest, kind })))
+  t.strictSame(format.decode('/registry/configmaps/a/a', foreign, 7)?.object(), whole[1], 'written by another hand')
+})
+
+t.test('the outline of a definition is all but its schemas', async t => {
+  const awkward = { description: '}"openAPIV3Schema":{\\', properties: { openAPIV3Schema: { type: 'object' } } }
+  const of = (openAPIV3Schema: unknown) => ({
+    metadata: { name: 'a', annotations: { last: JSON.stringify({ openAPIV3Schema: awkward }), openAPIV3Schema: '{' } },
+    spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema }, served: true }, { name: 'v2' }, { schema: { openAPIV3Schema } }] }
+  })
+  t.strictSame(outlineOf(JSON.stringify(of(awkward))), of({}))
+  t.strictSame(outlineOf(JSON.stringify(of(null))), JSON.parse(JSON.stringify(of(undefined))))
+})
+
+t.test('tokens, addresses, uids', async t => {
+  const prefix = '/registry/pods/'
+  const token = continueToken({ revision: 7, start: '/registry/pods/default/a\0' }, prefix)
+  t.match(token, /^[\w-]+$/)
+  t.strictSame(parseContinue(token, prefix), { revision: 7, start: '/registry/pods/default/a\0' })
+  for (const bad of ['', '!', btoa('{}'), btoa('{"v":"meta.k8s.io/v1","rv":0,"start":"a"}'), btoa('{"v":"meta.k8s.io/v1","rv":1}')]) {
+    t.throws(() => parseContinue(bad, prefix), { name: 'StatusError' }, bad)
+  }
+  const cidr = parseCidr('10.96.0.0/16')
+  t.strictSame([addressAt(cidr, 1), addressAt(cidr, 65_534), cidr.size], ['10.96.0.1', '10.96.255.254', 65_536])
+  t.strictSame(['10.96.0.0', '10.96.0.1', '10.96.255.255', '10.97.0.0', '10.96.0.1.2', 'x'].map(cidr.contains), [
+    false,
+    true,
+    false,
+    false,
+    false,
+    false
+  ])
+  const uids = Array.from({ length: 1000 }, () => makeUid({ clusterMs: 1.7e12, random: Math.random }))
+  t.equal(new Set(uids).size, 1000)
+  t.ok(uids.every(uid => /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/.test(uid)))
+})
+
+// What sigs.k8s.io/yaml v1.6.0 over go-yaml v2.4.2 makes of the same texts.
+const yamlTexts: readonly (readonly [text: string, json: unknown])[] = [
+  ['a: 9:30\nb: 2024-02-29\nc: 2024-02-29T10:00:00Z', { a: '9:30', b: '2024-02-29', c: '2024-02-29T10:00:00Z' }],
+  ['[0o400, 0400, 08, 0x1F, 0b11, -0b11, +12, 1_000]', [256, 256, 8, 31, 3, -3, 12, 1000]],
+  ['[1e3, .5, 1.50, 12345678901234567000, 1_, _1, 0o8]', [1000, 0.5, 1.5, 12345678901234567000, 1, '_1', '0o8']],
+  ['[yes, No, ON, off, y, N, TRUE, tRue]', [true, false, true, false, true, false, true, 'tRue']],
+  ['[~, null, NULL, nUll, "", ""]', [null, null, null, 'nUll', '', '']],
+  ['["yes", "9", !!str 5, !!int "7", !!float 5, ! 7, !own 7, !!binary aGk=]', ['yes', '9', '5', 7, 5, '7', '7', 'hi']],
+  [
+    '1: a\nyes: b\n1.10: c\n0x10: d\n1234567.0: e\n0.00001: f',
+    { '1': 'a', true: 'b', '1.1': 'c', '16': 'd', '1.234567e+06': 'e', '1e-05': 'f' }
+  ],
+  ['base: &x {a: 1}\na: 2\n<<: *x\nb: *x', { base: { a: 1 }, a: 1, b: { a: 1 } }],
+  ['<<: [{a: 1}, {a: 2, b: 3}]\nb: 4', { a: 1, b: 4 }],
+  ['"<<": 1', { '<<': 1 }],
+  ['a: 1\na: 2', { a: 2 }],
+  ['a: 1\n---\nb: 2\n---\n{', { a: 1 }],
+  ['\r\na: |\r\n  x\r\n  y\r\n', { a: 'x\ny\n' }],
+  ['# nothing', null],
+  ['{"a": "\\u00e9", "b": [1.0]}', { a: 'é', b: [1] }]
+]
+const badYaml: readonly (readonly [text: string, message: RegExp])[] = [
+  ['a: 1\nb: c: d', /^yaml: line 2: /],
+  ['a: *x', /unknown anchor 'x' referenced/],
+  ['a: &x [*x]', /anchor 'x' value contains itself/],
+  ['<<: 3', /map merge requires map or sequence of maps as the value/],
+  ['~: 1', /unsupported map key/],
+  ['? [a]\n: 1', /invalid map key/],
+  ['a: !!int x', /line 1: cannot decode !!str `x` as a !!int/],
+  ['a: .inf', /json: unsupported value/],
+  ['a: 1\nb: \x01', /line 2: control characters are not allowed/],
+  [
+    `a: &a [x]\n${'bcdefgh'.replace(/./g, name => `${name}: &${name} [${`*${String.fromCharCode(name.charCodeAt(0) - 1)},`.repeat(20)}]\n`)}`,
+    /excessive aliasing/
+  ]
+]
+
+t.test('YAML is what upstream makes of it', async t => {
+  for (const [text, json] of yamlTexts) t.strictSame(parseYaml(text).value, json, text)
+  for (const [text, message] of badYaml) t.throws(() => parseYaml(text), { message }, text.slice(0, 40))
+  t.equal(parseYaml('a: 1\nb: {c: 1,\n  c: 2}').duplicates, 'yaml: unmarshal errors:\n  line 3: key "c" already set in map')
+  t.equal(parseYaml('{"a":1,"a":2}').duplicates, 'yaml: unmarshal errors:\n  line 1: key "a" already set in map')
+  const ordinary = fc.string({ unit: 'grapheme' }).filter(text => text !== '__proto__')
+  const words = fc.constantFrom(
+    'yes',
+    '<<',
+    '9:30',
+    '0400',
+    '0o400',
+    '2024-01-01',
+    '1_0',
+    '~',
+    '',
+    ' x',
+    'a\n',
+    '\u0085',
+    '\u2028',
+    '- a',
+    'a: b'
+  )
+  fc.assert(
+    fc.property(
+      fc.dictionary(fc.oneof(ordinary, words), fc.oneof(ordinary, words, fc.integer(), fc.boolean(), fc.constant(null))),
+      value => {
+        t.strictSame(parseYaml(formatYaml(value)).value, { ...value })
+      }
+    ),
+    { seed: 1, numRuns: 200 }
+  )
+})
+
+t.test('a body in YAML may be in UTF-16, one in JSON has no mark', async t => {
+  const text = 'a: é\n'
+  const wide = Buffer.from(`\ufeff${text}`, 'utf16le')
+  for (const body of [Buffer.from(text), Buffer.from(`\ufeff${text}`), wide, Buffer.from(wide).swap16()]) {
+    t.strictSame(parseBody(body, 'application/yaml', 'ConfigMap').value, { a: 'é' })
+  }
+  const latin = Buffer.from('a: b\nc: é\n', 'latin1')
+  t.throws(() => parseBody(latin, 'application/yaml', 'ConfigMap'), { message: /line 2 is not UTF-8: save it as UTF-8/ })
+  const refused = { message: /it begins with a byte-order mark/ }
+  t.throws(() => parseBody(Buffer.from('\ufeff{}'), 'application/json', 'ConfigMap'), refused)
+})
+
+t.test('bodies in protobuf', async t => {
+  const messages: WireMessages = {
+    'io.k8s.api.core.v1.Thing': [
+      [1, 'name', 's', 1],
+      [2, 'count', 'i', 0],
+      [3, 'tags', '[]s', 0],
+      [4, 'labels', '{}s', 0],
+      [5, '', 'm:Inlined', 0],
+      [6, 'when', 't', 0],
+      [7, 'size', 'q', 0],
+      [8, 'port', 'x', 0],
+      [9, 'raw', 'y', 0],
+      [10, 'on', 'b', 1]
+    ],
+    Inlined: [[1, 'inner', 's', 0]]
+  }
+  const form = new ProtobufForm(messages)
+  const varint = (value: number): number[] => (value < 128 ? [value] : [(value & 127) | 128, ...varint(value >>> 7)])
+  const bytes = (number: number, body: readonly number[] | string): number[] => {
+    const given = typeof body === 'string' ? [...Buffer.from(body)] : body
+    return [...varint(number * 8 + 2), ...varint(given.length), ...given]
+  }
+  const int = (number: number, value: readonly number[]): number[] => [number * 8, ...value]
+  const wrap = (raw: readonly number[], kind = 'Thing'): Uint8Array =>
+    Uint8Array.from([0x6b, 0x38, 0x73, 0, ...bytes(1, [...bytes(1, 'v1'), ...bytes(2, kind)]), ...bytes(2, raw)])
+  const minusOne = [255, 255, 255, 255, 255, 255, 255, 255, 255, 1]
+  const raw = [
+    ...bytes(1, 'a'),
+    ...int(2, minusOne),
+    ...bytes(3, 'x'),
+    ...bytes(3, 'y'),
+    ...bytes(4, [...bytes(1, 'k'), ...bytes(2, 'v')]),
+    ...bytes(4, bytes(1, 'empty')),
+    ...bytes(5, bytes(1, 'deep')),
+    ...bytes(6, int(1, varint(86_400))),
+    ...bytes(7, bytes(1, '100m')),
+    ...bytes(8, [...int(1, [1]), ...bytes(3, 'http')]),
+    ...bytes(9, [1, 2, 3]),
+    ...int(10, [0]),
+    ...bytes(99, 'unknown')
+  ]
+  t.strictSame(form.read(wrap(raw)), {
+    apiVersion: 'v1',
+    kind: 'Thing',
+    name: 'a',
+    count: -1,
+    tags: ['x', 'y'],
+    labels: { k: 'v', empty: '' },
+    inner: 'deep',
+    when: '1970-01-02T00:00:00Z',
+    size: '100m',
+    port: 'http',
+    raw: 'AQID'
+  })
+  for (const bad of [Uint8Array.of(1, 2), wrap([0x0a, 0x7f]), wrap([0x0b]), wrap([], 'Nothing'), wrap([0x0a, 1, 0x80])]) {
+    t.throws(() => form.read(bad), { name: 'StatusError' })
+  }
+  fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 60 }), junk => {
+      try {
+        form.read(wrap([...junk]))
+      } catch (error) {
+        return (error as { status?: { code: number } }).status?.code === 400
+      }
+      return true
+    }),
+    { seed: 1, numRuns: 300 }
+  )
+})
+
+t.test('who is who, and may what before the store has any role', async t => {
+  const roles = new RoleIndex(new WatchCache(new Catalogue(kinds)))
+  const rows: readonly (readonly [address: string, user: string, may: string, mayNot: string])[] = [
+    ['control-0/scheduler', 'system:kube-scheduler', 'create pods/binding', 'create pods'],
+    ['control-1/controller-manager', 'system:kube-controller-manager', 'list nodes', 'delete nodes'],
+    ['control-0/replicaset-controller', 'system:serviceaccount:kube-system:replicaset-controller', 'create pods', 'delete nodes'],
+    ['control-0/pod-garbage-collector', 'system:serviceaccount:kube-system:pod-garbage-collector', 'delete pods', 'create pods'],
+    ['worker-1/kubelet', 'system:node:worker-1', 'patch pods/status', 'delete services'],
+    ['worker-1/kube-proxy', 'system:kube-proxy', 'watch services', 'list secrets'],
+    ['root/main', 'system:root', 'delete nodes', ''],
+    ['worker-1/other', 'system:anonymous', '', 'list pods']
+  ]
+  for (const [address, name, may, mayNot] of rows) {
+    const user = userOfAddress(address)
+    t.equal(user.name, name)
+    const asks = (text: string): boolean => {
+      const [verb = '', path = ''] = text.split(' ')
+      const [resource = '', subresource = ''] = path.split('/')
+      const asked = { verb, group: '', resource, subresource, namespace: 'a', name: '' }
+      return verdictOf({ authorizers: authorizersOf({}, {}), roles } as unknown as Serving, user, asked).decision === 'allow'
+    }
+    if (may !== '') t.ok(asks(may), `${name} may ${may}`)
+    if (mayNot !== '') t.notOk(asks(mayNot), `${name} may not ${mayNot}`)
+  }
+})
+
+t.test('whom a webhook is trusted by', async t => {
+  const kubeletClient = { certPem: '', keyPem: '', caPem: 'kubelets' }
+  const asked = (caPem: string | undefined, service: object | undefined, failure?: string): string => {
+    const by: string[] = []
+    const trust = { serverName: 'hook.ns.svc', ...(caPem !== undefined && { caPem }) }
+    const sent = trusting({ kubeletClient }, { ...(service && { service }) }, trust, function* ({ caPem = 'nobody' }) {
+      yield* []
+      by.push(caPem.trim())
+      return failure === undefined ? { ok: true, value: 1 } : { ok: false, error: { code: failure, definite: true, detail: '' } }
+    })
+    sent.next()
+    return by.join(' then ')
+  }
+  t.equal(asked('its own', {}), 'its own')
+  t.equal(asked('\n', {}), 'kubelets', 'a simulated program names no authority, and shows the certificate of its kubelet')
+  t.equal(asked('', {}, 'untrusted'), 'kubelets then ', 'then whom the system trusts')
+  t.equal(asked('', {}, 'ECONNREFUSED'), 'kubelets')
+  t.equal(asked('', undefined), '', 'a URL leads out of the cluster')
+  t.equal(asked(undefined, {}), 'nobody')
+})

@@ -1,0 +1,107 @@
+// Protobuf: every kind goes through both forms and stays what it is; the bytes are those that Go writes. A failure names its seed:
+// `KABUKI_PROTOBUF_SEED=…` runs from there.
+
+import { readFileSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
+import t from 'tap'
+import { ProtobufForm } from '../../../../lib/kubernetes/apiserver/request/protobuf/protobuf.js'
+import { names } from '../../../../lib/kubernetes/names/index.js'
+import { type Schema, StatusError } from '../../../../lib/kubernetes/object/index.js'
+import { integerBelow, seededRandom } from '../../../../lib/runtime/std/index.js'
+import { Examples } from '../fixture-examples.js'
+
+const firstSeed = Number(process.env.KABUKI_PROTOBUF_SEED ?? 1)
+const seeds = 5
+
+const resource = (name: string) => JSON.parse(readFileSync(new URL(`../../../../resources/${name}`, import.meta.url), 'utf8'))
+const models: Record<string, Schema> = resource('schemas.json')
+const form = new ProtobufForm(resource('protobuf.json'))
+
+/** Without what is as good as not there: Go writes and shows the empty values of whatever is no pointer. */
+function bare(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(one => bare(one) ?? null)
+  if (typeof value !== 'object' || value === null) return [null, '', 0, false].includes(value as never) ? undefined : value
+  const members = Object.entries(value)
+    .map(([name, one]) => [name, bare(one)])
+    .filter(([, one]) => one !== undefined)
+  return members.length === 0 ? undefined : Object.fromEntries(members)
+}
+
+t.test('every kind and its list, there and back', async t => {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+    const examples = new Examples(models, seededRandom(seed))
+    for (const { group, version, kind, schemaName } of Object.values(names)) {
+      const apiVersion = group === '' ? version : `${group}/${version}`
+      for (const end of ['', 'List']) {
+        if (models[schemaName + end] === undefined) continue
+        const object = examples.object(apiVersion, kind + end, schemaName + end)
+        const bytes = form.write(object)
+        const back = form.read(bytes as Uint8Array)
+        const isSame = isDeepStrictEqual(bare(back), bare(object)) && isDeepStrictEqual(form.write(back as object), bytes)
+        if (isSame) continue
+        t.strictSame(bare(back), bare(object), `${apiVersion} ${kind}${end}, seed ${seed}`)
+        return
+      }
+    }
+    t.pass(`seed ${seed}`)
+  }
+})
+
+t.test('what is damaged is refused, whatever it is', async t => {
+  const examples = new Examples(models, seededRandom(firstSeed))
+  const random = seededRandom(firstSeed)
+  let refused = 0
+  for (const { group, version, kind, schemaName } of Object.values(names)) {
+    const bytes = form.write(examples.object(group === '' ? version : `${group}/${version}`, kind, schemaName)) as Uint8Array
+    for (let trial = 0; trial < 20; trial++) {
+      const damaged = bytes.slice(0, trial % 2 === 0 ? undefined : integerBelow(random, bytes.length))
+      for (let flips = 0; flips < 3; flips++) damaged[integerBelow(random, damaged.length)] = integerBelow(random, 256)
+      try {
+        form.read(damaged)
+      } catch (error) {
+        if (!(error instanceof StatusError) || error.code !== 400) throw error
+        refused++
+      }
+    }
+  }
+  t.ok(refused > 100)
+})
+
+t.test('schemas may be nested deeply', async t => {
+  let schema: object = { type: 'string' }
+  for (let depth = 0; depth < 100; depth++) schema = { type: 'object', properties: { a: schema } }
+  const definition = {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    spec: { versions: [{ schema: { openAPIV3Schema: schema } }] }
+  }
+  t.hasStrict(form.read(form.write(definition) as Uint8Array), definition)
+})
+
+t.test('the bytes are those that Go writes', async t => {
+  const rows: readonly (readonly [object: object, body: string])[] = [
+    [
+      {
+        apiVersion: 'v1',
+        kind: 'Service',
+        metadata: { name: 'a', creationTimestamp: '2025-01-31T12:00:00Z' },
+        spec: { ports: [{ port: 80, targetPort: 'http' }] }
+      },
+      '0a190a016112001a0022002a0032003800420808c0f6f2bc06100012260a140a0012001850220a080110001a046874747028001a0022003a00420052005a00600068001a020a00'
+    ],
+    [
+      { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', spec: { renewTime: '2025-01-31T12:00:00.123456Z', leaseTransitions: 0 } },
+      '0a100a0012001a0022002a00320038004200120f220b08c0f6f2bc06108094ef3a2800'
+    ],
+    [
+      { apiVersion: 'v1', kind: 'Secret', data: { b: 'AQI=', a: '' } },
+      '0a100a0012001a0022002a0032003800420012050a0161120012070a0162120201021a00'
+    ],
+    [{ apiVersion: 'v1', kind: 'Status', status: 'Failure', code: 404 }, '0a060a0012001a0012074661696c7572651a002200309403']
+  ]
+  for (const [object, body] of rows) {
+    const hex = Buffer.from(form.write(object) as Uint8Array).toString('hex')
+    t.match(hex, /^6b387300.*1a002200$/, 'the envelope')
+    t.equal(hex.slice(-body.length - 8, -8), body)
+  }
+})

@@ -1,0 +1,142 @@
+// What happens to requests and answers between the socket and the server: compression, offers of an upgrade, fields that come twice, the end.
+
+import { once } from 'node:events'
+import * as http from 'node:http'
+import { connect, type IncomingHttpHeaders } from 'node:http2'
+import * as https from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { gunzipSync } from 'node:zlib'
+import t from 'tap'
+import type { FetchRequest } from '../../../../lib/io/sockets/index.js'
+import { loadSockets } from '../../../../lib/io/sockets/node/port.js'
+import { PortHarness } from '../../../io/port-harness.js'
+import { TestCluster } from '../fixture-cluster.js'
+
+const cookies = ['a=1; Expires=Wed, 21 Oct 2099 07:28:00 GMT', 'b=ä']
+const pod = http.createServer(async (request, response) => {
+  const body = Buffer.concat(await request.toArray()).toString()
+  const own = { 'set-cookie': cookies.map(text => Buffer.from(text).toString('latin1')), connection: 'x-hop', 'x-hop': '1' }
+  response.writeHead(200, own).end(Buffer.from(JSON.stringify({ fields: request.headersDistinct, body })))
+})
+await once(pod.listen(0, '127.0.0.1'), 'listening')
+const podAt = { address: '127.0.0.1', port: (pod.address() as AddressInfo).port, allowsHost: true }
+
+/** The server's requests go out by the real port, to the test's stand-in for a pod. */
+const real = await PortHarness.start('sockets', loadSockets, {})
+const sockets = (_owner, post) => ({
+  name: 'sockets',
+  init: () => null,
+  on: {
+    fetch(ctx, _state, request: FetchRequest) {
+      const later = ctx.defer()
+      void real.must('fetch', { ...request, ...podAt }).then(response => post('fetched', { later, response }))
+      return later
+    },
+    fetched: (ctx, _state, { later, response }) => ctx.answer(later, response)
+  }
+})
+const cluster = await TestCluster.start({ listen: true, ports: { sockets } })
+const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
+const tls = { ca: caPem, cert: admin.certPem, key: admin.keyPem }
+const session = connect(`https://127.0.0.1:${cluster.port}`, tls).on('error', () => undefined)
+const agent = new https.Agent({ ...tls, keepAlive: true })
+t.teardown(() => [session.destroy(), agent.destroy(), cluster.close(), real.kill(), pod.close()])
+
+type Fields = Record<string, string | string[]>
+interface Answer {
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  readonly bytes: Buffer
+}
+
+async function overHttp1(method: string, path: string, fields: Fields = {}, body = ''): Promise<Answer> {
+  const headers = { 'content-length': body.length, ...fields }
+  const [answer] = await once(https.request({ host: '127.0.0.1', port: cluster.port, agent, method, path, headers }).end(body), 'response')
+  return { status: answer.statusCode, headers: answer.headers, bytes: Buffer.concat(await answer.toArray()) }
+}
+
+async function overHttp2(method: string, path: string, fields: Fields = {}, body = ''): Promise<Answer> {
+  const stream = session.request({ ':method': method, ':path': path, ...fields }, { endStream: false }).end(body)
+  const [headers] = await once(stream, 'response')
+  return { status: headers[':status'], headers, bytes: Buffer.concat(await stream.toArray()) }
+}
+
+const base = '/api/v1/namespaces/default'
+const json = { 'content-type': 'application/json' }
+
+t.test('answers over 128 KiB are compressed for who names gzip', async t => {
+  const map = (name: string, bytes: number) => ({ metadata: { name, labels: { size: name } }, data: { text: 'a'.repeat(bytes) } })
+  for (const object of [map('small', 120_000), map('large', 300_000), map('larger', 900_000)])
+    await cluster.post(`${base}/configmaps`, object)
+  const rows: readonly (readonly [path: string, fields: Fields, isCompressed: boolean])[] = [
+    ['/small', {}, false],
+    ['/large', {}, true],
+    ['/large', { 'accept-encoding': 'br, gzip' }, true],
+    ['/large', { 'accept-encoding': 'gzip;q=0' }, false],
+    ['/large', { 'accept-encoding': 'identity' }, false],
+    ['', {}, true],
+    ['', { accept: 'application/yaml' }, true],
+    ['', { accept: 'application/vnd.kubernetes.protobuf' }, true],
+    ['?labelSelector=size=small', { accept: 'application/yaml' }, false]
+  ]
+  for (const ask of [overHttp1, overHttp2])
+    for (const [rest, fields, isCompressed] of rows) {
+      const path = `${base}/configmaps${rest}`
+      const plain = await ask('GET', path, { ...fields, 'accept-encoding': 'identity' })
+      const { headers, bytes } = await ask('GET', path, { 'accept-encoding': 'gzip', ...fields })
+      const said = [headers['content-encoding'], headers.vary, (isCompressed ? gunzipSync(bytes) : bytes).equals(plain.bytes)]
+      t.strictSame(
+        said,
+        isCompressed ? ['gzip', 'Accept-Encoding', true] : [undefined, undefined, true],
+        `${rest} ${JSON.stringify(fields)}`
+      )
+    }
+})
+
+t.test('an answer that is written in pieces keeps its status', async t => {
+  const body = JSON.stringify({ metadata: { name: 'pieces' }, data: { text: 'a'.repeat(600_000) } })
+  t.equal((await overHttp2('POST', `${base}/configmaps?pretty=true`, json, body)).status, 201)
+})
+
+t.test('an offer of an upgrade is overheard', async t => {
+  for (const upgrade of ['h2c', 'websocket']) {
+    const body = JSON.stringify({ metadata: { name: upgrade } })
+    const { status, headers } = await overHttp1('POST', `${base}/configmaps`, { ...json, connection: 'Upgrade', upgrade }, body)
+    t.strictSame([status, headers.connection], [201, 'keep-alive'], upgrade)
+  }
+})
+
+t.test('a group may have a comma in its name', async t => {
+  const groups = ['cn=dev, ou=people', 'other']
+  for (const ask of [overHttp1, overHttp2]) {
+    const fields = { ...json, 'impersonate-user': 'jane', 'impersonate-group': groups }
+    const { bytes } = await ask('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', fields, '{}')
+    t.strictSame(JSON.parse(bytes.toString()).status.userInfo.groups, [...groups, 'system:authenticated'])
+  }
+})
+
+t.test('the proxy to a pod keeps fields apart, and keeps back those that are not the pod’s', async t => {
+  await cluster.admitPods()
+  await cluster.post(`${base}/pods`, { metadata: { name: 'web' }, spec: { containers: [{ name: 'c', image: 'i' }] } })
+  await cluster.patch(`${base}/pods/web/status`, 'merge-patch+json', { status: { podIP: '127.9.2.2' } })
+  await cluster.post('/api/v1/nodes', { metadata: { name: 'n' }, status: { addresses: [{ type: 'InternalIP', address: '127.9.2.1' }] } })
+  const fields = { 'x-twice': ['a, b', 'c'], 'impersonate-user': 'jane', 'impersonate-group': 'system:masters', 'proxy-authorization': 'x' }
+  for (const [ask, more] of [
+    [overHttp1, { connection: 'x-hop', 'x-hop': '1' }],
+    [overHttp2, {}]
+  ] as const) {
+    const { headers, bytes } = await ask('DELETE', `${base}/pods/web/proxy/`, { ...fields, ...more }, 'why')
+    const {
+      fields: { host: _, ...seen },
+      body
+    } = JSON.parse(bytes.toString())
+    t.strictSame([seen, body], [{ 'x-twice': ['a, b', 'c'], 'content-length': ['3'], connection: ['close'] }, 'why'])
+    t.strictSame([headers['set-cookie']?.map(text => Buffer.from(text, 'latin1').toString()), headers['x-hop']], [cookies, undefined])
+  }
+})
+
+t.test('a server that stops says GOAWAY', async t => {
+  const ended = new Promise(resolve => session.on('goaway', resolve).on('close', () => resolve('closed without')))
+  cluster.close()
+  t.equal(await ended, 0)
+})

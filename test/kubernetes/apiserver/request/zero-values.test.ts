@@ -1,0 +1,44 @@
+// Zeros: clients get the fields that Go never leaves out, whoever left them out; and who leaves one out, or sends it back, changes nothing.
+
+import t from 'tap'
+import { lightEvents } from '../../../../lib/kubernetes/client/watch-lines.js'
+import { TestCluster } from '../fixture-cluster.js'
+import { pod, pods } from '../samples.js'
+
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+await cluster.admitPods()
+
+t.test('a status has them, as upstream writes it', async t => {
+  await cluster.post(pods, pod('a'))
+  const status = { conditions: [{ type: 'Ready', status: 'True' }], containerStatuses: [{ name: 'c', state: { running: {} } }] }
+  const { body } = await cluster.patch(`${pods}/a/status`, 'merge-patch+json', { status })
+  t.strictSame(body.status.conditions, [{ type: 'Ready', status: 'True', lastProbeTime: null, lastTransitionTime: null }])
+  t.strictSame(body.status.containerStatuses, [
+    { name: 'c', state: { running: { startedAt: null } }, lastState: {}, ready: false, restartCount: 0, image: '', imageID: '' }
+  ])
+  const again = await cluster.put(`${pods}/a/status`, body)
+  t.equal(again.body.metadata.resourceVersion, body.metadata.resourceVersion, 'sent back, it is no change')
+  const step = { op: 'replace', path: '/status/conditions/0/lastProbeTime', value: '2001-01-01T00:00:00Z' }
+  t.equal((await cluster.patch(`${pods}/a/status`, 'json-patch+json', [step])).status, 200, 'a JSON patch finds what the client saw')
+  const [event] = lightEvents<any>(Buffer.from(JSON.stringify({ type: 'ADDED', object: body })))
+  t.strictSame(event?.object.status.conditions, status.conditions, 'components meet no null')
+})
+
+t.test('a zero that is left out again is no change of what may not change', async t => {
+  const probed = pod('b', {
+    containers: [{ name: 'c', image: 'i', livenessProbe: { httpGet: { port: 80, httpHeaders: [{ name: 'a' }] } } }]
+  })
+  const { body } = await cluster.post(pods, probed)
+  const [header] = body.spec.containers[0].livenessProbe.httpGet.httpHeaders
+  t.strictSame(header, { name: 'a', value: '' })
+  delete header.value
+  t.equal((await cluster.put(`${pods}/b`, body)).body.metadata.resourceVersion, body.metadata.resourceVersion)
+})
+
+t.test('a null that is a value stays', async t => {
+  const revisions = '/apis/apps/v1/namespaces/default/controllerrevisions'
+  await cluster.post(revisions, { metadata: { name: 'a' }, revision: 1, data: { a: null } })
+  const { body } = await cluster.patch(`${revisions}/a`, 'merge-patch+json', { revision: 2 })
+  t.strictSame([body.revision, body.data], [2, { a: null }])
+})

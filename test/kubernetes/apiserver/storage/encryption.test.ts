@@ -1,0 +1,277 @@
+// Objects in the store, encrypted: read and written as a kube-apiserver does, with keys that change, and never lost.
+
+import t from 'tap'
+import { localGrpc } from '../../../../lib/io/local-grpc/node/port.js'
+import type { ApiServer } from '../../../../lib/kubernetes/apiserver/index.js'
+import { type EncryptedResources, encryptedResourcesOf } from '../../../../lib/kubernetes/apiserver/index.js'
+import { providersFor } from '../../../../lib/kubernetes/apiserver/storage/encryption/configuration.js'
+import { TestCluster } from '../fixture-cluster.js'
+import { KeyPlugin } from '../fixture-key-service.js'
+
+const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
+const one = { name: 'one', secret: btoa('0123456789abcdef0123456789abcdef') }
+const two = { name: 'two', secret: btoa('fedcba9876543210fedcba9876543210') }
+
+function read(resources: readonly object[]): EncryptedResources {
+  const found = encryptedResourcesOf({ ...head, resources })
+  if (!found.ok) throw new Error(found.faults.join('\n'))
+  return found.sealings
+}
+
+const kms = (more: object = {}) => ({ kms: { apiVersion: 'v2', name: 'turner', endpoint: 'unix:///nowhere', ...more } })
+
+t.test('a configuration that is wrong says where', async t => {
+  const aes = { aescbc: { keys: [one] } }
+  const of = (resources: readonly string[], ...providers: readonly object[]) => ({ ...head, resources: [{ resources, providers }] })
+  for (const [value, fault] of [
+    [{}, /^apiVersion: must be/],
+    [{ ...head, resources: [] }, /^resources: there must be at least one$/],
+    [of([], aes), /^resources\[0\]\.resources: there must be at least one$/],
+    [of(['secrets']), /^resources\[0\]\.providers: there must be at least one$/],
+    [of(['secrets'], kms({ apiVersion: 'v1' })), /^resources\[0\]\.providers\[0\]\.kms\.apiVersion: v1 is deprecated/],
+    [of(['secrets'], kms({ apiVersion: undefined })), /kms\.apiVersion: v1 is deprecated/],
+    [of(['secrets'], kms({ apiVersion: 'v3' })), /kms\.apiVersion: v3 is not known/],
+    [of(['secrets'], kms({ cachesize: 5 })), /kms\.cachesize: is not supported in v2/],
+    [of(['secrets'], kms({ endpoint: 'https://127.0.0.1' })), /kms\.endpoint: must be a Unix socket/],
+    [of(['secrets'], kms({ name: 'a:b' })), /kms\.name: must not contain/],
+    [of(['secrets'], kms({ timeout: '0s' })), /kms\.timeout: should be a positive value/],
+    [of(['secrets'], kms(), kms()), /^resources: duplicate KMS provider name turner/],
+    [of(['secrets'], { rot13: {} }), /providers\[0\]\.rot13: is not known/],
+    [of(['secrets'], { ...aes, identity: {} }), /providers\[0\]: must be one of/],
+    [of(['secrets'], { aescbc: { keys: [] } }), /aescbc\.keys: there must be at least one/],
+    [of(['secrets'], { aescbc: { keys: [{ name: 'a', secret: btoa('short') }] } }), /secret: has 5 bytes, and must have 16, 24, 32/],
+    [of(['secrets'], { secretbox: { keys: [{ name: 'a', secret: btoa('0123456789abcdef') }] } }), /has 16 bytes, and must have 32/],
+    [of(['secrets'], { aesgcm: { keys: [{ name: 'a', secret: '*' }] } }), /secret: must be in base64/],
+    [of(['Secrets'], aes), /lower case/],
+    [of(['*'], aes), /use/],
+    [of(['*.*', 'secrets'], aes), /names a resource twice/],
+    [of(['secrets', 'secrets'], aes), /names a resource twice/],
+    [of(['events.events.k8s.io'], aes), /use 'events'/],
+    [
+      {
+        ...head,
+        resources: [
+          { resources: ['*.*'], providers: [aes] },
+          { resources: ['secrets'], providers: [aes] }
+        ]
+      },
+      /is masked by/
+    ]
+  ] as const) {
+    const found = encryptedResourcesOf(value)
+    const faults = found.ok ? [] : found.faults
+    t.ok(
+      faults.some(text => fault.test(text)),
+      `${JSON.stringify(value)}: ${faults}`
+    )
+  }
+})
+
+t.test('the closest entry decides', async t => {
+  const provider = (name: string) => [{ aescbc: { keys: [{ ...one, name }] } }]
+  const sealings = read([
+    { resources: ['secrets'], providers: provider('own') },
+    { resources: ['*.'], providers: provider('core') },
+    { resources: ['*.apps'], providers: provider('apps') },
+    { resources: ['*.*'], providers: [{ identity: {} }, ...provider('all')] }
+  ])
+  for (const [group, resource, prefix] of [
+    ['', 'secrets', 'k8s:enc:aescbc:v1:own:'],
+    ['', 'pods', 'k8s:enc:aescbc:v1:core:'],
+    ['apps', 'deployments', 'k8s:enc:aescbc:v1:apps:'],
+    ['shop.example', 'carts', '']
+  ] as const)
+    t.equal(providersFor(sealings, group, resource)[0]?.prefix, prefix, `${resource}.${group}`)
+})
+
+// What a kube-apiserver 1.34 wrote with the key `one`: Secret, ConfigMap and ServiceAccount `a` in `default`.
+const written = {
+  secrets:
+    'azhzOmVuYzphZXNjYmM6djE6b25lOqY2RI+d+AZBxoABnE0vhB4bKrbNz8W+SUR/8OiXm9NY5FwJw576HLawkGZfe5mZOuDIYphUyxtLM3Hpxz' +
+    '1cg0842ghdRIdK/jUPjD0WoU4pbgGusZ5k+4pSwbzCd/TAPdkbOkpWAtkTjVK7RJoePXwXxeohmR2CAfApNnpL1CCf2LPfg3dJKm/hjCluxF1b' +
+    '67DkWGjzWXf6zo6N169CPyWDMpxmZjsnU/ZtLMd88/9malUp0WqO/1ntAruD1Ykofx/LwLttqXeWH2bJ6TQNswr6IY4y7lLD8QwR0GIN0STpuU' +
+    'aEL9FKeB0AxGCap90rZJaZ9ZQ9KDYb9hOsH2iVK5whyP2DsbOFWKtmSy2IBdvIgeHQXiEjPh/3c0+hlUC4ByG5M8qISUwZh51spKpbYxdKr1+a' +
+    'F+tSSkrj19z/7bFKqMwgsdRAIehZzDHxrth58YN7sTqIyD+UOW1pC0tHHy0cvntIa4nvQs1pI7CsyuSWGTAfhH27OGbyIH8FngvjpHh6ty+1P6' +
+    '6h6tPhszThrpAeWrdCUbbHKpYdF1TKQG3GXcDAxl9SvktelwmUD+kQ9Q==',
+  configmaps:
+    'azhzOmVuYzphZXNnY206djE6b25lOtZG9BBGnCCVbzFFUwQxveTm7B8HXR9tdlB1mbaiBg9KShvFg8Am0kbLEDlMU+bnBV+3n+CTparyLCZglh' +
+    'rdTdAcVpo46Z7tq2eKO57Hsfg40jxemK9Fo/+rECr/eQCElaYJKA6yOBWrKEQlXDNd7bg1NrI8umvhfzLZXQhUokIHE0j+GDk26dLm5gulB6Wa' +
+    '7r+3jQjcxkjVuv5Ylu9eElcIv2ZJk4LG6jlt2+OGQUp2ld9CymkkeD1EEmsKMGdVGUxbIUzTyHigJYziMb8IS7Z45ZuKUhhC+opYNEjnkgHvPb' +
+    'rGqcJW6/HNUc7JRN6Q9edkX3RXruvzg6KyAgrNORRlxAmFAXPY3bFsWtVBFvSTvLX9PKs7Pis0kGYhr9ZphcB26NXSwtZ++A1pwV7zmPhll5nt' +
+    'WRySbqfly6G/6XCj/hdCiIJT9A9605hUFxdR7CqKNASpDwQ+KRY7Gk+G3lN9pvx19SMebfA8WY1ezuDj9sSqCGS9nuTijE2Oful0sZW2m+9VSI' +
+    'tX5+dzNDpzKvBJTKJif3Ct',
+  serviceaccounts:
+    'azhzOmVuYzpzZWNyZXRib3g6djE6b25lOvZ+0yCQFDHVHirlHl2SLJw0Q/eytEgGZgk4E83BikytF1sd2d2Y3MAxwqKLRMTzaoIJF5S4hqmhHt' +
+    '8VdR2fHaAkCGv+pmLRMpQCDOWp27qGgj+mEHWDNZfiRrWqjSwd/FaPq/0gkHt4MhEYvLRUDBzoIX2jntcD/Scs/9RsDKAxKLtrqIkiAfUgiUR/' +
+    'ohFkFJX1iInx1IAnxABaN1DiUaWSPaAn8k3j/nWwDIRq4Hb6wYLDrei37zu7wU/ZbhyykBWth4NlgfLBozGdch749iDnRFJ+pPrNCNxP'
+}
+
+const everyCipher = (key: object) => [
+  { resources: ['secrets'], providers: [{ aescbc: { keys: [key] } }, { identity: {} }] },
+  { resources: ['configmaps'], providers: [{ aesgcm: { keys: [key] } }] },
+  { resources: ['serviceaccounts'], providers: [{ secretbox: { keys: [key] } }] }
+]
+const secrets = '/api/v1/namespaces/default/secrets'
+
+/** What the store has of one key, as text. */
+function stored(cluster: TestCluster, key: string): string {
+  const found = cluster.store.mvcc.range({ key })
+  return 'kvs' in found ? Buffer.from(found.kvs[0]?.value ?? []).toString('latin1') : ''
+}
+
+function put(cluster: TestCluster, key: string, value: Uint8Array): void {
+  cluster.store.mvcc.apply({ type: 'txn', compares: [], success: [{ type: 'put', key, value }], failure: [] })
+}
+
+t.test('what upstream wrote is read, and what is written is nowhere in plain text', async t => {
+  const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
+  t.teardown(() => cluster.close())
+  for (const [plural, value] of Object.entries(written)) put(cluster, `/registry/${plural}/default/a`, Buffer.from(value, 'base64'))
+  const values = async (plural: string): Promise<object> => (await cluster.get(`/api/v1/namespaces/default/${plural}/a`)).body
+  t.hasStrict(await values('secrets'), { kind: 'Secret', data: { word: btoa('hush') } })
+  t.hasStrict(await values('configmaps'), { kind: 'ConfigMap', data: { word: 'hush' } })
+  t.hasStrict(await values('serviceaccounts'), { kind: 'ServiceAccount', metadata: { name: 'a' } })
+  for (const [plural, cipher] of [
+    ['secrets', 'aescbc'],
+    ['configmaps', 'aesgcm'],
+    ['serviceaccounts', 'secretbox']
+  ]) {
+    const annotations = { word: 'hush-hush' }
+    t.equal((await cluster.post(`/api/v1/namespaces/default/${plural}`, { metadata: { name: 'b', annotations } })).status, 201)
+    const text = stored(cluster, `/registry/${plural}/default/b`)
+    t.ok(text.startsWith(`k8s:enc:${cipher}:v1:one:`), text.slice(0, 40))
+    t.notOk(text.includes('hush'))
+    t.hasStrict((await cluster.get(`/api/v1/namespaces/default/${plural}/b`)).body, { metadata: { annotations } })
+    const patched = await cluster.patch(`/api/v1/namespaces/default/${plural}/b`, 'merge-patch+json', { metadata: { labels: { a: 'b' } } })
+    t.hasStrict(patched.body, { metadata: { annotations, labels: { a: 'b' } } }, plural)
+  }
+})
+
+t.test('keys change, and without its key an object is not lost', async t => {
+  const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
+  t.teardown(() => cluster.close())
+  const { body } = await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
+  const use = (resources: readonly object[]): void => cluster.servers[0]?.serving.transformer.use(read(resources))
+  delete body.metadata.resourceVersion
+  const key = '/registry/secrets/default/a'
+  const readAnew = async (): Promise<void> => {
+    const logs = cluster.host.logged.length
+    cluster.servers[0]?.feed.readAnew()
+    await cluster.until('a cache loaded anew', () => cluster.host.logged.slice(logs).some(({ event }) => event.includes('loaded anew')))
+  }
+
+  use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [two, one] } }] }])
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
+  t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
+  t.match(stored(cluster, key), /^k8s:enc:aescbc:v1:two:/, 'written anew, though nothing changed')
+
+  use([{ resources: ['secrets'], providers: [{ aescbc: { keys: [{ ...one, name: 'two' }] } }] }])
+  await readAnew()
+  const reveal = (): Promise<readonly (Uint8Array | null)[]> =>
+    new Promise(resolve => {
+      const { ctx, transformer: sealer } = (cluster.servers[0] as ApiServer).serving
+      const value = Buffer.from(stored(cluster, key), 'latin1')
+      ctx.run(
+        (function* () {
+          resolve(
+            yield* sealer.revealed([
+              { key, value },
+              { key, value: Buffer.from('{}') }
+            ])
+          )
+        })()
+      )
+    })
+  const [hidden, plain] = await reveal()
+  t.equal(hidden, null, 'nobody can say what it was')
+  t.equal(String(plain), '{}')
+  const why = 'Internal error occurred: invalid padding on input'
+  const list = `Internal error occurred: unable to transform key "${key}": invalid padding on input`
+  await cluster.until('a fault', async () => (await cluster.get(`${secrets}/a`)).status === 500)
+  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { reason: 'InternalError', message: why })
+  t.hasStrict((await cluster.get('/api/v1/secrets')).body, { message: list })
+  t.hasStrict((await cluster.remove(`${secrets}/a`)).body, { message: why })
+  t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { message: why })
+  t.hasStrict((await cluster.patch(`${secrets}/a`, 'merge-patch+json', {})).body, { message: why })
+  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'a' } }), { status: 409 })
+  t.hasStrict(await cluster.post(secrets, { metadata: { name: 'b' } }), { status: 201 }, 'others can be made')
+
+  use([{ resources: ['secrets'], providers: [{ identity: {} }, { aescbc: { keys: [two, { ...one, name: 'two' }] } }] }])
+  await readAnew()
+  await cluster.until('it to be back', async () => (await cluster.get(`${secrets}/a`)).status === 200)
+  t.match(String((await reveal())[0]), /^\{"kind":"Secret"/)
+  t.hasStrict((await cluster.put(`${secrets}/a`, body)).body, { data: { word: btoa('hush') } })
+  t.match(stored(cluster, key), /^\{"kind":"Secret"/, 'decrypted by writing it anew')
+})
+
+// What a kube-apiserver 1.34 wrote with the plugin of this test and its `key-one`: Secret `a` in `default`.
+const writtenByService =
+  'azhzOmVuYzprbXM6djI6dHVybmVyOgrUA9cVLTfOup6DkqSI3l0rXsAOZEKXyt8/ICc2hjLClJ/PQYqoxaZ4rdLTXvRrjmD4jZDbz6Ebdda/TuKA9mIJ2K' +
+  'tVkcNEtUnqNvAGeqPhQfICUIxkYZiQ2+PAozA1hcGmwO7OQSKhKkDn6CwhGPGyNpeTh5uNRJUnBqism3g7/C2vgTp3YDZPWUKwc6H5IwQzx8uTob/WYbtI' +
+  'rCnUYHm54T/mwBaLcra936TVr1y4kit14uZVud1MeauCK0yfdXMKRVYynmzv+PUk+gVyrXzYAAMJ/883ZspDatQJRpyO/LlA1y0/Hwbi/+TLb0+lOM59VX' +
+  'CosNI/uz6Tcu8EBwUCvoQNAjS9L4U2j0HzsVsioYoYVJu6rTg/CqAZh7B2SCLVplHfPe6ZeMxEDftOjaKGo5cJACLorvGJaiKpaSoY99pa2xLtqeg93g4X' +
+  'xwKQPCkufcoZxQe1r6h7HTeVnRGlowS9Zix2JmZuwjXmfTbVux4Y8kecEP6SbYqi4G7+pDWpnizn0TGTiAvBPLp/qx1oL9Q8Ix7sCLwq5M5I0LKkXWoheY' +
+  'ZfMd2m1kWzVydwTrwMVdJWtzHaNg4Gfry05Dv7TAYshUN57MnNvDFIuEZkB9YCEhdw8xIHa2V5LW9uZRogqyKQrToakjj0bO0c5rXCktfS9tM2wYrvcu8N' +
+  'VHwBF6UiGgoQd2F5LmtleXMuZXhhbXBsZRIGdHVybmVkKAE='
+
+t.test('a plugin keeps the keys, and may be away for a while', async t => {
+  const plugin = new KeyPlugin('key-one')
+  await plugin.start()
+  const provider = kms({ endpoint: `unix://${plugin.socket}`, timeout: '500ms' })
+  const sealings = read([{ resources: ['secrets'], providers: [provider, { identity: {} }] }])
+  const cluster = await TestCluster.start({ settings: { encryption: { sealings } }, ports: { 'local-grpc': localGrpc() } })
+  t.teardown(() => {
+    cluster.close()
+    return plugin.close()
+  })
+  const key = '/registry/secrets/default/a'
+  put(cluster, key, Buffer.from(writtenByService, 'base64'))
+  let laterMs = 0
+  cluster.host.nowMs = () => performance.now() + laterMs
+  const make = (name: string) => cluster.post(secrets, { metadata: { name }, stringData: { word: 'hush' } })
+  /** Time is moved on between questions, never while one is asked: it would be over. */
+  const soon = async (what: string, holds: () => Promise<boolean>): Promise<void> => {
+    let movedMs = performance.now()
+    await cluster.until(what, async () => {
+      if (await holds()) return true
+      if (performance.now() < movedMs + 1_000) return false
+      movedMs = performance.now()
+      laterMs += 10_000
+      return false
+    })
+  }
+  await soon('a key', async () => (await make('b')).status === 201)
+  await soon('what upstream wrote', async () => (await cluster.get(`${secrets}/a`)).status === 200)
+  t.hasStrict((await cluster.get(`${secrets}/a`)).body, { data: { word: btoa('hush') } })
+  t.match(stored(cluster, '/registry/secrets/default/b'), /^k8s:enc:kms:v2:turner:(?!.*aHVzaA)/s)
+  const asked = () => plugin.calls.filter(method => method !== 'Status').length
+  const before = asked()
+  t.equal((await make('c')).status, 201)
+  t.equal(asked(), before, 'it is not asked for each object')
+  await soon('good health', async () => (await cluster.get('/healthz/kms-providers')).body === 'ok')
+
+  await plugin.stop()
+  laterMs += 25_000
+  const away =
+    /kms-provider-0: failed to perform status section of the healthz check for KMS Provider turner, error: rpc error: code = Dead/
+  t.match(await cluster.get('/healthz/kms-providers'), { status: 500, body: away })
+  t.match(await cluster.get('/readyz'), { status: 500, body: /\[-\]kms-providers failed/ })
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 })
+  t.equal((await make('d')).status, 201, 'its last key writes on')
+  laterMs += 180_000
+  t.match((await make('e')).body, { code: 500, message: /encryptedDEKSource with keyID hash "sha256:\w{64}" expired at/ })
+  t.hasStrict(await cluster.get(`${secrets}/a`), { status: 200 }, 'reads have no end')
+
+  cluster.startServer(1)
+  const other = (path: string) => cluster.request({ method: 'GET', path }, 'root/test', 1)
+  await cluster.until('another server that cannot read', async () => (await other(`${secrets}/a`)).status === 500)
+  t.match((await other(`${secrets}/a`)).body, { message: /failed to decrypt DEK, error: rpc error/ })
+  plugin.keyId = 'key-two'
+  await plugin.start()
+  await soon('it can', async () => (await other(`${secrets}/a`)).status === 200)
+  await soon('a new key', async () => (await make('f')).status === 201)
+  const { body } = await cluster.get(`${secrets}/a`)
+  t.match(stored(cluster, key), 'key-one')
+  t.hasStrict(await cluster.put(`${secrets}/a`, body), { status: 200 })
+  t.match(stored(cluster, key), 'key-two', 'written anew, though nothing changed')
+})

@@ -1,0 +1,32 @@
+// Deletion: what watches are told of a pod that goes without grace, whichever way it is deleted.
+
+import t from 'tap'
+import { TestCluster } from '../fixture-cluster.js'
+import { pod, pods } from '../samples.js'
+
+t.test('a pod without grace is marked before it goes', async t => {
+  const cluster = await TestCluster.start()
+  t.teardown(() => cluster.close())
+  await cluster.admitPods()
+  const ways = {
+    unbound: [{}, () => cluster.remove(`${pods}/unbound`)],
+    forced: [{ nodeName: 'n' }, () => cluster.remove(`${pods}/forced`, { gracePeriodSeconds: 0 })],
+    collected: [{}, () => cluster.remove(pods)],
+    evicted: [
+      {},
+      () => cluster.post(`${pods}/evicted/eviction`, { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'evicted' } })
+    ]
+  } as const
+  for (const [name, [spec, remove]] of Object.entries(ways)) {
+    const { body } = await cluster.post(pods, pod(name, spec))
+    const watching = cluster.watch(`${pods}?watch=1&resourceVersion=${body.metadata.resourceVersion}`)
+    await cluster.remove(`${pods}/${name}?dryRun=All&gracePeriodSeconds=0`)
+    await remove()
+    t.equal((await cluster.get(`${pods}/${name}`)).status, 404, `${name} is gone when the deletion is answered`)
+    await cluster.until('its end', () => watching.types.includes(`DELETED ${name}`))
+    const marked = watching.events.filter(({ object }) => object.metadata.deletionTimestamp !== undefined)
+    const told = marked.map(({ type, object }) => `${type} ${object.metadata.deletionGracePeriodSeconds}`)
+    t.strictSame(told, ['MODIFIED 0', 'DELETED 0'], name)
+    watching.close()
+  }
+})

@@ -1,0 +1,553 @@
+// Faulty requests: the status, reason and message that each is refused with. By message, on a store in memory. Faulty objects are in refusals.txt.
+
+import t from 'tap'
+import { TestCluster } from '../fixture-cluster.js'
+import { configMap, configMaps, deployment, deployments, pod, pods, service, services } from '../samples.js'
+
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+await cluster.admitPods()
+
+interface Row {
+  readonly name: string
+  readonly method?: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+  readonly path: string
+  readonly body?: unknown
+  readonly contentType?: string
+  readonly from?: string
+  readonly status: number
+  readonly reason?: string
+  readonly message?: string | RegExp
+  readonly details?: object
+}
+
+const rows: readonly Row[] = [
+  {
+    name: 'an unknown path',
+    path: '/nothing',
+    status: 404,
+    reason: 'NotFound',
+    message: 'the server could not find the requested resource'
+  },
+  { name: 'an unknown resource', path: '/api/v1/namespaces/default/gadgets', status: 404, reason: 'NotFound' },
+  { name: 'an unknown version', path: '/apis/apps/v9/deployments', status: 404, reason: 'NotFound' },
+  { name: 'a cluster-scoped resource in a namespace', path: '/api/v1/namespaces/default/nodes', status: 404 },
+  {
+    name: 'an object that is not there',
+    path: `${configMaps}/none`,
+    status: 404,
+    reason: 'NotFound',
+    message: 'configmaps "none" not found',
+    details: { name: 'none', kind: 'configmaps' }
+  },
+  {
+    name: 'the same in a group',
+    path: `${deployments}/none`,
+    status: 404,
+    message: 'deployments.apps "none" not found',
+    details: { name: 'none', group: 'apps', kind: 'deployments' }
+  },
+  {
+    name: 'deleting what is not there',
+    method: 'DELETE',
+    path: `${configMaps}/none`,
+    status: 404,
+    details: { name: 'none', kind: 'configmaps' }
+  },
+  {
+    name: 'creating what is there',
+    method: 'POST',
+    path: '/api/v1/namespaces',
+    body: { metadata: { name: 'default' } },
+    status: 409,
+    reason: 'AlreadyExists',
+    message: 'namespaces "default" already exists',
+    details: { name: 'default', kind: 'namespaces' }
+  },
+  {
+    name: 'create in a namespace that is not there',
+    method: 'POST',
+    path: '/api/v1/namespaces/nowhere/configmaps',
+    body: configMap('a'),
+    status: 404,
+    reason: 'NotFound',
+    message: 'namespaces "nowhere" not found'
+  },
+  {
+    name: 'malformed JSON',
+    method: 'POST',
+    path: configMaps,
+    body: '{"a":',
+    status: 400,
+    reason: 'BadRequest',
+    message:
+      /^the object provided is unrecognized \(must be of type ConfigMap\): couldn't get version\/kind; json parse error: unexpected end of JSON input \(\{"a":\)$/
+  },
+  {
+    name: 'a kind in lower case',
+    method: 'POST',
+    path: configMaps,
+    body: { ...configMap('a'), kind: 'configmap' },
+    status: 400,
+    message: 'configmap in version "v1" cannot be handled as a ConfigMap: no kind "configmap" is registered for version "v1"'
+  },
+  {
+    name: 'another kind',
+    method: 'POST',
+    path: configMaps,
+    body: { ...configMap('a'), kind: 'Secret' },
+    status: 400,
+    message: 'Secret in version "v1" cannot be handled as a ConfigMap: converting (v1.Secret) to (core.ConfigMap): unknown conversion'
+  },
+  {
+    name: 'a body that is no object',
+    method: 'POST',
+    path: configMaps,
+    body: '[]',
+    status: 400,
+    reason: 'BadRequest',
+    message: /cannot unmarshal array/
+  },
+  {
+    name: 'another version in the body',
+    method: 'POST',
+    path: configMaps,
+    body: { ...configMap('a'), apiVersion: 'apps/v1' },
+    status: 400,
+    message: /^ConfigMap in version "v1" cannot be handled as a ConfigMap: no kind "ConfigMap" is registered for version "apps\/v1"/
+  },
+  {
+    name: 'a version that is served no more',
+    method: 'POST',
+    path: '/apis/apps/v1/namespaces/default/deployments',
+    body: { apiVersion: 'extensions/v1beta1', kind: 'Deployment', metadata: { name: 'a' } },
+    status: 400,
+    message: 'the API version in the data (extensions/v1beta1) does not match the expected API version (apps/v1)'
+  },
+  {
+    name: 'a uid in a patch',
+    method: 'PATCH',
+    path: '/api/v1/namespaces/default',
+    contentType: 'application/merge-patch+json',
+    body: { metadata: { uid: 'x' } },
+    status: 422,
+    message: /metadata.uid: Invalid value: "x": field is immutable/
+  },
+  { name: 'a check that there is not', path: '/readyz/nope', status: 404 },
+  {
+    name: 'another kind in the body',
+    method: 'POST',
+    path: configMaps,
+    body: { ...configMap('a'), kind: 'Secret' },
+    status: 400,
+    message: /cannot be handled as a ConfigMap/
+  },
+  {
+    name: 'a value of the wrong type',
+    method: 'POST',
+    path: deployments,
+    body: { ...deployment('a'), spec: { ...deployment('a').spec, replicas: 'many' } },
+    status: 400,
+    reason: 'BadRequest',
+    message:
+      'Deployment in version "v1" cannot be handled as a Deployment: json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas of type int32'
+  },
+  {
+    name: 'an unknown field, strictly',
+    method: 'POST',
+    path: `${pods}?fieldValidation=Strict`,
+    body: pod('a', { foo: 1 }),
+    status: 400,
+    reason: 'BadRequest',
+    message: 'Pod in version "v1" cannot be handled as a Pod: strict decoding error: unknown field "spec.foo"'
+  },
+  {
+    name: 'a field twice, strictly',
+    method: 'POST',
+    path: `${configMaps}?fieldValidation=Strict`,
+    body: '{"metadata":{"name":"a"},"data":{"x":"1","x":"2"}}',
+    status: 400,
+    message: /strict decoding error: duplicate field "data.x"/
+  },
+  {
+    name: 'an unknown fieldValidation',
+    method: 'POST',
+    path: `${configMaps}?fieldValidation=Hard`,
+    body: configMap('a'),
+    status: 422,
+    reason: 'Invalid',
+    message: /CreateOptions.meta.k8s.io "" is invalid: fieldValidation: Unsupported value: "Hard"/
+  },
+  {
+    name: 'a name that is none',
+    method: 'POST',
+    path: configMaps,
+    body: configMap('A_b'),
+    status: 422,
+    reason: 'Invalid',
+    message: /^ConfigMap "A_b" is invalid: metadata.name: Invalid value: "A_b"/,
+    details: { name: 'A_b', kind: 'ConfigMap', causes: [{ reason: 'FieldValueInvalid', field: 'metadata.name' }] }
+  },
+  {
+    name: 'no name',
+    method: 'POST',
+    path: configMaps,
+    body: { metadata: {} },
+    status: 422,
+    message: /metadata.name: Required value: name or generateName is required/
+  },
+  {
+    name: 'another namespace in the body',
+    method: 'POST',
+    path: configMaps,
+    body: { metadata: { name: 'a', namespace: 'other' } },
+    status: 400,
+    message: 'the namespace of the provided object does not match the namespace sent on the request'
+  },
+  {
+    name: 'a resource version in a new object',
+    method: 'POST',
+    path: configMaps,
+    body: { metadata: { name: 'a', resourceVersion: '7' } },
+    status: 500,
+    message: 'resourceVersion should not be set on objects to be created'
+  },
+  {
+    name: 'the same where more is wrong',
+    method: 'POST',
+    path: configMaps,
+    body: { metadata: { name: 'A', resourceVersion: '7' } },
+    status: 422,
+    reason: 'Invalid'
+  },
+  {
+    name: 'an unknown form of body',
+    method: 'POST',
+    path: configMaps,
+    contentType: 'text/csv',
+    body: 'a',
+    status: 415,
+    reason: 'UnsupportedMediaType',
+    message: /accepted media types include: application\/json, application\/yaml, application\/vnd.kubernetes.protobuf$/
+  },
+  {
+    name: 'an application without a manager',
+    method: 'PATCH',
+    path: `${configMaps}/a`,
+    contentType: 'application/apply-patch+yaml',
+    body: '{}',
+    status: 422,
+    message: /fieldManager: Required value: is required for apply patch/
+  },
+  {
+    name: 'a verb the resource has not',
+    method: 'PUT',
+    path: configMaps,
+    body: configMap('a'),
+    status: 405,
+    reason: 'MethodNotAllowed',
+    message: 'the server does not allow this method on the requested resource',
+    details: {}
+  },
+  {
+    name: 'force without an application',
+    method: 'PATCH',
+    path: `${configMaps}/a?force=false`,
+    contentType: 'application/merge-patch+json',
+    body: '{}',
+    status: 422,
+    message: 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch'
+  },
+  {
+    name: 'a manager with too long a name',
+    method: 'POST',
+    path: `${configMaps}?fieldManager=${'x'.repeat(129)}`,
+    body: configMap('a'),
+    status: 422,
+    message: 'CreateOptions.meta.k8s.io "" is invalid: fieldManager: Too long: may not be more than 128 bytes'
+  },
+  {
+    name: 'a manager that cannot be printed',
+    method: 'PUT',
+    path: `${configMaps}/a?fieldManager=a%07b`,
+    body: configMap('a'),
+    status: 422,
+    message: /^UpdateOptions.*fieldManager: Invalid value: "a\\ab": invalid character U\+0007 \(at position 1\)$/
+  },
+  {
+    name: 'a JSON patch that is none',
+    method: 'PATCH',
+    path: `${configMaps}/a`,
+    contentType: 'application/json-patch+json',
+    body: '{}',
+    status: 400,
+    message: 'error decoding patch: json: cannot unmarshal object into Go value of type []handlers.jsonPatchOp'
+  },
+  {
+    name: 'a JSON patch whose path is a number',
+    method: 'PATCH',
+    path: `${configMaps}/a`,
+    contentType: 'application/json-patch+json',
+    body: '[{"op":"remove","path":1}]',
+    status: 400,
+    message: 'error decoding patch: json: cannot unmarshal number into Go struct field jsonPatchOp.path of type string'
+  },
+  {
+    name: 'a merge patch that is none',
+    method: 'PATCH',
+    path: `${configMaps}/a`,
+    contentType: 'application/merge-patch+json',
+    body: '[]',
+    status: 400,
+    message: 'error decoding patch: json: cannot unmarshal array into Go value of type map[string]interface {}'
+  },
+  {
+    name: 'a patch that is no JSON',
+    method: 'PATCH',
+    path: `${configMaps}/a`,
+    contentType: 'application/strategic-merge-patch+json',
+    body: '{bad',
+    status: 400,
+    message: "invalid character 'b' looking for beginning of object key string"
+  },
+  { name: 'a subresource that is not there', path: `${configMaps}/a/status`, status: 404 },
+  {
+    name: 'a label selector that is none',
+    path: `${pods}?labelSelector=a%3D%3D%3Db`,
+    status: 400,
+    reason: 'BadRequest',
+    message: /unable to parse requirement/
+  },
+  {
+    name: 'a field that cannot be selected',
+    path: `${pods}?fieldSelector=spec.foo%3Da`,
+    status: 400,
+    message: 'field label not supported: spec.foo'
+  },
+  {
+    name: 'a resource version that is none',
+    path: `${pods}?resourceVersion=x`,
+    status: 400,
+    reason: 'BadRequest',
+    message: 'invalid resource version: resourceVersion: Invalid value: "x": strconv.ParseUint: parsing "x": invalid syntax'
+  },
+  {
+    name: 'a resource version that is yet to come',
+    path: `${pods}?resourceVersion=99999999&resourceVersionMatch=Exact`,
+    status: 504,
+    reason: 'Timeout',
+    message: /^Timeout: Too large resource version: 99999999, current: \d+$/,
+    details: { causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }], retryAfterSeconds: 1 }
+  },
+  {
+    name: 'a match without a version',
+    path: `${pods}?resourceVersionMatch=Exact`,
+    status: 422,
+    message: /resourceVersionMatch is forbidden unless resourceVersion is provided/
+  },
+  {
+    name: 'exactly any version',
+    path: `${pods}?resourceVersionMatch=Exact&resourceVersion=0`,
+    status: 422,
+    message: /forbidden for resourceVersion "0"/
+  },
+  {
+    name: 'a timeout that is none',
+    path: `${pods}?timeout=3d`,
+    status: 400,
+    message: 'invalid timeout specified in the request URL - time: invalid duration "3d"'
+  },
+  { name: 'a timeout without a unit', path: `${pods}?timeout=30`, status: 400, message: /time: missing unit in duration "30"/ },
+  { name: 'one of the version', path: '/version?timeout=soon', status: 400, message: /time: invalid duration "soon"/ },
+  { name: 'an export', path: `${pods}/a?export=true`, status: 400, message: /the export parameter, deprecated since v1.14/ },
+  {
+    name: 'a manager with a long name',
+    method: 'POST',
+    path: `${configMaps}?fieldManager=${'é'.repeat(65)}`,
+    body: configMap('a'),
+    status: 422,
+    message: /^CreateOptions.meta.k8s.io "" is invalid: fieldManager: Too long: may not be more than 128 bytes$/
+  },
+  {
+    name: 'a manager that cannot be printed',
+    method: 'PUT',
+    path: `${configMaps}/a?fieldManager=a%0Ab`,
+    body: configMap('a'),
+    status: 422,
+    message: /fieldManager: Invalid value: "a\\nb": invalid character U\+000A \(at position 1\)/
+  },
+  {
+    name: 'force without apply',
+    method: 'PATCH',
+    path: `${configMaps}/a?force=true`,
+    contentType: 'application/merge-patch+json',
+    body: {},
+    status: 422,
+    message: /force: Forbidden: may not be specified for non-apply patch/
+  },
+  { name: 'more parameters than are read', path: `${pods}?${'a=b&'.repeat(300)}`, status: 400, message: /more than 256 parameters/ },
+  ...[
+    ['xyz', "invalid character 'Ç' looking for beginning of value"],
+    ['eyJ2', 'unexpected end of JSON input'],
+    ['ab.c', 'illegal base64 data at input byte 2'],
+    ['abcde', 'illegal base64 data at input byte 4']
+  ].map(([token, why]) => ({
+    name: `a token that is none: ${token}`,
+    path: `${pods}?limit=1&continue=${token}`,
+    status: 400,
+    message: `invalid continue token: continue key is not valid: ${why}`
+  })),
+  { name: 'a stranger', path: configMaps, from: 'nobody/stranger', status: 403, reason: 'Forbidden' },
+  {
+    name: 'a component beyond its rights',
+    method: 'DELETE',
+    path: '/api/v1/nodes/a',
+    from: 'control-0/scheduler',
+    status: 403,
+    reason: 'Forbidden',
+    message: 'nodes "a" is forbidden: User "system:kube-scheduler" cannot delete resource "nodes" in API group "" at the cluster scope'
+  },
+  {
+    name: 'a kubelet beyond its rights',
+    method: 'POST',
+    path: deployments,
+    body: deployment('a'),
+    from: 'worker-1/kubelet',
+    status: 403,
+    message:
+      'deployments.apps is forbidden: User "system:node:worker-1" cannot create resource "deployments" in API group "apps" in the namespace "default"'
+  },
+  {
+    name: 'deleting an immortal namespace',
+    method: 'DELETE',
+    path: '/api/v1/namespaces/default',
+    status: 403,
+    message: 'namespaces "default" is forbidden: this namespace may not be deleted'
+  },
+  {
+    name: 'a policy that is none',
+    method: 'DELETE',
+    path: `${configMaps}/a?propagationPolicy=Never`,
+    status: 422,
+    message: /propagationPolicy: Unsupported value: "Never": supported values: "Foreground", "Background", "Orphan", "nil"/
+  },
+  {
+    name: 'two policies',
+    method: 'DELETE',
+    path: configMaps,
+    body: { propagationPolicy: 'Orphan', orphanDependents: true },
+    status: 422,
+    message: /propagationPolicy: Invalid value: "Orphan": orphanDependents and deletionPropagation cannot be both set/
+  },
+  {
+    name: 'options of a deletion that are of another type',
+    method: 'DELETE',
+    path: `${configMaps}/a`,
+    body: { dryRun: 'All' },
+    status: 400,
+    message: /cannot unmarshal string into Go struct field DeleteOptions.dryRun of type \[\]string/
+  },
+  {
+    name: 'a dry run that is none',
+    method: 'DELETE',
+    path: `${configMaps}/a?dryRun=Some`,
+    status: 422,
+    message: 'DeleteOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: ["Some"]: supported values: "All"'
+  },
+  {
+    name: 'deleting a collection as a watch would',
+    method: 'DELETE',
+    path: `${configMaps}?sendInitialEvents=true`,
+    status: 422,
+    message: /sendInitialEvents is forbidden for list/
+  },
+  {
+    name: 'a limit that is none',
+    method: 'DELETE',
+    path: `${configMaps}?limit=all`,
+    status: 400,
+    message: /parsing "all": invalid syntax/
+  },
+  {
+    name: 'an unknown priority class',
+    method: 'POST',
+    path: pods,
+    body: pod('a', { priorityClassName: 'vip' }),
+    status: 403,
+    message: 'pods "a" is forbidden: no PriorityClass with name vip was found'
+  },
+  {
+    name: 'an address outside the range',
+    method: 'POST',
+    path: services,
+    body: service('a', { clusterIP: '1.2.3.4' }),
+    status: 422,
+    message: /failed to allocate IP 1.2.3.4: the provided network does not match the current range/
+  },
+  {
+    name: 'a node port outside the range',
+    method: 'POST',
+    path: services,
+    body: service('a', { type: 'NodePort', ports: [{ port: 80, nodePort: 80 }] }),
+    status: 422,
+    message: /provided port is not in the valid range. The range of valid ports is 30000-32767/
+  },
+  {
+    name: 'binding a pod that is not there',
+    method: 'POST',
+    path: `${pods}/none/binding`,
+    body: { metadata: { name: 'none' }, target: { name: 'n' } },
+    status: 404,
+    message: 'pods "none" not found'
+  },
+  {
+    name: 'a subresource that is not built',
+    method: 'POST',
+    path: '/api/v1/namespaces/default/serviceaccounts/default/token',
+    body: {},
+    status: 503,
+    message: /token is not served by this server/
+  },
+  {
+    name: 'a connection, asked for by message',
+    method: 'POST',
+    path: `${pods}/any/exec?command=date`,
+    status: 400,
+    message: /^pods\/exec is a connection: ask for it over HTTPS/
+  },
+  {
+    name: 'too large a body',
+    method: 'POST',
+    path: configMaps,
+    body: 'x'.repeat((3 << 20) + 1),
+    status: 413,
+    reason: 'RequestEntityTooLarge'
+  }
+]
+
+t.test('what is refused, and in which words', async t => {
+  for (const { name, status, reason, message, details, method = 'GET', path, body, contentType, from } of rows) {
+    const request = { method, path, ...(contentType === undefined ? {} : { contentType }), ...(body === undefined ? {} : { body }) }
+    const answer = await cluster.request(request, from)
+    t.equal(answer.status, status, `${name}: ${answer.status} ${answer.body.message}`)
+    t.hasStrict(answer.body, { kind: 'Status', status: 'Failure', code: status }, name)
+    if (reason !== undefined) t.equal(answer.body.reason, reason, name)
+    if (message !== undefined) t.match(answer.body.message, message, name)
+    if (details !== undefined) t.hasStrict(answer.body.details, details, name)
+  }
+})
+
+t.test('parameters that the verb has not, or that ask for what is done anyway, change nothing: as upstream', async t => {
+  const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential' // Behind a gate that is off.
+  const rows: readonly (readonly [method: 'GET' | 'POST' | 'DELETE', path: string, status: number, kind: string])[] = [
+    ['GET', '/api/v1/namespaces/default?watch=1&timeoutSeconds=x&limit=x&dryRun=All', 200, 'Namespace'],
+    ['GET', '/api/v1/namespaces?allowWatchBookmarks=1&timeoutSeconds=5&gracePeriodSeconds=x&fieldManager=%0A', 200, 'NamespaceList'],
+    ['GET', '/api/v1/namespaces?export=0&timeout=1m30s&includeObject=None&unheard=of', 200, 'NamespaceList'],
+    ['POST', `${configMaps}?dryRun=All&limit=x&export=1&force=1`, 201, 'ConfigMap'],
+    ['DELETE', `${configMaps}/none?${unsafe}=true&dryRun=All`, 404, 'Status']
+  ]
+  for (const [method, path, status, kind] of rows) {
+    const answer = await cluster.request({ method, path, ...(method === 'POST' ? { body: configMap('a') } : {}) })
+    t.strictSame([answer.status, answer.body.kind], [status, kind], `${path}: ${answer.body.message}`)
+  }
+})

@@ -1,0 +1,126 @@
+// Single kinds: what the server does for one kind or another beyond storing it. `npm run compare` holds the same against upstream.
+
+import t from 'tap'
+import { bases } from '../../kinds/drawn.js'
+import { TestCluster } from '../fixture-cluster.js'
+import { pod, pods, service, services } from '../samples.js'
+
+const cluster = await TestCluster.start()
+t.teardown(() => cluster.close())
+await cluster.admitPods()
+const merge = (path: string, patch: object) => cluster.patch(path, 'merge-patch+json', patch)
+
+t.test('Endpoints go with their Service, unless a finalizer holds them', async t => {
+  const endpoints = '/api/v1/namespaces/default/endpoints'
+  for (const [name, finalizers] of Object.entries({ free: [], held: ['example.com/hold'] })) {
+    await cluster.post(endpoints, { metadata: { name, finalizers } })
+    await cluster.post(services, service(name))
+    await cluster.get(endpoints)
+    await cluster.remove(`${services}/${name}`)
+  }
+  t.equal((await cluster.get(`${endpoints}/free`)).status, 404)
+  t.match((await cluster.get(`${endpoints}/held`)).body.metadata.deletionTimestamp, /Z$/)
+})
+
+t.test('a volume tells when its phase changed', async t => {
+  const status = '/api/v1/persistentvolumes/a/status'
+  const spec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/a' } }
+  await cluster.post('/api/v1/persistentvolumes', { metadata: { name: 'a' }, spec })
+  const after = async (change: object) => (await merge(status, { status: change })).body.status.lastPhaseTransitionTime
+  const old = '2001-01-01T00:00:00Z'
+  t.strictSame([await after({ lastPhaseTransitionTime: old }), await after({ lastPhaseTransitionTime: null })], [old, old])
+  t.ok((await after({ phase: 'Available' })) > old)
+})
+
+t.test('an annotation of AppArmor becomes the field', async t => {
+  const annotations = { 'container.apparmor.security.beta.kubernetes.io/c': 'localhost/mine' }
+  const { body } = await cluster.post(pods, pod('a', {}, { annotations }))
+  t.strictSame(body.spec.containers[0].securityContext, { appArmorProfile: { type: 'Localhost', localhostProfile: 'mine' } })
+})
+
+t.test('version 1 of an autoscaler spells its metrics as upstream does, and reads them back', async t => {
+  const at = (version: string) => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`
+  const metric = { name: 'm', selector: { matchLabels: { a: 'b' } } }
+  const average = { type: 'AverageValue', averageValue: '1' }
+  const metrics = [
+    { type: 'Pods', pods: { metric: { name: 'm' }, target: average } },
+    { type: 'Object', object: { describedObject: { kind: 'Service', name: 's' }, metric, target: average } },
+    { type: 'External', external: { metric, target: { type: 'Value', value: '2' } } },
+    {
+      type: 'ContainerResource',
+      containerResource: { container: 'c', name: 'cpu', target: { type: 'Utilization', averageUtilization: 5 } }
+    }
+  ]
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' }
+  const spec = { scaleTargetRef, maxReplicas: 2, metrics, behavior: { scaleUp: { stabilizationWindowSeconds: 1 } } }
+  const made = await cluster.post(at('v2'), { metadata: { name: 'a' }, spec })
+  const { annotations } = (await merge(`${at('v1')}/a`, { spec: { maxReplicas: 3 } })).body.metadata
+  const [first] = JSON.parse(annotations['autoscaling.alpha.kubernetes.io/metrics'])
+  t.strictSame(first, { type: 'Pods', pods: { metricName: 'm', targetAverageValue: '1' } })
+  t.equal(JSON.parse(annotations['autoscaling.alpha.kubernetes.io/behavior']).ScaleUp.StabilizationWindowSeconds, 1)
+  t.strictSame((await cluster.get(`${at('v2')}/a`)).body.spec, { ...made.body.spec, maxReplicas: 3 })
+})
+
+t.test('a certificate request must be signed by its own key', async t => {
+  const { spec } = bases.find(({ kind }) => kind === 'CertificateSigningRequest') as any
+  const der = Buffer.from(atob(spec.request).replace(/-----.*-----|\n/g, ''), 'base64')
+  der.writeUInt8(der.readUInt8(der.length - 1) ^ 1, der.length - 1)
+  const forged = btoa(`-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----\n`)
+  const post = async (request: string) =>
+    (await cluster.post('/apis/certificates.k8s.io/v1/certificatesigningrequests', { metadata: { name: 'a' }, spec: { ...spec, request } }))
+      .status
+  t.strictSame([await post(forged), await post(spec.request)], [422, 201])
+})
+
+t.test('a review evaluates selectors, and a node reads only the claims of its pods', async t => {
+  await cluster.post(pods, pod('b', { nodeName: 'n', volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'mine' } }] }))
+  await cluster.get(pods)
+  const may = async (resourceAttributes: object) => {
+    const spec = { user: 'system:node:n', groups: ['system:nodes'], resourceAttributes }
+    return (await cluster.post('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec })).body.status.allowed
+  }
+  const list = (fieldSelector: object) => may({ verb: 'list', resource: 'pods', fieldSelector })
+  const on = (node: string) => ({ requirements: [{ key: 'spec.nodeName', operator: 'In', values: [node] }] })
+  t.strictSame([await list({ rawSelector: 'spec.nodeName=n' }), await list(on('n')), await list(on('other'))], [true, true, false])
+  const claim = (name: string) => may({ verb: 'get', resource: 'persistentvolumeclaims', namespace: 'default', name })
+  t.strictSame([await claim('mine'), await claim('other')], [true, false])
+})
+
+t.test('what upstream refuses', async t => {
+  const claims = '/api/v1/namespaces/default/persistentvolumeclaims'
+  await cluster.post(claims, {
+    metadata: { name: 'a' },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1' } } }
+  })
+  const annotations = { 'scheduler.alpha.kubernetes.io/preferAvoidPods': '{"preferAvoidPods":[{}]}' }
+  const slice = { metadata: { name: 'a' }, addressType: 'IPv6', endpoints: [{ addresses: ['2001:DB8::1'] }] }
+  const answers = [
+    await merge(`${claims}/a/status`, { status: { allocatedResources: { cpu: '1' } } }),
+    await cluster.post('/api/v1/nodes', { metadata: { name: 'a', annotations } }),
+    await cluster.post('/apis/discovery.k8s.io/v1/namespaces/default/endpointslices', slice)
+  ]
+  t.strictSame(
+    answers.map(({ body }) => body.details.causes[0].message),
+    [
+      'Unsupported value: "cpu": supported values: "storage"',
+      'Required value',
+      'Invalid value: "2001:DB8::1": must be in canonical form ("2001:db8::1")'
+    ]
+  )
+})
+
+t.test('default flow schemas and levels come back, unless an annotation says no', async t => {
+  const schemas = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas'
+  await cluster.until('the defaults', () => cluster.facts('control-0/apiserver').complete === true)
+  const kept = { metadata: { annotations: { 'apf.kubernetes.io/autoupdate-spec': 'false' } }, spec: { matchingPrecedence: 77 } }
+  await merge(`${schemas}/kube-scheduler`, kept)
+  await merge(`${schemas}/service-accounts`, { spec: { matchingPrecedence: 77 } })
+  await cluster.remove(`${schemas}/global-default`)
+  const precedence = async (name: string) => (await cluster.get(`${schemas}/${name}`)).body.spec?.matchingPrecedence
+  t.equal(await precedence('service-accounts'), 77, 'not at once')
+  await cluster.until('they are back', async () => {
+    cluster.host.advance(60_000)
+    return (await precedence('global-default')) === 9900
+  })
+  t.strictSame([await precedence('service-accounts'), await precedence('kube-scheduler')], [9000, 77])
+})

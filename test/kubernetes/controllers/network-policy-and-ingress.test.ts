@@ -1,0 +1,164 @@
+import t from 'tap'
+import { isKeptOut } from '../../../lib/io/sockets/index.js'
+import { routesOf } from '../../../lib/kubernetes/controllers/ingress/routes.js'
+import { freeAddress } from '../../../lib/kubernetes/controllers/load-balancer/load-balancer.js'
+import { planNetworkPolicies } from '../../../lib/kubernetes/controllers/network-policy/network-policy-plan.js'
+import { askedOf, routeOf } from '../../../lib/kubernetes/network/index.js'
+
+const pod = (namespace: string, name: string, podIP: string, port = 80) => ({
+  metadata: { namespace, name, labels: { app: name } },
+  spec: { containers: [{ name: 'c', ports: [{ name: 'http', containerPort: port }] }] },
+  status: { podIP, podIPs: [{ ip: podIP }, { ip: `fd00::${podIP.replaceAll('.', ':')}` }], phase: 'Running' }
+})
+const addresses = {
+  web: '127.9.1.2',
+  db: '127.9.1.3',
+  spy: '127.9.2.2',
+  node: '127.9.1.1',
+  outside: '127.0.0.1',
+  vip: '127.8.0.10',
+  external: '203.0.113.9',
+  six: 'fd00::a',
+  cat: 'fd00:9:1::5',
+  fox: 'fd00:9:1::d'
+}
+const pods = [pod('shop', 'web', addresses.web), pod('shop', 'db', addresses.db, 5432), pod('other', 'spy', addresses.spy)]
+pods.push(pod('other', 'cat', addresses.cat), pod('other', 'fox', addresses.fox))
+const namespaces = ['shop', 'other'].map(name => ({ metadata: { name, labels: { team: name } } }))
+const clusterIPs = [addresses.vip, addresses.six]
+const service = { clusterIP: addresses.vip, clusterIPs, externalIPs: [addresses.external], ports: [{ port: 8080 }] }
+const services = [{ metadata: { namespace: 'shop', name: 'web' }, spec: service }]
+const slices = [
+  {
+    metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': 'web' } },
+    ports: [{ name: '', port: 80 }],
+    endpoints: [{ addresses: [addresses.web] }, { addresses: ['fd00::127:9:1:2'] }]
+  }
+]
+
+const toWeb = { podSelector: { matchLabels: { app: 'web' } } }
+const team = (name: string) => ({ namespaceSelector: { matchLabels: { team: name } } })
+
+// Who reaches whom under these policies of the namespace `shop`: `from>to:port`, and `!` before what is kept out.
+const cases: [name: string, specs: object[], ways: string][] = [
+  ['no policy', [], 'spy>web:80 db>web:80 spy>vip:8080 outside>web:80'],
+  [
+    'closed',
+    [{ podSelector: {} }],
+    '!spy>web:80 !db>web:80 web>spy:80 node>web:80 outside>web:80 !spy>vip:8080 !spy>six:8080 !spy>external:8080 web>web:80'
+  ],
+  ['an empty rule lets all in', [{ ...toWeb, ingress: [{}] }], 'spy>web:80 db>web:80'],
+  [
+    'pods of the namespace',
+    [{ ...toWeb, ingress: [{ from: [{ podSelector: {} }] }] }],
+    'db>web:80 !spy>web:80 spy>db:5432 db>vip:8080 db>external:8080'
+  ],
+  ['another namespace', [{ ...toWeb, ingress: [{ from: [team('other')] }] }], 'spy>web:80 !db>web:80 spy>vip:8080 !db>vip:8080'],
+  [
+    'both selectors',
+    [{ ...toWeb, ingress: [{ from: [{ ...team('other'), podSelector: { matchLabels: { app: 'x' } } }] }] }],
+    '!spy>web:80'
+  ],
+  ['a port', [{ ...toWeb, ingress: [{ ports: [{ port: 81 }] }] }], '!spy>web:80 spy>web:81'],
+  ['ports up to another', [{ ...toWeb, ingress: [{ ports: [{ port: 79, endPort: 80 }] }] }], 'spy>web:80 spy>web:79 !spy>web:81'],
+  ['a port by name', [{ podSelector: {}, ingress: [{ ports: [{ port: 'http' }] }] }], 'spy>web:80 spy>db:5432 !spy>db:80'],
+  ['another protocol', [{ ...toWeb, ingress: [{ ports: [{ port: 80, protocol: 'UDP' }] }] }], '!spy>web:80'],
+  ['two policies add up', [{ podSelector: {} }, { ...toWeb, ingress: [{ from: [team('other')] }] }], 'spy>web:80 !db>web:80 !spy>db:5432'],
+  ['egress', [{ ...toWeb, policyTypes: ['Egress'] }], '!web>db:5432 !web>spy:80 db>web:80'],
+  [
+    'egress to a pod by its named port',
+    [{ ...toWeb, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }], ports: [{ port: 'http' }] }] }],
+    'web>db:5432 !web>db:80 !web>spy:80'
+  ],
+  [
+    'blocks of addresses',
+    [{ ...toWeb, ingress: [{ from: [{ ipBlock: { cidr: '127.9.0.0/16', except: ['127.9.2.0/24'] } }] }] }],
+    'db>web:80 !spy>web:80'
+  ],
+  [
+    'blocks of IPv6',
+    [{ ...toWeb, ingress: [{ from: [{ ipBlock: { cidr: 'fd00:9:1::/64', except: ['fd00:9:1::8/125'] } }] }] }],
+    'cat>web:80 !fox>web:80 !db>web:80'
+  ]
+]
+
+t.test('what network policies come to', t => {
+  for (const [name, specs, ways] of cases) {
+    const policies = specs.map(spec => ({ metadata: { namespace: 'shop', name: 'p' }, spec }))
+    const fences = planNetworkPolicies({ policies, pods, namespaces, services, slices })
+    const found = ways.split(' ').map(way => {
+      const [, from, to, port] = /^!?(\w+)>(\w+):(\d+)$/.exec(way)
+      const isOut = isKeptOut(fences, 'TCP', addresses[from], { address: addresses[to], port: Number(port) })
+      return `${isOut ? '!' : ''}${from}>${to}:${port}`
+    })
+    t.equal(found.join(' '), ways, name)
+  }
+  t.end()
+})
+
+t.test('which Ingress takes a request', t => {
+  const path = (where: string, name: string, pathType = 'Prefix') => ({
+    path: where,
+    pathType,
+    backend: { service: { name, port: { number: 80 } } }
+  })
+  const ingress = (spec: object, metadata = {}) => ({ metadata: { namespace: 'shop', name: 'i', ...metadata }, spec })
+  const ingresses = [
+    ingress({
+      rules: [
+        {
+          host: 'a.test',
+          http: { paths: [path('/', 'root'), path('/foo', 'foo'), path('/foo/bar', 'exact', 'Exact'), path('/foo/bar', 'longer')] }
+        },
+        { host: '*.wild.test', http: { paths: [path('/', 'wild')] } },
+        { host: 'own.wild.test', http: { paths: [path('/x', 'own')] } },
+        { http: { paths: [path('/any', 'any')] } }
+      ]
+    }),
+    ingress({ defaultBackend: { service: { name: 'rest', port: { name: 'web' } } } }),
+    ingress({ ingressClassName: 'traefik', rules: [{ host: 'b.test', http: { paths: [path('/', 'foreign')] } }] }),
+    ingress({ ingressClassName: 'nginx', rules: [{ host: 'c.test', http: { paths: [path('/', 'nginx')] } }] })
+  ]
+  const named = ['root', 'foo', 'exact', 'longer', 'wild', 'own', 'any', 'rest', 'foreign', 'nginx']
+  const services = new Map(named.map(name => [`shop/${name}`, { metadata: {}, spec: { ports: [{ name: 'web', port: 80 }] } }]))
+  const slices = named.map(name => ({
+    metadata: { namespace: 'shop', labels: { 'kubernetes.io/service-name': name } },
+    ports: [{ name: 'web', port: 8080 }],
+    endpoints: [{ addresses: [name] }]
+  }))
+  const { hosts } = routesOf({ ingresses, classes: [], services, slices, secrets: new Map() })
+  const rows: [host: string, url: string, to: string | undefined][] = [
+    ['a.test', '/', 'root'],
+    ['A.test:80', '/foo?x=/foo/bar', 'foo'],
+    ['a.test', '/foo/', 'foo'],
+    ['a.test', '/food', 'root'],
+    ['a.test', '/foo/bar', 'exact'],
+    ['a.test', '/foo/bar/baz', 'longer'],
+    ['x.wild.test', '/', 'wild'],
+    ['x.y.wild.test', '/', 'rest'],
+    ['own.wild.test', '/x', 'own'],
+    ['own.wild.test', '/any', 'any'],
+    ['b.test', '/', 'rest'],
+    ['c.test', '/deep', 'nginx']
+  ]
+  for (const [host, url, to] of rows) t.equal(routeOf(hosts, host, url)?.path.endpoints[0]?.address, to, `${host}${url}`)
+  t.equal(routeOf([], 'a.test', '/'), undefined)
+
+  const rewriting = (target: string, where = '/api', url = '/api/x?y=1') => {
+    const annotations = { 'nginx.ingress.kubernetes.io/rewrite-target': target }
+    const one = ingress({ rules: [{ http: { paths: [path(where, 'any')] } }] }, { annotations })
+    const found = routeOf(routesOf({ ingresses: [one], classes: [], services, slices, secrets: new Map() }).hosts, 'a', url)
+    return found === undefined ? undefined : askedOf(found.path, url)
+  }
+  t.equal(rewriting('/'), '/?y=1')
+  t.equal(rewriting('/$2', '/api(/|$)(.*)'), '/x?y=1')
+  t.equal(rewriting('/$2', '/api(/|$)(.*)', '/API'), '/')
+  t.equal(rewriting('/$2', '/api(/|$)(.*)', '/apis'), undefined)
+  t.equal(rewriting('/$1', '/(', '/x'), undefined, 'what is no pattern matches nothing')
+
+  const balancer = (ip: string) => ({ status: { loadBalancer: { ingress: [{ ip }] } } })
+  t.equal(freeAddress('127.9.255', { spec: {} }, [balancer('127.9.255.2'), {}]), '127.9.255.3')
+  t.equal(freeAddress('127.9.255', { spec: { loadBalancerIP: '127.9.255.9' } }, []), '127.9.255.9')
+  t.equal(freeAddress('127.9.255', { spec: { loadBalancerIP: '10.0.0.1' } }, []), '127.9.255.2')
+  t.end()
+})

@@ -1,0 +1,332 @@
+// Drivers of devices and volumes: programs that register with the kubelet, prepare what pods claim, fail, go and come back.
+
+import t from 'tap'
+import type { FoldersProtocol } from '../../../lib/io/folders/index.js'
+import type { LocalGrpcProtocol } from '../../../lib/io/local-grpc/index.js'
+import type { TextFile, TextFilesProtocol } from '../../../lib/io/text-files/index.js'
+import type { CSINode, PersistentVolumeClaim } from '../../../lib/kubernetes/kinds/index.js'
+import { cdiEnvironment } from '../../../lib/kubernetes/kubelet/plugins/cdi.js'
+import { csiCodec, csiMethods } from '../../../lib/kubernetes/kubelet/plugins/csi/messages.js'
+import { DevicePool } from '../../../lib/kubernetes/kubelet/plugins/device-plugins/pool.js'
+import { type ClaimName, driverCodec, driverMethods, methodOf } from '../../../lib/kubernetes/kubelet/plugins/dra/messages.js'
+import { type Actor, type AnyActor, type Refusal, refuse } from '../../../lib/runtime/actor/index.js'
+import { Cluster, kubeletAddress } from './cluster.js'
+import { simulatedPorts } from './ports.js'
+
+const driver = 'fpga.example.com'
+const socket = '/root/plugins_registry/fpga.sock'
+const devices = [{ name: 'zero', containerEdits: { env: ['CARD=0'] } }]
+const card: TextFile = { file: 'a', text: JSON.stringify({ kind: 'example.com/fpga', devices }) }
+
+/** A driver, and the files that it writes. */
+class Driver {
+  sockets: readonly string[] = [socket]
+  life = 1 // Each makes its socket anew.
+  type = 'DRAPlugin'
+  service = 'v1.DRAPlugin'
+  error = ''
+  readonly calls: string[] = []
+  readonly files: TextFile[] = []
+
+  answer(method: string, message: Uint8Array): Uint8Array {
+    const called = Object.values(driverMethods).find(one => methodOf(one, this.service).path === method)
+    if (called === undefined) throw new Error(method)
+    const asked = driverCodec.decode<{ readonly claims?: readonly ClaimName[]; readonly error?: string }>(called.request, message)
+    const name = method.slice(method.lastIndexOf('/') + 1)
+    this.calls.push([name, ...(asked.claims ?? []).map(claim => claim.name), ...(asked.error ? [asked.error] : [])].join(' '))
+    if (name === 'GetInfo') {
+      return driverCodec.encode(called.answer, {
+        type: this.type,
+        name: driver,
+        endpoint: '/fpga.sock',
+        supportedVersions: [this.service]
+      })
+    }
+    const devices = [{ requestNames: ['one'], poolName: 'p', deviceName: 'fpga-0', cdiDeviceIds: ['example.com/fpga=zero'] }]
+    const own = name === 'NodePrepareResources' && this.error === '' ? { devices } : { error: this.error }
+    return driverCodec.encode(called.answer, { claims: (asked.claims ?? []).map(({ uid }) => ({ key: uid, value: own })) })
+  }
+}
+
+const filesOf = ({ sockets, life }: Pick<Driver, 'sockets' | 'life'>) => sockets.map(path => ({ path, file: String(life) }))
+
+function clusterWith(own: Driver): Cluster {
+  const local: Actor<LocalGrpcProtocol> = {
+    name: 'local-grpc',
+    init: () => undefined,
+    on: {
+      sockets: (_ctx, _state, { directory }) => (directory === '/root/plugins_registry' ? filesOf(own) : refuse('not found', directory)),
+      call: (ctx, _state, { socket, method, message }) => (socket.endsWith('stale.sock') ? ctx.defer() : own.answer(method, message))
+    }
+  }
+  const files: Actor<TextFilesProtocol> = { name: 'manifests', init: () => undefined, on: { read: () => own.files } }
+  const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, manifests: () => files as AnyActor }
+  return new Cluster({ ports, args: { root: '/root' } })
+}
+
+function claim(cluster: Cluster, pod: string): void {
+  const results = [{ driver, pool: 'p', device: 'fpga-0', request: 'one' }]
+  const status = { allocation: { devices: { results } }, reservedFor: [{ resource: 'pods', name: pod, uid: `uid-${pod}` }] }
+  const claimed = { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim', metadata: { name: 'card', namespace: 'default' }, status }
+  cluster.call('POST', '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims', claimed)
+  const container = { name: 'app', image: 'busybox', command: ['sh', '-c', 'sleep 1000'], resources: { claims: [{ name: 'c' }] } }
+  cluster.create(pod, { resourceClaims: [{ name: 'c', resourceClaimName: 'card' }], containers: [container] }, { uid: `uid-${pod}` })
+}
+
+t.test('a pod starts when its driver has prepared its devices, and goes when it has them back', async t => {
+  const own = new Driver()
+  own.service = 'v1beta1.DRAPlugin' // As drivers had it before 1.34.
+  own.sockets = []
+  own.files.push(card)
+  const cluster = clusterWith(own)
+  claim(cluster, 'web')
+  const told = (text: string) => () =>
+    cluster.events('web').includes(`FailedPrepareDynamicResources: Failed to prepare dynamic resources: ${text}`)
+  cluster.until('nobody drives it', told(`prepare dynamic resources: DRA driver ${driver} is not registered`))
+  own.error = 'no power'
+  own.sockets = [socket]
+  cluster.until('it fails', told('prepare dynamic resources: NodePrepareResources failed for ResourceClaim card: no power'))
+  t.strictSame(own.calls.slice(0, 3), ['GetInfo', 'NotifyRegistrationStatus', 'NodePrepareResources card'])
+  own.error = ''
+  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  own.calls.length = 0
+  const outcome = cluster.world.client.call(kubeletAddress, 5_000, 'exec', {
+    namespace: 'default',
+    pod: 'web',
+    container: 'app',
+    argv: ['sh', '-c', 'env CARD'],
+    timeoutMs: 1_000
+  })
+  t.equal(outcome.ok && new TextDecoder().decode(outcome.value.stdout), '0\n', 'it finds what its driver says')
+  cluster.world.killThread(kubeletAddress)
+  cluster.until('the next life of the kubelet knows it', () => own.calls.includes('NodePrepareResources card'))
+  own.error = 'busy'
+  cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
+  cluster.until('it is asked', () => own.calls.includes('NodeUnprepareResources card'))
+  cluster.pass(2_000)
+  t.ok(cluster.pod('web'), 'it stays while it holds devices')
+  own.error = ''
+  cluster.until('it goes', () => cluster.pod('web') === undefined)
+})
+
+t.test('a pod that was deleted by force holds its devices until it has given them back', async t => {
+  const own = new Driver()
+  own.files.push(card)
+  const cluster = clusterWith(own)
+  claim(cluster, 'web')
+  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  own.error = 'busy'
+  cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', { gracePeriodSeconds: 0 })
+  cluster.call('DELETE', '/apis/resource.k8s.io/v1/namespaces/default/resourceclaims/card', {})
+  t.notOk(cluster.pod('web'))
+  claim(cluster, 'next')
+  const waits = /^FailedPrepareDynamicResources: .*: old ResourceClaim with same name card and different UID .* still exists/
+  cluster.until('another claim of that name waits', () => cluster.events('next').some(event => waits.test(event)))
+  own.error = ''
+  cluster.until('it has them', () => cluster.pod('next')?.status?.phase === 'Running')
+})
+
+t.test('who drives no devices is told so, once', async t => {
+  const own = new Driver()
+  own.type = 'OtherPlugin'
+  const cluster = clusterWith(own)
+  cluster.pass(5_000)
+  const why = `RegisterPlugin error -- no handler registered for plugin type: OtherPlugin at socket ${socket}`
+  t.strictSame(own.calls, ['GetInfo', `NotifyRegistrationStatus ${why}`])
+})
+
+t.test('a driver that restarts between two looks is registered again, and one that does not answer holds nobody up', async t => {
+  const own = new Driver()
+  own.service = 'v0.Wrong'
+  own.sockets = ['/root/plugins_registry/stale.sock', socket]
+  const cluster = clusterWith(own)
+  cluster.pass(3_000)
+  t.match(own.calls.splice(0).join(), /^GetInfo,NotifyRegistrationStatus plugin .* offers v0.Wrong[^,]*$/)
+  own.service = 'v1.DRAPlugin'
+  for (const life of [2, 3]) {
+    own.life = life
+    cluster.pass(3_000)
+    t.strictSame(own.calls.splice(0), ['GetInfo', 'NotifyRegistrationStatus'])
+  }
+})
+
+t.test('variables of devices', async t => {
+  const files = [
+    {
+      kind: 'a.com/x',
+      containerEdits: { env: ['ALL=1', 'N=0'] },
+      devices: [{ name: 'one', containerEdits: { env: ['N=1', 'URL=a=b', 'odd'] } }]
+    },
+    { kind: 'a.com/y', devices: [{ name: 'one' }] }
+  ]
+  const cases: [ids: readonly string[], expected: unknown][] = [
+    [[], {}],
+    [['a.com/x=one'], { ALL: '1', N: '1', URL: 'a=b' }],
+    [['a.com/y=one'], {}],
+    [['a.com/x=two'], 'unresolvable CDI devices a.com/x=two'],
+    [['a.com/z=one'], 'unresolvable CDI devices a.com/z=one']
+  ]
+  for (const [ids, expected] of cases) t.strictSame(cdiEnvironment(ids, files), expected, ids.join())
+})
+
+/** A driver of volumes, its files, and the directory that it shares with the kubelet. */
+class VolumeDriver {
+  sockets: readonly string[] = ['/root/plugins_registry/csi.sock']
+  life = 1
+  error = ''
+  readonly calls: string[] = []
+  readonly files = new Map<string, string>()
+  published: object = {}
+
+  answer(path: string, message: Uint8Array): Uint8Array | Refusal {
+    const name = path.slice(path.lastIndexOf('/') + 1)
+    if (name === 'GetInfo')
+      return driverCodec.encode('PluginInfo', { type: 'CSIPlugin', name: 'd.io', endpoint: '/d.sock', supportedVersions: ['1.5.0'] })
+    if (name === 'NotifyRegistrationStatus') return new Uint8Array()
+    const called = Object.values(csiMethods).find(method => method.path === path)
+    if (called === undefined) throw new Error(path)
+    const asked = csiCodec.decode<{ readonly volumeId?: string; readonly targetPath?: string }>(called.request, message)
+    const { volumeId } = asked
+    if (volumeId !== undefined) this.calls.push(name)
+    if (name === 'NodePublishVolume') this.published = asked
+    if (volumeId !== undefined && this.error !== '') return refuse('rpc', this.error)
+    const answers = { NodeGetInfo: { nodeId: 'me' }, NodeGetCapabilities: { capabilities: [{ rpc: { type: 1 } }, { rpc: { type: 3 } }] } }
+    return csiCodec.encode(called.answer, answers[name as keyof typeof answers] ?? {})
+  }
+
+  cluster(): Cluster {
+    const local: Actor<LocalGrpcProtocol> = {
+      name: 'local-grpc',
+      init: () => undefined,
+      on: { sockets: () => filesOf(this), call: (_ctx, _state, { method, message }) => this.answer(method, message) }
+    }
+    const folders: Actor<FoldersProtocol> = {
+      name: 'folders',
+      init: () => undefined,
+      on: {
+        make: () => undefined,
+        remove: () => true,
+        write: (_ctx, _state, { path, text }) => void this.files.set(path, text),
+        read: (_ctx, _state, { path }) => this.files.get(path) ?? null
+      }
+    }
+    const ports = { ...simulatedPorts().ports, 'local-grpc': () => local as AnyActor, folders: () => folders as AnyActor }
+    const cluster = new Cluster({ ports, args: { root: '/root' } })
+    const spec = { claimRef: { namespace: 'default', name: 'data', uid: 'c' }, csi: { driver: 'd.io', volumeHandle: 'h' } }
+    const done = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } }
+    cluster.call('POST', '/apis/storage.k8s.io/v1/csidrivers', {
+      metadata: { name: 'd.io' },
+      spec: { attachRequired: false, volumeLifecycleModes: ['Persistent'] }
+    })
+    cluster.call('POST', '/api/v1/persistentvolumes', { metadata: { name: 'pv' }, spec })
+    const claim = { metadata: { name: 'data', namespace: 'default', uid: 'c', ...done }, spec: { volumeName: 'pv' } }
+    cluster.call('POST', '/api/v1/namespaces/default/persistentvolumeclaims', claim)
+    return cluster
+  }
+
+  use(cluster: Cluster, name: string, volume: object = { persistentVolumeClaim: { claimName: 'data' } }): void {
+    const containers = [{ name: 'app', image: 'busybox', command: ['sh', '-c', 'sleep 1000'] }]
+    cluster.create(name, { volumes: [{ name: 'v', ...volume }], containers }, { uid: `uid-${name}` })
+  }
+}
+
+t.test('volumes of a driver: staged once for a node, given back by the next life of the kubelet, too', async t => {
+  const driver = new VolumeDriver()
+  driver.error = 'rpc error: code = Internal desc = no disk'
+  const cluster = driver.cluster()
+  driver.use(cluster, 'web')
+  const told = (name: string, text: string) => () => cluster.events(name).includes(`FailedMount: ${text}`)
+  cluster.until('it fails', told('web', `MountVolume.MountDevice failed for volume "pv" : ${driver.error}`))
+  driver.error = ''
+  cluster.until('it runs', () => cluster.pod('web')?.status?.phase === 'Running')
+  driver.calls.length = 0
+  driver.use(cluster, 'second')
+  cluster.until('another pod has it, too', () => cluster.pod('second')?.status?.phase === 'Running')
+  t.strictSame(driver.calls, ['NodePublishVolume'])
+  const ofClaim = '/api/v1/namespaces/default/persistentvolumeclaims/data'
+  cluster.call('PATCH', `${ofClaim}/status`, { status: { capacity: { storage: '1Gi' } } })
+  cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { capacity: { storage: '2Gi' } } })
+  cluster.until('it has grown', () => cluster.get<PersistentVolumeClaim>(ofClaim)?.status?.capacity?.storage === '2Gi')
+  t.ok(driver.calls.includes('NodeExpandVolume'))
+  driver.use(cluster, 'own', { csi: { driver: 'd.io' } })
+  const mode = 'volume mode "Ephemeral" not supported by driver d.io (only supports ["Persistent"])'
+  const why = `kubernetes.io/csi: mounter.SetupAt failed to check volume lifecycle mode: ${mode}`
+  cluster.until('one of its own it cannot have', told('own', `MountVolume.SetUp failed for volume "v" : ${why}`))
+  cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Block' } })
+  const raw = { name: 'app', image: 'busybox', volumeMounts: [{ name: 'v', mountPath: '/v' }] }
+  cluster.create('raw', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [raw] }, { uid: 'uid-raw' })
+  const block = 'volume v has volumeMode Block, but is specified in volumeMounts'
+  const unprocessed = 'Unable to attach or mount volumes: unmounted volumes=[v], unattached volumes=[], failed to process volumes=[v]'
+  cluster.until('nor a device as a directory', told('raw', `${unprocessed}: ${block}`))
+  const drill = { name: 'app', image: 'busybox', volumeDevices: [{ name: 'v', devicePath: '/dev/v' }] }
+  cluster.create(
+    'drill',
+    { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }], containers: [drill] },
+    { uid: 'uid-drill' }
+  )
+  const target = '/root/plugins/kubernetes.io/csi/volumeDevices/publish/pv/uid-drill'
+  cluster.until('a device is published as one', () => (driver.published as { targetPath?: string }).targetPath === target)
+  t.hasStrict(driver.published, { volumeCapability: { block: {} } })
+  for (const name of ['raw', 'own', 'drill']) cluster.call('DELETE', `/api/v1/namespaces/default/pods/${name}`, { gracePeriodSeconds: 0 })
+  cluster.call('PATCH', '/api/v1/persistentvolumes/pv', { spec: { volumeMode: 'Filesystem' } })
+  cluster.world.killThread(kubeletAddress)
+  cluster.call('DELETE', '/api/v1/namespaces/default/pods/second', { gracePeriodSeconds: 0 })
+  driver.calls.length = 0
+  cluster.until('what is gone has no volumes', () => driver.calls.includes('NodeUnpublishVolume'))
+  t.notOk(driver.calls.includes('NodeUnstageVolume'), 'the other pod has it still')
+  cluster.until('the kubelet knows that pod again', () => driver.calls.includes('NodePublishVolume'))
+  driver.error = 'rpc error: code = Internal desc = busy'
+  driver.calls.length = 0
+  cluster.call('DELETE', '/api/v1/namespaces/default/pods/web', {})
+  cluster.until('it is asked', () => driver.calls.includes('NodeUnpublishVolume'))
+  cluster.pass(2_000)
+  t.ok(cluster.pod('web'), 'a pod stays while it has volumes')
+  driver.error = ''
+  cluster.until('it goes', () => cluster.pod('web') === undefined)
+  t.equal(driver.calls.at(-1), 'NodeUnstageVolume')
+  t.equal(driver.files.get('/root/volumes.json'), '[]')
+})
+
+const gifts = { envs: [], mounts: [], cdiDevices: [] }
+
+t.test('a driver of volumes that restarts at once stays in the CSINode', async t => {
+  const driver = new VolumeDriver()
+  const cluster = driver.cluster()
+  const names = () => cluster.get<CSINode>('/apis/storage.k8s.io/v1/csinodes/worker-1')?.spec.drivers?.map(({ name }) => name)
+  cluster.until('it is registered', () => names()?.length === 1)
+  driver.life++
+  cluster.pass(5_000)
+  t.strictSame(names(), ['d.io'])
+})
+
+t.test('which devices of a plugin a container gets', async t => {
+  const pool = new DevicePool()
+  const resource = 'example.com/dongle'
+  pool.devices.set(
+    resource,
+    new Map([
+      ['a', true],
+      ['b', false],
+      ['c', true],
+      ['d', true]
+    ])
+  )
+  pool.given = [{ pod: 'other', container: 'app', resource, devices: ['a'], gifts }]
+  const few = `requested number of devices unavailable for ${resource}. Requested: `
+  const rows: [count: number, reusable: string[], expected: unknown][] = [
+    [1, [], { free: ['c', 'd'], first: [] }],
+    [2, ['c'], { free: ['c', 'd'], first: ['c'] }],
+    [3, [], `${few}3, Available: 2`],
+    [1, ['b'], { free: ['c', 'd'], first: [] }] // It fell ill.
+  ]
+  for (const [count, reusable, expected] of rows) t.strictSame(pool.choice(resource, count, reusable), expected, `${count} ${reusable}`)
+  t.strictSame([...pool.counts], [[resource, { capacity: 4, allocatable: 3 }]])
+  const asking = (limits: Record<string, string>) => pool.wanted({ name: 'app', resources: { limits } })
+  t.strictSame([asking({ [resource]: '2', cpu: '1' }), asking({ 'example.com/other': '1' })], [[[resource, 2]], []])
+  t.ok(pool.release('other'))
+  t.strictSame(
+    new DevicePool(pool.state).counts.get(resource),
+    { capacity: 0, allocatable: 0 },
+    'a resource is known until its plugin is back'
+  )
+})

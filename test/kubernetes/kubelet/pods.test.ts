@@ -1,0 +1,571 @@
+// What a kubelet thinks: plans, phases, conditions, back-off, probes, environment, volumes, logs. Pure, by tables.
+
+import t from 'tap'
+import { LogBuffer, logBytesMax, ownFiles } from '../../../lib/containers/stand-in/index.js'
+import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
+import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
+import { cgroupFiles } from '../../../lib/kubernetes/kubelet/containers/cgroup.js'
+import { type BackOffPace, quickPace, usualPace } from '../../../lib/kubernetes/kubelet/containers/crash-back-off.js'
+import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
+import { limitedVolumes, storageExcess } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
+import {
+  type BackOffEntry,
+  type ContainerView,
+  dueProbes,
+  environment,
+  expand,
+  goDuration,
+  healthOf,
+  newContainerView,
+  newProbes,
+  PodAddresses,
+  type PodView,
+  planPod,
+  podStatus,
+  probed,
+  probing,
+  recovered,
+  resolvConf,
+  resourceValue,
+  retryAtMs,
+  serviceVariables,
+  statusPatch,
+  tried
+} from '../../../lib/kubernetes/kubelet/index.js'
+import { PodAllocation, type ResizeRefusal } from '../../../lib/kubernetes/kubelet/pods/resize.js'
+import type { ContainerConfig, VolumeFiles } from '../../../lib/kubernetes/kubelet/runtime.js'
+
+const nowMs = 1_800_000_000_000
+
+const podOf = (spec: Partial<PodSpec>, metadata: Pod['metadata'] = {}): Pod => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name: 'web', namespace: 'default', uid: 'u1', ...metadata },
+  spec: { restartPolicy: 'Always', containers: [{ name: 'app' }], ...spec }
+})
+
+const run = (phase: 'running' | 'exited', exitCode = 0) => ({
+  id: 'kabuki://1',
+  attempt: 0,
+  phase,
+  image: 'i',
+  imageId: 'i',
+  startedAtMs: nowMs - 5000,
+  ...(phase === 'exited' ? { finishedAtMs: nowMs - 1000, exitCode } : {})
+})
+
+const views = {
+  new: {},
+  running: { run: run('running'), started: true, ready: true },
+  unstarted: { run: run('running') },
+  unready: { run: run('running'), started: true },
+  sick: { run: run('running'), started: true, unhealthy: 'liveness' },
+  done: { run: run('exited') },
+  failed: { run: run('exited', 1) },
+  backOff: { run: run('exited', 1), retryAtMs: nowMs + 5000, waiting: { reason: 'CrashLoopBackOff' } },
+  starting: { busy: 'starting' },
+  stopping: { run: run('running'), busy: 'stopping' },
+  old: { run: { ...run('running'), imageAsked: 'nginx:1' }, started: true }
+} satisfies Record<string, Partial<ContainerView>>
+
+type State = keyof typeof views
+
+const viewOf = (states: Record<string, State>, more: Partial<PodView> = {}): PodView => ({
+  containers: new Map(Object.entries(states).map(([name, state]) => [name, { ...newContainerView, ...views[state] }])),
+  podIp: '127.9.2.2',
+  startedAtMs: nowMs - 10_000,
+  ending: undefined,
+  ...more
+})
+
+/** It runs again after exit code 1, or after every other one. */
+const restarts = (operator: string): Partial<PodSpec> => ({
+  containers: [{ name: 'app', restartPolicy: 'Never', restartPolicyRules: [{ action: 'Restart', exitCodes: { operator, values: [1] } }] }]
+})
+
+t.test('plans', async t => {
+  const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }, { name: 'side', restartPolicy: 'Always' }, { name: 'b' }] }
+  const deleted = { ending: { why: 'deleted' as const } }
+  const cases: [
+    string,
+    Partial<PodSpec>,
+    Record<string, State>,
+    Partial<PodView>,
+    { start?: string; stop?: string; over?: boolean; wake?: number }
+  ][] = [
+    ['new', {}, {}, {}, { start: 'app' }],
+    ['running', {}, { app: 'running' }, {}, {}],
+    ['under way', {}, { app: 'starting' }, {}, {}],
+    ['exited, Always', {}, { app: 'done' }, {}, { start: 'app' }],
+    ['succeeded, OnFailure', { restartPolicy: 'OnFailure' }, { app: 'done' }, {}, { over: true }],
+    ['failed, OnFailure', { restartPolicy: 'OnFailure' }, { app: 'failed' }, {}, { start: 'app' }],
+    ['failed, Never', { restartPolicy: 'Never' }, { app: 'failed' }, {}, { over: true }],
+    ['back-off', {}, { app: 'backOff' }, {}, { wake: nowMs + 5000 }],
+    ['liveness', {}, { app: 'sick' }, {}, { stop: 'app liveness' }],
+    [
+      'another image',
+      { containers: [{ name: 'app', image: 'nginx:2' }], restartPolicy: 'Never' },
+      { app: 'old' },
+      {},
+      { stop: 'app image' }
+    ],
+    ['the same image', { containers: [{ name: 'app', image: 'nginx:1' }] }, { app: 'old' }, {}, {}],
+    ['an init container is left at work', { initContainers: [{ name: 'a', image: 'nginx:2' }] }, { a: 'old' }, {}, {}],
+    ['first init', init, {}, {}, { start: 'a' }],
+    ['init runs', init, { a: 'running' }, {}, {}],
+    ['init failed', init, { a: 'failed' }, {}, { start: 'a' }],
+    ['init failed for good', { ...init, restartPolicy: 'Never' }, { a: 'failed' }, {}, { over: true }],
+    ['sidecar next', init, { a: 'done' }, {}, { start: 'side' }],
+    ['sidecar is not started yet', init, { a: 'done', side: 'unstarted' }, {}, {}],
+    ['after the sidecar', init, { a: 'done', side: 'running' }, {}, { start: 'b' }],
+    ['all initialized', init, { a: 'done', side: 'running', b: 'done' }, {}, { start: 'app' }],
+    ['a sidecar that died', init, { a: 'done', side: 'failed', b: 'done', app: 'running' }, {}, { start: 'side' }],
+    [
+      'sidecars go last',
+      { ...init, restartPolicy: 'Never' },
+      { a: 'done', side: 'running', b: 'done', app: 'done' },
+      {},
+      { stop: 'side pod' }
+    ],
+    ['deleted', init, { a: 'done', side: 'running', b: 'done', app: 'running' }, deleted, { stop: 'side pod app pod' }],
+    ['deleted, stopping', init, { a: 'done', side: 'running', b: 'done', app: 'stopping' }, deleted, { stop: 'side pod' }],
+    ['deleted, all over', {}, { app: 'failed' }, deleted, { over: true }],
+    ['deleted before it began', {}, {}, deleted, { over: true }],
+    ['a rule of its own', { ...restarts('In'), restartPolicy: 'Never' }, { app: 'failed' }, {}, { start: 'app' }],
+    ['no rule of its own', { ...restarts('NotIn'), restartPolicy: 'Always' }, { app: 'failed' }, {}, { over: true }],
+    [
+      'an init container with a rule',
+      { initContainers: restarts('In').containers ?? [], containers: [{ name: 'b' }], restartPolicy: 'Never' },
+      { app: 'failed' },
+      {},
+      { start: 'app' }
+    ],
+    ['a deadline to come', { activeDeadlineSeconds: 20 }, { app: 'running' }, {}, { wake: nowMs + 10_000 }]
+  ]
+  for (const [name, spec, states, more, expected] of cases) {
+    const plan = planPod(podOf(spec), viewOf(states, more), nowMs)
+    t.strictSame(
+      {
+        start: plan.start.map(one => one.name).join(' '),
+        stop: plan.stop.map(({ container, why }) => `${container.name} ${why}`).join(' '),
+        over: plan.over,
+        wake: plan.wakeAtMs
+      },
+      { start: '', stop: '', over: false, wake: Number.POSITIVE_INFINITY, ...expected },
+      name
+    )
+  }
+  t.equal(planPod(podOf({ activeDeadlineSeconds: 9 }), viewOf({ app: 'running' }), nowMs).overdue, true)
+})
+
+t.test('phases and conditions', async t => {
+  const init: Partial<PodSpec> = { initContainers: [{ name: 'a' }] }
+  const two: Partial<PodSpec> = { containers: [{ name: 'app' }, { name: 'other' }] }
+  const cases: [string, Partial<PodSpec>, Record<string, State>, boolean, string, string][] = [
+    ['new', {}, {}, false, 'Pending', 'True True False:ContainersNotReady False:ContainersNotReady True'],
+    ['running', {}, { app: 'running' }, false, 'Running', 'True True True True True'],
+    ['not ready', {}, { app: 'unready' }, false, 'Running', 'True True False:ContainersNotReady False:ContainersNotReady True'],
+    [
+      'initializing',
+      init,
+      { a: 'running' },
+      false,
+      'Pending',
+      'True False:ContainersNotInitialized False:ContainersNotReady False:ContainersNotReady True'
+    ],
+    ['one of two', two, { app: 'running' }, false, 'Pending', 'True True False:ContainersNotReady False:ContainersNotReady True'],
+    ['crash loop', {}, { app: 'backOff' }, false, 'Running', 'True True False:ContainersNotReady False:ContainersNotReady True'],
+    ['succeeded', { restartPolicy: 'Never' }, { app: 'done' }, true, 'Succeeded', 'True True False:PodCompleted False:PodCompleted True'],
+    ['failed', { restartPolicy: 'Never' }, { app: 'failed' }, true, 'Failed', 'True True False:PodFailed False:PodFailed True'],
+    [
+      'init failed for good',
+      { ...init, restartPolicy: 'Never' },
+      { a: 'failed' },
+      true,
+      'Failed',
+      'True False:ContainersNotInitialized False:PodFailed False:PodFailed True'
+    ],
+    [
+      'one failed, one runs',
+      { ...two, restartPolicy: 'Never' },
+      { app: 'failed', other: 'running' },
+      false,
+      'Running',
+      'True True False:ContainersNotReady False:ContainersNotReady True'
+    ]
+  ]
+  for (const [name, spec, states, over, phase, conditions] of cases) {
+    const status = podStatus(podOf(spec), viewOf(states), { hostIp: '127.9.2.1', nowMs, over })
+    t.equal(status.phase, phase, name)
+    t.equal(status.conditions?.map(one => one.status + (one.reason === undefined ? '' : `:${one.reason}`)).join(' '), conditions, name)
+  }
+  const gated = podOf({ readinessGates: [{ conditionType: 'example.com/gate' }] })
+  const status = podStatus(gated, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, over: false })
+  t.hasStrict(status.conditions?.[2], {
+    status: 'False',
+    reason: 'ReadinessGatesNotReady',
+    message: 'corresponding condition of pod readiness gate "example.com/gate" does not exist.'
+  })
+  const open: Pod = { ...gated, status: { conditions: [{ type: 'example.com/gate', status: 'True' }] } }
+  t.equal(podStatus(open, viewOf({ app: 'running' }), { hostIp: 'h', nowMs, over: false }).conditions?.[2]?.status, 'True')
+})
+
+t.test('status patches name what changed, and only that', async t => {
+  const before = podStatus(podOf({}), viewOf({}), { hostIp: 'h', nowMs, over: false })
+  t.equal(statusPatch(before, before), undefined)
+  const conditions = ['PodResizePending', 'PodResizeInProgress', 'example.com/theirs'].map(type => ({ type, status: 'True' as const }))
+  const gone = [
+    { $patch: 'delete', type: 'PodResizePending' },
+    { $patch: 'delete', type: 'PodResizeInProgress' }
+  ]
+  t.strictSame(statusPatch({ conditions }, { conditions: [] }), { conditions: gone }, 'a resize that is over leaves no condition')
+  const after = podStatus({ ...podOf({}), status: before }, viewOf({ app: 'running' }, { podIp: '127.9.2.3' }), {
+    hostIp: 'h',
+    nowMs: nowMs + 1000,
+    over: false
+  })
+  const patch = statusPatch(before, after)
+  t.strictSame(Object.keys(patch ?? {}).sort(), ['conditions', 'containerStatuses', 'phase', 'podIP', 'podIPs'])
+  t.strictSame(patch?.podIPs, [{ $patch: 'replace' }, { ip: '127.9.2.3' }])
+  const changed = patch?.conditions as { type: string }[] | undefined
+  const ready = changed?.find(({ type }) => type === 'Ready')
+  t.hasStrict(ready, { status: 'True', reason: null, message: null })
+})
+
+t.test('crash back-off', async t => {
+  const paces: [BackOffPace, seconds: readonly number[]][] = [
+    [usualPace, [0, 10, 20, 40, 80, 160, 300, 300]],
+    [quickPace, [0, 1, 2, 4, 8, 16, 32, 60, 60]]
+  ]
+  for (const [pace, seconds] of paces) {
+    let entry: BackOffEntry | undefined
+    let atMs = nowMs
+    for (const expected of seconds) {
+      const dueMs = retryAtMs(entry, atMs, pace)
+      t.equal(dueMs - atMs, expected * 1000)
+      entry = tried(entry, atMs, pace)
+      atMs = dueMs + 1000
+    }
+    t.equal(retryAtMs(entry, atMs + 700_000, pace), atMs + 700_000, 'forgotten after a long good run')
+  }
+  t.strictSame([10_000, 80_000, 300_000, 3_600_000, 250, 1500].map(goDuration), ['10s', '1m20s', '5m0s', '1h0m0s', '250ms', '1.5s'])
+})
+
+t.test('probes: thresholds, delays, the startup probe first', async t => {
+  const probe: Probe = { exec: {}, initialDelaySeconds: 3, periodSeconds: 2, failureThreshold: 2, successThreshold: 2 }
+  const container: Container = {
+    name: 'app',
+    startupProbe: { exec: {}, failureThreshold: 2 },
+    readinessProbe: probe,
+    livenessProbe: { ...probe, successThreshold: 1 }
+  }
+  let probes = newProbes(container, nowMs)
+  t.strictSame(dueProbes(probes, nowMs).due, ['startup'])
+  t.hasStrict(healthOf(probes), { started: false, ready: false, unhealthy: undefined })
+  probes = probed(probing(probes, 'startup', {}, nowMs), 'startup', {}, true)
+  t.strictSame(dueProbes(probes, nowMs), { due: [], wakeAtMs: nowMs + 3000 })
+  t.strictSame(dueProbes(probes, nowMs + 3000).due, ['readiness', 'liveness'])
+  const results: [('readiness' | 'liveness')[], boolean, boolean, string | undefined][] = [
+    [['readiness'], true, false, undefined],
+    [['readiness'], true, true, undefined],
+    [['readiness'], false, true, undefined],
+    [['readiness'], true, true, undefined],
+    [['readiness', 'readiness'], false, false, undefined],
+    [['liveness'], false, false, undefined],
+    [['liveness'], true, false, undefined],
+    [['liveness', 'liveness'], false, false, 'liveness']
+  ]
+  for (const [kinds, success, ready, unhealthy] of results) {
+    for (const kind of kinds) probes = probed(probes, kind, kind === 'readiness' ? probe : { ...probe, successThreshold: 1 }, success)
+    t.hasStrict(healthOf(probes), { started: true, ready, unhealthy }, `${kinds} ${success}`)
+  }
+  t.strictSame(dueProbes(probes, nowMs + 60_000).due, ['readiness'], 'what has given up holds still')
+})
+
+t.test('environment, fields and services', async t => {
+  const env = { A: '1', B: '' }
+  const texts = { '$(A)': '1', '$$(A)': '$(A)', '$(C)': '$(C)', 'x$(B)y': 'xy', '$A $(A)$(A)': '$A 11', '$$$(A)': '$1' }
+  for (const [text, expected] of Object.entries(texts)) t.equal(expand(text, env), expected, text)
+  const facts = { nodeName: 'n', hostIp: 'h', podIp: 'p', allocatable: { cpu: '8', memory: '1Gi' } }
+  const container: Container = {
+    name: 'app',
+    resources: { limits: { cpu: '1500m' } },
+    env: [
+      { name: 'IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } },
+      { name: 'LABEL', valueFrom: { fieldRef: { fieldPath: "metadata.labels['app']" } } },
+      { name: 'CPU', valueFrom: { resourceFieldRef: { resource: 'limits.cpu' } } },
+      { name: 'KEY', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } },
+      { name: 'NONE', valueFrom: { secretKeyRef: { name: 's', key: 'absent', optional: true } } }
+    ]
+  }
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata: {}, data: { k: btoa('value') } }
+  const sources = { configMap: () => undefined, secret: (name: string) => (name === 's' ? secret : undefined) }
+  const pod = podOf({}, { labels: { app: 'web' } })
+  t.strictSame(environment(pod, container, {}, sources, facts), { ok: true, env: { IP: 'p', LABEL: 'web', CPU: '2', KEY: 'value' } })
+  const missing: [Container, string][] = [
+    [{ name: 'app', envFrom: [{ configMapRef: { name: 'c' } }] }, 'configmap "c" not found'],
+    [{ name: 'app', env: [{ name: 'X', valueFrom: { secretKeyRef: { name: 's', key: 'z' } } }] }, "couldn't find key z in Secret default/s"]
+  ]
+  for (const [one, message] of missing) t.strictSame(environment(pod, one, {}, sources, facts), { ok: false, message })
+  t.equal(resourceValue(container, 'limits.memory', '1Mi', facts.allocatable), '1024')
+  const limited = podOf({ resources: { limits: { memory: '64Mi' } } })
+  const asked = ['cpu', 'memory'].map(name => ({ name, valueFrom: { resourceFieldRef: { resource: `limits.${name}` } } }))
+  const known = environment(limited, { name: 'app', env: asked }, {}, sources, facts)
+  t.strictSame(known, { ok: true, env: { cpu: '8', memory: '67108864' } }, 'a limit of the whole pod comes before the node')
+  const service = (name: string, namespace: string) => ({
+    apiVersion: 'v1',
+    kind: 'Service',
+    metadata: { name, namespace },
+    spec: { clusterIP: '127.10.0.1', ports: [{ name: 'https', port: 443, protocol: 'TCP' }] }
+  })
+  const all = [service('kubernetes', 'default'), service('my-db', 'apps')]
+  t.strictSame(Object.keys(serviceVariables(all, false, 'apps')), [
+    'KUBERNETES_SERVICE_HOST',
+    'KUBERNETES_SERVICE_PORT',
+    'KUBERNETES_SERVICE_PORT_HTTPS',
+    'KUBERNETES_PORT',
+    'KUBERNETES_PORT_443_TCP',
+    'KUBERNETES_PORT_443_TCP_PROTO',
+    'KUBERNETES_PORT_443_TCP_PORT',
+    'KUBERNETES_PORT_443_TCP_ADDR'
+  ])
+  t.equal(serviceVariables(all, true, 'apps').MY_DB_PORT, 'tcp://127.10.0.1:443')
+})
+
+t.test('addresses: none twice, freed ones last', async t => {
+  const addresses = new PodAddresses('127.9.2')
+  t.equal(addresses.adopt('127.9.2.3', 'old'), true)
+  t.equal(addresses.adopt('127.9.2.3', 'other'), false)
+  t.equal(addresses.adopt('127.9.3.3', 'old'), false)
+  t.equal(addresses.allocate('a'), '127.9.2.2')
+  t.equal(addresses.allocate('b'), '127.9.2.4')
+  addresses.release('127.9.2.2', 'a')
+  const rest = new Set<string | undefined>()
+  for (let i = 5; i <= 254; i++) rest.add(addresses.allocate(`p${i}`))
+  t.equal(rest.size, 250)
+  t.equal(addresses.allocate('z'), '127.9.2.2')
+  t.equal(addresses.allocate('too many'), undefined)
+})
+
+t.test('logs are lines, bounded', async t => {
+  const log = new LogBuffer()
+  log.append('stdout', 'one\ntw', 1)
+  log.append('stderr', 'oops\n', 2)
+  log.append('stdout', 'o\nrest', 3)
+  log.finish(4)
+  const all = log.read(0, 10).lines
+  t.strictSame(
+    all.map(({ text, whole }) => [text, whole]),
+    [
+      ['one', true],
+      ['oops', true],
+      ['two', true],
+      ['rest', false]
+    ]
+  )
+  t.strictSame(
+    log.read(log.start({ tailLines: 2 }), 10).lines.map(({ text }) => text),
+    ['two', 'rest']
+  )
+  t.strictSame(
+    log.read(log.start({ sinceMs: 3 }), 10).lines.map(({ text }) => text),
+    ['two', 'rest']
+  )
+  for (let i = 0; i < 3000; i++) log.append('stdout', `${'x'.repeat(1000)}\n`, 5)
+  const { lines } = log.read(0, 10_000)
+  t.ok(lines.length * 1000 < logBytesMax && lines.length > 900, `${lines.length} lines`)
+  t.equal(lines.at(-1)?.text.length, 1000)
+})
+
+t.test('recovery: what the status says of containers that are not there', async t => {
+  const running = (restartCount: number) => ({
+    name: 'app',
+    image: 'i',
+    imageID: 'i',
+    ready: true,
+    restartCount,
+    containerID: 'kabuki://9',
+    state: { running: { startedAt: '2026-01-01T00:00:00Z' } }
+  })
+  const of = (policy: string) =>
+    recovered({ ...podOf({ restartPolicy: policy }), status: { containerStatuses: [running(2)] } }, [], nowMs).get('app')
+  t.hasStrict(of('Always'), { run: undefined, restartCount: 3, last: { exitCode: 137, reason: 'ContainerStatusUnknown' } })
+  t.hasStrict(of('Never'), { restartCount: 2, run: { phase: 'exited', exitCode: 137 } })
+})
+
+t.test('resolv.conf, by dnsPolicy', t => {
+  const cluster = 'search shop.svc.cluster.local svc.cluster.local cluster.local\nnameserver 127.9.2.1\noptions ndots:5\n'
+  const own = { nameservers: ['10.0.0.1'], searches: ['shop.example'], options: [{ name: 'ndots', value: '2' }, { name: 'edns0' }] }
+  const cases: [spec: Partial<PodSpec>, expected: string][] = [
+    [{}, cluster],
+    [{ dnsPolicy: 'ClusterFirst' }, cluster],
+    [{ dnsPolicy: 'ClusterFirst', hostNetwork: true }, 'nameserver 127.9.2.1\n'],
+    [{ dnsPolicy: 'ClusterFirstWithHostNet', hostNetwork: true }, cluster],
+    [{ dnsPolicy: 'Default' }, 'nameserver 127.9.2.1\n'],
+    [{ dnsPolicy: 'None', dnsConfig: own }, 'search shop.example\nnameserver 10.0.0.1\noptions ndots:2 edns0\n'],
+    [
+      { dnsConfig: own },
+      'search shop.svc.cluster.local svc.cluster.local cluster.local shop.example\nnameserver 127.9.2.1\nnameserver 10.0.0.1\noptions ndots:2 edns0\n'
+    ]
+  ]
+  for (const [spec, expected] of cases) {
+    const pod = { metadata: { name: 'web', namespace: 'shop' }, spec: { containers: [], ...spec } } as unknown as Pod
+    t.equal(resolvConf(pod, '127.9.2.1'), expected, JSON.stringify(spec))
+  }
+  t.end()
+})
+
+t.test('pods whose volumes hold too much', t => {
+  const limited = (bytes: string | undefined) => ({
+    name: 'app',
+    ...(bytes !== undefined && { resources: { limits: { 'ephemeral-storage': bytes } } })
+  })
+  const rows: [volume: object, limit: string | undefined, bytes: number, message: string | undefined][] = [
+    [{ sizeLimit: '1Mi' }, undefined, 1 << 20, undefined],
+    [{ sizeLimit: '1Mi' }, undefined, (1 << 20) + 1, 'Usage of EmptyDir volume "v" exceeds the limit "1Mi". '],
+    [{ sizeLimit: '1Mi', medium: 'Memory' }, '1', 2 << 20, undefined],
+    [{}, '2Ki', 2049, 'Pod ephemeral local storage usage exceeds the total limit of containers 2Ki. '],
+    [{}, undefined, 1 << 30, undefined]
+  ]
+  for (const [emptyDir, limit, bytes, message] of rows) {
+    const pod = podOf({ volumes: [{ name: 'v', emptyDir }], containers: [limited(limit)] })
+    t.equal(storageExcess(pod, { 'u1/v': bytes }), message, JSON.stringify([emptyDir, limit]))
+    t.equal(limitedVolumes(pod).length > 0, message !== undefined || bytes === 1 << 20)
+  }
+  t.end()
+})
+
+t.test('pods whose containers write too much', t => {
+  const rows: [limits: readonly (string | undefined)[], disk: readonly number[], message: string | undefined][] = [
+    [['2Ki'], [2048], undefined],
+    [['2Ki'], [2049], 'Pod ephemeral local storage usage exceeds the total limit of containers 2Ki. '],
+    [['2Ki', '4Ki'], [3000, 0], 'Container c0 exceeded its local ephemeral storage limit "2Ki". '],
+    [['2Ki', undefined], [0, 2049], 'Pod ephemeral local storage usage exceeds the total limit of containers 2Ki. '],
+    [['2Ki', undefined], [2000, 0], undefined],
+    [[undefined], [1 << 30], undefined]
+  ]
+  for (const [limits, disk, message] of rows) {
+    const containers = limits.map((limit, i) => ({
+      name: `c${i}`,
+      ...(limit && { resources: { limits: { 'ephemeral-storage': limit } } })
+    }))
+    const used = new Map(disk.map((bytes, i) => [`c${i}`, { disk: bytes }]))
+    t.equal(storageExcess(podOf({ containers }), {}, used), message, JSON.stringify([limits, disk]))
+  }
+  const unlimited = podOf({ volumes: [{ name: 'v', emptyDir: { sizeLimit: '0' } }] })
+  t.equal(storageExcess(unlimited, { 'u1/v': 1 }), undefined, 'a limit of 0 is none')
+  t.end()
+})
+
+t.test('what a container reads of its limits', async t => {
+  const rows: [of: Container['resources'], cpuMax: string, weight: string, memoryMax: string, pod?: Container['resources']][] = [
+    [undefined, 'max 100000', '1', 'max'],
+    [{ requests: { cpu: '1' }, limits: { cpu: '1500m', memory: '64Mi' } }, '150000 100000', '39', '67108864'],
+    [{ limits: { cpu: '500m' } }, '50000 100000', '20', 'max'],
+    [{ limits: { cpu: '1m' } }, '1000 100000', '1', 'max'],
+    [{ limits: { cpu: '1' } }, '100000 100000', '39', '1024', { limits: { cpu: '2', memory: '1Ki' } }]
+  ]
+  for (const [resources, ...expected] of rows) {
+    const [cpuMax, weight, memoryMax, pod] = expected
+    const files = cgroupFiles(podOf({ containers: [], ...(pod !== undefined && { resources: pod }) }), { ...(resources && { resources }) })
+    const lines = { 'cpu.max': `${cpuMax}\n`, 'cpu.weight': `${weight}\n`, 'memory.max': `${memoryMax}\n` }
+    t.hasStrict(files, lines, JSON.stringify(resources))
+  }
+})
+
+t.test('how soon a container is ended if its node has no memory', async t => {
+  const asks = (memory: string): NonNullable<Container['resources']> => ({ requests: { memory } })
+  const limits = { memory: '1Gi', cpu: '1' }
+  const rows: [spec: Partial<PodSpec>, score: number][] = [
+    [{}, 1000],
+    [{ priorityClassName: 'system-node-critical' }, -997],
+    [{ containers: [{ name: 'app', resources: { limits } }] }, -997],
+    [{ containers: [{ name: 'app', resources: asks('1Gi') }] }, 900],
+    [{ containers: [{ name: 'app', resources: asks('1Ki') }] }, 999],
+    [{ containers: [{ name: 'app', resources: asks('10Gi') }] }, 3],
+    [{ resources: asks('4Gi'), containers: [{ name: 'app', resources: asks('1Gi') }, { name: 'other' }] }, 750],
+    [{ containers: [{ name: 'other', resources: asks('2Gi') }], initContainers: [{ name: 'app', restartPolicy: 'Always' }] }, 800]
+  ]
+  for (const [spec, score] of rows) {
+    const pod = podOf({ containers: [{ name: 'app' }], ...spec })
+    const container = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].find(({ name }) => name === 'app') as Container
+    t.equal(oomScore(pod, container, 10 * 2 ** 30), score, JSON.stringify(spec))
+  }
+})
+
+t.test('whose users those of a pod are', async t => {
+  const mapOf = (uid: string, hasOwnUsers: boolean): string[] => {
+    const config = { pod: { uid }, hasOwnUsers, runAs: {}, sysctls: [], mounts: [], volumes: [] } as unknown as ContainerConfig
+    return (ownFiles(config)['/proc/self/uid_map'] ?? '').trim().split(/ +/)
+  }
+  t.strictSame(mapOf('a', false), ['0', '0', '4294967295'], "the node's")
+  const [a, b] = [mapOf('a', true), mapOf('b', true)]
+  for (const [first, node, count] of [a, b]) t.strictSame([first, Number(node) % 65_536, Number(node) > 0, count], ['0', 0, true, '65536'])
+  t.not(a[1], b[1], 'its own alone')
+})
+
+t.test('containers that are to have more or less', t => {
+  const sized = (cpu: string, more: Partial<Container> = {}, status: Pod['status'] = {}): Pod => ({
+    ...podOf({ containers: [{ name: 'app', resources: { requests: { cpu } }, ...more }] }),
+    status
+  })
+  const events: string[] = []
+  let room: ResizeRefusal | undefined
+  const told: unknown[] = []
+  const host = {
+    resize: () => room,
+    recorder: { event: (_about: unknown, _type: string, reason: string) => events.push(reason) },
+    runtime: { refresh: (volumes: readonly VolumeFiles[]) => told.push(...volumes.map(({ files }) => files['cpu.weight'])) }
+  }
+  const run = { phase: 'running', id: 'first' } as ContainerView['run']
+  const runs = { containers: new Map([['app', { ...newContainerView, run }]]), ending: undefined }
+  const allocation = new PodAllocation(host as never, sized('1'))
+  const given = (): unknown => allocation.given.get('app')?.requests?.cpu
+  t.strictSame([allocation.settle(sized('1'), runs), events], [[], []])
+  room = { reason: 'Deferred', message: 'full' }
+  allocation.settle(sized('2'), runs)
+  allocation.settle(sized('2'), runs)
+  t.strictSame([given(), events.splice(0)], ['1', ['ResizeDeferred']], 'it keeps what it had, and is told once why')
+  room = undefined
+  t.strictSame([allocation.settle(sized('2'), runs), given(), events.splice(0)], [[], '2', ['ResizeCompleted']])
+  const policy = [{ resourceName: 'cpu', restartPolicy: 'RestartContainer' }]
+  t.strictSame(told, ['79\n'], 'it reads of it at once')
+  const restarted = sized('3', { resizePolicy: policy })
+  t.hasStrict(allocation.settle(restarted, runs), [{ name: 'app' }], 'it starts anew')
+  const seen = (id: string): unknown => {
+    const containers = new Map([['app', { ...newContainerView, run: { ...run, id } as ContainerView['run'] }]])
+    const view: PodView = { containers, podIp: undefined, startedAtMs: nowMs, ending: undefined, allocation }
+    const { containerStatuses: [app] = [], conditions = [] } = podStatus(restarted, view, { hostIp: '127.8.1.1', nowMs, over: false })
+    const isResized = conditions.some(({ type }) => type === 'PodResizeInProgress')
+    return [app?.resources?.requests?.cpu, app?.allocatedResources?.cpu, isResized]
+  }
+  t.strictSame(
+    [seen('first'), seen('second')],
+    [
+      ['2', '3', true],
+      ['3', '3', false]
+    ],
+    'the run that ends has what it had'
+  )
+  t.equal(told.length, 1)
+  const known = { containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }] } as unknown as Pod['status']
+  t.equal(new PodAllocation(host as never, sized('2', {}, known)).given.get('app')?.requests?.cpu, '1', 'as an earlier life gave it')
+
+  const rows: [change: Partial<Container>, fault: RegExp | undefined][] = [
+    [{ resources: { requests: { cpu: '2' } } }, undefined],
+    [{ resources: { requests: { cpu: '1' }, limits: { cpu: '2' } } }, undefined],
+    [{ resources: {} }, /resource requests cannot be removed/],
+    [{ resources: { requests: { cpu: '1', 'example.com/gpu': '1' } } }, /only cpu and memory resources are mutable/],
+    [{ name: 'other' }, /containers may not be renamed or reordered on resize/]
+  ]
+  for (const [change, fault] of rows) {
+    const old = podOf({ containers: [{ name: 'app', image: 'a', resources: { requests: { cpu: '1' } } }] }, { generation: 4 })
+    const pod = podOf({ containers: [{ name: 'app', image: 'b', resources: { requests: { cpu: '1' } }, ...change }] })
+    for (const one of [pod, old]) podKind.defaults(one)
+    resizePart.prepare(pod, old)
+    const faults = resizePart.validate?.(pod, old) ?? []
+    if (fault !== undefined) t.match(faults.map(({ message }) => message).join(), fault)
+    else t.strictSame([faults, pod.spec.containers[0]?.image, pod.metadata.generation], [[], 'a', 5], 'nothing else changes')
+  }
+  t.end()
+})

@@ -1,0 +1,75 @@
+// What a kubelet knows by itself: what containers use, which pods the files of its node ask for, what a request to its server needs.
+
+import t from 'tap'
+import { WorkMeter } from '../../../lib/containers/stand-in/index.js'
+import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
+import { UsageMeter, usageOf, type Work } from '../../../lib/kubernetes/kubelet/index.js'
+import { subresourcesOf } from '../../../lib/kubernetes/kubelet/server/access.js'
+import { logFiles, namesIn } from '../../../lib/kubernetes/kubelet/server/node-logs.js'
+
+const podWith = (annotations: Record<string, string>, requests?: Record<string, string>): Pod =>
+  ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'web', namespace: 'default', uid: 'u1', annotations },
+    spec: { containers: [{ name: 'app', ...(requests && { resources: { requests } }) }, { name: 'proxy' }] }
+  }) as unknown as Pod
+const none: Work = { cpuCores: 0, memoryBytes: 0 }
+
+t.test('what containers use', async t => {
+  const cpu = (pod: Pod, container = 0, work = none): number => usageOf(pod, pod.spec.containers[container] as never, work).cpuCores
+  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m' })), 0.25)
+  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': '250m, proxy=10m' }), 1), 0.01, 'by name')
+  t.equal(usageOf(podWith({ 'kabuki.dev/memory-usage': 'app=64Mi' }), { name: 'app' } as never, none).memoryBytes, 64 << 20)
+  const asked = cpu(podWith({}, { cpu: '1' }))
+  t.ok(asked >= 0.1 && asked <= 0.3, 'some of what it asks for')
+  t.equal(cpu(podWith({}, { cpu: '1' })), asked, 'always the same')
+  t.equal(cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0 }), asked + 2, 'and what it is seen to do')
+  t.equal(cpu(podWith({}, { cpu: '1' }), 0, { cpuCores: 2, memoryBytes: 0, isWhole: true }), 2, 'or only that')
+  t.equal(cpu(podWith({ 'kabuki.dev/cpu-usage': 'much' })) < 0.02, true, 'what is no amount says nothing')
+
+  const meter = new UsageMeter()
+  const view = (name: string) => (name === 'app' ? ({ run: { id: 'r1', phase: 'running', startedAtMs: 0 } } as never) : undefined)
+  const look = (atMs: number) => meter.look([{ pod: podWith({ 'kabuki.dev/cpu-usage': '500m' }), view }], new Map(), atMs)
+  t.equal(look(10_000).pods[0]?.containers[0]?.cpuSeconds, 5)
+  t.equal(look(14_000).pods[0]?.containers[0]?.cpuSeconds, 7, 'it only grows')
+})
+
+t.test('work of late', async t => {
+  const work = new WorkMeter()
+  for (let ms = 0; ms < 15_000; ms += 100) work.add(50, 1e12 + ms)
+  t.equal(work.cores(1e12 + 14_900), 0.5)
+  t.equal(work.cores(1e12 + 60_000), 0, 'and then none')
+})
+
+t.test('what a request needs', async t => {
+  const rows: [path: string, one: string][] = [
+    ['/metrics/cadvisor', 'metrics'],
+    ['/stats/summary', 'stats'],
+    ['/pods', 'pods proxy'],
+    ['/configz', 'configz proxy'],
+    ['/checkpoint/a/b/c', 'checkpoint'],
+    ['/logs/', 'log'],
+    ['/healthz', 'healthz proxy'],
+    ['/exec/a/b/c', 'proxy'],
+    ['/containerLogs/a/b/c', 'proxy']
+  ]
+  for (const [path, needed] of rows) t.equal(subresourcesOf(path).join(' '), needed, path)
+})
+
+t.test('the logs of a node, as files', async t => {
+  const view = (name: string) =>
+    name === 'app' ? ({ run: { id: 'kabuki://b2', attempt: 1 }, last: { id: 'kabuki://a1', attempt: 0 } } as never) : undefined
+  const files = logFiles([{ pod: podWith({}), view }])
+  t.strictSame(Object.fromEntries(files), {
+    'pods/default_web_u1/app/0.log': 'kabuki://a1',
+    'containers/web_default_app-a1.log': 'kabuki://a1',
+    'pods/default_web_u1/app/1.log': 'kabuki://b2',
+    'containers/web_default_app-b2.log': 'kabuki://b2'
+  })
+  t.strictSame(namesIn(files, ''), ['containers/', 'pods/'])
+  t.strictSame(namesIn(files, 'pods/'), ['default_web_u1/'])
+  t.strictSame(namesIn(files, 'pods/default_web_u1/app/'), ['0.log', '1.log'])
+  t.strictSame(namesIn(new Map(), 'pods/'), [], 'nothing runs')
+  t.equal(namesIn(files, 'journal/'), undefined)
+})

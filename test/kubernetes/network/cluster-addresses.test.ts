@@ -1,0 +1,77 @@
+import t from 'tap'
+import {
+  apiserverName,
+  balancerPrefixes,
+  isNodeAddress,
+  nodeAddressOf,
+  nodePrefixes,
+  rangePlaces,
+  withTwin
+} from '../../../lib/kubernetes/network/index.js'
+import { joinHostPort, splitHostPort } from '../../../lib/runtime/std/index.js'
+
+const ground = { podOctet: 9, serviceOctet: 10 }
+const [four, six] = ['10.96.0.0/16', 'fd00:10:96::/112']
+
+t.test('the ranges of services say which addresses a cluster has, and which come first', async t => {
+  const table: [given: string, node: string[], balancers: string[], apiserver: string][] = [
+    ['', ['127.9.2'], ['127.9.255'], '127.0.0.1'],
+    [four, ['127.9.2'], ['127.9.255'], '127.0.0.1'],
+    [`${four},${six}`, ['127.9.2', 'fd00:10:244:2::'], ['127.9.255', 'fd00:10:244:ff::'], '127.0.0.1'],
+    [`${six},${four}`, ['fd00:10:244:2::', '127.9.2'], ['fd00:10:244:ff::', '127.9.255'], 'fd00:10:244::a'],
+    [six, ['fd00:10:244:2::'], ['fd00:10:244:ff::'], 'fd00:10:244::a']
+  ]
+  for (const [given, node, balancers, apiserver] of table) {
+    t.strictSame(nodePrefixes(given, '127.9.2', 1), node, given)
+    t.strictSame(balancerPrefixes(ground, given), balancers, given)
+    t.equal(apiserverName(given, '127.0.0.1', 0), apiserver, given)
+  }
+})
+
+t.test('every range is placed, and a name of IPv6 leads to loopback', async t => {
+  const node = { range: '127.9.1.0/24', machine: 'worker-1' }
+  const apiservers = { range: `127.${ground.podOctet}.0.0/24` }
+  t.strictSame(rangePlaces(ground, '', ['worker-1'], '127.0.0.1'), [node, apiservers])
+  t.strictSame(rangePlaces(ground, `${four},${six}`, ['worker-1'], '127.0.0.1'), [
+    node,
+    apiservers,
+    { range: four },
+    { range: six },
+    { range: 'fd00:10:244::/120', twin: '127.9.0.0/24', isFirst: false },
+    { range: 'fd00:10:244:ff::/120', twin: '127.9.255.0/24', isFirst: false },
+    { range: 'fd00:10:244:1::/120', twin: '127.9.1.0/24', isFirst: false, machine: 'worker-1' }
+  ])
+  t.match(rangePlaces(ground, six, ['worker-1'], '127.0.0.1').slice(3), [
+    { isFirst: true },
+    { isFirst: true },
+    { isFirst: true, machine: 'worker-1' },
+    { range: 'fd00:10:244::a', twin: '127.0.0.1' }
+  ])
+})
+
+t.test('addresses of one node', async t => {
+  for (const [address, node] of [
+    ['127.9.2.77', '127.9.2.1'],
+    ['fd00:10:244:2::4d', 'fd00:10:244:2::1']
+  ] as const) {
+    t.equal(nodeAddressOf(address), node)
+    t.strictSame([isNodeAddress(address), isNodeAddress(node)], [false, true])
+  }
+  t.strictSame(withTwin('127.9.2.77', 'fd00:10:244:2::'), ['127.9.2.77', 'fd00:10:244:2::4d'])
+  t.strictSame(withTwin('fd00:10:244:2::4d', '127.9.2'), ['fd00:10:244:2::4d', '127.9.2.77'])
+  t.strictSame(withTwin('fd00:10:244:2::4d', undefined), ['fd00:10:244:2::4d'])
+})
+
+t.test('an address and a port', async t => {
+  for (const [host, port] of [
+    ['10.0.0.1', '80'],
+    ['fd00::1', '80'],
+    ['web', '443']
+  ] as const)
+    t.strictSame(splitHostPort(joinHostPort(host, port)), [host, port])
+  t.strictSame(['web', '[::1]', 'fd00::1'].map(splitHostPort), [
+    ['web', ''],
+    ['::1', ''],
+    ['fd00::1', '']
+  ])
+})

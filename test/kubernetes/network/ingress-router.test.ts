@@ -1,0 +1,164 @@
+// Router: what it passes on of a connection, byte for byte: offers of an upgrade, header fields, bodies and paths.
+
+import { once } from 'node:events'
+import * as http from 'node:http'
+import * as net from 'node:net'
+import t from 'tap'
+import { claimAddresses } from '../../../lib/cluster/addresses.js'
+import { PortHarness } from '../../io/port-harness.js'
+
+const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 83) / 83 })
+t.teardown(() => claimed.release())
+const skip = claimed.loopback === 'one' && 'this system has only 127.0.0.1'
+const address = `127.${claimed.podOctet}.255.1`
+
+/** Every request that a backend has read: its line and its body. */
+const seen: string[] = []
+let fields: readonly string[] = []
+const cookies = ['a=1; Expires=Wed, 21 Oct 2099 07:28:00 GMT', 'b=2']
+const switching = 'HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n'
+
+async function answer(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
+  const body = await request.toArray().catch(() => undefined)
+  if (body === undefined) return
+  seen.push(`${request.method} ${request.url} ${Buffer.concat(body)}`.trim())
+  fields = request.rawHeaders
+  if (request.url === '/unasked') return void request.socket.end(switching)
+  if (request.url === '/odd') return void request.socket.end('HTTP/1.1 099 Odd\r\n\r\n')
+  const own = { 'set-cookie': cookies, 'www-authenticate': ['Basic', 'Bearer a="b, c"'], connection: 'x-hop', 'x-hop': '1' }
+  response.writeHead(200, own).end(request.url === '/large' ? `${'a'.repeat(300_000)}\n` : '')
+}
+
+const declining = http.createServer(answer)
+const agreeing = http.createServer(answer).on('upgrade', (_, socket: net.Socket) => {
+  socket.on('error', () => undefined).write(`${switching}hello `)
+  socket.pipe(socket)
+})
+const placeOf = async (server: http.Server) => {
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  return { address: '127.0.0.1', port: (server.address() as net.AddressInfo).port }
+}
+const [first, second] = [await placeOf(declining), await placeOf(agreeing)]
+const harness = await PortHarness.start(
+  'router',
+  async () => (await import('../../../lib/kubernetes/network/ingress-router/node/port.js')).router,
+  {}
+)
+t.teardown(() => {
+  harness.kill()
+  for (const server of [declining, agreeing]) server.close().closeAllConnections()
+})
+
+const endpoints = [{ ...first, allowsHost: true }]
+const paths = [
+  { path: '/', endpoints },
+  { path: '/echo', endpoints: [{ ...second, allowsHost: true }] },
+  { path: '/admin', endpoints, manners: { login: { realm: 'admin', hashes: {} } } },
+  { path: '/small', endpoints, manners: { bodyBytesMax: 3 } },
+  { path: '/pod', endpoints: [first] }
+]
+const hosts = [{ host: '', isSecure: false, paths: paths.map(path => ({ ...path, isExact: false })) }]
+const routed = skip ? undefined : await harness.must<{ moved: { to: { port: number } }[] }>('route', { address, hosts, certificates: [] })
+const port = routed?.moved[0]?.to.port ?? 80
+
+const request = (line: string, more: readonly string[] = [], body = ''): string =>
+  `${line} HTTP/1.1\r\n${['Host: shop', ...more].join('\r\n')}\r\n\r\n${body}`
+const offer = (protocol: string): string[] => ['Connection: Upgrade', `Upgrade: ${protocol}`]
+const last = 'Connection: close'
+
+/** Sends each text when an answer to the one before has begun, and collects until the connection ends or `until` has come. */
+async function talk(texts: readonly string[], until?: RegExp): Promise<string> {
+  seen.length = 0
+  const socket = net.connect({ host: address, port }).on('error', () => undefined)
+  socket.setTimeout(60_000, () => socket.destroy())
+  let came = ''
+  let sent = 1
+  socket.write(texts[0] as string)
+  socket.on('data', bytes => {
+    came += bytes
+    if (sent < texts.length && statusesIn(came).length === sent) socket.write(texts[sent++] as string)
+    if (until?.test(came)) socket.destroy()
+  })
+  await new Promise(resolve => socket.on('close', resolve))
+  return came
+}
+const statusesIn = (text: string): string[] => [...text.matchAll(/^HTTP\/1\.1 (\d+)/gm)].map(([, status]) => status as string)
+
+const hidden = request('GET /admin')
+const chunked = (text: string): string => `${text.length.toString(16)}\r\n${text}\r\n0\r\n\r\n`
+const rows: readonly (readonly [what: string, sent: readonly string[], statuses: string, seen: readonly string[]])[] = [
+  [
+    'h2c is declined, and the next request is checked',
+    [request('GET /echo', offer('h2c')), request('GET /admin', [last])],
+    '200 401',
+    ['GET /echo']
+  ],
+  [
+    'a backend declines: what is behind the offer is checked',
+    [request('GET /a', offer('websocket'), request('GET /admin', [last]))],
+    '200 401',
+    ['GET /a']
+  ],
+  [
+    'offer after offer, with large answers',
+    [...Array<string>(12).fill(request('GET /large', offer('websocket'))), request('GET /b', [last])],
+    Array(13).fill(200).join(' '),
+    [...Array<string>(12).fill('GET /large'), 'GET /b']
+  ],
+  [
+    'an offer with a body',
+    [request('POST /a', [...offer('websocket'), 'Content-Length: 2'], 'hi'), request('GET /b', [last])],
+    '200 200',
+    ['POST /a hi', 'GET /b']
+  ],
+  ['an offer without a password', [request('GET /admin', offer('websocket')), request('GET /b', [last])], '401 200', ['GET /b']],
+  [
+    'an offer behind a request that is not answered yet',
+    [request('GET /a') + request('GET /admin', ['Connection: Upgrade, close', 'Upgrade: echo'])],
+    '200 401',
+    ['GET /a']
+  ],
+  ['a status that is none', [request('GET /odd', [last])], '502', ['GET /odd']],
+  ['a backend that switches unasked', [request('GET /unasked', [last])], '502', ['GET /unasked']],
+  [
+    'a GET with chunks hides no request',
+    [request('GET /a', [last, 'Transfer-Encoding: chunked'], chunked(hidden))],
+    '200',
+    [`GET /a ${hidden.trim()}`]
+  ],
+  [
+    'nor one that calls its length a field of the connection',
+    [request('GET /a', [`${last}, content-length`, `Content-Length: ${hidden.length}`], hidden)],
+    '200',
+    [`GET /a ${hidden.trim()}`]
+  ],
+  ['chunks beyond the limit', [request('POST /small', [last, 'Transfer-Encoding: chunked'], chunked('four'))], '413', []],
+  ...['/a/../admin', '//admin', '/%61dmin', '/a/%2e%2e%2fadmin/', '/./admin/x'].map(
+    path => [`${path} is /admin`, [request(`GET ${path}`, [last])], '401', []] as const
+  ),
+  ['the endpoint of a pod does not lead to the host', [request('GET /pod', [last])], '502', []]
+]
+
+t.test('which requests reach a backend', { skip }, async t => {
+  for (const [what, sent, statuses, requests] of rows)
+    t.strictSame([statusesIn(await talk(sent)).join(' '), seen], [statuses, requests], what)
+})
+
+t.test('after 101 bytes go both ways, those that came early first', { skip }, async t => {
+  const came = await talk([request('GET /echo', offer('echo'), 'early '), 'late'], /late$/)
+  t.equal(came, `${switching}hello early late`)
+})
+
+t.test('fields stay apart, and those of a connection stay behind', { skip }, async t => {
+  const own = ['X-Twice: a, b', 'X-Twice: c', 'X-Hop: 1', 'Keep-Alive: 5', 'Proxy-Authorization: secret']
+  const came = await talk([request('GET /a', [`${last}, X-Hop, X-Real-IP`, ...own])])
+  const lines = fields.flatMap((name, at) => (at % 2 === 0 ? `${name}: ${fields[at + 1]}` : []))
+  t.strictSame(
+    lines.filter(line => /^(x-(twice|hop|real)|keep|proxy)/i.test(line)),
+    ['x-twice: a, b', 'x-twice: c', 'x-real-ip: 127.0.0.1']
+  )
+  t.strictSame(
+    came.split('\r\n').filter(line => /^(set-cookie|www|x-hop)/i.test(line)),
+    [...cookies.map(cookie => `set-cookie: ${cookie}`), 'www-authenticate: Basic', 'www-authenticate: Bearer a="b, c"']
+  )
+})

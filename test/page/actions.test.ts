@@ -1,0 +1,35 @@
+// What can be done to a machine or an actor: every fault has its healing, and each is a deed that a cluster accepts.
+
+import t from 'tap'
+import { choicesFor, readAction } from '../../lib/page/actions/index.js'
+
+const manner = { stayDown: false, other: undefined, delayMs: 200 }
+const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: false, isHindered: false }
+const titles = (subject, how = manner) => choicesFor(subject, how).map(({ title }) => title)
+
+t.test('what is offered is what makes sense now', async t => {
+  t.strictSame(titles(machine), ['Cut the power', 'Kill', 'Pause', 'Cut off', 'Slow down'])
+  t.strictSame(titles({ ...machine, state: 'paused', isHindered: true }), [
+    'Cut the power',
+    'Kill',
+    'Let it go on',
+    'Cut off',
+    'Slow down',
+    'Heal links'
+  ])
+  t.strictSame(titles({ ...machine, state: 'down' }), ['Start again', 'Cut off', 'Slow down'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false }), ['Kill', 'Pause'])
+  t.strictSame(titles({ ...machine, target: 'control-0/store', isMachine: false, state: 'down' }), ['Start again'])
+})
+
+t.test('each is a deed, in the manner that was chosen', async t => {
+  const choices = ['running', 'paused', 'down'].flatMap(state =>
+    choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
+  )
+  for (const { deed, hint } of choices) {
+    t.hasStrict(readAction(deed), deed)
+    t.ok(hint.endsWith('.'), hint)
+  }
+  t.match(choices.find(({ deed }) => deed.deed === 'kill').hint, /stays down until you start it/)
+  t.hasStrict(choices.find(({ deed }) => deed.deed === 'slow').deed, { other: 'worker-2', delayMs: 20 })
+})

@@ -1,0 +1,66 @@
+// Plan: which actor runs in which thread, for few nodes and for many; and what is told while they start.
+
+import t from 'tap'
+import { Readiness } from '../../lib/cluster/start/readiness.js'
+import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/plan/plan.js'
+import type { Facts } from '../../lib/runtime/actor/index.js'
+
+const planned = (shape: Partial<ClusterShape>, hasThreads = true) =>
+  plan({ ...defaultShape, ...shape }, { ...simulatedGround, ...(hasThreads && { hasThreads: true }) })
+
+t.test('which node shares its thread', async t => {
+  const threadOf = (shape: Partial<ClusterShape>, address: string, hasThreads = true): string | undefined =>
+    planned(shape, hasThreads)
+      .machines.flatMap(({ children }) => children)
+      .find(child => child.address === address)?.thread
+  const cases: [shape: Partial<ClusterShape>, address: string, thread: string][] = [
+    [{ nodes: 3 }, 'worker-3/kubelet', 'worker-3/kubelet'],
+    [{ nodes: 20 }, 'worker-8/kubelet', 'worker-8/kubelet'],
+    [{ nodes: 20 }, 'worker-9/kubelet', 'root/kubelet-9-20'],
+    [{ nodes: 20 }, 'worker-20/kubelet', 'root/kubelet-9-20'],
+    [{ nodes: 20 }, 'worker-20/kube-proxy', 'root/kube-proxy-9-20'],
+    [{ nodes: 20 }, 'worker-20/containers', 'worker-20/containers'],
+    [{ nodes: 1000, runtime: 'simulated' }, 'worker-258/kubelet', 'root/kubelet-9-258'],
+    [{ nodes: 1000, runtime: 'simulated' }, 'worker-259/kubelet', 'root/kubelet-259-508'],
+    [{ nodes: 1000, runtime: 'simulated' }, 'worker-1000/kubelet', 'root/kubelet-759-1000'],
+    [{ nodes: 254 }, 'worker-109/kubelet', 'root/kubelet-109-208']
+  ]
+  for (const [shape, address, thread] of cases) t.equal(threadOf(shape, address), thread, `${address} of ${shape.nodes}`)
+  t.equal(threadOf({ nodes: 20 }, 'worker-20/kubelet', false), 'worker-20/kubelet', 'in a simulated world threads cost nothing')
+})
+
+t.test('what is told while a cluster starts', async t => {
+  const start = (nodes: number) => {
+    const facts = new Map<string, Facts>()
+    const readiness = new Readiness(
+      planned({ nodes, stores: 1, runtime: 'simulated' }),
+      address => facts.get(address),
+      () => ['control-0/store']
+    )
+    const show = (address: string, shown: Facts): readonly string[] => {
+      facts.set(address, shown)
+      readiness.changed(address)
+      return readiness.news()
+    }
+    const ready = (from: number, to: number): string[] =>
+      Array.from({ length: to - from + 1 }, (_, at) => show(`worker-${from + at}/kubelet`, { ready: true })).flat()
+    return { readiness, show, ready, facts }
+  }
+  const few = start(2)
+  t.strictSame(few.show('control-0/store', { role: 'leader' }), ['the store has a leader'])
+  t.strictSame(few.ready(1, 2), ['worker-1/kubelet is ready', 'worker-2/kubelet is ready'])
+  t.match(few.readiness.missing, 'not yet: control-0/apiserver is ready, not yet: the controller-manager leads')
+  few.show('control-0/apiserver', { ready: true })
+  few.show('control-0/controller-manager', { leader: true })
+  t.notOk(few.readiness.isWhole)
+  t.strictSame(few.show('control-0/scheduler', { leader: true }), ['the scheduler leads'])
+  t.ok(few.readiness.isWhole)
+  few.facts.delete('worker-1/kubelet')
+  t.notOk(few.readiness.isWhole, 'a node that died meanwhile is waited for again')
+
+  const many = start(1000)
+  t.strictSame(many.ready(1, 99), [])
+  t.strictSame(many.ready(100, 250), ['100 of 1000 nodes are ready', '200 of 1000 nodes are ready'])
+  t.match(many.readiness.missing, /not yet: worker-260\/kubelet is ready, and 740 more nodes$/)
+  t.equal(many.ready(251, 1000).at(-1), '1000 of 1000 nodes are ready')
+})

@@ -1,0 +1,57 @@
+// Codec: envelopes as bytes and back.
+
+import t from 'tap'
+import type { Envelope, Kind } from '../../../lib/runtime/actor/index.js'
+import { Codec } from '../../../lib/runtime/threads/links/codec.js'
+
+const envelope = (kind: Kind, body: unknown, to = 'control-0/controller'): Envelope => ({
+  kind,
+  from: 'control-0/apiserver',
+  to,
+  life: 7,
+  id: 3,
+  type: '',
+  body,
+  count: 1,
+  stamp: 0
+})
+
+t.test('what several streams say at once is written once, and is one thing to all who hear it', async t => {
+  const bytes = new Uint8Array(50_000).fill(7)
+  const others = new Uint8Array([1, 2, 3])
+  const said = [
+    envelope('items', [bytes], 'control-0/one'),
+    envelope('tell', 1),
+    envelope('items', [others], 'control-0/one'),
+    envelope('items', [bytes], 'control-0/two'),
+    envelope('items', [bytes, others], 'control-0/three'),
+    envelope('items', [bytes, others], 'control-0/four'),
+    envelope('items', [], 'control-0/five'),
+    envelope('items', [1], 'control-0/five')
+  ]
+  const [sender, receiver] = [new Codec(), new Codec()]
+  const packed = sender.pack(said)
+  t.ok(packed.length < 2.1 * bytes.length, `${packed.length} bytes`)
+  const heard = receiver.unpack(packed)
+  t.strictSame(
+    heard.map(({ body }) => body),
+    said.map(({ body }) => body)
+  )
+  const [first, fourth] = [heard[0], heard[3]].map(one => (one as Envelope).body as readonly Uint8Array[])
+  t.equal(fourth?.[0], first?.[0], 'the same bytes')
+  t.strictSame(receiver.unpack(sender.pack(said.slice(3, 4)))[0], { ...said[3] }, 'no batch refers to another')
+})
+
+t.test('texts and keys of users arrive as they were, and what follows them too', async t => {
+  const [sender, receiver] = [new Codec(), new Codec()]
+  const keyed = (key: string): object => JSON.parse(`{"a": 1, "${key}": "x", "constructor": "y"}`)
+  const bodies = [
+    ...[1, 100, 5_000].map(length => ({ text: `\ufeff${'a'.repeat(length)}` })),
+    ...['__proto__', 'toJSON', 'hasOwnProperty', 'length'].map(keyed),
+    { large: 'a'.repeat(5_000), inner: keyed('__proto__') }
+  ]
+  for (const body of [...bodies, ...bodies].flatMap((body, at) => [body, { [`plain${at % 3}`]: at }])) {
+    const [heard] = receiver.unpack(sender.pack([envelope('tell', body)]))
+    t.equal(JSON.stringify(heard), JSON.stringify(envelope('tell', body)))
+  }
+})

@@ -1,0 +1,30 @@
+import t from 'tap'
+import { memoryBytes, memoryIn, slotsMax } from '../../../../lib/runtime/threads/trace/memory.js'
+import { NameBook, NameReader } from '../../../../lib/runtime/threads/trace/name-book.js'
+
+const name = slot => `m1/${'long'.repeat(50)}${slot}`
+
+/** A name a slot, until the second generation has some. */
+function filled() {
+  const memory = memoryIn(new SharedArrayBuffer(memoryBytes))
+  const book = new NameBook(memory)
+  const numbers = []
+  for (let more = 20; more > 0; more -= book.generation) numbers.push(book.number(name(numbers.length), numbers.length))
+  return { book, reader: new NameReader(memory, text => text), numbers }
+}
+
+t.test('a name is found by its slot, in this generation and in the one before', async t => {
+  const { reader, numbers } = filled()
+  reader.learn()
+  for (const [slot, number] of numbers.entries()) t.equal(reader.at(slot, number), name(slot))
+})
+
+t.test('slots that are gone since they were copied have their own names or none, never others', async t => {
+  const { book, reader, numbers } = filled()
+  const slot = numbers.length - 1
+  reader.learn()
+  book.forgetBefore(slotsMax)
+  t.equal(reader.at(slot, numbers[slot]), name(slot), 'learned before')
+  reader.learn()
+  t.equal(reader.at(slot, numbers[slot]), undefined, 'learned too late')
+})

@@ -1,0 +1,334 @@
+import t from 'tap'
+import { memoryBytes, slotsMax } from '../../../../lib/runtime/threads/trace/memory.js'
+import { graceUs, lostAfterUs, Recall } from '../../../../lib/runtime/threads/trace/recall.js'
+import type { GapRecord, MessageRecord, TraceRecord } from '../../../../lib/runtime/trace/index.js'
+import { deliver, message, messagesIn, Stage } from './stage.js'
+
+const a = 'm1/a'
+const b = 'm2/b'
+const threadsIdle = 23
+const gapsIn = (records: readonly { readonly what: string }[]): GapRecord[] => records.filter(({ what }) => what === 'gap') as GapRecord[]
+const outline = ({ from, to, kind, type }: MessageRecord): string => `${from} ${kind}${type === '' ? '' : ` ${type}`} ${to}`
+
+t.test('an ask and what comes of it are told once each, in order, each with its cause', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  one.began(a, 'timer', 0)
+  const ask = deliver(one, two, message('ask', a, b, 'get'))
+  deliver(two, two, message('ask', b, 'm2/b:disk', 'read'))
+  const late = deliver(one, two, message('tell', a, b, 'hurry'))
+  deliver(two, two, message('answer', 'm2/b:disk', b))
+  // Whatever was handled in between, an answer comes of its request.
+  deliver(two, one, { ...message('answer', b, a), stamp: ask.stamp as number })
+  deliver(two, two, { ...message('tell', b, 'm2/c', 'done'), stamp: late.stamp as number })
+  const messages = messagesIn(stage.readAnew())
+  t.strictSame(messages.map(outline), [
+    'm1/a ask get m2/b',
+    'm2/b ask read m2/b:disk',
+    'm1/a tell hurry m2/b',
+    'm2/b:disk answer m2/b',
+    'm2/b answer m1/a',
+    'm2/b tell done m2/c'
+  ])
+  const [get, read, hurry] = messages.map(({ id }) => id)
+  t.strictSame(
+    messages.map(({ cause }) => cause),
+    [0, get, 0, read, get, 0],
+    'who is no request of its receiver is no cause of an answer'
+  )
+  t.ok(messages.every(({ sentUs, atUs }) => sentUs < atUs))
+  t.equal(hurry, messages[2]?.id)
+})
+
+t.test('what a timer does comes of the message that set it, if that is known', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const { stamp = 0 } = deliver(one, two, message('tell', a, b, 'wait'))
+  deliver(one, two, message('tell', a, b, 'other'))
+  two.began(b, 'timer', stamp)
+  deliver(two, one, message('tell', b, a, 'waited'))
+  two.began(b, 'timer', 0)
+  deliver(two, one, message('tell', b, a, 'again'))
+  const [wait, , waited, again] = messagesIn(stage.readAnew())
+  t.equal(waited?.cause, wait?.id)
+  t.equal(again?.cause, 0)
+})
+
+t.test('what an actor does first in another thread comes of what its parent handled when it had it started', async t => {
+  const stage = new Stage()
+  const [one, two, three] = [stage.thread('m1/a'), stage.thread('m2/b'), stage.thread('m2/c')]
+  deliver(one, two, message('tell', a, b, 'begin'))
+  two.spawned(b, 'm2/c')
+  deliver(one, two, message('tell', a, b, 'other'))
+  three.began('m2/c', 'start', 0)
+  deliver(three, one, message('tell', 'm2/c', a, 'born'))
+  three.began('m2/c', 'timer', 0)
+  deliver(three, one, message('tell', 'm2/c', a, 'older'))
+  const [begin, , born, older] = messagesIn(stage.readAnew())
+  t.equal(born?.cause, begin?.id)
+  t.equal(older?.cause, 0, 'and only that')
+})
+
+t.test('of threads that talk without end there is a piece of each two seconds, the same of both, and how much is missing', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const pieces = 40
+  const atOnce = 3_000
+  const pieceMs = 2 ** 21 / 1_000
+  for (let piece = 1; piece <= pieces; piece++) {
+    stage.pass(pieceMs)
+    for (const { looks } of [one, two]) looks[0] = stage.nowMs
+    for (let n = 0; n < atOnce; n++) deliver(one, two, message('tell', a, b, `${piece}`))
+  }
+  const records = stage.readAnew()
+  const messages = messagesIn(records)
+  const counts = new Map<string, number>()
+  for (const { type, isLost } of messages) if (isLost !== true) counts.set(type, (counts.get(type) ?? 0) + 1)
+  const last = Array.from({ length: 15 }, (_, at) => counts.get(`${pieces - at}`) ?? 0)
+  t.ok(
+    last.every(count => count > 1_000),
+    `${last}`
+  )
+  const told = messages.length + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0)
+  t.equal(told + atOnce - (last[0] as number), pieces * atOnce, 'all but what comes after the last piece, which shows when they go on')
+  t.notOk(
+    messages.some(({ isLost }) => isLost),
+    'what was handled unseen is not called lost'
+  )
+})
+
+t.test('who reads on misses nothing and hears nothing twice; who begins later hears the same', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const first = new Recall()
+  const told: MessageRecord[] = []
+  for (let n = 0; n < 2000; n++) {
+    deliver(one, two, message('tell', a, b, `n${n}`))
+    if (n % 400 === 0) told.push(...messagesIn(stage.read(first, false, 7)))
+  }
+  told.push(...messagesIn(stage.read(first)))
+  t.strictSame(
+    told.map(({ type }) => type),
+    Array.from({ length: 2000 }, (_, n) => `n${n}`)
+  )
+  t.strictSame(messagesIn(stage.readAnew()), told)
+  t.strictSame(
+    stage.read(first).filter(({ what }) => what !== 'load'),
+    []
+  )
+})
+
+t.test('of a thread that talks without end the latest is told, however much there is', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const recall = new Recall()
+  deliver(one, two, message('tell', a, b))
+  stage.read(recall)
+  for (let n = 0; n < 10_000; n++) deliver(one, two, message('tell', a, b))
+  const records = stage.read(recall)
+  const messages = messagesIn(records).length
+  t.ok(messages >= 1000 && messages < 9000, `${messages}`)
+  t.equal(messages + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0), 10_000)
+})
+
+t.test('while somebody watches a thread notes what will be read, whole pieces of it, and every vote', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const recall = new Recall()
+  const vote = { messages: [{ type: 'vote', term: 2 }] }
+  const records: TraceRecord[] = []
+  const read = (): void => {
+    records.push(...stage.read(recall, true))
+    stage.pass(40) // They look every 16 ms what is wanted.
+    for (const scribe of [one, two]) scribe.began(a, 'timer', 0)
+  }
+  const count = 20_000
+  read()
+  for (let n = 1; n <= count; n++) deliver(one, two, message('tell', a, b, n % 5_000 === 0 ? 'raft' : `n${n}`, n % 5_000 === 0 ? vote : {}))
+  read()
+  stage.laterUs += 2_000_000
+  read()
+  deliver(one, two, message('tell', a, b, 'after'))
+  records.push(...stage.read(recall, true))
+  const messages = messagesIn(records)
+  const numbers = messages.filter(({ type }) => type.startsWith('n')).map(({ type }) => Number(type.slice(1)))
+  t.ok(numbers.length >= 1000 && numbers.length < count / 2, `${numbers.length}`)
+  t.equal(numbers.at(-1), numbers.length, 'the first of them, without a hole')
+  t.equal(messages.filter(({ text }) => text === 'vote term 2').length, 4)
+  t.equal(messages.length + gapsIn(records).reduce((sum, gap) => sum + gap.messages, 0), count + 1)
+  t.hasStrict(messages.at(-1), { type: 'after', cause: 0, isLost: undefined })
+  t.notOk(
+    messages.some(({ isLost }) => isLost),
+    'what was handled unseen is not called lost'
+  )
+})
+
+t.test('what a thread handled and did not note is not called lost when it dies', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const recall = new Recall()
+  stage.archive.started(2, b, 'puppet', 1)
+  stage.read(recall, true)
+  stage.pass(40)
+  for (const scribe of [one, two]) scribe.began(a, 'timer', 0)
+  for (let n = 0; n < slotsMax; n++) two.handled(message('tell', b, b)) // It holds back, and the other does not.
+  for (let n = 0; n < 100; n++) deliver(one, two, message('tell', a, b))
+  stage.archive.threadEnded(2, 'killed', [b])
+  const records = stage.read(recall, true)
+  stage.laterUs += 2 * graceUs
+  records.push(...stage.read(recall, true))
+  t.ok(records.some(record => record.what === 'actor' && record.state === 'down'))
+  t.strictSame(
+    messagesIn(records).filter(({ isLost }) => isLost),
+    []
+  )
+})
+
+t.test('names that were forgotten are never taken for others', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const recall = new Recall()
+  const told: MessageRecord[] = []
+  const count = 6000
+  for (let n = 0; n < count; n++) {
+    const name = `m2/pod-${n}-${'x'.repeat(20)}`
+    deliver(one, two, message('tell', a, name, `for ${name}`))
+    if (n % 400 === 399) told.push(...messagesIn(stage.read(recall)))
+  }
+  t.equal(told.length, count)
+  const anew = stage.readAnew()
+  const late = messagesIn(anew)
+  for (const { to, type } of [...told, ...late]) if (type !== `for ${to}`) t.fail(`${type} was told as for ${to}`)
+  t.ok(late.length > 500)
+  t.equal(late.length + gapsIn(anew).reduce((sum, gap) => sum + gap.messages, 0), count)
+})
+
+t.test('what a message says is kept while somebody watches', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const recall = new Recall()
+  const say = () => {
+    one.began(a, 'timer', 0) // Looks at the clock.
+    return deliver(one, two, message('tell', a, b, 'greet', { word: 'hello' }))
+  }
+  say()
+  t.strictSame(
+    messagesIn(stage.read(recall, true)).map(({ text }) => text),
+    ['']
+  )
+  stage.pass(40) // It looks every 16 ms whether somebody does.
+  say()
+  t.strictSame(
+    messagesIn(stage.read(recall, true)).map(({ text }) => text),
+    ['word hello']
+  )
+})
+
+t.test('what an election says is kept always', async t => {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  for (const type of ['heartbeat', 'vote', 'voteResponse'])
+    deliver(one, two, message('tell', a, b, 'raft', { messages: [{ type, term: 2 }] }))
+  t.strictSame(
+    messagesIn(stage.readAnew()).map(({ text }) => text),
+    ['', 'vote term 2', 'voteResponse term 2']
+  )
+})
+
+/** Somebody who sends, and what is told of it. */
+function sender() {
+  const stage = new Stage()
+  const [one, two] = [stage.thread('m1/a'), stage.thread('m2/b')]
+  const recall = new Recall()
+  const send = (type: string) => {
+    const envelope = message('tell', a, b, type)
+    return { ...envelope, stamp: one.sent(envelope) }
+  }
+  const lost = () => messagesIn(stage.read(recall)).map(({ type, isLost }) => `${type} ${isLost}`)
+  return { stage, one, two, send, lost }
+}
+
+t.test('a message that reached nobody is told once, as lost', async t => {
+  const { stage, one, two, send, lost } = sender()
+  deliver(one, two, message('tell', a, b, 'handled'))
+  one.lost(send('cut'))
+  send('waits')
+  t.strictSame(lost(), ['handled undefined', 'cut true'])
+  stage.laterUs += lostAfterUs
+  t.strictSame(lost(), ['waits true'])
+  stage.laterUs += 2 * lostAfterUs
+  t.strictSame(lost(), [])
+})
+
+t.test('what was under way to a thread that was killed is lost soon', async t => {
+  const { stage, send, lost } = sender()
+  stage.archive.started(2, b, 'puppet', 1)
+  send('under way')
+  stage.archive.threadEnded(2, 'killed', [b])
+  t.strictSame(lost(), [])
+  stage.laterUs += 2 * graceUs
+  t.strictSame(lost(), ['under way true'])
+  stage.laterUs += 2 * lostAfterUs
+  t.strictSame(lost(), [])
+})
+
+t.test('two threads that speak in the name of one who is dead, with the same stamp', async t => {
+  const stage = new Stage()
+  const [one, two, three] = [stage.thread('m1/a'), stage.thread('m2/b'), stage.thread('m3/c')]
+  const ahead = 500_000
+  for (const thread of [one, two]) thread.handled({ ...message('tell', 'm4/x', a), stamp: ahead })
+  const notice = (to: string) => message('failure', 'm9/dead', to)
+  const [first, second] = [notice('m3/c'), notice('m3/d')]
+  first.stamp = one.sent(first)
+  second.stamp = two.sent(second)
+  t.equal(first.stamp, second.stamp)
+  three.handled(second)
+  three.handled(first)
+  stage.laterUs += 2 * lostAfterUs
+  const told = messagesIn(stage.readAnew()).filter(({ from }) => from === 'm9/dead')
+  t.hasStrict(told, [{ to: 'm3/d' }, { to: 'm3/c' }])
+  t.equal(told.length, 2)
+  t.notOk(told.some(({ isLost }) => isLost))
+})
+
+t.test('who comes late is told every state that still is, however old', async t => {
+  const stage = new Stage()
+  const { archive } = stage
+  archive.memoryFor(1, 'm1/a')
+  archive.started(1, a, 'store', 1)
+  archive.started(1, 'm1/gone', 'store', 1)
+  archive.ended('m1/gone', 'done', 2)
+  archive.network({ cut: ['m1>m2'], slowMs: {} })
+  for (let term = 0; term < 10_000; term++) archive.shown(a, { term }, 10 + term)
+  archive.started(1, b, 'store', 20_000)
+  const records = archive.since({ thread: 0, state: 0 }).states
+  t.ok(records.length < 9000)
+  t.hasStrict(
+    records.find(({ what }) => what === 'network'),
+    { cuts: ['m1>m2'] }
+  )
+  const last = new Map(records.flatMap(record => (record.what === 'actor' ? [[record.address, record] as const] : [])))
+  t.hasStrict(last.get(a), { thread: 'm1/a', state: 'running', facts: { term: 9999 } })
+  t.ok(last.has(b))
+  t.notOk(last.has('m1/gone'))
+})
+
+t.test('a pause of a thread ends for all but those who are paused alone', async t => {
+  const { archive } = new Stage()
+  for (const address of [a, b]) archive.started(1, address, 'puppet', 1)
+  archive.actorPaused(a, true)
+  archive.threadPaused([a, b], true)
+  archive.threadPaused([a, b], false)
+  const states = new Map(archive.since({ thread: 0, state: 0 }).states.flatMap(r => (r.what === 'actor' ? [[r.address, r.state]] : [])))
+  t.strictSame(
+    [...states],
+    [
+      [a, 'paused'],
+      [b, 'running']
+    ]
+  )
+})
+
+t.test('an idle cluster remembers within 10 MB', async t => {
+  t.ok(threadsIdle * memoryBytes < 10e6, `${threadsIdle * memoryBytes}`)
+})

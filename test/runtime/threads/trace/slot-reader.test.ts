@@ -1,0 +1,48 @@
+import t from 'tap'
+import { memoryBytes, memoryIn, slotsMax, untilAt, watchedAt } from '../../../../lib/runtime/threads/trace/memory.js'
+import { Scribe } from '../../../../lib/runtime/threads/trace/scribe.js'
+import { SlotReader } from '../../../../lib/runtime/threads/trace/slot-reader.js'
+import { message } from './stage.js'
+
+/** A thread that handled so many messages, the n-th with stamp n, and handles more in the midst of being read. Answers the stamps that are read. */
+function readWhile(before: number, meanwhile: number) {
+  const memory = memoryIn(new SharedArrayBuffer(memoryBytes))
+  // Somebody watches, and will read whatever comes.
+  memory.header[watchedAt] = memory.header[untilAt] = 2 ** 31 - 1
+  const scribe = new Scribe(memory, performance.now(), () => [0, 0, 0, 0])
+  let handled = 0
+  const handle = (count: number): void => {
+    for (let n = 0; n < count; n++) scribe.handled({ ...message('tell', 'm1/a', 'm2/b'), stamp: ++handled })
+  }
+  const { subarray } = memory.slots
+  memory.slots.subarray = (begin, end) => {
+    handle(meanwhile / 2) // It is asked for two parts.
+    return subarray.call(memory.slots, begin, end)
+  }
+  handle(before)
+  const slots = new SlotReader(memory)
+  const skipped = slots.take(slotsMax, scribe.nowUs())
+  const stamps: number[] = []
+  for (; slots.atUs < Number.POSITIVE_INFINITY; slots.next()) stamps.push(slots.more)
+  return { first: stamps[0] ?? before + 1, last: stamps.at(-1) ?? before, count: stamps.length, skipped: skipped?.messages ?? 0 }
+}
+
+const whole = 3 * slotsMax
+const cases: readonly { readonly before: number; readonly meanwhile: number; readonly least: number; readonly most: number }[] = [
+  { before: 0, meanwhile: 0, least: 0, most: 0 },
+  { before: 100, meanwhile: 100, least: 100, most: 100 },
+  { before: whole, meanwhile: 0, least: slotsMax - 64, most: slotsMax - 64 },
+  { before: whole, meanwhile: 1000, least: slotsMax - 1100, most: slotsMax - 1000 },
+  { before: whole, meanwhile: slotsMax, least: 0, most: 0 },
+  { before: whole, meanwhile: 5 * slotsMax, least: 0, most: 0 }
+]
+
+t.test('of what is written over while it is copied nothing is shown', async t => {
+  for (const { before, meanwhile, least, most } of cases) {
+    const { first, last, count, skipped } = readWhile(before, meanwhile)
+    const name = `${before} messages, and ${meanwhile} more`
+    t.ok(count >= least && count <= most, `${name}: ${count}`)
+    t.strictSame([first, last], [before - count + 1, before], name)
+    t.equal(skipped, before - count, name)
+  }
+})

@@ -1,0 +1,85 @@
+// Stage: threads that exist only as memories: what they note is played by a test, and read as the trace port reads it.
+
+import type { Envelope } from '../../../../lib/runtime/actor/index.js'
+import { Archive } from '../../../../lib/runtime/threads/trace/archive.js'
+import { memoryIn } from '../../../../lib/runtime/threads/trace/memory.js'
+import { Recall, settleUs } from '../../../../lib/runtime/threads/trace/recall.js'
+import { type Clock, Scribe } from '../../../../lib/runtime/threads/trace/scribe.js'
+import type { MessageRecord, TraceRecord } from '../../../../lib/runtime/trace/index.js'
+
+export const message = (kind: Envelope['kind'], from: string, to: string, type = '', body?: unknown): Envelope => ({
+  kind,
+  from,
+  to,
+  life: 0,
+  id: 0,
+  type,
+  body,
+  count: 0,
+  stamp: 0
+})
+
+const lookMs = 0.02 // About what a thread does between two looks at the clock.
+
+/** Time that passes by itself only while it is looked at: what a test sees depends on no machine's speed. */
+class StageClock implements Clock {
+  nowMs = 1_000
+
+  now(): number {
+    this.nowMs += lookMs
+    return this.nowMs
+  }
+}
+
+export class Stage {
+  /** How much later it is than it is. */
+  laterUs = 2 * settleUs
+  readonly #own = new StageClock()
+  readonly #clock: Clock
+  readonly originMs: number
+  readonly archive = new Archive(() => Math.floor((this.#clock.now() - this.originMs) * 1000) + this.laterUs)
+  #ordinalLast = 0
+
+  /** `clock`: of threads that do exist; else `pass` moves time. */
+  constructor(clock?: Clock) {
+    this.#clock = clock ?? this.#own
+    this.originMs = this.#clock.now()
+  }
+
+  get nowMs(): number {
+    return this.#clock.now()
+  }
+
+  pass(ms: number): void {
+    this.#own.nowMs += ms
+  }
+
+  thread(name: string): Scribe {
+    return new Scribe(memoryIn(this.memory(name)), this.originMs, () => [1, 2, 3, 4], this.#clock)
+  }
+
+  memory(name: string): SharedArrayBuffer {
+    return this.archive.memoryFor(++this.#ordinalLast, name)
+  }
+
+  /** Everything that is there for that reader. */
+  read(recall: Recall, isWatched = false, pageSize = 1000): TraceRecord[] {
+    recall.look(this.archive.since(recall.progress), isWatched)
+    const records: TraceRecord[] = []
+    while (!recall.isOver) records.push(...recall.tell(pageSize))
+    return records
+  }
+
+  readAnew(): TraceRecord[] {
+    return this.read(new Recall())
+  }
+}
+
+export const messagesIn = (records: readonly TraceRecord[]): MessageRecord[] => records.filter(record => record.what === 'message')
+
+/** It is sent, and handled. */
+export function deliver(from: Scribe, to: Scribe, envelope: Envelope): Envelope {
+  const sent = { ...envelope, stamp: from.sent(envelope) }
+  to.handled(sent)
+  return sent
+}

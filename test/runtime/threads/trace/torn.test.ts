@@ -1,0 +1,52 @@
+import { Worker } from 'node:worker_threads'
+import t from 'tap'
+import { machineMs } from '../../../../lib/runtime/threads/clocks/clock.js'
+import { Recall } from '../../../../lib/runtime/threads/trace/recall.js'
+import type { TraceRecord } from '../../../../lib/runtime/trace/index.js'
+import { Stage } from './stage.js'
+
+const readsMin = 5
+/** So much is read before the thread is killed: how many reads that takes depends on the machine. */
+const enough = { message: 10_000, note: 100, texts: 100 }
+const limitMs = 60_000
+const pauseMs = 5
+
+/** Whether all of it was written by one `deliver` or `logged`. */
+function isWhole(record: TraceRecord): boolean {
+  if (record.what === 'note') return record.address === `m1/a${record.fields.n}`
+  if (record.what !== 'message') return true
+  const number = record.type.slice(1)
+  const isSame = record.from === `m1/a${number}` && record.to === `m2/b${number}`
+  return isSame && (record.text === '' || record.text === `n ${number}`) && record.atUs >= record.sentUs
+}
+
+t.test('what is read of a thread that writes all the time is whole, and so is what is left of it when it was killed', async t => {
+  const stage = new Stage(performance)
+  const worker = new Worker(new URL('./writer.js', import.meta.url), { workerData: { memory: stage.memory('m1/a'), beganMs: machineMs() } })
+  const recall = new Recall()
+  const counts = { message: 0, note: 0, texts: 0 }
+  const read = (by: Recall): number => {
+    const records = stage.read(by, true)
+    let lastUs = 0
+    for (const record of records) {
+      if (record.what === 'message' && record.atUs < lastUs) t.fail(`${record.atUs} was told after ${lastUs}`)
+      if (record.what === 'message') lastUs = record.atUs
+      if (!isWhole(record)) t.fail(JSON.stringify(record))
+      if (record.what === 'message' || record.what === 'note') counts[record.what]++
+      if (record.what === 'message' && record.text !== '') counts.texts++
+    }
+    return records.filter(({ what }) => what === 'message').length
+  }
+  const isEnough = () => counts.message > enough.message && counts.note > enough.note && counts.texts > enough.texts
+  const untilMs = performance.now() + limitMs
+  for (let reads = 0; (reads < readsMin || !isEnough()) && performance.now() < untilMs; ) {
+    if (read(recall) > 0 && read(new Recall()) > 0) reads++ // One who begins anew reads what is being written over.
+    await new Promise(resolve => setTimeout(resolve, pauseMs))
+  }
+  await worker.terminate()
+  stage.archive.threadEnded(1, 'killed', [])
+  t.ok(read(new Recall()) > 1000, 'it is remembered')
+  read(recall)
+  t.equal(read(recall), 0)
+  t.ok(isEnough(), JSON.stringify(counts))
+})
