@@ -27,15 +27,15 @@ interface Known {
   readonly catalogue: Catalogue
   readonly cache: WatchCache
   readonly schemas: ServedSchemas
-  readonly sealer: EncryptionTransformer
+  readonly transformer: EncryptionTransformer
 }
 
-export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogue, cache, schemas, sealer }: Known): Serving => ({
+export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogue, cache, schemas, transformer }: Known): Serving => ({
   ctx,
   cache,
   definitions: new CrdRegistry(catalogue),
-  store: new StoreClient(options.stores, ctx, options.findStores, sealer),
-  transformer: sealer,
+  store: new StoreClient(options.stores, ctx, options.findStores, transformer),
+  transformer,
   settings: options.settings ?? {},
   metrics: new Metrics(),
   schemas: schemas.schemas,

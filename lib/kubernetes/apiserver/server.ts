@@ -82,13 +82,13 @@ export class ApiServer {
       catalogue,
       cache,
       schemas: this.#schemas,
-      sealer: new EncryptionTransformer(ctx, catalogue, options.settings?.encryption?.sealings)
+      transformer: new EncryptionTransformer(ctx, catalogue, options.settings?.encryption?.sealings)
     })
     catalogue.follow(({ removed }) => this.#endWatchesOf(removed))
     this.#defaults = new DefaultObjects(this.serving, this.#send)
     const upkeep = new CrdReconciler(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
     new Availability(this.serving, (path, body) => this.#ownRequest('PATCH', path, body, patchTypes.merge)).start()
-    cache.follow(customResourceDefinitionKind as unknown as Kind, shelf => upkeep.follow(shelf))
+    cache.follow(customResourceDefinitionKind as unknown as Kind, cacher => upkeep.follow(cacher))
     const server = this
     this.#late = new ConvertedWatches(this.serving, this.broadcast, () => this.#outlet)
     this.#outlet = {
@@ -111,7 +111,7 @@ export class ApiServer {
       answer: (later, outcome) => ctx.answer(later, outcome),
       log: (event, fields) => ctx.log(event, fields),
       changed(changes) {
-        for (const [shelf, events] of changes) server.broadcast.publish(shelf, events, server.#outlet)
+        for (const [cacher, events] of changes) server.broadcast.publish(cacher, events, server.#outlet)
         cache.tellFollowers(changes.keys())
       },
       loaded(again) {
@@ -179,7 +179,7 @@ export class ApiServer {
   }
 
   *#serveHttp(request: HttpRequest): Flow<void> {
-    const { ctx, audit, flowControl: gate } = this.serving
+    const { ctx, audit, flowControl } = this.serving
     const stream = new StreamedAnswer(ctx, request.id)
     let audited: AuditedRequest | undefined
     let pass: Seat | undefined
@@ -196,9 +196,9 @@ export class ApiServer {
         throw errors.internalError('failed to store audit event')
       }
       const incoming = yield* decided(() => incomingOfHttp(this.serving, request, requestTimeoutMs, user, audited))
-      pass = yield* gate.enter(incoming)
+      pass = yield* flowControl.enter(incoming)
       if (pass !== undefined) marks = audited === undefined ? pass.class.headers : { ...marks, ...pass.class.headers }
-      yield* this.#answerHttp(request, incoming, stream, marks, () => gate.leave(pass))
+      yield* this.#answerHttp(request, incoming, stream, marks, () => flowControl.leave(pass))
     } catch (error) {
       const isCrowded = error instanceof TooManyRequests
       const reply = isCrowded ? error.reply : this.#errorReply(error)
@@ -206,7 +206,7 @@ export class ApiServer {
       if (stream.hasBegun) stream.abort()
       else respond(ctx, request, { reply, warnings: [], ...(isCrowded && { form: 'forwarded' }) }, this.#protobuf, marks)
     } finally {
-      gate.leave(pass)
+      flowControl.leave(pass)
       audited?.over()
       this.#running.delete(request.id)
     }
@@ -268,18 +268,18 @@ export class ApiServer {
 
   *watch(turn: WatchTurn, from: string, request: ApiRequest): Flow<void | Refusal> {
     const incoming = incomingOfMessage(from, request, requestTimeoutMs, this.serving.audit)
-    const { flowControl: gate } = this.serving
+    const { flowControl } = this.serving
     let pass: Seat | undefined
     try {
-      pass = yield* gate.enter(incoming)
-      yield* this.#watched(turn, from, incoming, () => gate.leave(pass))
+      pass = yield* flowControl.enter(incoming)
+      yield* this.#watched(turn, from, incoming, () => flowControl.leave(pass))
       return undefined
     } catch (error) {
       const reply = this.#errorReply(error)
       incoming.audited?.answers(reply)
       return statusRefusal(reply)
     } finally {
-      gate.leave(pass)
+      flowControl.leave(pass)
     }
   }
 

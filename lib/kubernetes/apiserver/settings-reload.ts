@@ -1,4 +1,4 @@
-// FollowedFile: reads a file of settings again and again, and uses what it says once it is another, as upstream does. One that is wrong changes nothing,
+// Settings reload: reads a file of settings again and again, and uses what it says once it is another, as upstream does. One that is wrong changes nothing,
 // and is told of in the log.
 
 import { namedFilesPort } from '../../io/named-files/index.js'
@@ -14,21 +14,16 @@ const readEveryMs = 5_000
 const readTimeoutMs = 5_000
 
 /** Those that the flags name, and want to be followed. */
-export function followSettings({
-  ctx,
-  transformer: sealer,
-  authenticator: identity,
-  settings: { encryption, authentication }
-}: Serving): void {
+export function followSettings({ ctx, transformer, authenticator, settings: { encryption, authentication } }: Serving): void {
   const follow = (path: string | undefined, use: Use): void => void (path !== undefined && ctx.run(followFile(ctx, path, use)))
   follow(encryption?.file, value => {
     const read = encryptedResourcesOf(value)
-    if (read.ok) sealer.use(read.sealings)
+    if (read.ok) transformer.use(read.sealings)
     return read.ok ? [] : read.faults
   })
   follow(authentication?.file, value => {
     const read = authenticationOf(value)
-    if (read.ok) identity.use(read.configuration)
+    if (read.ok) authenticator.use(read.configuration)
     return read.ok ? [] : read.faults
   })
 }

@@ -172,8 +172,8 @@ export const apiAnimals: readonly Animal[] = [
     file: 'lib/kubernetes/apiserver/verbs/page.ts',
     // Whether the cache is still of that revision is asked twice: before the store is asked, and after.
     replace: [
-      ['if (revision <= cache.revision && revision >= shelf.lastRevision) {', 'if (revision <= cache.revision) {'],
-      ['if (shelf.lastRevision <= revision) return fromCache(', 'return fromCache(']
+      ['if (revision <= cache.revision && revision >= cacher.lastRevision) {', 'if (revision <= cache.revision) {'],
+      ['if (cacher.lastRevision <= revision) return fromCache(', 'return fromCache(']
     ],
     habitat: 'apiservers',
     caught: { seeds: 6, of: 12 },

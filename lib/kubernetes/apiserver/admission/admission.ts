@@ -13,7 +13,7 @@ interface Handlers {
   readonly admit: readonly Plugin[]
   readonly allocate: readonly Plugin[]
   readonly validate: readonly Plugin[]
-  readonly ride: readonly Plugin[]
+  readonly txnPart: readonly Plugin[]
 }
 
 export interface PluginChoice {
@@ -52,7 +52,7 @@ export class AdmissionChain {
       admit: found.filter(({ admit }) => admit !== undefined),
       allocate: found.filter(({ allocate }) => allocate !== undefined),
       validate: found.filter(({ validate }) => validate !== undefined),
-      ride: found.filter(({ txnPart: ride }) => ride !== undefined)
+      txnPart: found.filter(({ txnPart }) => txnPart !== undefined)
     }
   }
 }
@@ -121,28 +121,28 @@ export function* admitWhole(serving: Serving, admission: Admission): Flow<void> 
 /** What goes along with the write of an object, and the object as it is to be written. */
 export interface TxnParts {
   readonly object: ApiObject | undefined
-  readonly riders: readonly TxnPart[]
+  readonly txnParts: readonly TxnPart[]
 }
 
 const nobody: readonly TxnPart[] = []
 
 export function* collectTxnParts(serving: Serving, admission: Admission): Flow<TxnParts> {
-  const plugins = handlersOf(serving, admission).ride
-  if (plugins.length === 0) return { object: admission.object, riders: nobody }
-  const riders: TxnPart[] = []
+  const plugins = handlersOf(serving, admission).txnPart
+  if (plugins.length === 0) return { object: admission.object, txnParts: nobody }
+  const txnParts: TxnPart[] = []
   let { object } = admission
   let isWhole = false
   try {
     for (const plugin of plugins) {
       const asked = plugin.txnPart?.(serving, object === admission.object ? admission : { ...admission, object })
-      const rider = asked !== undefined && 'next' in asked ? yield* asked : asked
-      if (rider === undefined) continue
-      riders.push(rider)
-      object = rider.object ?? object
+      const part = asked !== undefined && 'next' in asked ? yield* asked : asked
+      if (part === undefined) continue
+      txnParts.push(part)
+      object = part.object ?? object
     }
     isWhole = true
   } finally {
-    if (!isWhole) for (const rider of riders) rider.settled?.(undefined) // Others wait for their turns.
+    if (!isWhole) for (const part of txnParts) part.settled?.(undefined) // Others wait in line behind them.
   }
-  return { object, riders }
+  return { object, txnParts }
 }

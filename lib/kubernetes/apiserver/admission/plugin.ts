@@ -1,7 +1,7 @@
 // Plugin: one admission plugin: what it looks at, as data, and what it does there.
 //
 // A plugin is one file and one line in `plugins.ts`. It refuses by throwing a Status, and may wait: then it is a flow. What it has to write
-// or to compare itself rides along with the object, in the same transaction, so that nothing is counted or taken twice.
+// or to compare itself is a `TxnPart`: it goes with the object, in the same transaction, so that nothing is counted or taken twice.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'

@@ -126,8 +126,8 @@ export class Availability {
   /** False: somebody else wrote it meanwhile, or the store does not answer. */
   *#write({ name }: Pick<Remote, 'name'>, condition: Condition): Flow<boolean> {
     const { cache, ctx } = this.#serving
-    const shelf = cache.cacherOf(apiServiceKind)
-    const service = shelf.get(shelf.prefix + name)?.object() as (ApiService & ApiObject) | undefined
+    const cacher = cache.cacherOf(apiServiceKind)
+    const service = cacher.get(cacher.prefix + name)?.object() as (ApiService & ApiObject) | undefined
     if (service === undefined) return true
     const { metadata, status } = service
     const conditions = setCondition(status?.conditions, condition, ctx.clusterMs)

@@ -102,8 +102,8 @@ export class Remotes {
     this.#all = new Map()
     this.#orders = new Map()
     if (this.#catalogue.get(apiServiceKind.group, apiServiceKind.version, apiServiceKind.plural) === undefined) return
-    const shelf = this.#cache.cacherOf(apiServiceKind)
-    shelf.visit(shelf.prefix, '', entry => {
+    const cacher = this.#cache.cacherOf(apiServiceKind)
+    cacher.visit(cacher.prefix, '', entry => {
       const known = this.#read.get(entry) ?? (entry.object() as ApiService & ApiObject)
       this.#read.set(entry, known)
       this.#add(known)

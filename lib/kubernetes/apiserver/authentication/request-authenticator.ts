@@ -1,4 +1,4 @@
-// Identity: who sends a request over HTTPS: whom a proxy speaks for, else the certificate, else the token; who shows nothing is anonymous, if that is
+// RequestAuthenticator: who sends a request over HTTPS: whom a proxy speaks for, else the certificate, else the token; who shows nothing is anonymous, if that is
 // allowed (apiserver, pkg/authentication; kubernetes, pkg/kubeapiserver/authenticator/config.go).
 
 import type { HttpRequest } from '../../../io/http/index.js'

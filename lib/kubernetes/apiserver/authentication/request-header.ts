@@ -1,4 +1,4 @@
-// ProxiedUser: who asks by a proxy that says whom it speaks for: `X-Remote-User` and the like, believed if the proxy shows a certificate of the authority
+// Request header: who asks by a proxy that says whom it speaks for: `X-Remote-User` and the like, believed if the proxy shows a certificate of the authority
 // that `--requestheader-client-ca-file` names (apiserver, pkg/authentication/request/headerrequest).
 
 import type { HttpRequest } from '../../../io/http/index.js'

@@ -1,4 +1,4 @@
-// Authenticators: all that say whose a token is, in upstream's order. Each is there if its settings ask for it.
+// Token authenticators: all that say whose a token is, in upstream's order. Each is there if its settings ask for it.
 
 import type { ApiserverSettings, ServerContext } from '../serving.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'

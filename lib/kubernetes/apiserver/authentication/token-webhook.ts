@@ -1,4 +1,4 @@
-// WebhookTokens: asks another server whose a token is: `--authentication-token-webhook-config-file` (apiserver,
+// Token webhook: asks another server whose a token is: `--authentication-token-webhook-config-file` (apiserver,
 // plugin/pkg/authenticator/token/webhook). What it says counts for a while.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -68,8 +68,8 @@ export class DefaultObjects {
 
   /** False: the store does not answer. */
   *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
-    const shelf = this.#serving.cache.cacherOf(stored)
-    if (shelf.get(`${shelf.prefix}${object.metadata.name}`) !== undefined) return true
+    const cacher = this.#serving.cache.cacherOf(stored)
+    if (cacher.get(`${cacher.prefix}${object.metadata.name}`) !== undefined) return true
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
 
@@ -107,10 +107,10 @@ export class DefaultObjects {
     const { cache, ctx } = this.#serving
     if (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) return false
     const wanted = this.#served(true)
-    const shelf = cache.cacherOf(apiServiceKind)
+    const cacher = cache.cacherOf(apiServiceKind)
     const gone: string[] = []
     const known = new Set<string>()
-    shelf.visit(shelf.prefix, '', entry => {
+    cacher.visit(cacher.prefix, '', entry => {
       const { metadata } = entry.object() as ApiService & ApiObject
       known.add(metadata.name ?? '')
       if (metadata.labels?.[managed] === whileServed && !wanted.has(metadata.name ?? '')) gone.push(metadata.name ?? '')

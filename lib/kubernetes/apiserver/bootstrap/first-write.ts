@@ -1,4 +1,4 @@
-// Created: objects that every cluster has, written in one transaction if none of them is there yet.
+// First write: objects that every cluster has, written in one transaction if none of them is there yet.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreOp } from '../../../store/storage/index.js'

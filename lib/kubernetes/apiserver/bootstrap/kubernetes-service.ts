@@ -1,4 +1,4 @@
-// OwnService: the Service `kubernetes` comes back when somebody deletes it, as `kubectl delete services --all` does (upstream's kubernetesservice
+// Kubernetes Service: the Service `kubernetes` comes back when somebody deletes it, as `kubectl delete services --all` does (upstream's kubernetesservice
 // controller). Without it no pod reaches the API.
 
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -14,7 +14,7 @@ export function* keepOwnService({ cache, ctx }: Serving, make: () => Flow<void>)
     yield* make()
     isBusy = false
   }
-  cache.follow(serviceKind as unknown as Kind, shelf => {
-    if (!isBusy && shelf.get(`${shelf.prefix}default/kubernetes`) === undefined) ctx.run(remake())
+  cache.follow(serviceKind as unknown as Kind, cacher => {
+    if (!isBusy && cacher.get(`${cacher.prefix}default/kubernetes`) === undefined) ctx.run(remake())
   })
 }

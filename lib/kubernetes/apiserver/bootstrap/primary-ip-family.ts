@@ -1,4 +1,4 @@
-// FirstFamily: of which family the first addresses of this cluster's Services are. They keep them for life, and components, nodes and pods
+// Primary IP family: of which family the first addresses of this cluster's Services are. They keep them for life, and components, nodes and pods
 // have addresses of the same: data of the one family cannot be served with a range of the other.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
@@ -20,8 +20,8 @@ export function* awaitFamilyFault(serving: Serving): Flow<string | undefined> {
     yield* sleep('real', retryMs)
   }
   const found = <T extends ApiObject>(kind: Kind<T>, path: string): T | undefined => {
-    const shelf = serving.cache.cacherOf(kind as unknown as Kind)
-    return shelf.get(`${shelf.prefix}${path}`)?.object() as T | undefined
+    const cacher = serving.cache.cacherOf(kind as unknown as Kind)
+    return cacher.get(`${cacher.prefix}${path}`)?.object() as T | undefined
   }
   const service = found(serviceKind, 'default/kubernetes')
   const range = found(serviceCIDRKind, firstServiceRange)

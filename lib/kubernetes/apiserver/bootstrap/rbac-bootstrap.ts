@@ -1,4 +1,4 @@
-// Role bootstrap: writes the default roles and bindings at the start of an apiserver. A new cluster gets them at once, in two transactions:
+// RBAC bootstrap: writes the default roles and bindings at the start of an apiserver. A new cluster gets them at once, in two transactions:
 // those of controllers and of namespaces, and then all others. One of etcd may hold 128 operations, and they are more. Where some are there
 // already, each is looked at.
 

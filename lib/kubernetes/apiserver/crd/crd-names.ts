@@ -1,6 +1,6 @@
-// DefinitionNames: whoever changes a CustomResourceDefinition is told in the same transaction which of its names are its own, and whether its
+// CRD names: whoever changes a CustomResourceDefinition is told in the same transaction which of its names are its own, and whether its
 // group is approved; the entry in managedFields is as that of upstream's controllers. A new one is stored without conditions, as upstream's,
-// and gets them in a write of its own (upkeep.ts): who watches for `Established` waits for a change.
+// and gets them in a write of its own (crd-reconciler.ts): who watches for `Established` waits for a change.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { type CustomResourceDefinition, judgeApproval, judgeNames } from '../../kinds/index.js'

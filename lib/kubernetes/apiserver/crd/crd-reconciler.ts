@@ -1,4 +1,4 @@
-// Upkeep: what becomes of CustomResourceDefinitions after they were written: one that is deleted goes once its objects have gone, and a name
+// CrdReconciler: what becomes of CustomResourceDefinitions after they were written: one that is deleted goes once its objects have gone, and a name
 // that is free is given to whoever wants it.
 //
 // Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
@@ -39,8 +39,8 @@ export class CrdReconciler {
   }
 
   /** Whenever definitions have changed. */
-  follow(shelf: Cacher): void {
-    this.#serving.definitions.follow(shelf)
+  follow(cacher: Cacher): void {
+    this.#serving.definitions.follow(cacher)
     for (const definition of this.#serving.definitions.all) {
       const { isTerminating, holdsObjects, isContested } = definition
       if (isTerminating ? holdsObjects : isContested) this.#start(definition, isTerminating)
@@ -102,10 +102,10 @@ export class CrdReconciler {
   #placesOf(kind: Kind): string[] {
     const { cache, catalogue } = this.#serving
     const { stored } = catalogue.of(kind)
-    const shelf = cache.cacherOf(stored)
+    const cacher = cache.cacherOf(stored)
     const namespaces = new Set<string>()
-    shelf.visit(shelf.prefix, '', ({ key }) => {
-      namespaces.add(kind.namespaced ? (key.slice(shelf.prefix.length).split('/', 1)[0] as string) : '')
+    cacher.visit(cacher.prefix, '', ({ key }) => {
+      namespaces.add(kind.namespaced ? (key.slice(cacher.prefix.length).split('/', 1)[0] as string) : '')
       return undefined
     })
     const root = `/apis/${kind.group}/${kind.version}`
@@ -119,8 +119,8 @@ export class CrdReconciler {
   }
 
   #read(name: string): CustomResourceDefinition | undefined {
-    const shelf = this.#serving.cache.cacherOf(customResourceDefinitionKind as unknown as Kind)
-    return shelf.get(shelf.prefix + name)?.object() as CustomResourceDefinition | undefined
+    const cacher = this.#serving.cache.cacherOf(customResourceDefinitionKind as unknown as Kind)
+    return cacher.get(cacher.prefix + name)?.object() as CustomResourceDefinition | undefined
   }
 
   /** Only what was read is written over. */

@@ -1,4 +1,4 @@
-// Definitions: the CustomResourceDefinitions this server knows, and the kinds it serves for them. Every server follows them in its watch cache,
+// CrdRegistry: the CustomResourceDefinitions this server knows, and the kinds it serves for them. Every server follows them in its watch cache,
 // so that all serve the same, after a restart, too.
 //
 // A definition may be a megabyte: its outline is read when it changes, and what is kept of it is what others ask for.
@@ -61,12 +61,12 @@ export class CrdRegistry {
   }
 
   /** Whenever one has changed. */
-  follow(shelf: Cacher): void {
+  follow(cacher: Cacher): void {
     const present = new Set<string>()
     const added: Kind[] = []
     const removed: Kind[] = []
-    shelf.visit(shelf.prefix, '', entry => {
-      const name = entry.key.slice(shelf.prefix.length)
+    cacher.visit(cacher.prefix, '', entry => {
+      const name = entry.key.slice(cacher.prefix.length)
       present.add(name)
       const before = this.#known.get(name)
       if (before?.revision === entry.revision) return undefined

@@ -1,4 +1,4 @@
-// Custom documents: which OpenAPI documents are of kinds that brought their schema with them, and so are written here rather than by the build.
+// CRD OpenAPI: which OpenAPI documents are of kinds that brought their schema with them, and so are written here rather than by the build.
 //
 // They are written when they are asked for, and not kept: what is kept is a hash of what each kind says, by which clients know a document.
 

@@ -1,4 +1,4 @@
-// Flow control: the FlowSchemas and PriorityLevelConfigurations that upstream makes at its start (apiserver,
+// Default configuration: the FlowSchemas and PriorityLevelConfigurations that upstream makes at its start (apiserver,
 // pkg/apis/flowcontrol/bootstrap/default.go).
 
 import type { ApiObject } from '../../object/index.js'

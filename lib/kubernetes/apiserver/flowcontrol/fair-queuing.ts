@@ -1,4 +1,4 @@
-// Level: the seats of one priority level, and the requests that wait for them (apiserver, pkg/util/flowcontrol/fairqueuing).
+// Fair queuing: the seats of one priority level, and the requests that wait for them (apiserver, pkg/util/flowcontrol/fairqueuing).
 //
 // Guarantee: no request waits while there are seats for it and nobody waits longer; flows that wait get seats in equal measure, by the time for which
 // they keep them. While nobody waits, a request costs a comparison and a sum: it is given no queue.

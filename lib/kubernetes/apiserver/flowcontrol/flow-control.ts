@@ -1,4 +1,4 @@
-// Gate: how requests come in: as many at once as their priority level has seats, and of those who wait each flow in turn.
+// FlowControl: how requests come in: as many at once as their priority level has seats, and of those who wait each flow in turn.
 //
 // What it decides is in `level.ts` and `shares.ts`. Here it is found out which level a request is of, and whoever has to wait is held up. A request
 // for which there are seats passes in the same turn.
@@ -91,21 +91,21 @@ export class FlowControl {
 
   /** Once there are seats for it; undefined: it is not counted. Throws `TooManyRequests`, if there are none and too many wait, or if it would take too long. */
   *enter(incoming: Incoming): Flow<Seat | undefined> {
-    const pass = this.#arrive(incoming)
-    if (pass?.state !== 'waiting') return pass
-    this.#waiting.set(pass.id, pass)
-    const { counts } = pass.class
+    const seat = this.#arrive(incoming)
+    if (seat?.state !== 'waiting') return seat
+    this.#waiting.set(seat.id, seat)
+    const { counts } = seat.class
     counts.waiting++
     let isIn = false
     try {
-      const answer = yield* ask(this.#ctx.self, Math.min(waitMsMax, incoming.timeoutMs * waitShare), 'seat', { id: pass.id })
-      if (!answer.ok) throw this.#refusal(pass.class, 'time-out')
+      const answer = yield* ask(this.#ctx.self, Math.min(waitMsMax, incoming.timeoutMs * waitShare), 'seat', { id: seat.id })
+      if (!answer.ok) throw this.#refusal(seat.class, 'time-out')
       isIn = true
-      return pass
+      return seat
     } finally {
-      this.#waiting.delete(pass.id)
+      this.#waiting.delete(seat.id)
       counts.waiting--
-      if (!isIn) this.leave(pass) // Refused, or its client is gone.
+      if (!isIn) this.leave(seat) // Refused, or its client is gone.
     }
   }
 
@@ -118,19 +118,19 @@ export class FlowControl {
     const { level, schema } = found
     const seats = level.share.isExempt ? 1 : widthOf({ cache: this.#cache, catalogue: this.#catalogue }, target, level.widthMax)
     const flow = level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
-    const pass: Seat = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
+    const seat: Seat = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
     found.counts.served++
-    if (level.seats.arrive(pass) && pass.state === 'served') return pass
+    if (level.seats.arrive(seat) && seat.state === 'served') return seat
     this.#borrow()
-    if (pass.state === 'new' && !level.seats.arrive(pass))
+    if (seat.state === 'new' && !level.seats.arrive(seat))
       throw this.#refusal(found, level.queuing === undefined ? 'concurrency-limit' : 'queue-full')
-    return pass
+    return seat
   }
 
   /** Answered when there are seats for it. */
   announce(id: number, later: Later<void>): void {
-    const pass = this.#waiting.get(id)
-    if (pass?.state === 'waiting') pass.later = later
+    const seat = this.#waiting.get(id)
+    if (seat?.state === 'waiting') seat.later = later
     else this.#ctx.answer(later, undefined)
   }
 
@@ -149,8 +149,8 @@ export class FlowControl {
   }
 
   /** As often as one likes. */
-  leave(pass: Seat | undefined): void {
-    if (pass !== undefined) this.#call(pass.class.level.seats.leave(pass))
+  leave(seat: Seat | undefined): void {
+    if (seat !== undefined) this.#call(seat.class.level.seats.leave(seat))
   }
 
   #call(served: readonly Entrant[]): void {

@@ -1,4 +1,4 @@
-// Schemas: which flow schema a request is of: the first that matches, by precedence (apiserver, pkg/util/flowcontrol/rule.go).
+// Flow schemas: which flow schema a request is of: the first that matches, by precedence (apiserver, pkg/util/flowcontrol/rule.go).
 
 import type { FlowSchema, PolicyRules } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'

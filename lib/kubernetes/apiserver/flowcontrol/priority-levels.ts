@@ -1,4 +1,4 @@
-// Levels: the flow schemas and priority levels that count now: those of the store, and those without which no request would have one.
+// Priority levels: the flow schemas and priority levels that count now: those of the store, and those without which no request would have one.
 
 import {
   type FlowSchema,

@@ -1,4 +1,4 @@
-// Upkeep: what flow schemas say of their priority level, `Dangling`; and the objects without which some request would have no level, made again if somebody
+// Reconciler: what flow schemas say of their priority level, `Dangling`; and the objects without which some request would have no level, made again if somebody
 // deletes them. The other default objects come back after a minute, as they were (apiserver, pkg/util/flowcontrol and pkg/registry/flowcontrol/ensurer).
 //
 // Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.

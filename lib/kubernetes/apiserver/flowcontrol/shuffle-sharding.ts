@@ -1,4 +1,4 @@
-// Hands: which queues a flow may use, so that two flows seldom share all of theirs (apiserver, pkg/util/shufflesharding).
+// Shuffle sharding: which queues a flow may use, so that two flows seldom share all of theirs (apiserver, pkg/util/shufflesharding).
 
 import { Sha256 } from '../../../runtime/std/index.js'
 

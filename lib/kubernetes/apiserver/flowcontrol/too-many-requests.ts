@@ -1,4 +1,4 @@
-// Crowded: what a client is told for whom there is no seat, nor a place to wait: as upstream, in plain text.
+// TooManyRequests: what a client is told for whom there is no seat, nor a place to wait: as upstream, in plain text.
 
 import { errors, StatusError } from '../../object/index.js'
 import type { Reply } from '../serving.js'

@@ -172,10 +172,10 @@ const gauge = (name: string, help: string, samples: readonly Sample[]): Family =
 
 /** The document. */
 export function* answerMetrics(serving: Serving): Flow<Reply> {
-  const { ctx, flowControl: gate, metrics } = serving
+  const { ctx, flowControl, metrics } = serving
   const families = [
     ...metrics.families(ctx.nowMs),
-    ...gate.families(),
+    ...flowControl.families(),
     ...objectsOf(serving),
     ...auditOf(serving),
     buildInfo,
@@ -195,12 +195,12 @@ function auditOf({ audit }: Serving): Family[] {
 }
 
 function objectsOf({ cache }: Serving): Family[] {
-  const shelves = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
-  const named = shelves.map(({ group, resource, size }) => ({
+  const cachers = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
+  const named = cachers.map(({ group, resource, size }) => ({
     labels: { resource: group === '' ? resource : `${resource}.${group}` },
     value: size
   }))
-  const grouped = shelves.map(({ group, resource, size }) => ({ labels: { group, resource }, value: size }))
+  const grouped = cachers.map(({ group, resource, size }) => ({ labels: { group, resource }, value: size }))
   return [
     gauge('apiserver_storage_objects', 'Objects that are stored; deprecated upstream for apiserver_resource_objects.', named),
     gauge('apiserver_resource_objects', 'Objects that are stored.', grouped)

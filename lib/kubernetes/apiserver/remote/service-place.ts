@@ -18,8 +18,8 @@ interface ServiceName {
 /** As the cache has it; undefined: there is none. */
 export function coreObject<T extends ApiObject>(serving: Serving, plural: string, namespace: string, name: string): T | undefined {
   const resource = serving.catalogue.get('', 'v1', plural)
-  const shelf = resource && serving.cache.cacherOf(resource.stored)
-  return resource && (shelf?.get(keyOf(resource, namespace, name))?.object() as T | undefined)
+  const cacher = resource && serving.cache.cacherOf(resource.stored)
+  return resource && (cacher?.get(keyOf(resource, namespace, name))?.object() as T | undefined)
 }
 
 export const portNumber = (text: string): number | undefined => (/^\d{1,5}$/.test(text) ? Number(text) : undefined)
@@ -60,9 +60,9 @@ export function placesOfService(serving: Serving, { namespace, name, port }: Ser
 
 /** Whoever writes slices by hand has no Endpoints. */
 function slicesOf({ cache }: Serving, namespace: string, name: string): readonly EndpointSlice[] {
-  const shelf = cache.cacherOf(endpointSliceKind)
+  const cacher = cache.cacherOf(endpointSliceKind)
   const found: EndpointSlice[] = []
-  shelf.visit(`${shelf.prefix}${namespace}/`, '', entry => {
+  cacher.visit(`${cacher.prefix}${namespace}/`, '', entry => {
     if (entry.selectable.labels?.['kubernetes.io/service-name'] === name) found.push(entry.object() as EndpointSlice)
     return undefined
   })

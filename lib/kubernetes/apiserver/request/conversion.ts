@@ -67,11 +67,11 @@ export function* prepare(serving: Serving, resource: Resource, entries: readonly
 }
 
 /** All that are there, of which others may write more while it waits. */
-export function* prepareCacher(serving: Serving, resource: Resource, shelf: Cacher, prefix: string): Flow<void> {
+export function* prepareCacher(serving: Serving, resource: Resource, cacher: Cacher, prefix: string): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   for (;;) {
     const missing: Entry[] = []
-    shelf.visit(prefix, '', entry => (isAtHand(resource, entry) ? undefined : void missing.push(entry)))
+    cacher.visit(prefix, '', entry => (isAtHand(resource, entry) ? undefined : void missing.push(entry)))
     if (missing.length === 0) return
     yield* prepare(serving, resource, missing)
   }

@@ -1,4 +1,4 @@
-// Request: what a path and a method ask for, as upstream's RequestInfo reads them.
+// RequestInfo: what a path and a method ask for, as upstream's RequestInfo reads them.
 
 import { errors } from '../../object/index.js'
 

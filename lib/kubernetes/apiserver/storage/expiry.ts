@@ -10,12 +10,12 @@ const deadlineMs = 10_000
 /** One round: deletes what was last written longer ago than its kind lives. */
 export function* expireEvents(serving: Serving): Flow<void> {
   const { ctx, cache, store } = serving
-  for (const shelf of cache.cachers) {
-    const { ttlSeconds } = shelf.format.kind
+  for (const cacher of cache.cachers) {
+    const { ttlSeconds } = cacher.format.kind
     if (ttlSeconds === undefined) continue
     const beforeMs = ctx.clusterMs - ttlSeconds * 1000
     const old: { key: string; revision: number }[] = []
-    shelf.visit(shelf.prefix, '', entry => {
+    cacher.visit(cacher.prefix, '', entry => {
       if (lastTimeMs(entry.object()) < beforeMs) old.push({ key: entry.key, revision: entry.revision })
       return old.length < deletionsPerRound
     })

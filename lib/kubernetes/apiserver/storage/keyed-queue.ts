@@ -1,4 +1,4 @@
-// Turns: writes that would only refuse each other go one after another: those that all change the same object besides their own.
+// KeyedQueue: writes that would only refuse each other go one after another: those that all change the same object besides their own.
 //
 // Nothing depends on it but how often they are tried, since each compares what it replaces. So who waits too long goes ahead.
 

@@ -9,20 +9,20 @@ import { freshTimeoutMs } from './watch-cache/feed.js'
 
 /** Undefined: there is none. The cache may be a moment behind whoever made the object, so what it misses is looked for once more. */
 export function* findEntry(serving: Serving, kind: Kind, name: string, namespace?: string): Flow<Entry | undefined> {
-  const shelf = serving.cache.cacherOf(kind)
-  const key = `${shelf.prefix}${namespace === undefined ? '' : `${namespace}/`}${name}`
-  const entry = shelf.get(key)
+  const cacher = serving.cache.cacherOf(kind)
+  const key = `${cacher.prefix}${namespace === undefined ? '' : `${namespace}/`}${name}`
+  const entry = cacher.get(key)
   if (entry !== undefined) return entry
   yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-  return shelf.get(key)
+  return cacher.get(key)
 }
 
 /** All objects of a kind, or those of one namespace. */
 export function entriesOf({ cache }: Serving, kind: Kind, namespace?: string): readonly Entry[] {
-  const shelf = cache.cacherOf(kind)
-  if (shelf.size === 0) return none
+  const cacher = cache.cacherOf(kind)
+  if (cacher.size === 0) return none
   const found: Entry[] = []
-  shelf.visit(namespace === undefined ? shelf.prefix : `${shelf.prefix}${namespace}/`, '', entry => void found.push(entry))
+  cacher.visit(namespace === undefined ? cacher.prefix : `${cacher.prefix}${namespace}/`, '', entry => void found.push(entry))
   return found
 }
 

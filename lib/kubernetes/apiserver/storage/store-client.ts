@@ -2,7 +2,7 @@
 //
 // A definite failure is retried at the next member until the deadline, a read after any failure. A transaction that may have happened
 // is sent again only if the caller says that doing so is harmless: ours compare what they replace, so at most one takes effect.
-// Objects are encrypted and decrypted here (sealing/sealer.ts), and large ones are packed on their way there (lib/runtime/std/packed.ts).
+// Objects are encrypted and decrypted here (encryption/), and large ones are packed on their way there (lib/runtime/std/packed.ts).
 // Where members come and go, it finds out which there are by now when none of those it knows answers.
 // It asks the member that leads, once one that does not has named it.
 // Once the store is found to have gone back to a backup, everything is refused.
@@ -59,7 +59,7 @@ export interface TxnOutcome {
 export class StoreClient {
   readonly #around: Surroundings
   readonly #find: FindStores | undefined
-  readonly #sealer: EncryptionTransformer | undefined
+  readonly #transformer: EncryptionTransformer | undefined
   #stores: readonly StoreRef[]
   /** Set for good once the store has lost revisions that it had told. */
   restored: Failure | undefined
@@ -67,8 +67,8 @@ export class StoreClient {
   #isFinding = false
   readonly #avoided = new Map<StoreRef, number>() // Until when.
 
-  constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, sealer?: EncryptionTransformer) {
-    this.#sealer = sealer
+  constructor(stores: readonly StoreRef[], around: Surroundings, find?: FindStores, transformer?: EncryptionTransformer) {
+    this.#transformer = transformer
     this.#stores = stores
     this.#around = around
     this.#find = find
@@ -121,11 +121,11 @@ export class StoreClient {
   }
 
   *#opened(kvs: readonly StoreKeyValue[], isList: boolean): Flow<readonly StoreKeyValue[]> {
-    const sealer = this.#sealer
-    const opened = sealer === undefined ? kvs : yield* sealer.decrypted(kvs)
-    if (sealer === undefined || opened.length === kvs.length) return opened
-    const { key = '' } = kvs.find(one => sealer.faultOf(one.key) !== undefined) ?? {}
-    const why = sealer.faultOf(key) ?? ''
+    const transformer = this.#transformer
+    const opened = transformer === undefined ? kvs : yield* transformer.decrypted(kvs)
+    if (transformer === undefined || opened.length === kvs.length) return opened
+    const { key = '' } = kvs.find(one => transformer.faultOf(one.key) !== undefined) ?? {}
+    const why = transformer.faultOf(key) ?? ''
     throw errors.internalError(isList ? faultText(key, why) : why)
   }
 
@@ -139,7 +139,7 @@ export class StoreClient {
     for (let { key } = range; ; ) {
       const page = yield* this.#range({ key, end: range.end, revision, limit: pageKeys, packed: true }, deadlineMs)
       if (!page.ok) return page.error.code === 'compacted' ? 'compacted' : 'failed'
-      const readable = this.#sealer === undefined ? page.value.kvs : yield* this.#sealer.decrypted(page.value.kvs)
+      const readable = this.#transformer === undefined ? page.value.kvs : yield* this.#transformer.decrypted(page.value.kvs)
       for (const kv of readable) kvs.push(kv)
       const last = page.value.kvs.at(-1)
       if (!page.value.more || last === undefined) return kvs
@@ -153,11 +153,11 @@ export class StoreClient {
 
   /** What a watch told, without what cannot be decrypted. */
   *batches(told: readonly StoreWatchBatch[]): Flow<readonly StoreWatchBatch[]> {
-    const sealer = this.#sealer
-    if (sealer === undefined) return told
+    const transformer = this.#transformer
+    if (transformer === undefined) return told
     const kvs = told.flatMap(({ events }) => events.flatMap(({ type, kv }) => (type === 'put' ? [kv] : [])))
-    const opened = yield* sealer.decrypted(kvs)
-    for (const { events } of told) for (const { type, kv } of events) if (type === 'delete') sealer.forget(kv.key)
+    const opened = yield* transformer.decrypted(kvs)
+    for (const { events } of told) for (const { type, kv } of events) if (type === 'delete') transformer.forget(kv.key)
     if (opened === kvs) return told
     const byKv = new Map(opened.map(kv => [`${kv.modRevision} ${kv.key}`, kv]))
     const eventAs = (event: StoreEvent): readonly StoreEvent[] => {
@@ -174,17 +174,17 @@ export class StoreClient {
    */
   *txn(txn: StoreTxn, deadlineMs: number, repeatable: boolean): Flow<TxnOutcome> {
     let uncertain = false
-    const success = this.#sealer === undefined ? txn.success : yield* this.#sealer.encrypted(txn.success)
+    const success = this.#transformer === undefined ? txn.success : yield* this.#transformer.encrypted(txn.success)
     if (typeof success === 'string') throw errors.internalError(success)
     const { compares, failure } = txn
-    const sealed: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true }
+    const encrypted: StoreTxn = { compares, success: success.map(packedOp), failure, packed: true }
     for (let tries = 1; ; tries++) {
       const store = this.current
       if (this.restored !== undefined) return { outcome: { ok: false, error: this.restored }, uncertain }
       // What cannot be sent again, and could go to no other member anyway, is not given up before its deadline.
       const isOnlyAttempt = !repeatable && this.#stores.length === 1
       const timeoutMs = isOnlyAttempt ? Math.max(1, deadlineMs - this.#around.nowMs) : this.#attemptMs(tries, deadlineMs)
-      const outcome = yield* ask(store, timeoutMs, 'txn', sealed)
+      const outcome = yield* ask(store, timeoutMs, 'txn', encrypted)
       if (outcome.ok) {
         const { succeeded, revision, leader } = outcome.value
         if (leader !== undefined) this.#follow(leader)

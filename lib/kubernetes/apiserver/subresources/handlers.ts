@@ -1,4 +1,4 @@
-// Subresources: all that are built, and who serves them. What does not stand here is not served, and discovery does not name it.
+// Handlers: all that are built, and who serves them. What does not stand here is not served, and discovery does not name it.
 //
 // Which verbs one has and which kind it speaks of stands with the kind that has it (`Kind.subresources`). A new one is a line here, but for
 // one that only changes a part of its object: the kind says which part, and that is all.

@@ -32,7 +32,7 @@ export type Listener = { readonly id: number } | { readonly sink: Sink<Uint8Arra
 
 export class Audience {
   readonly key: string
-  readonly shelf: Cacher
+  readonly cacher: Cacher
   readonly selection: Selection
   readonly presentation: Presentation
   /** Never changed in place: a write under way holds it. */
@@ -42,9 +42,9 @@ export class Audience {
   /** Everybody was let go. */
   isOver = false
 
-  constructor(key: string, shelf: Cacher, selection: Selection, presentation: Presentation) {
+  constructor(key: string, cacher: Cacher, selection: Selection, presentation: Presentation) {
     this.key = key
-    this.shelf = shelf
+    this.cacher = cacher
     this.selection = selection
     this.presentation = presentation
   }
@@ -118,7 +118,7 @@ export class Broadcast {
   /** Those that have been told everything so far. */
   readonly watches = new Map<Listener, AskedWatch>()
   readonly #audiences = new Map<Cacher, Map<string, Audience>>()
-  /** Of a shelf: audiences of one node's pods or one object's events, found without asking all the others. */
+  /** Of a cacher: audiences of one node's pods or one object's events, found without asking all the others. */
   readonly #indexed = new Map<Cacher, Map<string, Set<Audience>>>()
 
   get size(): number {
@@ -132,14 +132,14 @@ export class Broadcast {
     return [...this.watches].map(([listener, asked]) => ('sink' in listener ? { ...asked, stream: listener.sink.id } : asked))
   }
 
-  join(shelf: Cacher, selection: Selection, presentation: Presentation, listener: Listener, bookmarks: boolean): Audience {
+  join(cacher: Cacher, selection: Selection, presentation: Presentation, listener: Listener, bookmarks: boolean): Audience {
     const key = `${presentation.key}\n${selection.key}`
-    const audiences = this.#audiences.get(shelf) ?? new Map<string, Audience>()
-    this.#audiences.set(shelf, audiences)
-    const audience = audiences.get(key) ?? new Audience(key, shelf, selection, presentation)
+    const audiences = this.#audiences.get(cacher) ?? new Map<string, Audience>()
+    this.#audiences.set(cacher, audiences)
+    const audience = audiences.get(key) ?? new Audience(key, cacher, selection, presentation)
     audiences.set(key, audience)
     audience.add(listener, bookmarks)
-    this.#index(shelf, indexOf(audience)).add(audience)
+    this.#index(cacher, indexOf(audience)).add(audience)
     return audience
   }
 
@@ -147,11 +147,11 @@ export class Broadcast {
     this.watches.delete(listener)
     audience.remove(listener)
     if (audience.size > 0) return
-    this.#audiences.get(audience.shelf)?.delete(audience.key)
+    this.#audiences.get(audience.cacher)?.delete(audience.key)
     const index = indexOf(audience)
-    const set = this.#index(audience.shelf, index)
+    const set = this.#index(audience.cacher, index)
     set.delete(audience)
-    if (set.size === 0) this.#indexed.get(audience.shelf)?.delete(index)
+    if (set.size === 0) this.#indexed.get(audience.cacher)?.delete(index)
   }
 
   /** Lets everybody go; `last` says why, if there is a reason. */
@@ -173,9 +173,9 @@ export class Broadcast {
     return [...this.#audiences.values()].flatMap(audiences => [...audiences.values()])
   }
 
-  publish(shelf: Cacher, events: readonly CacheEvent[], outlet: Outlet): void {
+  publish(cacher: Cacher, events: readonly CacheEvent[], outlet: Outlet): void {
     const written = new Written()
-    for (const audience of this.#concerned(shelf, events)) {
+    for (const audience of this.#concerned(cacher, events)) {
       if (audience.presentation.resource.convert?.webhook !== undefined) {
         outlet.convert(audience, events)
         continue
@@ -187,12 +187,12 @@ export class Broadcast {
     }
   }
 
-  #concerned(shelf: Cacher, events: readonly CacheEvent[]): Iterable<Audience> {
-    const indexed = this.#indexed.get(shelf)
+  #concerned(cacher: Cacher, events: readonly CacheEvent[]): Iterable<Audience> {
+    const indexed = this.#indexed.get(cacher)
     if (indexed === undefined) return []
     const found = new Set(indexed.get(unindexed))
     if (indexed.size === (found.size > 0 ? 1 : 0)) return found
-    const { kind } = shelf.format
+    const { kind } = cacher.format
     for (const { entry, prev } of events) {
       for (const audience of indexed.get(`metadata.name=${entry.name}`) ?? none) found.add(audience)
       for (const name of indexedFields) {
@@ -204,9 +204,9 @@ export class Broadcast {
     return found
   }
 
-  #index(shelf: Cacher, key: string): Set<Audience> {
-    const indexed = this.#indexed.get(shelf) ?? new Map<string, Set<Audience>>()
-    this.#indexed.set(shelf, indexed)
+  #index(cacher: Cacher, key: string): Set<Audience> {
+    const indexed = this.#indexed.get(cacher) ?? new Map<string, Set<Audience>>()
+    this.#indexed.set(cacher, indexed)
     const set = indexed.get(key) ?? new Set<Audience>()
     indexed.set(key, set)
     return set

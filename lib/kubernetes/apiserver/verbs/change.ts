@@ -16,11 +16,11 @@ import { isTooLarge, tellRefused, write } from './writing.js'
 
 const roundsMax = 32
 
-/** What to make of the current state. `riders` go along in the transaction. */
+/** What to make of the current state. `txnParts` go along in the transaction. */
 export type Decision =
-  | { readonly kind: 'store'; readonly object: ApiObject; readonly riders?: readonly TxnPart[] }
+  | { readonly kind: 'store'; readonly object: ApiObject; readonly txnParts?: readonly TxnPart[] }
   /** `shown`: its last state, as the client is to see it. */
-  | { readonly kind: 'remove'; readonly shown: ApiObject; readonly riders?: readonly TxnPart[] }
+  | { readonly kind: 'remove'; readonly shown: ApiObject; readonly txnParts?: readonly TxnPart[] }
   | { readonly kind: 'keep' }
 
 /** What there is, as a decision is given it. */
@@ -48,11 +48,11 @@ export function* change(
   decide: (found: Found) => Flow<Decision>,
   latest?: Entry
 ): Flow<Changed | undefined> {
-  const { resource, cacher: shelf } = call
+  const { resource, cacher } = call
   const key = keyOf(resource, call.target.namespace, call.target.name)
-  let entry = latest ?? shelf.get(key)
+  let entry = latest ?? cacher.get(key)
   let confirmed = false
-  let isCrowded = false // The object fits the store only without its managedFields.
+  let isTight = false // The object fits the store only without its managedFields.
   for (let round = 1; round <= roundsMax; round++) {
     if (entry === undefined && !confirmed) {
       entry = yield* readEntry(serving, call, key)
@@ -72,9 +72,9 @@ export function* change(
       continue
     }
     const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.shown
-    if (isCrowded) delete object?.metadata.managedFields
-    const next = object && shelf.format.encode(yield* storedAs(serving, resource, object))
-    const shown = next === undefined ? entry : shelf.format.decode(key, next, entry.revision)
+    if (isTight) delete object?.metadata.managedFields
+    const next = object && cacher.format.encode(yield* storedAs(serving, resource, object))
+    const shown = next === undefined ? entry : cacher.format.decode(key, next, entry.revision)
     if (shown === undefined) throw errors.internalError('the object to be written is none of its kind')
     if (object !== undefined) learn(resource, shown, object)
     if (decision.kind !== 'remove' && same(entry, shown) && !(next !== undefined && isStale(serving, entry))) {
@@ -87,14 +87,15 @@ export function* change(
     }
     const removed = decision.kind === 'remove'
     if (dryRun) return { entry: shown, removed }
-    const riders = decision.kind === 'keep' ? undefined : decision.riders
-    const written = yield* write(serving, call, { key, expected: entry.revision, value: removed ? undefined : next, riders })
+    const txnParts = decision.kind === 'keep' ? undefined : decision.txnParts
+    const written = yield* write(serving, call, { key, expected: entry.revision, value: removed ? undefined : next, txnParts })
     if (written.ok) return { entry: shown.at(written.revision), removed }
     if (isTooLarge(call, written, object)) {
-      isCrowded = true
+      isTight = true
       continue
     }
-    if (riders !== undefined && written.current?.modRevision === entry.revision) tellRefused(riders, written.inspected, round === roundsMax)
+    if (txnParts !== undefined && written.current?.modRevision === entry.revision)
+      tellRefused(txnParts, written.inspected, round === roundsMax)
     entry = entryOf(call, key, written.current)
     confirmed = true
   }
@@ -108,11 +109,11 @@ export function* readEntry(serving: Serving, call: Call, key: string): Flow<Entr
   return entryOf(call, key, read.value.kvs[0])
 }
 
-const entryOf = ({ cacher: shelf }: Call, key: string, kv: StoreKeyValue | undefined): Entry | undefined =>
-  kv === undefined ? undefined : shelf.format.decode(key, kv.value, kv.modRevision)
+const entryOf = ({ cacher }: Call, key: string, kv: StoreKeyValue | undefined): Entry | undefined =>
+  kv === undefined ? undefined : cacher.format.decode(key, kv.value, kv.modRevision)
 
 /** It is to be written anew, though nothing of it changes: in another version of its kind, or by another key. */
-const isStale = ({ transformer: sealer }: Serving, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || sealer.isStale(key)
+const isStale = ({ transformer }: Serving, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || transformer.isStale(key)
 
 /** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
 function same(a: Entry, b: Entry): boolean {

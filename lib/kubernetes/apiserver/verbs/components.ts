@@ -16,12 +16,12 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
     'etcd-0': store.ok ? undefined : failureText(store.error),
     scheduler: faultOf(serving, serving.settings.schedulerLease ?? 'kube-scheduler')
   }
-  const { resource, cacher: shelf, target } = call
+  const { resource, cacher, target } = call
   const entries = Object.entries(faults).map(([name, error]) => {
     const health = error === undefined ? { status: 'True', message: 'ok' } : { status: 'False', error }
     const object: Pick<ComponentStatus, 'conditions' | 'metadata'> = { metadata: { name }, conditions: [{ type: 'Healthy', ...health }] }
     const key = resource.prefix + name
-    return new Entry(shelf.format, key, shelf.format.encode(object as ApiObject), 0)
+    return new Entry(cacher.format, key, cacher.format.encode(object as ApiObject), 0)
   })
   const shown = new Presentation(resource, call.accepted)
   if (target.verb === 'list') return listReply(serving, shown, { entries, metadata: {} })
@@ -33,8 +33,8 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
 
 /** Undefined: somebody leads. */
 function faultOf({ cache, ctx }: Serving, name: string): string | undefined {
-  const shelf = cache.cacherOf(leaseKind)
-  const { spec } = (shelf.get(`${shelf.prefix}kube-system/${name}`)?.object() ?? {}) as Partial<Lease>
+  const cacher = cache.cacherOf(leaseKind)
+  const { spec } = (cacher.get(`${cacher.prefix}kube-system/${name}`)?.object() ?? {}) as Partial<Lease>
   const renewedMs = parseTime(spec?.renewTime ?? '')
   if (renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
   const silentMs = ctx.clusterMs - renewedMs

@@ -1,4 +1,4 @@
-// Late watchers: those who watch objects in a version into which somebody else has to convert them. Their events wait for that, in order; all other
+// ConvertedWatches: those who watch objects in a version into which somebody else has to convert them. Their events wait for that, in order; all other
 // watchers are told at once.
 
 import type { Flow } from '../../../runtime/actor/index.js'

@@ -79,7 +79,7 @@ export function* createObject(serving: Serving, call: Call, object: ApiObject, d
 type Made = { readonly reply: Reply } | { readonly taken: Entry | undefined }
 
 function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Made> {
-  const { resource, target, cacher: shelf } = call
+  const { resource, target, cacher } = call
   const { ctx } = serving
   const version = versionOf(object)
   const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
@@ -100,8 +100,8 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
     if (round === 1 || allocated !== admission) yield* validate(serving, allocated)
     if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
     if (serving.transformer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
-    const { object: attempt = object, riders } = yield* collectTxnParts(serving, allocated)
-    const stored = shelf.format.encode(yield* storedAs(serving, resource, attempt))
+    const { object: attempt = object, txnParts } = yield* collectTxnParts(serving, allocated)
+    const stored = cacher.format.encode(yield* storedAs(serving, resource, attempt))
     if (dryRun) {
       const taken = yield* readEntry(serving, call, key)
       if (taken !== undefined) return { taken }
@@ -111,16 +111,16 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
           serving,
           call,
           attempt,
-          version > 0 ? shelf.format.decode(key, stored, version) : new Entry(shelf.format, key, stored, 0)
+          version > 0 ? cacher.format.decode(key, stored, version) : new Entry(cacher.format, key, stored, 0)
         )
       }
     }
-    const written = yield* write(serving, call, { key, expected: 0, value: stored, riders })
+    const written = yield* write(serving, call, { key, expected: 0, value: stored, txnParts })
     if (isTooLarge(call, written, object)) continue
-    if (written.ok) return { reply: created(serving, call, attempt, shelf.format.decode(key, stored, written.revision)) }
+    if (written.ok) return { reply: created(serving, call, attempt, cacher.format.decode(key, stored, written.revision)) }
     const { current } = written
-    if (current !== undefined) return { taken: shelf.format.decode(key, current.value, current.modRevision) }
-    tellRefused(riders, written.inspected, round >= roundsMax)
+    if (current !== undefined) return { taken: cacher.format.decode(key, current.value, current.modRevision) }
+    tellRefused(txnParts, written.inspected, round >= roundsMax)
     if (round >= roundsMax) throw errors.serverTimeout(resource.groupResource, 'create')
   }
 }

@@ -59,22 +59,22 @@ export function* readPage(serving: Serving, call: Call, shown: Presentation, opt
 }
 
 /** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */
-export function checkReadable({ transformer: sealer }: Serving, prefix: string): void {
-  const fault = sealer.faultUnder(prefix)
+export function checkReadable({ transformer }: Serving, prefix: string): void {
+  const fault = transformer.faultUnder(prefix)
   if (fault !== undefined) throw errors.internalError(fault)
 }
 
 function* pageAt(reading: Reading, revision: number, start: string, continued: boolean): Flow<Page> {
   const { serving, call, shown, selection, limit } = reading
   const { cache, store } = serving
-  const { cacher: shelf } = call
-  if (revision <= cache.revision && revision >= shelf.lastRevision) {
+  const { cacher } = call
+  if (revision <= cache.revision && revision >= cacher.lastRevision) {
     // A token expires with the store's history, even where the cache could still tell: clients are to find out.
     const known = continued ? yield* store.range({ key: start, revision, limit: 1 }, call.deadlineMs) : undefined
     if (known?.ok === false) throw historyError(reading, known.error.code, revision, start)
     yield* prepareAll(reading)
     // Meanwhile the cache may have gone on: then the store tells.
-    if (shelf.lastRevision <= revision) return fromCache(reading, start, revision)
+    if (cacher.lastRevision <= revision) return fromCache(reading, start, revision)
   }
   const entries: Entry[] = []
   const end = prefixEnd(selection.prefix)
@@ -96,7 +96,7 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
       if (limit > 0 && entries.length === limit) break
       taken++
       last = key
-      const entry = shelf.format.decode(key, value, modRevision)
+      const entry = cacher.format.decode(key, value, modRevision)
       if (entry === undefined) continue
       yield* prepare(serving, call.resource, [entry])
       if (isListed(selection, shown, entry)) entries.push(entry)

@@ -25,8 +25,8 @@ export function* get(serving: Serving, call: Call): Flow<Reply> {
 }
 
 /** What cannot be decrypted is not missing. */
-function missing({ transformer: sealer }: Serving, { resource, target }: Call): StatusError {
-  const fault = sealer.faultOf(keyOf(resource, target.namespace, target.name))
+function missing({ transformer }: Serving, { resource, target }: Call): StatusError {
+  const fault = transformer.faultOf(keyOf(resource, target.namespace, target.name))
   return fault === undefined ? errors.notFound(resource.groupResource, target.name) : errors.internalError(fault)
 }
 

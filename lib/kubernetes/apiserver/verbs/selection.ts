@@ -1,4 +1,4 @@
-// Selection: which objects of a shelf a list or a watch is about: a namespace, a name, labels, fields.
+// Selection: which objects of a cacher a list or a watch is about: a namespace, a name, labels, fields.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import {
@@ -68,13 +68,13 @@ export function isSelected({ labels, fields }: Selection, presentation: Presenta
 const readBytesMax = 512 << 10
 
 /** Reads what they are selected by, of all that may be, and lets others have their turn: 50,000 new objects take a second. */
-export function* readSelectables(shelf: Cacher, selection: Selection, presentation: Presentation): Flow<void> {
+export function* readSelectables(cacher: Cacher, selection: Selection, presentation: Presentation): Flow<void> {
   const { labels, fields, prefix } = selection
   if (labels === undefined && fields === undefined) return
   if (presentation.resource.convert !== undefined || (fields && exactField(fields, 'metadata.name')) !== undefined) return
   for (let from = prefix, bytes = readBytesMax; bytes >= readBytesMax; ) {
     bytes = 0
-    shelf.visit(prefix, from, entry => {
+    cacher.visit(prefix, from, entry => {
       bytes += entry.read()
       from = entry.key
       return bytes < readBytesMax
@@ -85,19 +85,19 @@ export function* readSelectables(shelf: Cacher, selection: Selection, presentati
 
 /** Those selected, in order, from a key on; until `visit` returns false. */
 export function visitSelected(
-  shelf: Cacher,
+  cacher: Cacher,
   selection: Selection,
   presentation: Presentation,
   from: string,
   visit: (entry: Entry) => boolean | undefined | void
 ): void {
   const name = selection.fields && exactField(selection.fields, 'metadata.name')
-  if (name !== undefined && (selection.prefix !== shelf.prefix || !presentation.resource.kind.namespaced)) {
-    const entry = shelf.get(selection.prefix + name)
+  if (name !== undefined && (selection.prefix !== cacher.prefix || !presentation.resource.kind.namespaced)) {
+    const entry = cacher.get(selection.prefix + name)
     if (entry !== undefined && entry.key >= from && isListed(selection, presentation, entry)) visit(entry)
     return
   }
-  shelf.visit(selection.prefix, from, entry => {
+  cacher.visit(selection.prefix, from, entry => {
     if (name !== undefined && entry.name !== name) return undefined // Its key tells: nobody has to read it.
     return isListed(selection, presentation, entry) && visit(entry) === false ? false : undefined
   })

@@ -103,15 +103,15 @@ export function* decideAdmitted(
   const allocated = yield* allocate(serving, admission)
   yield* judge(allocated)
   if (isGoneAfter(call, object, found.object)) return yield* removal(serving, call, object, found)
-  const { object: written = object, riders } = yield* collectTxnParts(serving, allocated)
-  return { kind: 'store', object: written, riders }
+  const { object: written = object, txnParts } = yield* collectTxnParts(serving, allocated)
+  return { kind: 'store', object: written, txnParts }
 }
 
 /** `shown`: its last state. */
 export function* removal(serving: Serving, call: Call, shown: ApiObject, { object: old, dryRun }: Found): Flow<Decision> {
   const whole = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
-  const { riders } = yield* collectTxnParts(serving, { operation: 'DELETE', call: whole, object: undefined, old, dryRun })
-  return { kind: 'remove', shown, riders }
+  const { txnParts } = yield* collectTxnParts(serving, { operation: 'DELETE', call: whole, object: undefined, old, dryRun })
+  return { kind: 'remove', shown, txnParts }
 }
 
 /** Of a PUT it is a precondition; of a patch it is a field that may not change. */

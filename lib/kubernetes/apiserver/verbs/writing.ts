@@ -21,12 +21,12 @@ export interface Write {
   /** Undefined: delete. */
   readonly value: Uint8Array | undefined
   /** What goes along in the same transaction. */
-  readonly riders?: readonly TxnPart[] | undefined
+  readonly txnParts?: readonly TxnPart[] | undefined
 }
 
 export type Written =
   | { readonly ok: true; readonly revision: number }
-  /** Something was not as expected: the state of the key, and those of the riders' keys, in their order. */
+  /** Something was not as expected: the state of the key, and those of the txnParts' keys, in their order. */
   | { readonly ok: false; readonly current: StoreKeyValue | undefined; readonly inspected: readonly (StoreKeyValue | undefined)[] }
   | TooLarge
 
@@ -43,21 +43,21 @@ export function* write(serving: Serving, call: Call, request: Write): Flow<Writt
     written = yield* attempt(serving, call, request)
     return written
   } finally {
-    for (const rider of request.riders ?? none) rider.settled?.(written?.ok === true ? written.revision : undefined)
+    for (const part of request.txnParts ?? none) part.settled?.(written?.ok === true ? written.revision : undefined)
   }
 }
 
 function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
-  const { key, expected, value, riders = none } = request
+  const { key, expected, value, txnParts = none } = request
   const compares: StoreCompare[] = [
     expected === 0 ? { key, target: 'create', result: 'equal', operand: 0 } : { key, target: 'mod', result: 'equal', operand: expected }
   ]
   const success: StoreOp[] = [value === undefined ? { type: 'delete', key } : { type: 'put', key, value }]
   const failure: StoreOp[] = [{ type: 'range', key }]
-  for (const rider of riders) {
-    for (const compare of rider.compares) compares.push(compare)
-    for (const op of rider.ops) success.push(op)
-    for (const read of rider.keys) failure.push({ type: 'range', key: read })
+  for (const part of txnParts) {
+    for (const compare of part.compares) compares.push(compare)
+    for (const op of part.ops) success.push(op)
+    for (const read of part.keys) failure.push({ type: 'range', key: read })
   }
   const startMs = serving.ctx.nowMs
   const { outcome, uncertain } = yield* serving.store.txn({ compares, success, failure }, call.deadlineMs, expected !== 0)
@@ -99,12 +99,12 @@ export function isTooLarge(call: Call, written: Written, object: ApiObject | und
   return true
 }
 
-/** Tells each rider of its keys; throws what one of them throws. */
-export function tellRefused(riders: readonly TxnPart[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
+/** Tells each TxnPart of its keys; throws what one of them throws. */
+export function tellRefused(txnParts: readonly TxnPart[], inspected: readonly (StoreKeyValue | undefined)[], isLast: boolean): void {
   let at = 0
-  for (const rider of riders) {
-    rider.refused?.(inspected.slice(at, at + rider.keys.length), isLast)
-    at += rider.keys.length
+  for (const part of txnParts) {
+    part.refused?.(inspected.slice(at, at + part.keys.length), isLast)
+    at += part.keys.length
   }
 }
 

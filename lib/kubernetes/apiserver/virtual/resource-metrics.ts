@@ -1,4 +1,4 @@
-// Usage: metrics.k8s.io: what nodes and pods use, as metrics-server tells it: `kubectl top` and autoscalers ask for it.
+// Resource metrics: metrics.k8s.io: what nodes and pods use, as metrics-server tells it: `kubectl top` and autoscalers ask for it.
 //
 // Nothing is stored: each kubelet is asked when somebody asks. One that does not answer is left out, as upstream leaves out what it could not scrape.
 
@@ -68,8 +68,8 @@ function selected<T extends ApiObject>(serving: Serving, plural: string, namespa
   const parsed = parseLabelSelector(query.get('labelSelector') ?? '')
   if (!parsed.ok) throw errors.badRequest(`unable to parse requirement: ${parsed.fault}`)
   const found: T[] = []
-  const shelf = serving.cache.cacherOf(resource.stored)
-  shelf.visit(shelf.prefix, '', entry => {
+  const cacher = serving.cache.cacherOf(resource.stored)
+  cacher.visit(cacher.prefix, '', entry => {
     const object = entry.object() as T
     const { metadata } = object
     const isMeant = (namespace === '' || metadata.namespace === namespace) && (name === '' || metadata.name === name)

@@ -1,4 +1,4 @@
-// What the lists of a request take: an admission plugin that waits, one that rides along with the write, an authorizer that denies.
+// What the lists of a request take: an admission plugin that waits, one that adds to the transaction, an authorizer that denies.
 
 import t from 'tap'
 import { AdmissionChain } from '../../../../lib/kubernetes/apiserver/admission/admission.js'
@@ -74,7 +74,7 @@ t.test('subresources and connections are admitted by their own names', async t =
   ])
 })
 
-t.test('a rider is written with the object or not at all, and is asked anew when it is refused', async t => {
+t.test('a part of the transaction is written with the object or not at all, and is asked anew when it is refused', async t => {
   const most = 2
   const key = '/registry/ranges/test/used'
   const used = { count: 0, revision: 0 }
@@ -83,7 +83,7 @@ t.test('a rider is written with the object or not at all, and is asked anew when
   const cluster = await clusterWith(t, {
     name: 'Counting',
     handles: [{ operations: ['CREATE'], group: '', resources: ['configmaps'] }],
-    ride() {
+    txnPart() {
       attempts++
       const { count, revision } = used
       if (count >= most) throw errors.forbidden({ group: '', resource: 'configmaps' }, '', 'exceeded quota')

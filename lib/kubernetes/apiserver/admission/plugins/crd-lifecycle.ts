@@ -1,4 +1,4 @@
-// ObjectLifecycle: no custom object is made once its definition goes away. The definition looked at is compared in the transaction that makes
+// CRD lifecycle: no custom object is made once its definition goes away. The definition looked at is compared in the transaction that makes
 // it, so that nothing is left behind.
 
 import { errors } from '../../../object/index.js'

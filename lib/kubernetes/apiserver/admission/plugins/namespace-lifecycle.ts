@@ -29,13 +29,13 @@ export const namespaceLifecycle: Plugin = {
   txnPart(serving, admission) {
     if (admission.operation === 'DELETE') return undefined
     const entry = entryOf(serving, admission)
-    return entry === undefined ? awaitedRider(serving, admission) : riderOf(admission, entry)
+    return entry === undefined ? awaitedTxnPart(serving, admission) : txnPartOf(admission, entry)
   }
 }
 
 const entryOf = ({ cache }: Serving, { call }: Admission): Entry | undefined => {
-  const shelf = cache.cacherOf(kind)
-  return shelf.get(shelf.prefix + call.target.namespace)
+  const cacher = cache.cacherOf(kind)
+  return cacher.get(cacher.prefix + call.target.namespace)
 }
 
 /** The cache may be a moment behind whoever made the namespace. */
@@ -50,11 +50,11 @@ function* awaited(serving: Serving, admission: Admission): Flow<void> {
   check(admission, yield* awaitEntry(serving, admission))
 }
 
-function* awaitedRider(serving: Serving, admission: Admission): Flow<TxnPart> {
-  return riderOf(admission, yield* awaitEntry(serving, admission))
+function* awaitedTxnPart(serving: Serving, admission: Admission): Flow<TxnPart> {
+  return txnPartOf(admission, yield* awaitEntry(serving, admission))
 }
 
-function riderOf(admission: Admission, entry: Entry): TxnPart {
+function txnPartOf(admission: Admission, entry: Entry): TxnPart {
   check(admission, entry)
   return { compares: [{ key: entry.key, target: 'mod', result: 'equal', operand: entry.revision }], ops: none, keys: none }
 }

@@ -44,21 +44,21 @@ function* tried(serving: Serving, admission: Admission): Flow<undefined> {
 
 function* counted(serving: Serving, admission: Admission): Flow<TxnPart | undefined> {
   if (!takesAny(serving, admission)) return undefined
-  const { keyedQueue: turns } = serving
-  const ticket = yield* turns.take(`quotas of ${admission.call.target.namespace}`)
-  let rider: TxnPart | undefined
+  const { keyedQueue } = serving
+  const ticket = yield* keyedQueue.take(`quotas of ${admission.call.target.namespace}`)
+  let part: TxnPart | undefined
   try {
     const changes = yield* plan(serving, admission)
     if (changes.length === 0) return undefined
-    rider = {
+    part = {
       keys: [],
       compares: changes.map(({ entry: { key, revision } }) => ({ key, target: 'mod', result: 'equal', operand: revision })),
       ops: changes.map(({ entry: { key }, value }) => ({ type: 'put', key, value })),
-      settled: revision => turns.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
+      settled: revision => keyedQueue.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
     }
-    return rider
+    return part
   } finally {
-    if (rider === undefined) turns.leave(ticket, 0)
+    if (part === undefined) keyedQueue.leave(ticket, 0)
   }
 }
 

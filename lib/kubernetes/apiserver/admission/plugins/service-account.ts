@@ -63,16 +63,16 @@ function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
 }
 
 function* find(serving: Serving, namespace: string, name: string): Flow<Entry | undefined> {
-  const shelf = serving.cache.cacherOf(serviceAccountKind)
-  const key = `${shelf.prefix}${namespace}/${name}`
-  let entry = shelf.get(key)
+  const cacher = serving.cache.cacherOf(serviceAccountKind)
+  const key = `${cacher.prefix}${namespace}/${name}`
+  let entry = cacher.get(key)
   if (entry === undefined) {
     yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-    entry = shelf.get(key)
+    entry = cacher.get(key)
   }
   for (let waitedMs = 0; entry === undefined && name === defaultName && waitedMs < defaultWaitMs; waitedMs += retryMs) {
     yield* sleep('real', retryMs)
-    entry = shelf.get(key)
+    entry = cacher.get(key)
   }
   return entry
 }

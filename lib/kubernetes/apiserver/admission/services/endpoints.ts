@@ -11,13 +11,13 @@ export const serviceEndpoints: Plugin = {
   handles: [{ operations: ['DELETE'], group: '', resources: ['services'] }],
   txnPart({ catalogue, cache, ctx }, { call: { target }, old }) {
     const resource = catalogue.of(endpointsKind)
-    const shelf = cache.cacherOf(endpointsKind)
+    const cacher = cache.cacherOf(endpointsKind)
     const key = keyOf(resource, target.namespace, old?.metadata.name ?? '')
-    const entry = shelf.get(key)
+    const entry = cacher.get(key)
     const decision = entry && decideDeletion(resource, {}, entry.object(), entry.revision, ctx.clusterMs)
     if (entry === undefined || decision?.kind !== 'store') return { keys: [], compares: [], ops: [{ type: 'delete', key }] }
     // Finalizers hold them.
     const compares = [{ key, target: 'mod', result: 'equal', operand: entry.revision }] as const
-    return { keys: [], compares, ops: [{ type: 'put', key, value: shelf.format.encode(decision.object) }] }
+    return { keys: [], compares, ops: [{ type: 'put', key, value: cacher.format.encode(decision.object) }] }
   }
 }

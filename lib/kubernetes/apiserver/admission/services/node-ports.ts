@@ -32,10 +32,10 @@ export function takenPorts(serving: Serving): ReadonlySet<number> {
   return taken
 }
 
-/** Those who take ports take turns, since of several at once only one could succeed. */
+/** Those who take ports wait in one line, since of several at once only one could succeed. */
 export function* portsTxnPart(serving: Serving, ports: readonly number[]): Flow<TxnPart> {
-  const { keyedQueue: turns, cache } = serving
-  const ticket = yield* turns.take('node ports')
+  const { keyedQueue, cache } = serving
+  const ticket = yield* keyedQueue.take('node ports')
   const taken = takenPorts(serving)
   // If one was taken since it was picked, no revision will do, and the next attempt picks anew.
   const operand = ports.some(port => taken.has(port)) ? 0 : cache.revision + 1
@@ -43,6 +43,6 @@ export function* portsTxnPart(serving: Serving, ports: readonly number[]): Flow<
     keys: [],
     compares: [{ key, target: 'mod', result: 'less', operand }],
     ops: [{ type: 'put', key, value }],
-    settled: revision => turns.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
+    settled: revision => keyedQueue.leave(ticket, revision ?? Number.POSITIVE_INFINITY)
   }
 }

@@ -62,8 +62,8 @@ const ownUser = 'system:apiserver'
 export function mayBeAsked(attributes: Attributes): boolean {
   const { call, operation } = attributes.admission
   const isNewPod = operation === 'CREATE' && call.target.resource === 'pods' && attributes.subresource === ''
-  const isUpkeep = call.inside && ownNamespaces.includes(attributes.namespace) && !isNewPod
-  return !isExempt(attributes) && !isUpkeep && call.user.name !== ownUser
+  const isOwn = call.inside && ownNamespaces.includes(attributes.namespace) && !isNewPod
+  return !isExempt(attributes) && !isOwn && call.user.name !== ownUser
 }
 
 export function* invocationOf<T extends Webhook>(serving: Serving, attributes: Attributes, hook: Hook<T>): Flow<Invocation<T> | undefined> {

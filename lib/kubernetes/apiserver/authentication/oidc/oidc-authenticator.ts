@@ -1,4 +1,4 @@
-// IssuedTokens: tokens of OpenID Connect providers: `--oidc-*`, or `jwt` of `--authentication-config` (apiserver, plugin/pkg/authenticator/token/oidc).
+// OidcAuthenticator: tokens of OpenID Connect providers: `--oidc-*`, or `jwt` of `--authentication-config` (apiserver, plugin/pkg/authenticator/token/oidc).
 //
 // Guarantee: nothing that a token says counts before its signature is known to be its issuer's.
 

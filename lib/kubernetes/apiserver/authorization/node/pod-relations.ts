@@ -34,9 +34,9 @@ export class PodRelations {
 
   /** Whether a driver needs that Secret for a volume that a pod on that node claims. */
   #unlocks(node: string, namespace: string, name: string): boolean {
-    const shelf = this.#cache.cacherOf(persistentVolumeKind) as Cacher | undefined
+    const cacher = this.#cache.cacherOf(persistentVolumeKind) as Cacher | undefined
     let isFound = false
-    shelf?.visit(shelf.prefix, '', entry => {
+    cacher?.visit(cacher.prefix, '', entry => {
       const { csi, claimRef } = (entry.object() as PersistentVolume).spec
       const refs = csi === undefined ? [] : [csi.nodePublishSecretRef, csi.nodeStageSecretRef, csi.nodeExpandSecretRef]
       isFound =
@@ -54,18 +54,18 @@ export class PodRelations {
   }
 
   #catchUp(): void {
-    const shelf = this.#cache.cacherOf(podKind) as Cacher | undefined
-    if (shelf === undefined || shelf.lastRevision === this.#known) return
-    const events = this.#known === undefined ? undefined : shelf.eventsSince(this.#known)
+    const cacher = this.#cache.cacherOf(podKind) as Cacher | undefined
+    if (cacher === undefined || cacher.lastRevision === this.#known) return
+    const events = this.#known === undefined ? undefined : cacher.eventsSince(this.#known)
     if (events === undefined) {
       this.#nodes.clear()
       this.#placed.clear()
-      shelf.visit(shelf.prefix, '', entry => {
+      cacher.visit(cacher.prefix, '', entry => {
         this.#place(entry)
         return true
       })
     } else for (const { type, entry } of events) type === 'DELETED' ? this.#remove(entry.key) : this.#place(entry)
-    this.#known = shelf.lastRevision
+    this.#known = cacher.lastRevision
   }
 
   #place(entry: Entry): void {

@@ -84,32 +84,32 @@ export class RoleIndex {
 
   /** False: its history is not known. */
   #follow(kind: Kind): boolean {
-    const shelf = this.#cache.cacherOf(kind) as Cacher | undefined // None once the kind is no longer served.
+    const cacher = this.#cache.cacherOf(kind) as Cacher | undefined // None once the kind is no longer served.
     const known = this.#known.get(kind)
-    const events = known === undefined ? undefined : shelf?.eventsSince(known)
-    if (shelf === undefined || events === undefined) return false
+    const events = known === undefined ? undefined : cacher?.eventsSince(known)
+    if (cacher === undefined || events === undefined) return false
     for (const { type, entry } of events)
-      this.#set(kind, entry.key.slice(shelf.prefix.length), type === 'DELETED' ? undefined : entry.object())
-    this.#known.set(kind, shelf.lastRevision)
+      this.#set(kind, entry.key.slice(cacher.prefix.length), type === 'DELETED' ? undefined : entry.object())
+    this.#known.set(kind, cacher.lastRevision)
     return true
   }
 
   #readAll(): void {
     for (const map of [this.#roles, this.#bindings, this.#scopes, this.#holders]) map.clear()
-    const shelves = followed.flatMap(kind => {
-      const shelf = this.#cache.cacherOf(kind) as Cacher | undefined
-      return shelf === undefined ? [] : [{ kind, shelf }]
+    const cachers = followed.flatMap(kind => {
+      const cacher = this.#cache.cacherOf(kind) as Cacher | undefined
+      return cacher === undefined ? [] : [{ kind, cacher }]
     })
     const isSettled =
       this.#known.size > 0 ||
-      shelves.some(({ kind, shelf }) => kind === clusterRoleKind && shelf.get(shelf.prefix + lastDefault) !== undefined)
+      cachers.some(({ kind, cacher }) => kind === clusterRoleKind && cacher.get(cacher.prefix + lastDefault) !== undefined)
     if (!isSettled) this.#addDefaults()
-    for (const { kind, shelf } of shelves) {
-      shelf.visit(shelf.prefix, '', entry => {
-        this.#set(kind, entry.key.slice(shelf.prefix.length), entry.object())
+    for (const { kind, cacher } of cachers) {
+      cacher.visit(cacher.prefix, '', entry => {
+        this.#set(kind, entry.key.slice(cacher.prefix.length), entry.object())
         return true
       })
-      if (isSettled) this.#known.set(kind, shelf.lastRevision)
+      if (isSettled) this.#known.set(kind, cacher.lastRevision)
     }
   }
 

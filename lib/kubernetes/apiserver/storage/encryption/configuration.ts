@@ -21,7 +21,7 @@ export interface Provider {
 export interface EncryptedResource {
   /** `secrets`, `deployments.apps`, `*.apps`, `*.`, `*.*` */
   readonly name: string
-  readonly sealings: readonly Provider[]
+  readonly providers: readonly Provider[]
 }
 
 export type EncryptedResources = readonly EncryptedResource[]
@@ -50,7 +50,7 @@ export function encryptedResourcesOf(value: unknown): ReadEncryption {
   const fields = new Fields(value)
   if (fields.raw('apiVersion') !== 'apiserver.config.k8s.io/v1') fields.fault('apiVersion', 'must be apiserver.config.k8s.io/v1')
   if (fields.raw('kind') !== 'EncryptionConfiguration') fields.fault('kind', 'must be EncryptionConfiguration')
-  const sealings = new Map<string, Provider[]>()
+  const byName = new Map<string, Provider[]>()
   const given = fields.maps('resources')
   const services: string[] = []
   if (given.length === 0) fields.fault('resources', 'there must be at least one')
@@ -63,16 +63,16 @@ export function encryptedResourcesOf(value: unknown): ReadEncryption {
     checkOverlap(one, resources)
     for (const [index, text] of resources.entries()) {
       const name = text.endsWith('.') && text !== '*.' ? text.slice(0, -1) : text
-      const fault = nameFault(name) ?? maskedBy(name, sealings)
+      const fault = nameFault(name) ?? maskedBy(name, byName)
       if (fault !== undefined) one.fault(`resources[${index}]`, fault)
-      sealings.set(name, [...(sealings.get(name) ?? []), ...own])
+      byName.set(name, [...(byName.get(name) ?? []), ...own])
     }
     one.end()
   }
   fields.end()
   const twice = services.find((name, index) => services.indexOf(name) !== index)
   if (twice !== undefined) fields.fault('resources', `duplicate KMS provider name ${twice}, names must be unique`)
-  const found = [...sealings].map(([name, own]) => ({ name, sealings: own }))
+  const found = [...byName].map(([name, own]) => ({ name, providers: own }))
   return fields.faults.length === 0 ? { ok: true, sealings: found } : { ok: false, faults: fields.faults }
 }
 
@@ -165,6 +165,6 @@ export const unencrypted: readonly Provider[] = [{ prefix: '' }]
 
 /** Of a resource, those of its own, of its group, or of all. The first one writes. */
 export function providersFor(all: EncryptedResources, group: string, resource: string): readonly Provider[] {
-  const of = (name: string): readonly Provider[] | undefined => all.find(one => one.name === name)?.sealings
+  const of = (name: string): readonly Provider[] | undefined => all.find(one => one.name === name)?.providers
   return of(group === '' ? resource : `${resource}.${group}`) ?? of(`*.${group}`) ?? of('*.*') ?? unencrypted
 }

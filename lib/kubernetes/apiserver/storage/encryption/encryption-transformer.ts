@@ -1,4 +1,4 @@
-// Sealer: encrypts objects on their way into the store, and decrypts them on their way out of it (apiserver, pkg/storage/value). Everything between, the
+// EncryptionTransformer: encrypts objects on their way into the store, and decrypts them on their way out of it (apiserver, pkg/storage/value). Everything between, the
 // watch cache too, has them as they are.
 //
 // Guarantee: what cannot be decrypted is never taken for missing. It is refused by name wherever it is asked for, and stays as it is stored.
@@ -34,32 +34,32 @@ interface Locked<T extends Stored> {
 export class EncryptionTransformer {
   readonly #ctx: TransformerContext
   readonly #catalogue: Catalogue
-  #sealings: EncryptedResources
+  #resources: EncryptedResources
   /** By key, why an object cannot be read. */
   readonly #faults = new Map<string, string>()
   /** By name, those that keep keys. */
   #services: ReadonlyMap<string, KmsPlugin> = new Map()
   #readAnew: (() => void) | undefined
-  /** By key, how an object was last seen sealed, where it is to be: the prefix, and of a service the key. */
+  /** By key, how an object was last seen encrypted, where it is to be: the prefix, and of a service the key. */
   readonly #seen = new Map<string, string>()
   #places: { readonly edition: number; readonly byRoot: ReadonlyMap<string, readonly [string, string]> } | undefined
 
-  constructor(ctx: TransformerContext, catalogue: Catalogue, sealings: EncryptedResources = []) {
+  constructor(ctx: TransformerContext, catalogue: Catalogue, resources: EncryptedResources = []) {
     this.#ctx = ctx
     this.#catalogue = catalogue
-    this.#sealings = sealings
+    this.#resources = resources
   }
 
   /** `readAnew`: what could not be decrypted may be readable now. */
   start(readAnew: () => void): void {
     this.#readAnew = readAnew
-    this.use(this.#sealings)
+    this.use(this.#resources)
   }
 
-  use(sealings: EncryptedResources): void {
-    this.#sealings = sealings
+  use(resources: EncryptedResources): void {
+    this.#resources = resources
     const before = this.#services
-    const wanted = sealings.flatMap(one => one.sealings.flatMap(({ service }) => service ?? []))
+    const wanted = resources.flatMap(one => one.providers.flatMap(({ service }) => service ?? []))
     this.#services = new Map(
       wanted.map(settings => {
         const known = before.get(settings.name)
@@ -104,48 +104,48 @@ export class EncryptionTransformer {
   /** Whether it would be stored in another way if it was written now. */
   isStale(key: string): boolean {
     const seen = this.#seen.get(key)
-    const [sealing] = this.#sealingsOf(key)
-    return seen !== undefined && seen !== `${sealing?.prefix}${this.#serviceOf(sealing)?.keyId ?? ''}`
+    const [provider] = this.#providersOf(key)
+    return seen !== undefined && seen !== `${provider?.prefix}${this.#serviceOf(provider)?.keyId ?? ''}`
   }
 
   /** What is to be written, encrypted where that is wanted. A text says why it cannot be. */
   *encrypted(ops: readonly StoreOp[]): Flow<readonly StoreOp[] | string> {
-    if (this.#sealings.length === 0) return ops
+    if (this.#resources.length === 0) return ops
     const made: StoreOp[] = []
     for (const op of ops) {
-      const [sealing] = op.type === 'put' ? this.#sealingsOf(op.key) : []
-      if (op.type !== 'put' || sealing === undefined || sealing.prefix === '' || op.value === undefined) {
+      const [provider] = op.type === 'put' ? this.#providersOf(op.key) : []
+      if (op.type !== 'put' || provider === undefined || provider.prefix === '' || op.value === undefined) {
         made.push(op)
         continue
       }
-      const value = yield* this.#seal(sealing, op.key, op.value)
+      const value = yield* this.#encrypt(provider, op.key, op.value)
       if (typeof value === 'string') return value
-      made.push({ ...op, value: joined(encoder.encode(sealing.prefix), value) })
+      made.push({ ...op, value: joined(encoder.encode(provider.prefix), value) })
     }
     return made
   }
 
-  *#seal(sealing: Provider, key: string, bytes: Uint8Array): Flow<Uint8Array | string> {
-    const service = this.#serviceOf(sealing)
+  *#encrypt(provider: Provider, key: string, bytes: Uint8Array): Flow<Uint8Array | string> {
+    const service = this.#serviceOf(provider)
     const writing = yield* service?.writing() ?? none()
     if (typeof writing === 'string') return writing
-    const { cipher = 'seedgcm', secret = writing?.secret ?? '' } = sealing
-    const sealed = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'seal', { cipher, secret, pieces: [{ bytes, context: key }] })
-    if (!sealed.ok) return `it cannot be encrypted: ${sealed.error.detail}`
-    const encryptedData = sealed.value[0] as Uint8Array
+    const { cipher = 'seedgcm', secret = writing?.secret ?? '' } = provider
+    const encrypted = yield* ask(this.#ctx.port(cryptoPort), timeoutMs, 'seal', { cipher, secret, pieces: [{ bytes, context: key }] })
+    if (!encrypted.ok) return `it cannot be encrypted: ${encrypted.error.detail}`
+    const encryptedData = encrypted.value[0] as Uint8Array
     if (writing === undefined) return encryptedData
     const { keyId: keyID, ciphertext: encryptedDEKSource, annotations } = writing
     const envelope = { encryptedData, keyID, encryptedDEKSource, annotations, encryptedDEKSourceType: seedType }
     return envelopes.encode('Envelope', envelope)
   }
 
-  #serviceOf(sealing: Provider | undefined): KmsPlugin | undefined {
-    return sealing?.service && this.#services.get(sealing.service.name)
+  #serviceOf(provider: Provider | undefined): KmsPlugin | undefined {
+    return provider?.service && this.#services.get(provider.service.name)
   }
 
   /** Those that can be read, as they are. The others are known from now on by `faultOf`. */
   *decrypted<T extends Stored>(kvs: readonly T[]): Flow<readonly T[]> {
-    if (this.#sealings.length === 0 && !kvs.some(({ value }) => isEncrypted(value))) {
+    if (this.#resources.length === 0 && !kvs.some(({ value }) => isEncrypted(value))) {
       if (this.#faults.size > 0) for (const { key } of kvs) this.#faults.delete(key)
       return kvs
     }
@@ -153,17 +153,17 @@ export class EncryptionTransformer {
     const left = new Map<Provider, T[]>() // By the key that is to open them.
     for (const kv of kvs) {
       const text = isEncrypted(kv.value) ? decoder.decode(kv.value.subarray(0, prefixLengthMax)) : ''
-      const sealings = this.#sealingsOf(kv.key)
-      const own = sealings.filter(({ prefix }) => prefix !== '' && text.startsWith(prefix))
-      if (sealings !== unencrypted) this.#seen.set(kv.key, own[0]?.prefix ?? '')
+      const providers = this.#providersOf(kv.key)
+      const own = providers.filter(({ prefix }) => prefix !== '' && text.startsWith(prefix))
+      if (providers !== unencrypted) this.#seen.set(kv.key, own[0]?.prefix ?? '')
       if (text === '') values.set(kv, kv.value)
-      else if (own[0] === undefined) this.#faults.set(kv.key, unknownFault(sealings, text))
-      for (const sealing of own) left.set(sealing, [...(left.get(sealing) ?? []), kv])
+      else if (own[0] === undefined) this.#faults.set(kv.key, unknownFault(providers, text))
+      for (const provider of own) left.set(provider, [...(left.get(provider) ?? []), kv])
     }
     // Two providers may have keys of one name: the first that opens a value counts.
-    for (const [sealing, its] of left)
+    for (const [provider, its] of left)
       yield* this.#open(
-        sealing,
+        provider,
         its.filter(kv => !values.has(kv)),
         values
       )
@@ -174,7 +174,7 @@ export class EncryptionTransformer {
 
   /** Values as they were, whatever has become of their objects since; null: nobody can read it any more. */
   *revealed(kvs: readonly Stored[]): Flow<readonly (Uint8Array | null)[]> {
-    const reader = new EncryptionTransformer(this.#ctx, this.#catalogue, this.#sealings) // What it finds out is of the past.
+    const reader = new EncryptionTransformer(this.#ctx, this.#catalogue, this.#resources) // What it finds out is of the past.
     reader.#services = this.#services
     const found = yield* reader.decrypted(kvs.map((kv, index) => ({ ...kv, index })))
     const values = new Map(found.map(({ index, value }) => [index, value]))
@@ -187,9 +187,9 @@ export class EncryptionTransformer {
     this.#faults.delete(key)
   }
 
-  *#open<T extends Stored>(sealing: Provider, kvs: readonly T[], values: Map<T, Uint8Array>): Flow<void> {
-    const { cipher, secret = '', prefix } = sealing
-    const service = this.#serviceOf(sealing)
+  *#open<T extends Stored>(provider: Provider, kvs: readonly T[], values: Map<T, Uint8Array>): Flow<void> {
+    const { cipher, secret = '', prefix } = provider
+    const service = this.#serviceOf(provider)
     let locked: Locked<T>[] = []
     if (service !== undefined) locked = yield* this.#unwrapped(service, prefix, kvs)
     else if (cipher !== undefined) locked = kvs.map(kv => ({ kv, bytes: kv.value.subarray(prefix.length), cipher, secret }))
@@ -200,7 +200,7 @@ export class EncryptionTransformer {
       if (its === undefined) byKey.set(name, [one])
       else its.push(one)
     }
-    for (const its of byKey.values()) yield* this.#unseal(its, values)
+    for (const its of byKey.values()) yield* this.#decrypt(its, values)
   }
 
   /** What a service has to open first: it is asked once for each key that is not known. */
@@ -226,7 +226,7 @@ export class EncryptionTransformer {
   }
 
   /** All have the same key. */
-  *#unseal<T extends Stored>(locked: readonly Locked<T>[], values: Map<T, Uint8Array>): Flow<void> {
+  *#decrypt<T extends Stored>(locked: readonly Locked<T>[], values: Map<T, Uint8Array>): Flow<void> {
     const [first] = locked
     if (first === undefined) return
     const { cipher, secret } = first
@@ -245,13 +245,13 @@ export class EncryptionTransformer {
     }
   }
 
-  #sealingsOf(key: string): readonly Provider[] {
-    if (this.#sealings.length === 0) return unencrypted
+  #providersOf(key: string): readonly Provider[] {
+    if (this.#resources.length === 0) return unencrypted
     const [first = '', second = ''] = key.slice(registryRoot.length).split('/', 2)
     if (!key.startsWith(registryRoot) || first === 'ranges') return unencrypted
     const places = this.#placesNow()
     const [group, resource] = places.get(first) ?? places.get(`${first}/${second}`) ?? (first.includes('.') ? [first, second] : ['', first])
-    return providersFor(this.#sealings, group, resource)
+    return providersFor(this.#resources, group, resource)
   }
 
   /** Under which names the store has the resources that are served. */
@@ -272,10 +272,10 @@ function* none(): Flow<undefined> {
 
 export const faultText = (key: string, why: string): string => `unable to transform key ${JSON.stringify(key)}: ${why}`
 
-const unknownFault = (sealings: readonly Provider[], text: string): string => {
-  if (sealings.every(({ prefix }) => prefix === '')) return 'identity transformer tried to read encrypted data'
+const unknownFault = (providers: readonly Provider[], text: string): string => {
+  if (providers.every(({ prefix }) => prefix === '')) return 'identity transformer tried to read encrypted data'
   const [, cipher = ''] = /^k8s:enc:(\w+):v1:/.exec(text) ?? []
-  const knows = sealings.some(({ prefix }) => prefix.startsWith(`${encryptedHead}${cipher}:`))
+  const knows = providers.some(({ prefix }) => prefix.startsWith(`${encryptedHead}${cipher}:`))
   const kind = cipher === 'secretbox' ? 'Secretbox' : 'AES'
   return knows ? `no matching key was found for the provided ${kind} transformer` : 'no matching prefix found'
 }

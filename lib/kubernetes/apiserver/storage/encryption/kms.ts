@@ -1,4 +1,4 @@
-// KeyService: a plugin that keeps keys for this server: a provider `kms` of the encryption configuration, v2 (apiserver, encryptionconfig/config.go and
+// KmsPlugin: a plugin that keeps keys for this server: a provider `kms` of the encryption configuration, v2 (apiserver, encryptionconfig/config.go and
 // envelope/kmsv2). The server encrypts objects by a key of its own, which the plugin encrypts, so that it is asked once for many objects.
 //
 // Guarantee: what was written by a key that is known here can be read while the plugin is away. Writes go on for three minutes without it, and are

@@ -201,9 +201,9 @@ export class Feed {
   #apply(batches: readonly Parameters<WatchCache['apply']>[0][]): void {
     const changes = new Map<Cacher, CacheEvent[]>()
     for (const batch of batches) {
-      this.#cache.apply(batch, (shelf, event) => {
-        const events = changes.get(shelf)
-        if (events === undefined) changes.set(shelf, [event])
+      this.#cache.apply(batch, (cacher, event) => {
+        const events = changes.get(cacher)
+        if (events === undefined) changes.set(cacher, [event])
         else events.push(event)
       })
     }

@@ -1,9 +1,9 @@
 // WatchCache: every object of the store, as of one revision, and the last events of each kind of object.
 //
 // Guarantee: the state and the histories are exactly those of the store at `revision`; events come in order, each once.
-// How fresh that is, is asked for elsewhere (feed.ts). Bounded: `historyEventsMax` events a shelf, and `historyBytesMax` bytes.
+// How fresh that is, is asked for elsewhere (feed.ts). Bounded: `historyEventsMax` events a cacher, and `historyBytesMax` bytes.
 //
-// Kinds come and go. What no kind claims is kept as it is stored, so that a shelf that comes later is filled at once; it is never more
+// Kinds come and go. What no kind claims is kept as it is stored, so that a cacher that comes later is filled at once; it is never more
 // than the store itself holds.
 
 import sortedBtree from 'sorted-btree'
@@ -152,7 +152,7 @@ export class WatchCache {
   readonly taken = new Set<string>()
   readonly #byName = new Map<string, Cacher>()
   readonly #unclaimed = new Map<string, StoredObject>()
-  readonly #followers = new Map<string, ((shelf: Cacher) => void)[]>()
+  readonly #followers = new Map<string, ((cacher: Cacher) => void)[]>()
 
   constructor(catalogue: Catalogue) {
     this.#claim(catalogue.all)
@@ -175,29 +175,29 @@ export class WatchCache {
    * Whenever objects of that kind have changed, and once they are known: for what the server itself makes of them. It is told after those who
    * watch, and may change the catalogue.
    */
-  follow(kind: Kind, follower: (shelf: Cacher) => void): void {
+  follow(kind: Kind, follower: (cacher: Cacher) => void): void {
     this.#followers.set(kind.storedUnder, [...(this.#followers.get(kind.storedUnder) ?? []), follower])
   }
 
   tellFollowers(changed: Iterable<Cacher>): void {
     if (this.#followers.size === 0) return
-    for (const shelf of [...changed]) for (const follower of this.#followers.get(shelf.format.kind.storedUnder) ?? []) follower(shelf)
+    for (const cacher of [...changed]) for (const follower of this.#followers.get(cacher.format.kind.storedUnder) ?? []) follower(cacher)
   }
 
   #claim(resources: readonly Resource[]): void {
     for (const { stored } of resources) {
       const known = this.#byName.get(stored.storedUnder)
       if (known?.format.kind === stored) continue
-      const shelf = new Cacher(stored)
-      shelf.reset(this.revision)
+      const cacher = new Cacher(stored)
+      cacher.reset(this.revision)
       // Another version of the kind, or another schema: who watched it begins anew, from a state that is read anew.
-      if (known !== undefined) shelf.load(known.stored)
+      if (known !== undefined) cacher.load(known.stored)
       for (const [key, one] of this.#unclaimed) {
-        if (!key.startsWith(shelf.prefix)) continue
-        shelf.load([one])
+        if (!key.startsWith(cacher.prefix)) continue
+        cacher.load([one])
         this.#unclaimed.delete(key)
       }
-      this.#byName.set(stored.storedUnder, shelf)
+      this.#byName.set(stored.storedUnder, cacher)
     }
   }
 
@@ -207,14 +207,14 @@ export class WatchCache {
   }
 
   reset(kvs: readonly StoreKeyValue[], revision: number): void {
-    for (const shelf of this.cachers) shelf.reset(revision)
+    for (const cacher of this.cachers) cacher.reset(revision)
     this.taken.clear()
     this.#unclaimed.clear()
     for (const kv of kvs) {
       if (kv.key.startsWith(rangesPrefix)) this.taken.add(kv.key)
       else {
-        const shelf = this.#shelfOfKey(kv.key)
-        if (shelf !== undefined) shelf.load([kv])
+        const cacher = this.#cacherOfKey(kv.key)
+        if (cacher !== undefined) cacher.load([kv])
         else this.#keep(kv)
       }
     }
@@ -222,7 +222,7 @@ export class WatchCache {
   }
 
   /** Events this cache has already seen are passed over: a stream may be opened again from an earlier revision. */
-  apply(batch: StoreWatchBatch, changed: (shelf: Cacher, event: CacheEvent) => void): void {
+  apply(batch: StoreWatchBatch, changed: (cacher: Cacher, event: CacheEvent) => void): void {
     const known = this.revision
     for (const stored of batch.events) {
       if (stored.kv.modRevision <= known) continue
@@ -231,14 +231,14 @@ export class WatchCache {
         else this.taken.delete(stored.kv.key)
         continue
       }
-      const shelf = this.#shelfOfKey(stored.kv.key)
-      if (shelf === undefined) {
+      const cacher = this.#cacherOfKey(stored.kv.key)
+      if (cacher === undefined) {
         if (stored.type === 'put') this.#keep(stored.kv)
         else this.#unclaimed.delete(stored.kv.key)
         continue
       }
-      const event = shelf.apply(stored)
-      if (event !== undefined) changed(shelf, event)
+      const event = cacher.apply(stored)
+      if (event !== undefined) changed(cacher, event)
     }
     if (batch.revision > known) this.revision = batch.revision
   }
@@ -248,13 +248,13 @@ export class WatchCache {
     if (key.startsWith(registryRoot)) this.#unclaimed.set(key, { key, value: new Uint8Array(value), modRevision })
   }
 
-  #shelfOfKey(key: string): Cacher | undefined {
+  #cacherOfKey(key: string): Cacher | undefined {
     if (!key.startsWith(registryRoot)) return undefined
     const start = registryRoot.length
     const one = key.indexOf('/', start)
     if (one < 0) return undefined
-    const shelf = this.#byName.get(key.slice(start, one))
-    if (shelf !== undefined) return shelf
+    const cacher = this.#byName.get(key.slice(start, one))
+    if (cacher !== undefined) return cacher
     const two = key.indexOf('/', one + 1)
     return two < 0 ? undefined : this.#byName.get(key.slice(start, two))
   }
