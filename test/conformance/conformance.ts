@@ -69,7 +69,9 @@ async function listSpecs(): Promise<readonly string[]> {
   const chosen = all.filter(spec => new RegExp(values.focus).test(spec))
   if (chosen.length > 0) return chosen
   rmSync(folder, { recursive: true })
-  return refuse(code === 0 ? 'there is no such spec' : `${program} lists no specs: docs/testing.md says how to get it\n${stderr}`)
+  return refuse(
+    code === 0 ? 'there is no such spec' : `${program} lists no specs: docs/contributing/testing.md says how to get it\n${stderr}`
+  )
 }
 
 /** Neighbours in the list take about as long: each batch gets specs from all over it. */

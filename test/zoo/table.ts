@@ -1,4 +1,4 @@
-// Table: an animal's line in docs/zoo.md.
+// Table: an animal's line in docs/contributing/zoo.md.
 
 import type { Animal } from './animal.js'
 

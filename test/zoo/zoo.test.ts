@@ -65,9 +65,9 @@ t.test('an animal says who it is and how soon it is caught', async t => {
   }
 })
 
-t.test('docs/zoo.md has them all, as they are', async t => {
-  const lines = new Set(readFileSync('docs/zoo.md', 'utf8').split('\n'))
-  for (const animal of zoo) t.ok(lines.has(lineOf(animal)), `docs/zoo.md needs this line:\n${lineOf(animal)}`)
+t.test('docs/contributing/zoo.md has them all, as they are', async t => {
+  const lines = new Set(readFileSync('docs/contributing/zoo.md', 'utf8').split('\n'))
+  for (const animal of zoo) t.ok(lines.has(lineOf(animal)), `docs/contributing/zoo.md needs this line:\n${lineOf(animal)}`)
   const rows = [...lines].filter(line => line.startsWith('| ') && !line.startsWith('| animal') && !line.startsWith('| habitat'))
   t.equal(rows.length, zoo.length + Object.keys(habitats).length, 'and nothing else')
 })
