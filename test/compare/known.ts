@@ -1,6 +1,6 @@
 // Known: the one list of what differs by intent, each with its reason. Anything else fails the comparison.
 //
-// "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/fidelity.md.
+// "It saves a write" or "it saves some code" is no reason. What a client can observe also has a line in docs/fidelity.
 
 export interface Known {
   /** Where, as it is printed: `STORY: STEP`. Absent: anywhere. */
@@ -30,7 +30,7 @@ export const known: readonly Known[] = [
     why: 'upstream stores these kinds in older versions, which kabuki does not have; the hash tells what is stored'
   },
 
-  // Absent, and said so in docs/fidelity.md.
+  // Absent, and said so in docs/fidelity.
   {
     at: /^new-server/,
     is: /^\[kube-system\/(apiserver-\w+|kube-apiserver-legacy-service-account-token-tracking)\]: .* \| absent$/,
