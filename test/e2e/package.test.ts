@@ -9,6 +9,7 @@ import { promisify } from 'node:util'
 import { Script } from 'node:vm'
 import t from 'tap'
 import { cacheName } from '../../build/bundles/loader.js'
+import { deadLinks, existsIn, pagesOf } from '../docs/links.js'
 import { otherNode, otherReleases } from './other-nodes.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
@@ -39,6 +40,12 @@ t.test('it needs no other package, names the licenses of what it holds, and is s
   for (const file of [exports['.'].types, exports['.'].default, bin.kabuki]) t.ok(existsSync(path.join(installed, file)), file)
   t.match(readFileSync(path.join(installed, 'dist/bundle/LICENSES.txt'), 'utf8'), /^msgpackr .*\(MIT\)$/m)
   t.ok(unpackedSize < 40_000_000, `${unpackedSize} bytes`)
+})
+
+t.test('it has all that its pages link to or show, and no pages for maintainers', async t => {
+  const exists = existsIn(installed)
+  t.strictSame(deadLinks(pagesOf(installed), exists), [])
+  t.strictSame(['docs/fidelity/auth.md', 'docs/contributing'].map(exists), [true, false])
 })
 
 t.test('a test of a few lines', async t => {

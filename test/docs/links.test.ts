@@ -1,0 +1,43 @@
+// Links: the pages of a checkout point at what is there, and the source at pages that are there. test/e2e/package.test.ts asks the same of the package.
+
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { deadLinks, deadPaths, existsIn, pagesOf, textsOf } from './links.js'
+
+const root = fileURLToPath(new URL('../../../', import.meta.url))
+const sourceTops = ['lib', 'actors', 'bin', 'build', 'bench', 'test']
+const pages = pagesOf(root)
+
+t.test('a link is dead if its file or its heading is missing', async t => {
+  const other = { path: 'b.md', text: '# CRDs (and `CEL`)\n## Differs\n## Differs\n```\n# a comment\n```' }
+  const cases: readonly (readonly [text: string, dead: number])[] = [
+    ['[a](../b.md) [b](../b.md#crds-and-cel) [c](../b.md#differs-1) ![d](./c.png) [e](https://example.com/f.md)', 0],
+    ['# Here\n[a](#here)\n```\nlist[0](argument)\n```', 0],
+    ['[a](b.md) ![b](../c.png) [c](../../b.md)', 3],
+    ['[a](#here) [b](../b.md#differs-2) [c](../b.md#a-comment)', 3]
+  ]
+  const exists = (path: string): boolean => ['b.md', 'x/a.md', 'x/c.png', '../b.md'].includes(path)
+  for (const [text, dead] of cases) t.equal(deadLinks([{ path: 'x/a.md', text }, other], exists).length, dead, text)
+})
+
+t.test('a path is dead if its file or folder is missing', async t => {
+  const cases: readonly (readonly [text: string, dead: number])[] = [
+    ['`lib/a/b.ts`, lib/a. node dist/lib/a/b.js lib/a/*.ts lib/a/<noun>.ts /var/lib/kubelet', 0],
+    ['`lib/a/c.ts`, lib/c. node dist/lib/a/c.js lib/c/*.ts', 4]
+  ]
+  const exists = (path: string): boolean => ['lib/a', 'lib/a/', 'lib/a/b.ts'].includes(path)
+  for (const [text, dead] of cases) t.equal(deadPaths([{ path: 'a.md', text }], ['lib'], exists).length, dead, text)
+})
+
+t.test('links, anchors and pictures of all pages are there', async t => {
+  t.ok(pages.length > 40, `${pages.length} pages`)
+  t.strictSame(deadLinks(pages, existsIn(root)), [])
+})
+
+t.test('the paths that pages name are there', async t => {
+  t.strictSame(deadPaths(pages, [...sourceTops, 'docs', 'examples'], existsIn(root)), [])
+})
+
+t.test('the pages that messages and comments name are there', async t => {
+  t.strictSame(deadPaths(textsOf(root, sourceTops, /\.tsx?$/), ['docs'], existsIn(root)), [])
+})

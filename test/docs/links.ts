@@ -1,0 +1,68 @@
+// Links: what a page points at and is not there. The rules take pages and files as values, so they serve a checkout and an unpacked package alike.
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { posix } from 'node:path'
+
+export interface Text {
+  readonly path: string
+  readonly text: string
+}
+
+/** Whether there is a file or folder, by its path from the root. */
+export type Exists = (path: string) => boolean
+
+/** The files of the root itself and below these folders, as far as their names match. */
+export function textsOf(root: string, folders: readonly string[], name: RegExp): Text[] {
+  const below = (folder: string): string[] =>
+    readdirSync(posix.join(root, folder), { recursive: true, encoding: 'utf8' }).map(path => posix.join(folder, path))
+  return [...readdirSync(root), ...folders.flatMap(below)]
+    .filter(path => name.test(path) && !path.includes('node_modules'))
+    .map(path => ({ path, text: readFileSync(posix.join(root, path), 'utf8') }))
+}
+
+export const pagesOf = (root: string): Text[] => textsOf(root, ['docs', 'examples'], /\.md$/)
+
+export const existsIn =
+  (root: string): Exists =>
+  path =>
+    existsSync(posix.join(root, path))
+
+const proseOf = (text: string): string => text.replace(/^```.*?^```/gms, '')
+
+/** Anchors are made as GitHub makes them. A heading that comes again gets a number. */
+function anchorsOf(text: string): string[] {
+  const names = [...proseOf(text).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N}_ -]/gu, '')
+      .replaceAll(' ', '-')
+  )
+  return names.map((name, at) => {
+    const before = names.slice(0, at).filter(other => other === name).length
+    return before === 0 ? name : `${name}-${before}`
+  })
+}
+
+/** One line for each relative link or picture whose file or heading is not there. */
+export function deadLinks(pages: readonly Text[], exists: Exists): string[] {
+  const anchors = new Map(pages.map(({ path, text }) => [path, anchorsOf(text)]))
+  return pages.flatMap(({ path, text }) =>
+    [...proseOf(text).matchAll(/\]\((?![a-z]+:)([^)\s]+)\)/g)].flatMap(([, target = '']) => {
+      const [file = '', anchor] = target.split('#')
+      const to = file === '' ? path : posix.join(posix.dirname(path), file)
+      const isThere = !to.startsWith('..') && exists(to) && (anchor === undefined || anchors.get(to)?.includes(anchor))
+      return isThere ? [] : [`${path} links to ${target}, which is not there`]
+    })
+  )
+}
+
+/** One line for each path below one of these top folders that a text names and that is not there. A compiled file stands for its source. */
+export function deadPaths(texts: readonly Text[], tops: readonly string[], exists: Exists): string[] {
+  const paths = new RegExp(`(?<![\\w./-])(?:dist/)?((?:${tops.join('|')})/[\\w./*<-]*[\\w*<])`, 'g')
+  return texts.flatMap(({ path, text }) =>
+    [...text.matchAll(paths)].flatMap(([named, source = '']) => {
+      const fixed = source.replace(/[^/]*[*<].*/, '') // Of a pattern only the folder can be looked for.
+      return exists(fixed.replace(/\.js$/, '.ts')) ? [] : [`${path} names ${named}, which is not there`]
+    })
+  )
+}
