@@ -52,7 +52,7 @@ function begin(process: Process): Running {
       let rest = (waiting.get(connection) ?? '') + Array.from(bytes, byte => String.fromCharCode(byte)).join('')
       let said = ''
       let isLeaving = false
-      for (let next = turn(cache, rest, process.nowMs); next !== undefined && !isLeaving; next = turn(cache, rest, process.nowMs)) {
+      for (let next = replyTo(cache, rest, process.nowMs); next !== undefined && !isLeaving; next = replyTo(cache, rest, process.nowMs)) {
         rest = next.rest
         said += next.said
         isLeaving = next.isLeaving === true
@@ -66,14 +66,14 @@ function begin(process: Process): Running {
   }
 }
 
-interface Turn {
+interface Reply {
   readonly said: string
   readonly rest: string
   readonly isLeaving?: true
 }
 
 /** The first command of what came; undefined: it is not whole yet. */
-function turn(cache: Cache, text: string, nowMs: number): Turn | undefined {
+function replyTo(cache: Cache, text: string, nowMs: number): Reply | undefined {
   const end = text.indexOf('\n')
   if (end < 0) return undefined
   const [name = '', ...args] = text.slice(0, end).trim().split(/\s+/)

@@ -5,7 +5,7 @@
 // nulls and unknown fields are gone. They keep no state and take time as an argument.
 
 import type { Gates } from '../gates/index.js'
-import type { ApiObject, Cell, FieldError, FieldSet, Schema, TableColumn, Validate } from '../object/index.js'
+import type { ApiObject, FieldError, FieldSet, Schema, TableCell, TableColumn, Validate } from '../object/index.js'
 
 export interface Kind<T extends ApiObject = ApiObject> {
   readonly group: string // '' is the core group.
@@ -83,7 +83,7 @@ export interface Kind<T extends ApiObject = ApiObject> {
 
   readonly columns: readonly TableColumn[]
   /** One cell a column, as kubectl get prints them. `nowMs`: the cluster's clock, Unix milliseconds. */
-  cells(object: T, nowMs: number): Cell[]
+  cells(object: T, nowMs: number): TableCell[]
 
   /**
    * Graceful deletion: the seconds to wait, given what the DeleteOptions asked for. 0 deletes at once. Absent: always at once.

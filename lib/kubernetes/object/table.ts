@@ -4,7 +4,7 @@
 
 import type { ApiObject, ListMeta, ObjectMeta } from './api-object.js'
 
-export type Cell = string | number | boolean | null
+export type TableCell = string | number | boolean | null
 
 export interface TableColumn {
   readonly name: string
@@ -15,7 +15,7 @@ export interface TableColumn {
 }
 
 export interface TableRow {
-  cells: Cell[]
+  cells: TableCell[]
   object?: ApiObject | PartialObjectMetadata
 }
 
@@ -41,7 +41,7 @@ export type IncludeObject = 'None' | 'Metadata' | 'Object'
 /** What a table needs of a kind. */
 export interface TableSource<T extends ApiObject = ApiObject> {
   readonly columns: readonly TableColumn[]
-  cells(object: T, nowMs: number): Cell[]
+  cells(object: T, nowMs: number): TableCell[]
 }
 
 /** Rows in the order given. Upstream leaves `rows` empty, never absent. */

@@ -17,12 +17,12 @@ import {
   serviceKind,
   toEventsEvent
 } from '../../../lib/kubernetes/kinds/index.js'
-import { type ApiObject, type Cell, cloneJson } from '../../../lib/kubernetes/object/index.js'
+import { type ApiObject, cloneJson, type TableCell } from '../../../lib/kubernetes/object/index.js'
 
 const nowMs = 3_600_000
 const metadata = { name: 'x', namespace: 'ns', creationTimestamp: '1970-01-01T00:55:00Z' }
 
-function cells<T extends ApiObject>(kind: Kind<T>, body: object): Cell[] {
+function cells<T extends ApiObject>(kind: Kind<T>, body: object): TableCell[] {
   const object = { apiVersion: apiVersionOf(kind), kind: kind.kind, metadata, ...cloneJson(body) } as unknown as T
   kind.defaults(object)
   return kind.cells(object, nowMs)
@@ -193,7 +193,7 @@ t.test('pods: READY, STATUS, RESTARTS', async t => {
 })
 
 t.test('services', async t => {
-  const table: readonly [object, Cell[]][] = [
+  const table: readonly [object, TableCell[]][] = [
     [
       { clusterIP: '10.0.0.1', ports: [{ port: 80 }, { port: 53, protocol: 'UDP' }], selector: { b: '2', a: '1' } },
       ['ClusterIP', '10.0.0.1', '<none>', '80/TCP,53/UDP', '5m', 'a=1,b=2']

@@ -6,12 +6,12 @@ import { names } from '../../names/index.js'
 import {
   type ApiObject,
   age,
-  type Cell,
   column,
   type FieldError,
   nameColumn,
   type ObjectReference,
   qualifiedNameFaults,
+  type TableCell,
   type TableColumn,
   wideColumn
 } from '../../object/index.js'
@@ -110,7 +110,7 @@ export function eventColumns(): TableColumn[] {
   ]
 }
 
-export function eventCells(event: Event, nowMs: number): Cell[] {
+export function eventCells(event: Event, nowMs: number): TableCell[] {
   const about = event.involvedObject
   const firstSeen = age(event.firstTimestamp ?? event.eventTime, nowMs)
   const last = event.series?.lastObservedTime ?? event.lastTimestamp

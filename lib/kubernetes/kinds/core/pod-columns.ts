@@ -1,6 +1,16 @@
 // Pod columns: READY, STATUS and RESTARTS of `kubectl get pods`, by the rules of upstream's printPod.
 
-import { age, ageColumn, type Cell, column, findCondition, humanDuration, nameColumn, parseTime, wideColumn } from '../../object/index.js'
+import {
+  age,
+  ageColumn,
+  column,
+  findCondition,
+  humanDuration,
+  nameColumn,
+  parseTime,
+  type TableCell,
+  wideColumn
+} from '../../object/index.js'
 import type { Container, Pod } from './pod-spec.js'
 import type { ContainerStatus } from './pod-status.js'
 
@@ -19,7 +29,7 @@ export const podColumns = [
   wideColumn('Readiness Gates', 'The further conditions that must be true before the pod is ready.')
 ]
 
-export function podCells(pod: Pod, nowMs: number): Cell[] {
+export function podCells(pod: Pod, nowMs: number): TableCell[] {
   const { ready, total, reason, restarts, lastRestartMs } = summarize(pod)
   const restartCell =
     restarts > 0 && lastRestartMs !== undefined ? `${restarts} (${humanDuration(nowMs - lastRestartMs)} ago)` : String(restarts)

@@ -1,6 +1,6 @@
 // Binding: what RoleBindings and ClusterRoleBindings have in common: who has which role.
 
-import { type ApiObject, type Cell, dns1123SubdomainFaults, pathSegmentFaults, wideColumn } from '../../object/index.js'
+import { type ApiObject, dns1123SubdomainFaults, pathSegmentFaults, type TableCell, wideColumn } from '../../object/index.js'
 import { Faults } from '../faults.js'
 import { rbacGroup } from './policy-rule.js'
 
@@ -76,9 +76,9 @@ export const subjectColumns = [
   wideColumn('ServiceAccounts', 'Service accounts that have the role.')
 ]
 
-export const roleCell = ({ roleRef }: Binding): Cell => `${roleRef?.kind ?? ''}/${roleRef?.name ?? ''}`
+export const roleCell = ({ roleRef }: Binding): TableCell => `${roleRef?.kind ?? ''}/${roleRef?.name ?? ''}`
 
-export function subjectCells({ subjects = [] }: Binding): Cell[] {
+export function subjectCells({ subjects = [] }: Binding): TableCell[] {
   const named = (kind: string): string =>
     subjects
       .filter(subject => subject.kind === kind)

@@ -8,7 +8,7 @@ import { readFile } from '../../system/readers.js'
 import type { Stream } from '../../system/streams.js'
 import { AwkFunctions, type Place } from './functions.js'
 import { AwkParser, type Expression, type Rule, type Statement } from './parser.js'
-import { AwkState, type Cell, isNumeric, isTrue, numberOf, unset, type Value } from './state.js'
+import { AwkState, isNumeric, isTrue, numberOf, unset, type Value, type Variable } from './state.js'
 
 const callsMax = 1000
 const assignmentForm = /^([A-Za-z_]\w*)=(.*)$/s
@@ -292,7 +292,7 @@ class Run {
   async #call(name: string, args: readonly Expression[]): Promise<Value> {
     const state = this.#state
     const { parameters = [], body } = this.#program.functions.get(name) ?? {}
-    const locals = new Map<string, Cell>()
+    const locals = new Map<string, Variable>()
     for (const [at, parameter] of parameters.entries()) {
       const arg = args[at]
       const cell = { value: unset, elements: arg?.kind === 'variable' ? state.cell(arg.name).elements : new Map() }

@@ -13,9 +13,9 @@ import { Pipe, type Stream } from '../../system/streams.js'
 export type Value = string | number | { readonly input: string }
 
 /** A variable. It is used either as a value or as an array. */
-export interface Cell {
+export interface Variable {
   value: Value
-  readonly elements: Map<string, Cell>
+  readonly elements: Map<string, Variable>
 }
 
 export const unset: Value = { input: '' }
@@ -38,8 +38,8 @@ const bytesOf = (value: Value): number => (typeof value === 'number' ? 0 : typeo
 export class AwkState {
   readonly process: Process
   /** The parameters of the function that runs. */
-  locals: ReadonlyMap<string, Cell> = new Map()
-  readonly #globals = new Map<string, Cell>()
+  locals: ReadonlyMap<string, Variable> = new Map()
+  readonly #globals = new Map<string, Variable>()
   readonly #regexes = new Map<string, Regex>()
   readonly #open = new Map<string, { readonly stream: Stream; readonly child?: Process }>()
   #record = ''
@@ -64,7 +64,7 @@ export class AwkState {
     for (const [name, input] of process.env) this.store(this.element(this.cell('ENVIRON'), name), { input })
   }
 
-  cell(name: string): Cell {
+  cell(name: string): Variable {
     const known = this.locals.get(name) ?? this.#globals.get(name)
     if (known !== undefined) return known
     const made = { value: unset, elements: new Map() }
@@ -72,7 +72,7 @@ export class AwkState {
     return made
   }
 
-  element({ elements }: Cell, key: string): Cell {
+  element({ elements }: Variable, key: string): Variable {
     const known = elements.get(key)
     if (known !== undefined) return known
     this.process.charge(key.length + cellBytes)
@@ -82,7 +82,7 @@ export class AwkState {
   }
 
   /** Without a key all elements go. */
-  remove({ elements }: Cell, key?: string): void {
+  remove({ elements }: Variable, key?: string): void {
     for (const one of key === undefined ? [...elements.keys()] : [key]) {
       const old = elements.get(one)
       if (old !== undefined) this.process.charge(-one.length - cellBytes - bytesOf(old.value))
@@ -90,7 +90,7 @@ export class AwkState {
     }
   }
 
-  store(cell: Cell, value: Value): void {
+  store(cell: Variable, value: Value): void {
     this.process.charge(bytesOf(value) - bytesOf(cell.value))
     cell.value = typeof value === 'string' ? detached(value) : value
   }
