@@ -36,7 +36,7 @@ export interface ControllerManagerArgs {
 interface ManagerState {
   readonly args: ControllerManagerArgs
   readonly elector: Elector
-  readonly scout: LazyStart
+  readonly lazyStart: LazyStart
   readonly selected: readonly ControllerDefinition[]
   readonly children: Map<string, ControllerDefinition> // By address; there until its death is told.
   readonly restarts: Map<string, BackOff>
@@ -56,7 +56,7 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     const state: ManagerState = {
       args,
       selected,
-      scout: new LazyStart(ctx, client, selected, definition => start(ctx, state, definition)),
+      lazyStart: new LazyStart(ctx, client, selected, definition => start(ctx, state, definition)),
       elector: new Elector(ctx, client, {
         ...electionDefaults,
         ...args.election,
@@ -98,7 +98,7 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     if (state.elector.leading) ctx.run(restart(ctx, state, definition))
     else if (state.children.size === 0) state.elector.start()
   },
-  settled: (_, { scout }) => scout.settled(),
+  settled: (_, { lazyStart }) => lazyStart.settled(),
   stopping(ctx, state, reason) {
     for (const address of state.children.keys()) ctx.stopActor(address, reason)
     state.elector.stop()
@@ -110,12 +110,12 @@ type ManagerContext = Context<ControllerManagerProtocol>
 function lead(ctx: ManagerContext, state: ManagerState, follows: boolean): void {
   ctx.log('started leading')
   show(ctx, state)
-  state.scout.start(follows)
+  state.lazyStart.start(follows)
 }
 
 function resign(ctx: ManagerContext, state: ManagerState, reason: string): void {
   ctx.log('stopped leading', { reason })
-  state.scout.stop()
+  state.lazyStart.stop()
   state.restarts.clear()
   state.needed.clear()
   show(ctx, state)
@@ -144,7 +144,7 @@ function start(ctx: ManagerContext, state: ManagerState, definition: ControllerD
   for (const name of definition.needs) {
     const needed = controllerNamed(name)
     if (needed !== undefined && state.selected.includes(needed)) {
-      state.scout.started(needed)
+      state.lazyStart.started(needed)
       start(ctx, state, needed)
     }
   }

@@ -1,4 +1,4 @@
-// Judge: asks a user's plugin what it thinks of nodes, in a thread of its own, for the scheduler of its machine.
+// Plugin host: runs a user's scheduler plugin in a thread of its own, for the scheduler of its machine.
 //
 // It follows the cluster as the scheduler does. A plugin that throws is told with its fault; one that hangs is ended with its thread, and the
 // supervisor starts both again.
@@ -22,35 +22,35 @@ export interface PluginHostArgs {
 
 interface PluginHostState {
   readonly core: Scheduler
-  readonly picture: SchedulerInformers
+  readonly informers: SchedulerInformers
 }
 
 const lookMs = 20
 const catchUpMs = 2
 
 export const pluginHostOf = (plugin: Plugin): Actor<PluginHostProtocol, PluginHostArgs, PluginHostState> => {
-  const judged = <R>(judge: (plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: SchedulerInformers['podOf']) => R) =>
-    function* (_ctx: unknown, { core, picture }: PluginHostState, question: PluginQuestion): Flow<R | Refusal> {
-      while (!picture.hasSeen(question.seen)) yield* sleep('real', catchUpMs)
+  const handlerOf = <R>(run: (plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: SchedulerInformers['podOf']) => R) =>
+    function* (_ctx: unknown, { core, informers }: PluginHostState, question: PluginQuestion): Flow<R | Refusal> {
+      while (!informers.hasSeen(question.seen)) yield* sleep('real', catchUpMs)
       try {
-        return judge(plugin, core, question, key => picture.podOf(key))
+        return run(plugin, core, question, key => informers.podOf(key))
       } catch (error) {
         return refuse(faultCode, error instanceof Error ? error.message : String(error))
       }
     }
   return {
-    name: 'judge',
+    name: 'judge', // Released traces and plans have this name.
     init(ctx, { apiservers }) {
       const client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-scheduler' })
       const core = new Scheduler({ random: ctx.random, profiles: [] })
-      return { core, picture: new SchedulerInformers(ctx, client, core) }
+      return { core, informers: new SchedulerInformers(ctx, client, core) }
     },
     on: {
-      *ready(_ctx, { picture }) {
-        while (!picture.synced) yield* sleep('real', lookMs)
+      *ready(_ctx, { informers }) {
+        while (!informers.synced) yield* sleep('real', lookMs)
       },
-      filter: judged(filterBy),
-      score: judged(scoresBy)
+      filter: handlerOf(filterBy),
+      score: handlerOf(scoresBy)
     }
   }
 }

@@ -58,10 +58,10 @@ interface SchedulerState {
   /** By the name of the scheduler that a pod asked for, which its events name. */
   readonly recorders: ReadonlyMap<string, Recorder>
   readonly elector: Elector
-  readonly picture: SchedulerInformers
-  readonly advisers: readonly Extender[]
+  readonly informers: SchedulerInformers
+  readonly extenders: readonly Extender[]
   writes: number // In flight.
-  readonly questions: (NodesQuestion | VictimsQuestion)[] // For advisers.
+  readonly questions: (NodesQuestion | VictimsQuestion)[] // For extenders.
   isAsking: boolean
   dueMs: number // What the timer `due` is set to, on the cluster's clock.
 }
@@ -76,22 +76,22 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
   name: 'scheduler',
   ports: [socketsPort],
   init(ctx, args) {
-    const { profiles, backOff, election, extenders } = settingsOf(args)
+    const { profiles, backOff, election, extenders: configured } = settingsOf(args)
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-scheduler' })
-    const advises = (pod: PodInfo): boolean => advisers.some(adviser => adviser.isInterested(pod))
-    const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders: advises })
-    const advisers: Extender[] = [
+    const hasExtenders = (pod: PodInfo): boolean => extenders.some(extender => extender.isInterested(pod))
+    const core = new Scheduler({ random: ctx.random, profiles, backOff, hasExtenders })
+    const extenders: Extender[] = [
       ...(args.plugins ?? []).map(({ name }, at) => {
-        const judge = `${machineOf(ctx.self)}/scheduler-plugin-${at}` as string as Ref<PluginHostProtocol>
+        const host = `${machineOf(ctx.self)}/scheduler-plugin-${at}` as string as Ref<PluginHostProtocol>
         return new UserPluginExtender(
           name,
-          judge,
+          host,
           core.cluster,
-          () => state.picture.seen,
+          () => state.informers.seen,
           pod => core.pluginOf(pod, name)
         )
       }),
-      ...extenders.map(extender => new HttpExtender(extender, { sockets: ctx.port(socketsPort), client }))
+      ...configured.map(settings => new HttpExtender(settings, { sockets: ctx.port(socketsPort), client }))
     ]
     const state: SchedulerState = {
       scheduler: core,
@@ -107,8 +107,8 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
         stopped: reason => ctx.stop(`leadership lost: ${reason}`),
         observed: holder => ctx.show({ leader: state.elector.leading, holder })
       }),
-      picture: new SchedulerInformers(ctx, client, core),
-      advisers,
+      informers: new SchedulerInformers(ctx, client, core),
+      extenders,
       writes: 0,
       questions: [],
       isAsking: false,
@@ -147,8 +147,8 @@ const recorderFor = ({ recorders }: SchedulerState, { spec }: Pod): Recorder =>
 
 /** Decides on as many pods as a turn may, and sees to it that the next turn comes when there is more to do. */
 function decide(ctx: SchedulerContext, state: SchedulerState): void {
-  const { scheduler: core, elector, picture } = state
-  if (!elector.leading || !picture.synced) return
+  const { scheduler: core, elector, informers } = state
+  if (!elector.leading || !informers.synced) return
   const nowMs = ctx.clusterMs
   for (let cost = 0; cost < costPerTurnMax; ) {
     if (state.writes >= writesMax || state.questions.length >= questionsMax) return // The end of a write or an answer is a turn.
@@ -176,24 +176,24 @@ function carryOut(ctx: SchedulerContext, state: SchedulerState, decision: Decisi
     case 'whichNode':
     case 'whichVictims':
       state.questions.push(decision)
-      if (!state.isAsking) ctx.run(askAdvisers(ctx, state))
+      if (!state.isAsking) ctx.run(askExtenders(ctx, state))
       return
     case 'unschedulable':
       return tellUnschedulable(ctx, state, decision)
   }
 }
 
-/** One question after the other, as upstream: what advisers say of a pod may depend on where the last one went. Other pods need not wait. */
-function* askAdvisers(ctx: SchedulerContext, state: SchedulerState): Flow<void> {
-  const { scheduler: core, advisers, questions } = state
+/** One question after the other, as upstream: what extenders say of a pod may depend on where the last one went. Other pods need not wait. */
+function* askExtenders(ctx: SchedulerContext, state: SchedulerState): Flow<void> {
+  const { scheduler: core, extenders, questions } = state
   state.isAsking = true
   try {
     for (let question = questions.shift(); question !== undefined; question = questions.shift()) {
       const { pod } = question
       const decision =
         question.kind === 'whichNode'
-          ? core.nodesAnswered(question, yield* runExtenders(advisers, pod, question.nodes), ctx.clusterMs)
-          : core.victimsAnswered(question, yield* agreedVictims(advisers, pod, question.victims.candidates), ctx.clusterMs)
+          ? core.nodesAnswered(question, yield* runExtenders(extenders, pod, question.nodes), ctx.clusterMs)
+          : core.victimsAnswered(question, yield* agreedVictims(extenders, pod, question.victims.candidates), ctx.clusterMs)
       if (decision?.kind === 'whichVictims') questions.unshift(decision)
       else if (decision !== undefined) carryOut(ctx, state, decision)
     }
@@ -239,12 +239,12 @@ function* bind(ctx: SchedulerContext, state: SchedulerState, { pod, nodeName }: 
   const { scheduler: core, client } = state
   const at = { ...pod.pod.metadata, uid: pod.uid }
   const sinceMs = ctx.clusterMs
-  const byAdviser = yield* boundByAdviser(state, pod, nodeName)
-  if (typeof byAdviser === 'string') {
+  const byExtender = yield* boundByExtender(state, pod, nodeName)
+  if (typeof byExtender === 'string') {
     core.bindFailed(pod.uid, ctx.clusterMs)
-    return yield* tellFailed(ctx, state, pod, `binding rejected: ${byAdviser}`)
+    return yield* tellFailed(ctx, state, pod, `binding rejected: ${byExtender}`)
   }
-  const result = byAdviser ? ({ ok: true } as const) : yield* client.bind(at, nodeName)
+  const result = byExtender ? ({ ok: true } as const) : yield* client.bind(at, nodeName)
   const isBound = result.ok || (!result.error.definite && (yield* isBoundTo(ctx, state, pod, nodeName)))
   if (isBound) {
     core.bound(pod.uid)
@@ -257,13 +257,13 @@ function* bind(ctx: SchedulerContext, state: SchedulerState, { pod, nodeName }: 
   yield* tellFailed(ctx, state, pod, `binding rejected: running Bind plugin "DefaultBinder": ${result.error.message}`)
 }
 
-/** False: nobody but us binds it. A text: why an adviser did not. */
-function* boundByAdviser({ advisers }: SchedulerState, pod: PodInfo, nodeName: string): Flow<boolean | string> {
-  for (const adviser of advisers) {
-    if (adviser.bind === undefined || !adviser.isInterested(pod)) continue
-    const fault = yield* adviser.bind(pod, nodeName)
+/** False: nobody but us binds it. A text: why an extender did not. */
+function* boundByExtender({ extenders }: SchedulerState, pod: PodInfo, nodeName: string): Flow<boolean | string> {
+  for (const extender of extenders) {
+    if (extender.bind === undefined || !extender.isInterested(pod)) continue
+    const fault = yield* extender.bind(pod, nodeName)
     if (fault === undefined) return true
-    if (!adviser.isIgnorable) return fault
+    if (!extender.isIgnorable) return fault
   }
   return false
 }

@@ -130,7 +130,11 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/kubernetes/client'], // The protocol of the API by message.
     packages: ['sorted-btree']
   },
-  'lib/kubernetes/scheduler': { imports: component },
+  'lib/kubernetes/scheduler': {
+    imports: component,
+    parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'schedule', 'extenders'],
+    partsShareTypes: true // A plugin is handed the cache, whose parts answer in the framework's types.
+  },
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'], packages: ['ipaddr.js'] }, // Which nodes a pod fits.
   // It admits pods by the scheduler's measures.
   'lib/kubernetes/kubelet': { imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')] },

@@ -34,15 +34,15 @@ export interface ControllerDefinition {
   /** Others that will be needed too once this one is: they start at the same time. */
   readonly needs: readonly string[]
   /**
-   * How long it may wait after the first object of interest, on the real clock: what tidies up need not compete with a rollout.
-   * An object that is deleted, or about to be, does not wait.
+   * Delays its start after the first object of interest, on the real clock, so that a controller that only cleans up does not compete
+   * with a rollout. An object that is deleted, or being deleted, starts it at once.
    */
   readonly startDelayMs?: number
-  /** Ends the patience: whether something is to be done at once, given all objects of its interests. */
+  /** Is given all objects of its interests during the delay. True: it has work that cannot wait, and starts now. */
   readonly isUrgent?: (objects: Iterable<ApiObject>) => boolean
   /**
-   * Started by every manager that follows another: what changed while none ran may have left nothing that `interests` could see, such as a
-   * right that was gathered from a role that is gone.
+   * A manager that takes over from another always starts it. A change while no manager ran may have left nothing that `interests` could
+   * see, such as a rule that was aggregated from a ClusterRole that is gone.
    */
   readonly startsOnFailover?: true
   readonly start: (scope: ControllerScope) => void
@@ -51,9 +51,9 @@ export interface ControllerDefinition {
 export interface Interest {
   /** `discovered`: of every kind the API serves that can be deleted, objects that name an owner, have a finalizer, or are being deleted. */
   readonly resource: Resource | 'discovered'
-  /** What of its metadata is enough to tell. Default: any object. `deleted`: it is gone now; `updated`: it was there, and is another now. */
+  /** Says by an object's metadata whether the controller is needed; by default any object is enough. The flags name the watch event. */
   readonly wants?: (object: ApiObject, deleted: boolean, updated: boolean) => boolean
-  /** Only what is there when the manager begins to lead: what comes later comes with something else that the controller wants. */
+  /** Only objects that exist when the manager begins to lead count. Later ones come with an object of another of its interests. */
   readonly initialListOnly?: true
 }
 

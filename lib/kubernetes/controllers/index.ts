@@ -87,8 +87,6 @@ export const controllersOf = (wanted: readonly string[]): Selection => select(co
 
 export const controllerNamed = (name: string): ControllerDefinition | undefined => controllers.find(one => one.name === name)
 
-export { type ControllerDefinition, ControllerScope, type Interest } from './controller.js'
-export { type Discovered, type Discovery, discover, isCollectable } from './discovery.js'
+export { type ControllerDefinition, ControllerScope } from './controller.js'
 export { LazyStart } from './lazy-start.js'
 export { type ControllerOptions, controllerDefaults } from './options.js'
-export { isPodActive, isPodAvailable, isPodReady, isPodTerminal } from './pods/pod-state.js'

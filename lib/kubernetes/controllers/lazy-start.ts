@@ -1,4 +1,4 @@
-// Scout: finds out which controllers are needed, by as few metadata watches as it takes.
+// LazyStart: finds out which controllers are needed, by as few metadata watches as it takes, so that the others cost nothing.
 //
 // Guarantee: `needed` is called once for each controller after an object of its interest exists. A watch is held only while a
 // controller that is not yet needed names its kind.
@@ -26,9 +26,9 @@ export class LazyStart {
   readonly #client: ApiClient
   readonly #definitions: readonly ControllerDefinition[]
   readonly #needed: (definition: ControllerDefinition) => void
-  readonly #posts = new Map<string, MetadataWatch>()
+  readonly #watches = new Map<string, MetadataWatch>()
   readonly #found = new Set<ControllerDefinition>()
-  readonly #patient = new Map<ControllerDefinition, Running>()
+  readonly #delayed = new Map<ControllerDefinition, Running>()
   #discovering: Running | undefined
   #hasDiscovered = false
   #discovery: 'asleep' | 'running' | 'outdated' = 'asleep'
@@ -53,16 +53,16 @@ export class LazyStart {
         if (interest.resource !== 'discovered') this.#watch(interest.resource, definition, interest)
       }
     }
-    for (const { informer } of this.#posts.values()) informer.start()
+    for (const { informer } of this.#watches.values()) informer.start()
     this.#discovering = this.#ctx.run(this.#begin())
   }
 
   stop(): void {
-    for (const { informer } of this.#posts.values()) informer.stop()
-    for (const running of this.#patient.values()) running.cancel()
+    for (const { informer } of this.#watches.values()) informer.stop()
+    for (const running of this.#delayed.values()) running.cancel()
     this.#discovering?.cancel()
-    this.#posts.clear()
-    this.#patient.clear()
+    this.#watches.clear()
+    this.#delayed.clear()
     this.#found.clear()
     this.#hasDiscovered = false
     this.#discovery = 'asleep'
@@ -75,17 +75,17 @@ export class LazyStart {
 
   /** Gives up the watches that nobody needs any more; not within a handler of theirs. */
   settled(): void {
-    for (const [name, post] of this.#posts) {
-      const isSeen = ({ initialListOnly: atStart }: Interest): boolean => atStart === true && post.informer.synced
-      if (post.watchers.some(({ definition, interest }) => !this.#found.has(definition) && !isSeen(interest))) continue
-      post.informer.stop()
-      this.#posts.delete(name)
+    for (const [name, watch] of this.#watches) {
+      const isSeen = ({ initialListOnly: atStart }: Interest): boolean => atStart === true && watch.informer.synced
+      if (watch.watchers.some(({ definition, interest }) => !this.#found.has(definition) && !isSeen(interest))) continue
+      watch.informer.stop()
+      this.#watches.delete(name)
     }
   }
 
   #watch(resource: Resource, definition: ControllerDefinition, interest: Interest): MetadataWatch {
     const name = groupResource(resource)
-    const known = this.#posts.get(name)
+    const known = this.#watches.get(name)
     if (known !== undefined) {
       known.watchers.push({ definition, interest })
       for (const object of known.informer.store.values()) this.#look(definition, interest, object, false)
@@ -94,20 +94,20 @@ export class LazyStart {
     // Most objects of every kind are tied to nothing. So are definitions, but each brings a kind.
     const tiedOnly = interest.resource === 'discovered' && resource.group !== crdGroup
     const informer = new Informer<ApiObject>(this.#ctx, this.#client, { resource, metadataOnly: true, tiedOnly })
-    const post: MetadataWatch = { informer, watchers: [{ definition, interest }] }
-    this.#posts.set(name, post)
+    const watch: MetadataWatch = { informer, watchers: [{ definition, interest }] }
+    this.#watches.set(name, watch)
     const look = (object: ApiObject, deleted: boolean, updated = false): void => {
-      for (const { definition: one, interest: its } of post.watchers) this.#look(one, its, object, deleted, updated)
+      for (const { definition: one, interest: its } of watch.watchers) this.#look(one, its, object, deleted, updated)
     }
     informer.addHandler({
       add: object => look(object, false),
       update: (_, object) => look(object, false, true),
       delete: object => look(object, true)
     })
-    if (resource.group !== crdGroup) return post
+    if (resource.group !== crdGroup) return watch
     const again = (): void => this.#rediscover()
     informer.addHandler({ add: (_, initial) => (initial ? undefined : again()), update: again, delete: again })
-    return post
+    return watch
   }
 
   /** A discovery that has begun is finished first: definitions may change all the time. */
@@ -125,7 +125,7 @@ export class LazyStart {
     if (!isWanted) return
     const urgent = deleted || object.metadata.deletionTimestamp !== undefined
     if (urgent || definition.startDelayMs === undefined) this.#find(definition)
-    else if (!this.#patient.has(definition)) this.#patient.set(definition, this.#ctx.run(this.#wait(definition, definition.startDelayMs)))
+    else if (!this.#delayed.has(definition)) this.#delayed.set(definition, this.#ctx.run(this.#wait(definition, definition.startDelayMs)))
   }
 
   #find(definition: ControllerDefinition): void {
@@ -134,8 +134,8 @@ export class LazyStart {
     this.#needed(definition)
   }
 
-  *#wait(definition: ControllerDefinition, patienceMs: number): Flow<void> {
-    for (let leftMs = patienceMs; leftMs > 0; leftMs -= urgencyCheckEveryMs) {
+  *#wait(definition: ControllerDefinition, delayMs: number): Flow<void> {
+    for (let leftMs = delayMs; leftMs > 0; leftMs -= urgencyCheckEveryMs) {
       yield { step: 'sleep', clock: 'real', delayMs: Math.min(leftMs, urgencyCheckEveryMs) }
       if (this.#isWhole && definition.isUrgent?.(this.#objects()) === true) break
     }
@@ -143,41 +143,41 @@ export class LazyStart {
   }
 
   get #isWhole(): boolean {
-    return this.#hasDiscovered && [...this.#posts.values()].every(({ informer }) => informer.synced || informer.failure !== undefined)
+    return this.#hasDiscovered && [...this.#watches.values()].every(({ informer }) => informer.synced || informer.failure !== undefined)
   }
 
   *#objects(): Generator<ApiObject> {
-    for (const { informer } of this.#posts.values()) yield* informer.store.values()
+    for (const { informer } of this.#watches.values()) yield* informer.store.values()
   }
 
   /** Every kind is a watch: they need not compete with the cluster's start, which is over when its nodes do not change any more. */
   *#begin(): Flow<void> {
-    const seen = (): string => [...this.#posts.values()].map(({ informer }) => informer.resourceVersion).join()
+    const seen = (): string => [...this.#watches.values()].map(({ informer }) => informer.resourceVersion).join()
     for (let waitedMs = 0; waitedMs < quietWaitMsMax; waitedMs += quietMs) {
       const before = seen()
       yield { step: 'sleep', clock: 'real', delayMs: quietMs }
-      if (this.#posts.get(groupResource(resources.nodes))?.informer.store.size !== 0 && seen() === before) break
+      if (this.#watches.get(groupResource(resources.nodes))?.informer.store.size !== 0 && seen() === before) break
     }
     yield* this.#discover(0)
   }
 
   *#discover(delayMs: number): Flow<void> {
-    const curious = this.#definitions.flatMap(definition =>
+    const ofAllKinds = this.#definitions.flatMap(definition =>
       definition.interests.filter(({ resource }) => resource === 'discovered').map(interest => ({ definition, interest }))
     )
     yield { step: 'sleep', clock: 'real', delayMs }
-    while (curious.some(({ definition }) => !this.#found.has(definition))) {
+    while (ofAllKinds.some(({ definition }) => !this.#found.has(definition))) {
       this.#discovery = 'running'
       const discovery = yield* discover(this.#client)
-      for (const [name, { informer, watchers }] of this.#posts) {
+      for (const [name, { informer, watchers }] of this.#watches) {
         if (!watchers.every(({ interest }) => interest.resource === 'discovered') || !isGone(discovery, informer.resource)) continue
         informer.stop()
-        this.#posts.delete(name)
+        this.#watches.delete(name)
       }
       for (const resource of discovery.resources.filter(isCollectable)) {
-        for (const { definition, interest } of curious) {
+        for (const { definition, interest } of ofAllKinds) {
           if (this.#found.has(definition)) continue
-          const watchers = this.#posts.get(groupResource(resource))?.watchers ?? []
+          const watchers = this.#watches.get(groupResource(resource))?.watchers ?? []
           if (watchers.some(one => one.interest === interest)) continue
           this.#watch(resource, definition, interest).informer.start()
         }

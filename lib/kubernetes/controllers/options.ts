@@ -7,7 +7,7 @@ import type { RouterProtocol, RouteTable } from '../network/index.js'
 
 /** What the cluster's network does for controllers. */
 export interface Network {
-  fence(fences: Firewall): void
+  fence(firewall: Firewall): void
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }
 

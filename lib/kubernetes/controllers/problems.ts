@@ -5,7 +5,7 @@
 import { groupResource, type Informer } from '../client/index.js'
 import type { ApiObject } from '../object/index.js'
 
-const patienceMs = 10_000
+const reportAfterMs = 10_000
 const messageCharsMax = 300
 
 interface Problem {
@@ -39,9 +39,9 @@ export class Problems {
       const text = `cannot ${synced ? 'watch' : 'list'} ${groupResource(resource)}: ${failure?.error.message ?? 'no answer yet'}`
       all.push({ text, sinceMs: failure?.sinceMs ?? beganMs })
     }
-    const [first, ...others] = all.filter(({ sinceMs }) => sinceMs + patienceMs <= nowMs)
+    const [first, ...others] = all.filter(({ sinceMs }) => sinceMs + reportAfterMs <= nowMs)
     const dueMs = all.reduce(
-      (soonest, { sinceMs }) => (sinceMs + patienceMs > nowMs ? Math.min(soonest, sinceMs + patienceMs) : soonest),
+      (soonest, { sinceMs }) => (sinceMs + reportAfterMs > nowMs ? Math.min(soonest, sinceMs + reportAfterMs) : soonest),
       Number.POSITIVE_INFINITY
     )
     const more = others.length === 0 ? '' : ` (and ${others.length} more)`

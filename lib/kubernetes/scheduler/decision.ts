@@ -1,4 +1,4 @@
-// Decision: what becomes of a pod: a node, a reason, or a question to advisers.
+// Decision: what becomes of a pod: a node, a reason, or a question to extenders.
 
 import type { ResourceClaim } from '../kinds/index.js'
 import type { DeviceChoice } from './dra/devices.js'
@@ -33,7 +33,7 @@ interface Question {
   readonly news: number
 }
 
-/** These nodes would do: what do the advisers say? To be answered by `advised`. */
+/** These nodes would do: what do the extenders say? To be answered by `nodesAnswered`. */
 export interface NodesQuestion extends Question {
   readonly kind: 'whichNode'
   readonly pod: PodInfo
@@ -42,7 +42,7 @@ export interface NodesQuestion extends Question {
   readonly visited: number
 }
 
-/** Pods of one of these nodes are to go: what do the advisers say? To be answered by `advisedOfVictims`. */
+/** Pods of one of these nodes are to go: what do the extenders say? To be answered by `victimsAnswered`. */
 export interface VictimsQuestion extends Question {
   readonly kind: 'whichVictims'
   readonly pod: PodInfo

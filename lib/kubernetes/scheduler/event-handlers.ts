@@ -1,4 +1,4 @@
-// Sources: the kinds of object that a scheduler learns from, and what each tells it. A new one is one entry.
+// Event handlers: the kinds of object that a scheduler learns from, and what each tells it. A new one is one entry.
 
 import { type Resource, resources } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
@@ -15,7 +15,7 @@ export interface EventHandler<T extends ApiObject = ApiObject> {
   readonly delete: (core: Scheduler, object: T, nowMs: number) => void
 }
 
-const source = <T extends ApiObject>(one: EventHandler<T>): EventHandler => one as unknown as EventHandler
+const handler = <T extends ApiObject>(one: EventHandler<T>): EventHandler => one as unknown as EventHandler
 
 /** A change that may help pods that wait for volumes. */
 const ofStorage = (change: (core: Scheduler, name: string) => unknown) => (core: Scheduler, object: ApiObject, nowMs: number) => {
@@ -35,17 +35,17 @@ const hasVolumeClaims = ({ spec }: Pod): boolean =>
   spec.volumes?.some(volume => (volume.persistentVolumeClaim ?? volume.ephemeral) !== undefined) === true
 
 export const eventHandlers: readonly EventHandler[] = [
-  source({
+  handler({
     resource: resources.nodes,
     set: (core, node, nowMs) => core.nodeSet(node, nowMs),
     delete: (core, { metadata }, nowMs) => core.nodeDeleted(metadata.name ?? '', nowMs)
   }),
-  source({
+  handler({
     resource: resources.pods,
     set: (core, pod, nowMs) => core.podSet(pod, nowMs),
     delete: (core, pod, nowMs) => core.podDeleted(pod, nowMs)
   }),
-  source({
+  handler({
     resource: resources.namespaces,
     metadataOnly: true,
     set: (core, { metadata: { name = '', labels = {} } }, nowMs) => {
@@ -54,23 +54,23 @@ export const eventHandlers: readonly EventHandler[] = [
     },
     delete: ({ cluster }, { metadata }) => void cluster.namespaces.delete(metadata.name ?? '')
   }),
-  source({
+  handler({
     resource: resources.services,
     set: ({ cluster }, { metadata, spec }) => cluster.workloads.setService(metadata.namespace ?? '', metadata.name ?? '', spec.selector),
     delete: ({ cluster }, { metadata }) => cluster.workloads.deleteService(metadata.namespace ?? '', metadata.name ?? '')
   }),
-  source({
+  handler({
     resource: resources.replicaSets,
     set: ({ cluster }, { metadata, spec }) =>
       cluster.workloads.setOwner('ReplicaSet', metadata.namespace ?? '', metadata.name ?? '', spec.selector),
     delete: ({ cluster }, { metadata }) => cluster.workloads.deleteOwner('ReplicaSet', metadata.namespace ?? '', metadata.name ?? '')
   }),
-  source({
+  handler({
     resource: resources.podDisruptionBudgets,
     set: ({ cluster }, budget) => cluster.budgets.set(budget),
     delete: ({ cluster }, budget) => cluster.budgets.delete(budget)
   }),
-  source({
+  handler({
     resource: resources.persistentVolumeClaims,
     set: (core, claim, nowMs) => {
       const key = objectKey(claim.metadata)
@@ -79,54 +79,54 @@ export const eventHandlers: readonly EventHandler[] = [
     },
     delete: ({ cluster }, { metadata }) => void cluster.storage.claims.delete(objectKey(metadata))
   }),
-  source({
+  handler({
     resource: resources.persistentVolumes,
     set: (core, volume, nowMs) => ofStorage(({ cluster }, name) => cluster.storage.volumes.set(name, volume))(core, volume, nowMs),
     delete: ({ cluster }, { metadata }) => void cluster.storage.volumes.delete(metadata.name ?? '')
   }),
-  source({
+  handler({
     resource: resources.storageClasses,
     set: (core, its, nowMs) => ofStorage(({ cluster }, name) => cluster.storage.classes.set(name, its))(core, its, nowMs),
     delete: ({ cluster }, { metadata }) => void cluster.storage.classes.delete(metadata.name ?? '')
   }),
-  source({
+  handler({
     resource: resources.csiNodes,
     neededBy: hasVolumeClaims,
     set: (core, node, nowMs) => ofStorage(({ cluster }) => cluster.storage.attachments.setNode(node))(core, node, nowMs),
     delete: ofStorage(({ cluster }, name) => cluster.storage.attachments.deleteNode(name))
   }),
-  source({
+  handler({
     resource: resources.csiDrivers,
     neededBy: hasVolumeClaims,
     set: (core, its, nowMs) => ofStorage(({ cluster }, name) => cluster.storage.capacities.drivers.set(name, its))(core, its, nowMs),
     delete: ofStorage(({ cluster }, name) => cluster.storage.capacities.drivers.delete(name))
   }),
-  source({
+  handler({
     resource: resources.csiStorageCapacities,
     neededBy: hasVolumeClaims,
     set: (core, one, nowMs) =>
       ofStorage(({ cluster }) => cluster.storage.capacities.known.set(objectKey(one.metadata), one))(core, one, nowMs),
     delete: ({ cluster }, { metadata }) => void cluster.storage.capacities.known.delete(objectKey(metadata))
   }),
-  source({
+  handler({
     resource: resources.volumeAttachments,
     neededBy: hasVolumeClaims,
     set: ({ cluster }, attachment) => cluster.storage.attachments.set(attachment),
     delete: ofStorage(({ cluster }, name) => cluster.storage.attachments.delete(name))
   }),
-  source({
+  handler({
     resource: resources.resourceClaims,
     neededBy: hasDeviceClaims,
     set: ofDevices(({ cluster }, claim) => cluster.devices.setClaim(claim)),
     delete: ofDevices(({ cluster }, claim) => cluster.devices.deleteClaim(claim))
   }),
-  source({
+  handler({
     resource: resources.deviceClasses,
     neededBy: hasDeviceClaims,
     set: ofDevices(({ cluster }, its) => cluster.devices.classes.set(its.metadata.name ?? '', its)),
     delete: ({ cluster }, { metadata }) => void cluster.devices.classes.delete(metadata.name ?? '')
   }),
-  source({
+  handler({
     resource: resources.resourceSlices,
     neededBy: hasDeviceClaims,
     set: ofDevices(({ cluster }, slice) => cluster.devices.setSlice(slice)),

@@ -1,6 +1,6 @@
-// Picture: what informers tell a scheduler of the cluster.
+// SchedulerInformers: the informers that fill a scheduler's cache.
 //
-// Guarantee: while it is not `synced`, something that a known pod needs is not known yet: who decides waits for it.
+// Guarantee: while it is not `synced`, something that a known pod needs is not known yet: the scheduler waits for it.
 
 import { type ApiClient, type ClientContext, Informer } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
@@ -22,14 +22,14 @@ export class SchedulerInformers {
     this.#client = client
     this.#core = core
     this.#left = eventHandlers.filter(({ neededBy }) => neededBy !== undefined)
-    for (const source of eventHandlers) if (!this.#left.includes(source)) this.#follow(source)
+    for (const handler of eventHandlers) if (!this.#left.includes(handler)) this.#follow(handler)
   }
 
   podOf(key: string): Pod | undefined {
     return this.#informers.find(({ resource }) => resource.kind === 'Pod')?.store.get(key) as Pod | undefined
   }
 
-  /** Whether it knows what another picture had seen. */
+  /** Whether it knows what the informers of another thread had seen. */
   hasSeen(seen: Readonly<Record<string, number>>): boolean {
     return this.#informers.every(({ resource, resourceVersion }) => Number(resourceVersion) >= (seen[resource.kind] ?? 0))
   }
@@ -38,8 +38,8 @@ export class SchedulerInformers {
     return this.#informers.every(({ synced }) => synced)
   }
 
-  #follow(source: EventHandler): void {
-    const { resource, metadataOnly } = source
+  #follow(handler: EventHandler): void {
+    const { resource, metadataOnly } = handler
     const informer = new Informer(this.#ctx, this.#client, { resource, ...(metadataOnly && { metadataOnly }) })
     const { kind } = resource
     const note = ({ metadata }: ApiObject): void => {
@@ -48,14 +48,14 @@ export class SchedulerInformers {
     const set = (object: ApiObject): void => {
       if (kind === 'Pod' && this.#left.length > 0) this.#extend(object as Pod)
       note(object)
-      source.set(this.#core, object, this.#ctx.clusterMs)
+      handler.set(this.#core, object, this.#ctx.clusterMs)
     }
     informer.addHandler({
       add: set,
       update: (_old, object) => set(object),
       delete: object => {
         note(object)
-        source.delete(this.#core, object, this.#ctx.clusterMs)
+        handler.delete(this.#core, object, this.#ctx.clusterMs)
       }
     })
     this.#informers.push(informer)
@@ -65,7 +65,7 @@ export class SchedulerInformers {
   #extend(pod: Pod): void {
     const needed = this.#left.filter(({ neededBy }) => neededBy?.(pod) === true)
     if (needed.length === 0) return
-    this.#left = this.#left.filter(source => !needed.includes(source))
-    for (const source of needed) this.#follow(source)
+    this.#left = this.#left.filter(handler => !needed.includes(handler))
+    for (const handler of needed) this.#follow(handler)
   }
 }

@@ -1,4 +1,4 @@
-// Binding: what is written before a pod can be bound: its volumes and its devices (upstream's PreBind).
+// PreBind: what is written before a pod can be bound: its volumes and its devices.
 
 import type { Flow } from '../../runtime/actor/index.js'
 import type { ApiClient } from '../client/index.js'

@@ -40,15 +40,15 @@ export class Scheduler {
   readonly cluster = new Cluster()
   readonly queue: SchedulingQueue
   readonly #random: Random
-  readonly #advises: (pod: PodInfo) => boolean
+  readonly #hasExtenders: (pod: PodInfo) => boolean
   readonly #profiles: ReadonlyMap<string, Kept>
-  readonly #asked = new Set<string>() // Uids of pods of which advisers think.
+  readonly #asked = new Set<string>() // Uids of pods of which extenders think.
   #news: ClusterEvent[] = [] // Since the first of them was asked.
   #start = 0
 
-  constructor({ random, profiles = [defaultProfile], backOff, hasExtenders: advises = () => false }: SchedulerOptions) {
+  constructor({ random, profiles = [defaultProfile], backOff, hasExtenders = () => false }: SchedulerOptions) {
     this.#random = random
-    this.#advises = advises
+    this.#hasExtenders = hasExtenders
     this.#profiles = new Map(
       profiles.map(profile => [profile.schedulerName, { profile, plugins: new Map(profile.plugins.map(plugin => [plugin.name, plugin])) }])
     )
@@ -70,7 +70,7 @@ export class Scheduler {
       const { visited, nodes, diagnosis } = findNodes(pod, cluster, { ...profile, start: this.#start })
       this.#start = (this.#start + visited) % nodesTotal
       if (nodes.length === 0) return this.#rejected(pod, diagnosis(), visited, nowMs)
-      if (this.#advises(pod)) {
+      if (this.#hasExtenders(pod)) {
         this.#asked.add(pod.uid)
         return { kind: 'whichNode', pod, nodes, diagnosis: diagnosis(), visited, news: this.#news.length }
       }
@@ -89,20 +89,20 @@ export class Scheduler {
   }
 
   /** Undefined: the pod is gone, or somebody else bound it. */
-  nodesAnswered(question: NodesQuestion, advice: ExtenderResult, nowMs: number): Decision | undefined {
-    return this.#answered(question, this.#judged(question, advice, nowMs), nowMs)
+  nodesAnswered(question: NodesQuestion, result: ExtenderResult, nowMs: number): Decision | undefined {
+    return this.#answered(question, this.#decided(question, result, nowMs), nowMs)
   }
 
-  #judged({ pod, nodes, diagnosis, visited }: NodesQuestion, advice: ExtenderResult, nowMs: number): Decision | undefined {
+  #decided({ pod, nodes, diagnosis, visited }: NodesQuestion, result: ExtenderResult, nowMs: number): Decision | undefined {
     const { cluster } = this
     if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
-    if ('fault' in advice) return this.#failed(pod, advice.fault, visited, nowMs)
+    if ('fault' in result) return this.#failed(pod, result.fault, visited, nowMs)
     const { profile } = this.#keptFor(pod.pod) as Kept
-    const rejections = new Map([...diagnosis.rejections, ...advice.rejections])
-    const plugins = new Set([...diagnosis.plugins, ...advice.advisers])
-    let left = nodes.filter(node => !advice.rejections.has(node.name) && cluster.node(node.name) === node)
+    const rejections = new Map([...diagnosis.rejections, ...result.rejections])
+    const plugins = new Set([...diagnosis.plugins, ...result.rejectedBy])
+    let left = nodes.filter(node => !result.rejections.has(node.name) && cluster.node(node.name) === node)
     const totals = scoreNodes(pod, cluster, left, profile.plugins)
-    const totalOf = new Map(left.map((node, i) => [node, (totals[i] as number) + (advice.scores.get(node.name) ?? 0)]))
+    const totalOf = new Map(left.map((node, i) => [node, (totals[i] as number) + (result.scores.get(node.name) ?? 0)]))
     const nominee = cluster.nominationOf(pod.uid)
     while (left.length > 0) {
       const node =
@@ -121,7 +121,7 @@ export class Scheduler {
     return this.#rejected(pod, { ...diagnosis, rejections, plugins }, visited, nowMs)
   }
 
-  /** `victims`: those that the advisers left, or why it cannot be said. */
+  /** `victims`: those that the extenders left, or why it cannot be said. */
   victimsAnswered(question: VictimsQuestion, victims: readonly Candidate[] | string, nowMs: number): Decision | undefined {
     const { pod, diagnosis, visited } = question
     if (this.queue.get(pod.uid)?.place !== 'taken') return undefined
@@ -130,7 +130,7 @@ export class Scheduler {
     return this.#answered(question, this.#preempted(pod, diagnosis, preemption, visited, nowMs), nowMs)
   }
 
-  /** What happened while advisers thought may have helped the pod: then it is tried again. */
+  /** What happened while extenders thought may have helped the pod: then it is tried again. */
   #answered({ pod, news }: NodesQuestion | VictimsQuestion, decision: Decision | undefined, nowMs: number): Decision | undefined {
     if (decision?.kind === 'whichVictims') return { ...decision, news }
     const events = this.#news.slice(news)
@@ -219,7 +219,7 @@ export class Scheduler {
   #rejected(pod: PodInfo, diagnosis: Diagnosis, visited: number, nowMs: number): Decision {
     const { profile } = this.#keptFor(pod.pod) as Kept
     const victims = findVictims(pod, this.cluster, diagnosis, this.#random, profile)
-    if (victims.candidates.length > 0 && this.#advises(pod)) {
+    if (victims.candidates.length > 0 && this.#hasExtenders(pod)) {
       this.#asked.add(pod.uid)
       return { kind: 'whichVictims', pod, victims, diagnosis, visited, news: this.#news.length }
     }

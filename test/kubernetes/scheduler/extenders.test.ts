@@ -128,8 +128,8 @@ t.test('an extender binds, and chooses victims', async t => {
   t.strictSame(bound, ['default/p b'], 'its victim went, and it came')
 })
 
-t.test('what happens while advisers think is not lost', async t => {
-  const advised = { rejections: new Map([['a', { reasons: ['no'], resolvable: false }]]), scores: new Map(), advisers: ['Luck'] }
+t.test('what happens while extenders think is not lost', async t => {
+  const result = { rejections: new Map([['a', { reasons: ['no'], resolvable: false }]]), scores: new Map(), rejectedBy: ['Luck'] }
   for (const [what, labels, place] of [
     ['nothing', {}, 'unschedulable'],
     ['a label', { luck: 'once' }, 'backOff']
@@ -139,7 +139,7 @@ t.test('what happens while advisers think is not lost', async t => {
     core.podSet(pod('p'), 0)
     const question = core.next(0) as NodesQuestion
     core.nodeSet(node('a', { labels }), 0)
-    t.equal(core.nodesAnswered(question, advised, 0)?.kind, 'unschedulable')
+    t.equal(core.nodesAnswered(question, result, 0)?.kind, 'unschedulable')
     t.equal(core.queue.get('uid-p')?.place, place, what)
   }
 })

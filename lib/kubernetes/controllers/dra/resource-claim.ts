@@ -1,4 +1,4 @@
-// ResourceClaim controller: makes the claims of pods that name a template, and takes the devices back from pods that have ended.
+// ResourceClaim controller (DRA): makes the claims of pods that name a template, and takes the devices back from pods that have ended.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { indexers, type Recorder, resources } from '../../client/index.js'

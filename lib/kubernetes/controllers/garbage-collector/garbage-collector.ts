@@ -33,7 +33,7 @@ const wants = ({ kind, metadata }: ApiObject, deleted: boolean): boolean => {
 }
 
 /** Somebody names an owner that is gone already, or never was there; or one that nobody watches yet, since it is tied to nothing itself. */
-function isPressing(objects: Iterable<ApiObject>): boolean {
+function isUrgent(objects: Iterable<ApiObject>): boolean {
   const there = new Set<string>()
   const named = new Set<string>()
   for (const { metadata } of objects) {
@@ -55,7 +55,7 @@ export const garbageCollector: ControllerDefinition = {
   ],
   needs: [],
   startDelayMs: 3_000,
-  isUrgent: isPressing,
+  isUrgent,
   start: scope => new GarbageCollector(scope)
 }
 
@@ -63,7 +63,7 @@ const discoverEveryMs = 30_000 // As upstream; CRDs that come and go are noticed
 const removalsMax = 10 // Of one object that others change all the time, before it has to wait.
 // How long a new kind that gives no answer is waited for. A dependent that is missed would be deleted instead of orphaned, so orphaning waits
 // until the manager would have lost its Lease if nothing answered. In the foreground it would only go later than its owner.
-const patienceMs = { orphan: 15_000, foreground: 4_000 }
+const listWaitMs = { orphan: 15_000, foreground: 4_000 }
 const refusalsMax = 3 // A kind whose list was refused so often is not waited for.
 const listPollMs = 20
 const crdGroup = 'apiextensions.k8s.io'
@@ -129,7 +129,7 @@ class GarbageCollector {
   }
 
   /** Whether some dependents may not be known yet, but will be in a moment. If so, the work of that key is queued again. */
-  #waitsForLists(key: string, waitMs = patienceMs.foreground): boolean {
+  #waitsForLists(key: string, waitMs = listWaitMs.foreground): boolean {
     for (const informer of this.#unlisted.keys()) {
       const { synced, failure } = informer
       if (synced || (failure !== undefined && failure.error.code !== 0 && failure.count >= refusalsMax)) this.#unlisted.delete(informer)
@@ -227,7 +227,7 @@ class GarbageCollector {
 
   *#orphan(uid: string): Flow<Reconciled> {
     const owner = this.#graph.get(uid)
-    if (owner === undefined || !owner.orphansDependents || this.#waitsForLists(`orphan/${uid}`, patienceMs.orphan)) return 'done'
+    if (owner === undefined || !owner.orphansDependents || this.#waitsForLists(`orphan/${uid}`, listWaitMs.orphan)) return 'done'
     for (const dependent of this.#graph.dependentsOf(uid)) {
       const live = yield* this.#live(dependent)
       if (live === 'unknown') return 'retry'

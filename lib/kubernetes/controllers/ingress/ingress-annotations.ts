@@ -1,4 +1,4 @@
-// Manners: what annotations for ingress-nginx ask of the router, with ingress-nginx's defaults. Pure.
+// Ingress annotations: what those of ingress-nginx ask of the router, with ingress-nginx's defaults. Pure.
 
 import type { SocketAddress } from '../../../io/sockets/index.js'
 import type { Ingress, Secret } from '../../kinds/index.js'

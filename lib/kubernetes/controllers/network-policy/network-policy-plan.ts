@@ -1,4 +1,4 @@
-// Fences of policies: what the network policies of a cluster come to for each pod. Pure.
+// NetworkPolicy plan: what the policies of a cluster come to for each pod. Pure.
 //
 // As upstream's: a pod that some policy selects for a direction is closed that way, but for what any of those policies lets through.
 // Ports by name are those of the pods behind them.
@@ -29,20 +29,20 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
   const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
   const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
   const gates: FirewallRule[] = []
-  const fences: Record<string, { into?: number[]; out?: number[] }> = {}
+  const isolations: Record<string, { into?: number[]; out?: number[] }> = {}
   for (const { metadata, spec } of world.policies) {
     const selector = selectorOf(spec.podSelector)
     const selected = pods.filter(pod => pod.metadata.namespace === metadata.namespace && matchesLabels(selector, pod.metadata.labels))
     const close = (way: 'into' | 'out', rules: readonly Rule[]): void => {
       for (const pod of selected) {
-        const fence = fences[addressOf(pod)] ?? {}
-        fences[addressOf(pod)] = { ...fence, [way]: fence[way] ?? [] }
+        const isolation = isolations[addressOf(pod)] ?? {}
+        isolations[addressOf(pod)] = { ...isolation, [way]: isolation[way] ?? [] }
       }
       for (const rule of rules) {
         const peers = peersOf(way === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, labels)
         for (const { gate, of } of gatesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')) {
           const place = gates.push(gate) - 1
-          for (const pod of of ?? selected) fences[addressOf(pod)]?.[way]?.push(place)
+          for (const pod of of ?? selected) isolations[addressOf(pod)]?.[way]?.push(place)
         }
       }
     }
@@ -50,7 +50,7 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
     if (types.includes('Ingress')) close('into', spec.ingress ?? [])
     if (types.includes('Egress')) close('out', spec.egress ?? [])
   }
-  return { gates, pods: fences satisfies Record<string, Isolation>, services: servicesOf(world) }
+  return { gates, pods: isolations satisfies Record<string, Isolation>, services: servicesOf(world) }
 }
 
 interface PeerGroup {
@@ -127,7 +127,7 @@ function servicesOf({ services, slices, pods }: PolicyWorld): Record<string, rea
     const key = `${slice.metadata.namespace}/${slice.metadata.labels?.[serviceNameLabel]}`
     byService.set(key, [...(byService.get(key) ?? []), slice])
   }
-  // Fences know pods by their first address.
+  // The firewall knows pods by their first address.
   const firstOf = new Map([...pods].flatMap(pod => (pod.status?.podIPs ?? []).map(({ ip }) => [ip, addressOf(pod)] as const)))
   const found: Record<string, readonly SocketAddress[]> = {}
   for (const service of services) {

@@ -46,14 +46,14 @@ class NetworkPolicyController {
   *#tell(): Flow<Reconciled> {
     const { fabric } = this.#scope.options
     if (fabric === undefined) return 'done'
-    const fences = planNetworkPolicies({
+    const firewall = planNetworkPolicies({
       policies: this.#policies.store.values(),
       pods: this.#pods.store.values(),
       namespaces: this.#namespaces.store.values(),
       services: this.#services.store.values(),
       slices: this.#slices.store.values()
     })
-    const answer = yield* ask(fabric, tellMs, 'fence', fences)
+    const answer = yield* ask(fabric, tellMs, 'fence', firewall)
     return answer.ok ? 'done' : 'retry'
   }
 }

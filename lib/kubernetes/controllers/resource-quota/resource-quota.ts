@@ -86,8 +86,8 @@ class ResourceQuotaController {
 
   *#countKind(quota: ResourceQuota, kind: Resource): Flow<Count> {
     const limited = Object.keys(quota.spec.hard ?? {}).filter(name => isOf(name, kind))
-    const patience = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
-    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, ...patience })
+    const timeout = kind.group === '' ? {} : { timeoutMs: foreignListTimeoutMs }
+    const list = yield* this.#scope.client.list<ApiObject>(kind, { namespace: quota.metadata.namespace, ...timeout })
     if (!list.ok) return { used: lastCount(quota, limited), faults: [`${groupResource(kind)}: ${list.error.message}`] }
     const used = Object.fromEntries(limited.map(name => [name, '0']))
     for (const object of list.value.items) {

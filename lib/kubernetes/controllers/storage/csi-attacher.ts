@@ -1,4 +1,4 @@
-// Attacher: asks the drivers of volumes, by VolumeAttachments, to attach them where pods need them, and to detach them after that (upstream's
+// CSI attacher: asks the drivers of volumes, by VolumeAttachments, to attach them where pods need them, and to detach them after that (upstream's
 // attachdetach-controller). An external-attacher of the driver answers.
 
 import type { Flow } from '../../../runtime/actor/index.js'

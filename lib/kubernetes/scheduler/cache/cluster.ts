@@ -1,4 +1,4 @@
-// Cluster: the scheduler's picture of nodes and of the pods on them, kept by what informers tell and by its own assumptions.
+// Cluster: the scheduler's cache of nodes and of the pods on them, kept by what informers tell and by its own assumptions.
 //
 // Guarantee: a pod that was assumed to be on a node counts there until it is confirmed, forgotten or deleted; what informers tell
 // of it goes before what was assumed. A pod counts once, wherever it was last said to be.
@@ -25,7 +25,7 @@ const regionLabels = ['topology.kubernetes.io/region', 'failure-domain.beta.kube
 
 export class Cluster {
   readonly groups = new PodGroups()
-  readonly attitudes = new PodAffinities()
+  readonly attitudes = new PodAffinities() // Users' plugins know it by this name.
   readonly workloads = new Workloads()
   readonly storage = new Storage()
   readonly budgets = new Budgets()

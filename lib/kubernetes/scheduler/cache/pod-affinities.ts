@@ -1,4 +1,4 @@
-// Attitudes: the pods on nodes that want others near them or far from them. Those that want the same are taken together, so that a pod is
+// PodAffinities: the pods on nodes that want others near them or far from them. Those that want the same are taken together, so that a pod is
 // held against what a ReplicaSet wants once, not once for each of its copies.
 
 import type { NodeInfo } from '../framework/node-info.js'
@@ -19,20 +19,20 @@ export class PodAffinities {
 
   add({ affinity: terms }: PodInfo, node: NodeInfo): void {
     if (terms === undefined) return
-    let attitude = this.#byKey.get(terms.key)
-    if (attitude === undefined) {
-      attitude = { terms, nodes: new Map() }
-      this.#byKey.set(terms.key, attitude)
+    let group = this.#byKey.get(terms.key)
+    if (group === undefined) {
+      group = { terms, nodes: new Map() }
+      this.#byKey.set(terms.key, group)
     }
-    attitude.nodes.set(node, (attitude.nodes.get(node) ?? 0) + 1)
+    group.nodes.set(node, (group.nodes.get(node) ?? 0) + 1)
   }
 
   remove({ affinity: terms }: PodInfo, node: NodeInfo): void {
-    const attitude = terms === undefined ? undefined : this.#byKey.get(terms.key)
-    const pods = attitude?.nodes.get(node)
-    if (terms === undefined || attitude === undefined || pods === undefined) return
-    if (pods > 1) attitude.nodes.set(node, pods - 1)
-    else attitude.nodes.delete(node)
-    if (attitude.nodes.size === 0) this.#byKey.delete(terms.key)
+    const group = terms === undefined ? undefined : this.#byKey.get(terms.key)
+    const pods = group?.nodes.get(node)
+    if (terms === undefined || group === undefined || pods === undefined) return
+    if (pods > 1) group.nodes.set(node, pods - 1)
+    else group.nodes.delete(node)
+    if (group.nodes.size === 0) this.#byKey.delete(terms.key)
   }
 }

@@ -3,7 +3,8 @@
 // Guarantee: what is not known, not built, or wrong is a fault with its path; without faults, everything the file says is done.
 
 import { Fields } from '../../object/index.js'
-import { standInOf, type UserPlugin } from '../extenders/user-plugin.js'
+import type { UserPlugin } from '../extenders/user-plugin.js'
+import type { Plugin } from '../framework/plugin.js'
 import { type BackOff, queueLimits } from '../queue.js'
 import { type ExtenderSettings, extendersOf } from './extender-fields.js'
 import { defaultSchedulerName, type Profile } from './profile.js'
@@ -105,3 +106,12 @@ function electionOf(fields: Fields): ElectionSettings {
     ...(retryPeriodMs === undefined ? {} : { retryPeriodMs })
   }
 }
+
+/** Holds the place and the weight of a user's plugin in a profile. It decides nothing: the plugin host runs the real one. */
+const standInOf = ({ name, filters, scores, weight }: UserPlugin): Plugin => ({
+  name,
+  weight,
+  isElsewhere: true,
+  ...(filters && { filter: () => undefined }),
+  ...(scores && { score: () => undefined })
+})

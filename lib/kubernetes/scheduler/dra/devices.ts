@@ -1,4 +1,4 @@
-// Devices: the claims, classes and devices that the scheduler knows of, and which devices it has promised to pods that are being bound.
+// Devices (DRA): the claims, classes and devices that the scheduler knows of, and which devices it has promised to pods that are being bound.
 
 import { allocate, claimOf, type DeviceNode, DevicePools, isMadeFor, isReservedFor } from '../../devices/index.js'
 import type { DeviceAllocation, DeviceClass, Pod, ResourceClaim, ResourceSlice } from '../../kinds/index.js'

@@ -1,6 +1,6 @@
-// Adviser: somebody outside of the scheduler's thread who has a say in where pods go: an extender, or a user's plugin.
+// Extender: code outside the scheduler's thread that has a say in where pods go: an HTTP extender, or a user's plugin.
 //
-// Asking takes time, in which the scheduler decides on other pods. Who throws, hangs or is gone costs the pod this try, and nobody else.
+// The scheduler decides on other pods while it waits for an answer. An extender that throws, hangs or is gone fails only this attempt of this pod.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { NodeInfo } from '../framework/node-info.js'
@@ -23,54 +23,54 @@ export interface Extender {
   readonly isIgnorable: boolean
 }
 
-/** What all advisers say together. */
+/** What all extenders say together. */
 export type ExtenderResult =
   | { readonly fault: string }
   | {
       readonly rejections: ReadonlyMap<string, Rejection>
       readonly scores: ReadonlyMap<string, number>
       /** Those that turned nodes away: any event may help. */
-      readonly advisers: readonly string[]
+      readonly rejectedBy: readonly string[]
     }
 
-/** Each adviser is asked of the nodes that those before it left. */
-export function* runExtenders(advisers: readonly Extender[], pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ExtenderResult> {
-  const interested = advisers.filter(adviser => adviser.isInterested(pod))
+/** Each extender is asked of the nodes that those before it left. */
+export function* runExtenders(extenders: readonly Extender[], pod: PodInfo, nodes: readonly NodeInfo[]): Flow<ExtenderResult> {
+  const interested = extenders.filter(extender => extender.isInterested(pod))
   const rejections = new Map<string, Rejection>()
   const scores = new Map<string, number>()
   const against: string[] = []
   let left = nodes
-  for (const adviser of interested) {
-    if (adviser.filter === undefined || left.length === 0) continue
-    const said = yield* adviser.filter(pod, left)
+  for (const extender of interested) {
+    if (extender.filter === undefined || left.length === 0) continue
+    const said = yield* extender.filter(pod, left)
     if (typeof said === 'string') {
-      if (adviser.isIgnorable) continue
+      if (extender.isIgnorable) continue
       return { fault: said }
     }
     for (const [name, rejection] of said) rejections.set(name, rejection)
-    if (said.size > 0) against.push(adviser.name)
+    if (said.size > 0) against.push(extender.name)
     left = left.filter(({ name }) => !said.has(name))
   }
   // One node is taken without a word. Who cannot say what he prefers prefers nothing, as upstream has it.
-  for (const adviser of left.length > 1 ? interested : []) {
-    const said = adviser.score === undefined ? '' : yield* adviser.score(pod, left)
+  for (const extender of left.length > 1 ? interested : []) {
+    const said = extender.score === undefined ? '' : yield* extender.score(pod, left)
     if (typeof said !== 'string') for (const [name, score] of said) scores.set(name, (scores.get(name) ?? 0) + score)
   }
-  return { rejections, scores, advisers: against }
+  return { rejections, scores, rejectedBy: against }
 }
 
-/** Those that all advisers agree to; or why that cannot be said. */
+/** Those that all extenders agree to; or why that cannot be said. */
 export function* agreedVictims(
-  advisers: readonly Extender[],
+  extenders: readonly Extender[],
   pod: PodInfo,
   candidates: readonly Candidate[]
 ): Flow<readonly Candidate[] | string> {
   let left = candidates
-  for (const adviser of advisers) {
-    if (adviser.preempt === undefined || left.length === 0 || !adviser.isInterested(pod)) continue
-    const said = yield* adviser.preempt(pod, left)
+  for (const extender of extenders) {
+    if (extender.preempt === undefined || left.length === 0 || !extender.isInterested(pod)) continue
+    const said = yield* extender.preempt(pod, left)
     if (typeof said !== 'string') left = said
-    else if (!adviser.isIgnorable) return said
+    else if (!extender.isIgnorable) return said
   }
   return left
 }

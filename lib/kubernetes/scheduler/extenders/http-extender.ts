@@ -1,4 +1,4 @@
-// Extender: an adviser that is asked over HTTP, as KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1 say it.
+// HttpExtender: an extender that is asked over HTTP, as KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1 specify.
 
 import { type Destination, endpointAt, fetchFault, type SocketsProtocol } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// Judging: what one plugin says of some nodes for one pod, and whether that is what a plugin may say.
+// Plugin host: runs a user's plugin on some nodes for one pod, and checks that its answer is valid.
 
 import type { Pod } from '../../kinds/index.js'
 import { type Plugin, type Rejection, scoreMax } from '../framework/plugin.js'
@@ -9,7 +9,7 @@ import type { PluginQuestion } from './user-plugin.js'
 
 /** Throws what the plugin throws. */
 export function filterBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
-  return beside(core, question, podOf, pod => {
+  return withAssumedPods(core, question, podOf, pod => {
     const { refused, only, filters } = startFilters(pod, core.cluster, [plugin])
     const rejections: Record<string, Rejection> = {}
     for (const name of question.nodes) {
@@ -24,7 +24,7 @@ export function filterBy(plugin: Plugin, core: Scheduler, question: PluginQuesti
 
 /** Throws what the plugin throws. */
 export function scoresBy(plugin: Plugin, core: Scheduler, question: PluginQuestion, podOf: (key: string) => Pod | undefined) {
-  return beside(core, question, podOf, pod => {
+  return withAssumedPods(core, question, podOf, pod => {
     const nodes = question.nodes.flatMap(name => core.cluster.node(name) ?? [])
     const scores: number[] = new Array(nodes.length).fill(0)
     if (!scoreBy(plugin, pod, core.cluster, nodes, scores)) return {}
@@ -45,11 +45,11 @@ function checked(rejected: Rejection): Rejection {
 }
 
 /** Pods that are being bound count as being where they will be. */
-function beside<R>(
+function withAssumedPods<R>(
   core: Scheduler,
   { pod, assumed }: PluginQuestion,
   podOf: (key: string) => Pod | undefined,
-  judge: (pod: PodInfo) => R
+  run: (pod: PodInfo) => R
 ): R {
   const placed: string[] = []
   for (const [key, node] of Object.entries(assumed)) {
@@ -60,7 +60,7 @@ function beside<R>(
     placed.push(info.uid)
   }
   try {
-    return judge(podInfo(pod))
+    return run(podInfo(pod))
   } finally {
     for (const uid of placed) core.cluster.forget(uid)
   }

@@ -1,5 +1,5 @@
 // UserPlugin: a plugin that is a JS module of the user's: its default export is a `Plugin`, as ours are. It is asked in a thread of its own, where
-// a second picture of the cluster is kept for it (actors/plugin-host.ts): if it throws or hangs, that costs the pod this try, and nobody else.
+// a second cache of the cluster is kept for it (actors/plugin-host.ts): if it throws or hangs, that costs the pod this try, and nobody else.
 
 import { ask, type Flow, type Ref, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
@@ -23,7 +23,7 @@ export interface PluginQuestion {
   readonly nodes: readonly string[]
   /** Pods that are being bound, by their keys: the API does not tell of their nodes yet. */
   readonly assumed: Readonly<Record<string, string>>
-  /** What the scheduler knows, by kind: the latest revision. The judge waits until it knows as much. */
+  /** What the scheduler knows, by kind: the latest revision. The plugin host waits until it knows as much. */
   readonly seen: Readonly<Record<string, number>>
 }
 
@@ -35,15 +35,6 @@ export interface PluginHostProtocol {
   score(question: PluginQuestion): Readonly<Record<string, number>>
 }
 
-/** Stands for it among the plugins of a profile, which says where it is asked, and what it counts for. It has nothing to say itself. */
-export const standInOf = ({ name, filters, scores, weight }: UserPlugin): Plugin => ({
-  name,
-  weight,
-  isElsewhere: true,
-  ...(filters && { filter: () => undefined }),
-  ...(scores && { score: () => undefined })
-})
-
 const answerTimeoutMs = 5_000 // As an extender's.
 const readyTimeoutMs = 60_000
 const againMs = 100
@@ -51,7 +42,7 @@ const againMs = 100
 export class UserPluginExtender implements Extender {
   readonly name: string
   readonly isIgnorable = false
-  readonly #judge: Ref<PluginHostProtocol>
+  readonly #host: Ref<PluginHostProtocol>
   readonly #cluster: Cluster
   readonly #seen: () => Readonly<Record<string, number>>
   /** As the pod's profile has it; undefined: not at all. */
@@ -60,14 +51,14 @@ export class UserPluginExtender implements Extender {
 
   constructor(
     name: string,
-    judge: Ref<PluginHostProtocol>,
+    host: Ref<PluginHostProtocol>,
     cluster: Cluster,
     seen: () => Readonly<Record<string, number>>,
     partOf: (pod: PodInfo) => Plugin | undefined
   ) {
     this.name = name
     this.#seen = seen
-    this.#judge = judge
+    this.#host = host
     this.#cluster = cluster
     this.#partOf = partOf
   }
@@ -92,11 +83,11 @@ export class UserPluginExtender implements Extender {
   *#ask(what: 'filter' | 'score', { pod }: PodInfo, nodes: readonly NodeInfo[]): Flow<object | string> {
     // Whoever hung it has paid for it: the next one waits until it is back.
     for (let leftMs = readyTimeoutMs; !this.#isReady && leftMs > 0; leftMs -= againMs) {
-      this.#isReady = (yield* ask(this.#judge, leftMs, 'ready')).ok
+      this.#isReady = (yield* ask(this.#host, leftMs, 'ready')).ok
       if (!this.#isReady) yield* sleep('real', againMs)
     }
     const question = { pod, nodes: nodes.map(({ name }) => name), assumed: this.#cluster.assumed(), seen: this.#seen() }
-    const answer = yield* ask(this.#judge, answerTimeoutMs, what, question)
+    const answer = yield* ask(this.#host, answerTimeoutMs, what, question)
     if (answer.ok) return answer.value
     const { code, detail, definite } = answer.error
     if (!definite || code !== faultCode) this.#isReady = false

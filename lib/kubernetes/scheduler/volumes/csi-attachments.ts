@@ -1,4 +1,4 @@
-// Attachments: which volumes of CSI drivers are at a node, and how many it takes of each driver.
+// CSI attachments: which volumes of CSI drivers are at a node, and how many it takes of each driver.
 
 import type { CSINode, VolumeAttachment } from '../../kinds/index.js'
 import { classNameOf } from '../../volumes/index.js'

@@ -1,4 +1,4 @@
-// Capacities: how much storage drivers have left for the volumes of a class, by node. Only drivers that say so in their CSIDriver are held to it.
+// CSI capacities: how much storage drivers have left for the volumes of a class, by node. Only drivers that say so in their CSIDriver are held to it.
 
 import type { CSIDriver, CSIStorageCapacity, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
 import { compareQuantities, matchesLabels, quantity, selectorOf } from '../../object/index.js'
