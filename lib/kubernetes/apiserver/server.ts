@@ -15,10 +15,12 @@ import { needsRoles } from './authentication/user.js'
 import { mayBeRelated } from './authorization/node/node-authorizer.js'
 import { decided, Undecided } from './authorization/undecided.js'
 import { repairAddresses } from './bootstrap/address-repair.js'
-import { bootstrap, type Send, type Surroundings } from './bootstrap/bootstrap.js'
+import { bootstrap, type Surroundings } from './bootstrap/bootstrap.js'
 import { DefaultObjects } from './bootstrap/default-objects.js'
 import { keepOwnService } from './bootstrap/kubernetes-service.js'
 import { RoleBootstrap } from './bootstrap/rbac-bootstrap.js'
+import type { ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
+import type { Send } from './context/loopback.js'
 import { CrdReconciler } from './crd/crd-reconciler.js'
 import { answerPath } from './discovery/paths.js'
 import { callOf } from './filters/call.js'
@@ -27,6 +29,8 @@ import { served } from './filters/routing.js'
 import type { Seat } from './flowcontrol/flow-control.js'
 import { FlowControlReconciler } from './flowcontrol/reconciler.js'
 import { TooManyRequests } from './flowcontrol/too-many-requests.js'
+import type { ServerOptions } from './options.js'
+import type { Call, Reply } from './request/call.js'
 import { type Marks, statusRefusal } from './request/heads.js'
 import { type Incoming, incomingOfHttp, incomingOfMessage } from './request/incoming.js'
 import { jsonType, mentionsProtobuf, protobufType } from './request/negotiation.js'
@@ -36,7 +40,7 @@ import { parseTarget, type RequestTarget } from './request/request-info.js'
 import { StreamedAnswer } from './request/streamed-answer.js'
 import { Catalogue, type Resource } from './resources/catalogue.js'
 import { ServedSchemas } from './resources/schemas.js'
-import type { Call, Reply, ServerContext, ServerOptions, ServerProtocol, ServerTimer, Serving } from './serving.js'
+import type { Serving } from './serving.js'
 import { followSettings } from './settings-reload.js'
 import { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
 import { expireEvents } from './storage/expiry.js'
@@ -78,12 +82,8 @@ export class ApiServer {
     const catalogue = new Catalogue(options.kinds, { get: name => this.#schemas.schemas.get(name) })
     this.#schemas = new ServedSchemas(catalogue, options.gates)
     const cache = new WatchCache(catalogue)
-    this.serving = servingOf(ctx, options, {
-      catalogue,
-      cache,
-      schemas: this.#schemas,
-      transformer: new EncryptionTransformer(ctx, catalogue, options.settings?.encryption?.sealings)
-    })
+    const transformer = new EncryptionTransformer(ctx, catalogue, options.settings?.encryption?.sealings)
+    this.serving = servingOf(ctx, options, { catalogue, cache, schemas: this.#schemas, transformer })
     catalogue.follow(({ removed }) => this.#endWatchesOf(removed))
     this.#defaults = new DefaultObjects(this.serving, this.#send)
     const upkeep = new CrdReconciler(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))

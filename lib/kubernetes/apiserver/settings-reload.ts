@@ -5,7 +5,8 @@ import { namedFilesPort } from '../../io/named-files/index.js'
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { readSettings } from '../yaml/index.js'
 import { authenticationOf } from './authentication/configuration.js'
-import type { ServerContext, Serving } from './serving.js'
+import type { ServerContext } from './context/context.js'
+import type { Serving } from './serving.js'
 import { encryptedResourcesOf } from './storage/encryption/configuration.js'
 
 type Use = (value: unknown) => readonly string[]

@@ -3,7 +3,7 @@
 
 import { type ApiObject, entriesFault, type ManagedFieldsEntry } from '../../object/index.js'
 import { setEntries } from '../apply/fields.js'
-import { type Call, warn } from '../serving.js'
+import { type Call, warn } from '../request/call.js'
 
 /** `entries`: its managedFields as they were before admission, which come back if what a webhook made of them cannot be read. */
 export function tidyMetadata(call: Call, object: ApiObject, entries: ManagedFieldsEntry[] | undefined): void {

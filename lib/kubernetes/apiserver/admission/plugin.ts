@@ -7,7 +7,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import type { GateName } from '../../gates/index.js'
 import type { ApiObject, DeleteOptions } from '../../object/index.js'
-import type { Call, Serving } from '../serving.js'
+import type { Call } from '../request/call.js'
+import type { Serving } from '../serving.js'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 

@@ -17,8 +17,9 @@ import {
   validateManagedFields,
   withoutEntries
 } from '../../object/index.js'
+import type { Call } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
-import type { Call, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { hasOtherVersions, Versions } from './versions.js'
 
 /** What an object is: the kind of the request, or that of its subresource. */

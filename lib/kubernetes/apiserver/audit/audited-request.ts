@@ -6,7 +6,7 @@
 import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
 import type { Attributes } from '../authorization/authorizer.js'
-import type { Reply } from '../serving.js'
+import type { Reply } from '../request/call.js'
 import type { AuditEvent } from './event-queue.js'
 import { levels, type Ruling, type Stage } from './policy.js'
 

@@ -4,7 +4,7 @@
 // logged.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
 
 /** How events get there. */
 export interface Delivery {

@@ -3,7 +3,7 @@
 import { type LogRotation, namedFilesPort } from '../../../io/named-files/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { writeJson } from '../../object/index.js'
-import type { ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
 import type { AuditEvent, Delivery, Outlet } from './event-queue.js'
 
 export interface LogSettings {

@@ -2,8 +2,8 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { writeJson } from '../../object/index.js'
+import type { ServerContext } from '../context/context.js'
 import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
-import type { ServerContext } from '../serving.js'
 import type { Delivery, Outlet } from './event-queue.js'
 
 export interface WebhookSettings {

@@ -3,7 +3,8 @@
 
 import type { Secret } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
-import type { ApiserverSettings, ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
+import type { ApiserverSettings } from '../options.js'
 import { entryAnew } from './service-account/tokens.js'
 import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
 import type { User } from './user.js'

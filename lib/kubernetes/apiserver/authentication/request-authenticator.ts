@@ -3,7 +3,9 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { ApiserverSettings, ServerContext, Serving } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
+import type { ApiserverSettings } from '../options.js'
+import type { Serving } from '../serving.js'
 import type { Anonymity, AuthenticationConfiguration } from './configuration.js'
 import { OidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { type ProxySettings, proxiedUser } from './request-header.js'

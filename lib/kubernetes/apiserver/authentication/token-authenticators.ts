@@ -1,6 +1,7 @@
 // Token authenticators: all that say whose a token is, in upstream's order. Each is there if its settings ask for it.
 
-import type { ApiserverSettings, ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
+import type { ApiserverSettings } from '../options.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'
 import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { accountTokens } from './service-account/tokens.js'

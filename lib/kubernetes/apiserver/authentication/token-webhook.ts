@@ -2,8 +2,10 @@
 // plugin/pkg/authenticator/token/webhook). What it says counts for a while.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { ServerContext } from '../context/context.js'
+import type { ApiserverSettings } from '../options.js'
 import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
-import type { ApiserverSettings, ServerContext, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import type { Holder, TokenAuthenticator } from './token-authenticator.js'
 
 export interface TokenWebhookSettings {

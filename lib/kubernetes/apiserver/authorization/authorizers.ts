@@ -1,7 +1,7 @@
 // Authorizers: all that are asked, in their order.
 
 import { mastersGroup } from '../authentication/user.js'
-import type { ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
 import { type Authorizer, allowed, noOpinion } from './authorizer.js'
 import type { BuiltInAuthorizer } from './configuration.js'
 import { nodeAuthorizer } from './node/node-authorizer.js'

@@ -5,11 +5,12 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
 import { firstServiceRange } from '../../names/index.js'
 import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/addresses.js'
+import type { Send } from '../context/loopback.js'
 import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
-import { firstRange, type Send } from './bootstrap.js'
+import { firstRange } from './bootstrap.js'
 
 /** Where earlier releases kept a key for each address and port that was taken. */
 const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']

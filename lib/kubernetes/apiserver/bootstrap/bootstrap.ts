@@ -7,11 +7,9 @@ import { standardStorageClass, systemPriorityClasses } from '../../kinds/index.j
 import { clusterDnsIndex, firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
+import type { Send } from '../context/loopback.js'
 
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
-
-/** A request of the server's own, where PATCH applies an object; the status of the answer. */
-export type Send = (method: 'POST' | 'PATCH' | 'PUT' | 'DELETE', path: string, object: object) => Flow<number>
 
 const retryMs = 200
 const triesMax = 150 // Half a minute of a store that does not answer; each apiserver's start tries again.

@@ -7,10 +7,10 @@ import { clusterRoleBindingKind, clusterRoleKind, type Kind, roleBindingKind, ro
 import type { ApiObject } from '../../object/index.js'
 import { defaultPolicy, isOfController, plainPolicy } from '../authorization/rbac/default-policy.js'
 import { type Correction, correctedBinding, correctedRole } from '../authorization/rbac/reconciliation.js'
+import type { Send } from '../context/loopback.js'
 import { keyOf, type Resource } from '../resources/catalogue.js'
 import type { Serving } from '../serving.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
-import type { Send } from './bootstrap.js'
 import { type Default as Created, createAll, defaultsOf } from './first-write.js'
 
 const retryMs = 200

@@ -12,14 +12,12 @@ import {
   withCondition
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
+import type { Send } from '../context/loopback.js'
 import type { Serving } from '../serving.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 import { judged } from './crd-names.js'
 import type { Definition } from './crd-registry.js'
-
-/** A request of the server's own; the status of the answer. A PATCH is a merge patch. */
-export type Send = (method: 'DELETE' | 'PATCH', path: string, body?: object) => Flow<number>
 
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const firstWaitMs = 20

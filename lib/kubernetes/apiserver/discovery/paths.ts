@@ -6,9 +6,10 @@ import { errors } from '../../object/index.js'
 import { answerHealth, answerSlis, checkPaths } from '../monitoring/health.js'
 import { answerMetrics } from '../monitoring/metrics.js'
 import { serverVersion } from '../monitoring/version.js'
+import type { Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
-import type { Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { hashOf } from './crd-openapi.js'
 import {
   aggregatedDiscovery,

@@ -3,8 +3,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
+import type { Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
-import type { Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 
 export const discoveryPath = '/.well-known/openid-configuration'
 export const keysPath = '/openid/v1/jwks'

@@ -2,9 +2,10 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
+import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { type Answer, gathered } from '../request/replies.js'
-import type { Call, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 
 export function* measured({ ctx, metrics, audit }: Serving, incoming: Incoming, answering: Flow<Answer>): Flow<Answer> {
   const startMs = ctx.nowMs

@@ -12,7 +12,7 @@ import {
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, semanticEqual } from '../../object/index.js'
-import type { Send } from '../bootstrap/bootstrap.js'
+import type { Send } from '../context/loopback.js'
 import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'

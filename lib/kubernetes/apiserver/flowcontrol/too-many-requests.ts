@@ -1,7 +1,7 @@
 // TooManyRequests: what a client is told for whom there is no seat, nor a place to wait: as upstream, in plain text.
 
 import { errors, StatusError } from '../../object/index.js'
-import type { Reply } from '../serving.js'
+import type { Reply } from '../request/call.js'
 
 const encoder = new TextEncoder()
 

@@ -8,8 +8,9 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { expositionType, type Family, formatFamilies, type Sample } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
+import type { Reply } from '../request/call.js'
 import type { Query } from '../request/request-info.js'
-import type { Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 
 const hooks = [
   ...['start-apiserver-admission-initializer', 'generic-apiserver-start-informers', 'priority-and-fairness-config-consumer'],

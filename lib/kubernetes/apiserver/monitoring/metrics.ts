@@ -6,10 +6,11 @@
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
+import type { Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import type { ResourceRequest } from '../request/request-info.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { serverVersion } from './version.js'
 
 const seriesMax = 4096

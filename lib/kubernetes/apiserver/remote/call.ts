@@ -9,10 +9,22 @@ import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
 import type { Service } from '../../kinds/index.js'
 import { StatusError } from '../../object/index.js'
 import type { Serving } from '../serving.js'
-import { kubeletName } from '../subresources/kubelets.js'
+import type { CacheReader } from '../storage/storage.js'
 import { failureText, followRetries, type Hop } from './following.js'
 import { coreObject, type Place, placeOfService } from './service-place.js'
 import { authorityOf, cleanPath, isSameServer, parseUrl, type Url } from './url.js'
+
+/** What a call needs: the cache, for the endpoints of Services, and the certificate that kubelets know. */
+export interface Egress extends CacheReader {
+  readonly kubeletClient: KubeletClient | undefined
+}
+
+/** A client certificate, and the authority of the servers that it is presented to. */
+export interface KubeletClient {
+  readonly certPem: string
+  readonly keyPem: string
+  readonly caPem: string
+}
 
 /** As webhooks and APIServices say whom to ask. */
 export interface ClientConfig {
@@ -37,6 +49,8 @@ export interface RemoteRequest {
 
 export type Called = { readonly ok: true; readonly response: FetchResponse } | { readonly ok: false; readonly why: string }
 
+/** In every kubelet's certificate. */
+export const kubeletName = 'kubelet'
 export const answerBytesMax = 16 << 20
 const httpsPort = 443
 const graceMs = 1000 // The port itself says that time is over.

@@ -5,7 +5,7 @@
 
 import { type FetchResponse, socketsPort, type Trust } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
 import { answerBytesMax, answerOf } from './call.js'
 import { followRedirects, followRetries, type Send } from './following.js'
 import { authorityOf, cleanPath, type Url } from './url.js'

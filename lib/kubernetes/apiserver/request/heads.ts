@@ -2,7 +2,7 @@
 
 import type { SentHeaders as Headers } from '../../../io/sockets/index.js'
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
-import type { Reply } from '../serving.js'
+import type { Reply } from './call.js'
 
 const baseHeaders = { 'cache-control': 'no-cache, private' }
 // As upstream (endpoints/filters/warning.go): over so many characters in all, each is cut.

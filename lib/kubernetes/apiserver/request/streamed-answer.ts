@@ -2,7 +2,8 @@
 
 import { httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
-import type { Reply, ServerContext } from '../serving.js'
+import type { ServerContext } from '../context/context.js'
+import type { Reply } from './call.js'
 import { headersOf, type Marks } from './heads.js'
 
 const writeTimeoutMs = 60_000 // For a client to take a piece of a watch or a log.

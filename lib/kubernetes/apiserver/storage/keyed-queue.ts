@@ -3,16 +3,10 @@
 // Nothing depends on it but how often they are tried, since each compares what it replaces. So who waits too long goes ahead.
 
 import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
-import type { ServerContext } from '../serving.js'
+import type { ServerContext, Ticket } from '../context/context.js'
 import { freshTimeoutMs } from './watch-cache/feed.js'
 
 const waitMsMax = 5_000
-
-/** One place in a line. */
-export interface Ticket {
-  readonly id: number
-  readonly line: string
-}
 
 interface Place extends Ticket {
   /** To be answered when it is the first. */

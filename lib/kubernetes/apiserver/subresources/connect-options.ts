@@ -4,9 +4,10 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, writeJson } from '../../object/index.js'
 import { admitWhole } from '../admission/admission.js'
+import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { flag, parseTarget } from '../request/request-info.js'
-import type { Call, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 
 type Options = Record<string, unknown>
 

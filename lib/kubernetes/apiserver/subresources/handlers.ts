@@ -5,9 +5,10 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Kind, Subresource } from '../../kinds/index.js'
+import type { Call, Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { isUpgrade } from '../request/negotiation.js'
-import type { Call, Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { answer } from '../verbs/answer.js'
 import { bind } from './binding.js'
 import { admitConnection } from './connect-options.js'

@@ -8,6 +8,7 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
 import { errors } from '../../object/index.js'
+import { kubeletName } from '../remote/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { Serving } from '../serving.js'
@@ -15,8 +16,6 @@ import type { Serving } from '../serving.js'
 /** Where a request goes, and with which path. */
 export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'allowsHost' | 'path' | 'trust'>
 
-/** In every kubelet's certificate. */
-export const kubeletName = 'kubelet'
 /** For the other server to begin its answer. */
 const answerTimeoutMs = 30_000
 

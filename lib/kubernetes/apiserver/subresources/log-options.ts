@@ -3,8 +3,8 @@
 import type { LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { errors, type FieldError, field, parseTime } from '../../object/index.js'
+import type { Call } from '../request/call.js'
 import { flag, type Query } from '../request/request-info.js'
-import type { Call } from '../serving.js'
 import { integer } from '../verbs/list-options.js'
 
 export type LogOptions = Omit<LogRequest, 'namespace' | 'pod'>

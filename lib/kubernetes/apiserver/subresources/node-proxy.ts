@@ -2,8 +2,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
+import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
-import type { Call, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { kubeletOf, type Way } from './kubelets.js'
 

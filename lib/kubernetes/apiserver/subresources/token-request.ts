@@ -6,8 +6,9 @@ import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
 import { validate } from '../admission/admission.js'
 import { type Bound, entryAnew, issueToken, mountedSeconds, nodeOf } from '../authentication/service-account/tokens.js'
+import type { Call, Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
-import type { Call, Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { receive } from '../verbs/create.js'
 
 interface TokenRequest extends ApiObject {

@@ -25,9 +25,10 @@ import { conflictError } from '../apply/conflicts.js'
 import { managerOf, resetFields, setEntries } from '../apply/fields.js'
 import { followLastApplied, foreignConflicts, kubectlManager } from '../apply/last-applied.js'
 import { hasOtherVersions, Versions } from '../apply/versions.js'
+import type { Call, Reply } from '../request/call.js'
 import { checkObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { flag } from '../request/request-info.js'
-import type { Call, Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { changeOrCreate, checkNames, decideUpdate } from './update.js'
 
 export function* apply(serving: Serving, call: Call): Flow<Reply> {

@@ -1,9 +1,9 @@
 // Broadcast: hands changes to those who watch. Watchers that see the same are one audience: an event is selected and written down
 // once for all of them, and what one turn brought goes to them as one buffer, in one write.
 
-import type { Sink } from '../../../runtime/actor/index.js'
-import { refuse } from '../../../runtime/actor/index.js'
+import { refuse, type Sink } from '../../../runtime/actor/index.js'
 import { exactField } from '../../object/index.js'
+import type { AskedWatch } from '../context/context.js'
 import { concat, type EventType } from '../request/events.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Resource } from '../resources/catalogue.js'
@@ -101,17 +101,6 @@ export class Audience {
     const shown = now || event.type === 'DELETED' ? entry : (prev as Entry).at(event.revision)
     return presentation.isRaw ? written.of(presentation, type, shown, nowMs) : presentation.event(type, shown, nowMs)
   }
-}
-
-/** Who watches what, for people who look at the cluster. */
-export interface AskedWatch {
-  readonly isTied?: boolean
-  /** Its address; over HTTP that of the port. */
-  readonly from: string
-  /** As messages are told: `GET /api/v1/pods?watch=true`; over HTTP with ` by kubectl (7)`. */
-  readonly text: string
-  /** Between actors: the number of its stream, as its consumer counts them. */
-  readonly stream?: number
 }
 
 export class Broadcast {

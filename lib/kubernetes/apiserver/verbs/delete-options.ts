@@ -1,9 +1,10 @@
 // DeleteOptions: what a deletion asks for, in its body or else in its query (endpoints/handlers/delete.go, ValidateDeleteOptions).
 
 import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
+import { type Call, warn } from '../request/call.js'
 import { parseBody } from '../request/decoding.js'
 import { flag, type Query } from '../request/request-info.js'
-import { type Call, type Serving, warn } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { integer } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'

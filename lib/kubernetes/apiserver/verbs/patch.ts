@@ -26,6 +26,7 @@ import {
   writeJson
 } from '../../object/index.js'
 import { attribute } from '../apply/fields.js'
+import { type Call, type Reply, warn } from '../request/call.js'
 import {
   checkIsKind,
   type Expected,
@@ -37,7 +38,7 @@ import {
 } from '../request/decoding.js'
 import { applyType, bodyType } from '../request/negotiation.js'
 import { Presentation } from '../request/presentation.js'
-import { type Call, type Reply, type Serving, warn } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { change } from './change.js'
 import { checkNames, decideUpdate } from './update.js'
 

@@ -2,11 +2,12 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, type StatusError } from '../../object/index.js'
+import type { Call, Reply } from '../request/call.js'
 import { prepare } from '../request/conversion.js'
 import { jsonType } from '../request/negotiation.js'
 import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Call, Reply, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { listOptionsOf } from './list-options.js'
 import { type Page, readPage } from './page.js'
 import { awaitRevision } from './revision.js'

@@ -11,8 +11,8 @@ import {
   parseLabelSelector,
   type Selector
 } from '../../object/index.js'
+import type { Call } from '../request/call.js'
 import type { Presentation } from '../request/presentation.js'
-import type { Call } from '../serving.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 

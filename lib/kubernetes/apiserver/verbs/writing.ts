@@ -8,8 +8,9 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { TxnPart } from '../admission/plugin.js'
+import type { Call } from '../request/call.js'
 import { isApply } from '../request/negotiation.js'
-import type { Call, Serving } from '../serving.js'
+import type { Serving } from '../serving.js'
 import { failureText } from '../storage/store-client.js'
 
 const decoder = new TextDecoder()

@@ -9,6 +9,13 @@ import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
 import { type Cidr, parseCidr } from './cidr.js'
 
+export interface ServiceRanges {
+  /** One, or one of each family: `10.96.0.0/16`, `fd00:10:96::/112`. Services have addresses of the first unless they ask for others. */
+  readonly serviceCidrs: readonly string[]
+  readonly nodePortFirst: number
+  readonly nodePortLast: number
+}
+
 export const addressPrefix = '/registry/ipaddresses/'
 export const addressLabels = (address: string): Record<string, string> => ({
   'ipaddress.kubernetes.io/ip-family': familyOf(address),

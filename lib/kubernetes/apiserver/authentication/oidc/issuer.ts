@@ -2,11 +2,10 @@
 // is not known (openid-connect-discovery-1_0, RFC 7517).
 
 import { cryptoPort } from '../../../../io/crypto/index.js'
-import type { Flow } from '../../../../runtime/actor/index.js'
-import { ask, sleep } from '../../../../runtime/actor/index.js'
+import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import type { ServerContext } from '../../context/context.js'
 import { getConfigured } from '../../remote/configured.js'
 import { parseUrl } from '../../remote/url.js'
-import type { ServerContext } from '../../serving.js'
 import type { IssuerSettings } from '../configuration.js'
 
 interface Key {

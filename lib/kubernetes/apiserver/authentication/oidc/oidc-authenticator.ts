@@ -3,7 +3,9 @@
 // Guarantee: nothing that a token says counts before its signature is known to be its issuer's.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import type { ApiserverSettings, ServerContext, Serving } from '../../serving.js'
+import type { ServerContext } from '../../context/context.js'
+import type { ApiserverSettings } from '../../options.js'
+import type { Serving } from '../../serving.js'
 import type { IssuerSettings } from '../configuration.js'
 import { type Holder, holderFor, type TokenAuthenticator } from '../token-authenticator.js'
 import { type Claims, userOfClaims } from './claims.js'

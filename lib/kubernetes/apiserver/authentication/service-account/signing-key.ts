@@ -5,7 +5,7 @@
 
 import { cryptoPort, type PublicKey } from '../../../../io/crypto/index.js'
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import type { ServerContext } from '../../serving.js'
+import type { ServerContext } from '../../context/context.js'
 
 const timeoutMs = 5_000
 const knownMax = 4096

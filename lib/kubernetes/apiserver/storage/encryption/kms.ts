@@ -9,8 +9,8 @@ import { localGrpcPort } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { Sha256 } from '../../../../runtime/std/index.js'
 import { formatTime } from '../../../object/index.js'
+import type { ServerContext } from '../../context/context.js'
 import { makeUid } from '../../resources/uid.js'
-import type { ServerContext } from '../../serving.js'
 import {
   type EncryptedKey,
   type Envelope,

@@ -9,6 +9,7 @@
 
 import { type Failure, type Flow, type Later, open, refuse, sleep } from '../../../../runtime/actor/index.js'
 import { restoredText } from '../../../../store/storage/index.js'
+import type { Reached } from '../../context/context.js'
 import { registryRoot } from '../../resources/catalogue.js'
 import type { StoreClient } from '../store-client.js'
 import { type CacheEvent, type Cacher, prefixEnd, type WatchCache } from './watch-cache.js'
@@ -30,10 +31,6 @@ const storeTimeoutMs = 7_000
 const slowStoreTimeoutMs = 30_000
 
 export const readTimeoutMsOf = ({ isWaitedFor }: StoreClient): number => (isWaitedFor ? slowStoreTimeoutMs : storeTimeoutMs)
-
-export interface Reached {
-  readonly revision: number
-}
 
 export interface FeedEvents {
   readonly nowMs: number

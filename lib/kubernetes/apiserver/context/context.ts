@@ -1,0 +1,45 @@
+// Context: the apiserver as an actor. A flow waits for the cache, a seat or a queue by asking its own actor.
+
+import type { HttpOwner } from '../../../io/http/index.js'
+import type { Context, JoinProtocol } from '../../../runtime/actor/index.js'
+import type { ApiProtocol } from '../../client/index.js'
+
+/** What an apiserver accepts: the API by message, the http port's events, and its own flows' waiting. */
+export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
+  /** Answered when the cache holds all that was acknowledged before this was asked. Refused when the store cannot tell. */
+  fresh(): Reached
+  /** Answered when the cache has reached that revision. */
+  reach(target: Reached): Reached
+  /** Who watches what, and up to where all of them have been told. */
+  watches(): { readonly revision: number; readonly watches: readonly AskedWatch[] }
+  /** Answered when there are seats for that request. */
+  seat(pass: { readonly id: number }): void
+  /** Answered when that ticket is the first of its line. */
+  turn(ticket: Ticket): void
+  /** Values of the store as they are for clients; null: it cannot be decrypted. Only the root machine may ask, which judges what happened. */
+  reveal(values: readonly { readonly key: string; readonly value: Uint8Array }[]): readonly (Uint8Array | null)[]
+}
+
+export type ServerTimer = 'bookmarks' | 'expiry'
+export type ServerContext = Context<ServerProtocol, ServerTimer>
+
+export interface Reached {
+  readonly revision: number
+}
+
+/** Who watches what, for people who look at the cluster. */
+export interface AskedWatch {
+  readonly isTied?: boolean
+  /** Its address; over HTTP that of the port. */
+  readonly from: string
+  /** As messages are told: `GET /api/v1/pods?watch=true`; over HTTP with ` by kubectl (7)`. */
+  readonly text: string
+  /** Between actors: the number of its stream, as its consumer counts them. */
+  readonly stream?: number
+}
+
+/** One place in a line. */
+export interface Ticket {
+  readonly id: number
+  readonly line: string
+}

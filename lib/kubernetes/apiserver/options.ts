@@ -1,0 +1,71 @@
+// Options: all that can be set of an apiserver. Only the assembly reads them, and hands each part its share.
+
+import type { StoreRef } from '../../store/storage/index.js'
+import type { Gates } from '../gates/index.js'
+import type { Kind } from '../kinds/index.js'
+import type { ServiceRanges } from './admission/services/addresses.js'
+import type { AuditSettings } from './audit/audit-log.js'
+import type { AuthenticationConfiguration } from './authentication/configuration.js'
+import type { ProxySettings } from './authentication/request-header.js'
+import type { ListedToken } from './authentication/token-file.js'
+import type { TokenWebhookSettings } from './authentication/token-webhook.js'
+import type { AuthorizerSettings } from './authorization/authorizers.js'
+import type { KubeletClient } from './remote/call.js'
+import type { EncryptionSettings } from './storage/encryption/configuration.js'
+import type { FindStores } from './storage/store-client.js'
+
+export interface ServerOptions {
+  readonly kinds: readonly Kind[]
+  /** The open feature gates. `kinds` must have been made with the same. */
+  readonly gates: Gates
+  readonly stores: readonly StoreRef[]
+  /** Finds the current members of the store; none if they are not known. */
+  readonly findStores?: FindStores | undefined
+  readonly ranges: ServiceRanges
+  /** Signs the tokens of accounts; without it there are none. */
+  readonly signingKeyPem?: string | undefined
+  /** Service account tokens are issued by the first, and accepted from all. Default: upstream's usual address of the API. */
+  readonly issuers?: readonly string[] | undefined
+  /** The client certificate that it presents to kubelets. */
+  readonly kubeletClient?: KubeletClient | undefined
+  /** The client certificate that it presents to aggregated API servers. */
+  readonly frontProxy?: KubeletClient | undefined
+  /** The authority of client certificates. */
+  readonly clientCaPem?: string | undefined
+  /** Users who show a token of a file. */
+  readonly listedTokens?: readonly ListedToken[] | undefined
+  /** Admission plugins that are there only where they are asked for. */
+  readonly admissionPlugins?: readonly string[] | undefined
+  /** Admission plugins that are not there, though they are by default. */
+  readonly disabledAdmissionPlugins?: readonly string[] | undefined
+  readonly settings?: ApiserverSettings | undefined
+  /** Whoever no authorizer has an opinion on may do everything: upstream's authorization mode AlwaysAllow. */
+  readonly allowsAll?: boolean | undefined
+}
+
+/** What operators set up by flags of kube-apiserver and the files that these name. All of it is off by default. */
+export interface ApiserverSettings {
+  /** Which requests are written down, and where. */
+  readonly audit?: AuditSettings
+  /** Which objects are stored encrypted. */
+  readonly encryption?: EncryptionSettings
+  /** Bootstrap tokens authenticate. */
+  readonly bootstrapTokens?: boolean
+  /** Issuers of tokens, and whether anybody may ask who shows none. */
+  readonly authentication?: AuthenticationSettings
+  /** Another server says whose a token is. */
+  readonly tokenWebhook?: TokenWebhookSettings
+  /** Who says what somebody may do, in this order. Absent: nodes by their pods, and roles. */
+  readonly authorizers?: readonly AuthorizerSettings[]
+  /** The Lease by which schedulers elect their leader, if their configuration names one. */
+  readonly schedulerLease?: string
+  /** No controller and no node runs beside it, and it does nothing in their place: it is what kube-apiserver is alone. */
+  readonly isPlain?: boolean
+  /** Proxies that say whom they speak for. */
+  readonly proxies?: ProxySettings
+}
+
+export interface AuthenticationSettings extends AuthenticationConfiguration {
+  /** Its path; absent: it is not read again. */
+  readonly file?: string
+}
