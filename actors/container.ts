@@ -9,9 +9,12 @@ import { type ShellFiles, type ShellOwner, shellPort } from '../lib/containers/s
 import {
   attachToLog,
   ContainerClient,
+  type ContainerEvents,
   ContainerPorts,
   ContainerPrograms,
+  type ContainerProtocol,
   ContainerShell,
+  type ContainersProtocol,
   containerReport,
   containerSecrets,
   LogBuffer,
@@ -22,7 +25,11 @@ import {
   type Surroundings,
   setVolumes,
   shellVolume,
-  WorkMeter
+  signalNumbers,
+  signalOf,
+  type Told,
+  WorkMeter,
+  withMessage
 } from '../lib/containers/stand-in/index.js'
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
@@ -31,17 +38,10 @@ import { type SocketsHearer, type SocketsOwner, socketsPort } from '../lib/io/so
 import {
   allowed,
   type ContainerConfig,
-  type ContainerEvents,
   type ContainerExit,
-  type ContainerProtocol,
   type ContainerReport,
-  type ContainersProtocol,
   type SignalName,
-  signalNumbers,
-  signalOf,
-  type TalkEnd,
-  type Told,
-  withMessage
+  type TalkEnd
 } from '../lib/kubernetes/kubelet/index.js'
 import {
   type Actor,
@@ -147,7 +147,6 @@ export const container: Actor<Protocol, ContainerArgs, ContainerState> = {
       state.waiting.push(later)
       return later
     },
-    status: (_ctx, state) => reportOf(state),
     stop: (ctx, state, { signal }) => stopped(ctx, state, signal ?? signalOf(state.args.config.stopSignal ?? state.image.stopSignal)),
     *exec(_ctx, { phase, args, shell }, command) {
       if (phase !== 'running') return refuse('not running', `container ${args.config.name} is not running`)

@@ -3,15 +3,15 @@
 
 import { findModule, type ModuleImage } from '../lib/containers/images/index.js'
 import { shellPort } from '../lib/containers/shell/index.js'
-import { neighboursOf, shellVolume } from '../lib/containers/stand-in/index.js'
 import {
-  type ContainerConfig,
   type ContainerEvents,
   type ContainerProtocol,
-  type ContainerReport,
   type ContainersProtocol,
-  containerAddress
-} from '../lib/kubernetes/kubelet/index.js'
+  containerAddress,
+  neighboursOf,
+  shellVolume
+} from '../lib/containers/stand-in/index.js'
+import type { ContainerConfig, ContainerReport } from '../lib/kubernetes/kubelet/index.js'
 import {
   type Actor,
   ask,
@@ -77,8 +77,7 @@ export const containers: Actor<ContainersProtocol, ContainersArgs, ContainersSta
       const all = neighboursOf([...known.values()], config, sight)
       if (told === undefined) return all
       const found = all.filter(({ pid, id }) => pid === told.pid && id !== '')
-      for (const { id } of found)
-        ctx.tell(containerAddress(machineOf(ctx.self), id) as Ref<ContainerProtocol>, 'stop', { signal: told.signal })
+      for (const { id } of found) ctx.tell(containerAddress(machineOf(ctx.self), id), 'stop', { signal: told.signal })
       return found
     },
     forget: (ctx, _state, volume) => ctx.tell(ctx.port(shellPort), 'removeVolume', volume),
@@ -108,7 +107,7 @@ export const containers: Actor<ContainersProtocol, ContainersArgs, ContainersSta
 
 function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config: ContainerConfig): Flow<ContainerReport | Refusal> {
   const machine = machineOf(ctx.self)
-  const address = containerAddress(machine, config.id) as Ref<ContainerProtocol>
+  const address = containerAddress(machine, config.id)
   if (state.known.has(address)) return refuse('exists', `container ${config.id}`)
   if (state.known.size >= containersMax) return refuse('overloaded', `${containersMax} containers on ${machine}`)
   const modules = state.args.modules ?? []

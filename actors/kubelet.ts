@@ -4,7 +4,7 @@
 
 import { type ModuleImage, resolveImage } from '../lib/containers/images/index.js'
 import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
-import { ActorRuntime } from '../lib/containers/stand-in/index.js'
+import { ActorRuntime, type ContainerEvents, type ContainersProtocol, containersThread } from '../lib/containers/stand-in/index.js'
 import { foldersPort } from '../lib/io/folders/index.js'
 import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
 import { grpcHealthPort } from '../lib/io/grpc-health/index.js'
@@ -25,14 +25,9 @@ import type { GateName } from '../lib/kubernetes/gates/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import {
   Access,
-  type ContainerEvents,
-  type ContainerProtocol,
   type ContainerReport,
   type ContainerRuntime,
-  type ContainersProtocol,
-  containerAddress,
   containersOf,
-  containersThread,
   Evictor,
   type ExecResult,
   isMirror,
@@ -40,6 +35,7 @@ import {
   type KubeletPluginsOptions,
   KubeletServer,
   kubeletPort,
+  type LogKeeper,
   type LogOptions,
   listenAsKubelet,
   logRun,
@@ -175,7 +171,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       runtime,
       workers,
       server: new KubeletServer(surroundings, new Access(ctx as ClientContext, client, args.node)),
-      containers: containersThread(machineOf(ctx.self)) as Ref<ContainersProtocol>,
+      containers: containersThread(machineOf(ctx.self)),
       drivers,
       watched: false,
       registered: false,
@@ -219,7 +215,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     httpStalled: (ctx, _state, { id }) => ctx.tell(ctx.port(httpPort), 'abort', { ids: [id] }),
     containerExited: (_ctx, { workers }, report) => workers.exited(report),
     *logs(ctx, state, query) {
-      const address = containerOf(ctx, state, query, query.previous === true)
+      const address = logOf(state, query, query.previous === true)
       if (typeof address !== 'string') return address
       const opened = yield* open(address, openTimeoutMs, 'logs', logOptions(query))
       if (!opened.ok) return refuse('bad request', `unable to retrieve container logs for ${address}: ${opened.error.code}`)
@@ -239,9 +235,9 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
         source.close()
       }
     },
-    *exec(ctx, state, query) {
-      const address = containerOf(ctx, state, query, false)
-      if (typeof address !== 'string') return address
+    *exec(_ctx, state, query) {
+      const log = logOf(state, query, false) // A command is refused where a log would be.
+      if (typeof log !== 'string') return log
       const { argv, stdin, timeoutMs } = query
       const id = state.workers.find(query.namespace, query.pod)?.runId(query.container, false) ?? ''
       const outcome = yield* state.runtime.exec(id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
@@ -333,7 +329,7 @@ function newRuntime(ctx: KubeletContext, args: KubeletArgs, state: () => Kubelet
   }
   const machine = machineOf(ctx.self)
   const supervisor = (args.supervisor ?? `root/${machine}`) as Ref<SupervisorProtocol>
-  const containers = containersThread(machine) as Ref<ContainersProtocol>
+  const containers = containersThread(machine)
   return new ActorRuntime(ctx, {
     machine,
     containers,
@@ -347,17 +343,16 @@ function newRuntime(ctx: KubeletContext, args: KubeletArgs, state: () => Kubelet
   })
 }
 
-function containerOf(
-  ctx: KubeletContext,
+function logOf(
   state: KubeletState,
   { namespace, pod, container }: Pick<LogQuery, 'namespace' | 'pod' | 'container'>,
   previous: boolean
-): Ref<ContainerProtocol> | Refusal {
+): Ref<LogKeeper> | Refusal {
   const worker = state.workers.find(namespace, pod)
   if (worker === undefined) return refuse('not found', `pod ${JSON.stringify(pod)} does not run here`)
-  if (state.runtime.kind === 'simulated') return refuse('not supported', 'simulated containers write no log and run no command')
+  if (state.runtime.logOf === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
   const run = logRun(worker.pod, container, worker.view(container), previous)
-  return 'id' in run ? (containerAddress(machineOf(ctx.self), run.id) as Ref<ContainerProtocol>) : refuse('bad request', run.fault)
+  return 'id' in run ? state.runtime.logOf(run.id) : refuse('bad request', run.fault)
 }
 
 function logOptions({ namespace: _namespace, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions {

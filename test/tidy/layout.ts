@@ -140,10 +140,11 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/kubelet': { imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')] },
   'lib/kubernetes/proxy': { imports: component, packages: ['ipaddr.js'] },
 
-  'lib/containers/shell': { imports: ports },
-  'lib/containers/module': { imports: ports },
+  'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/filesystem': {
     imports: [...base, 'lib/runtime/threads', 'lib/containers/shell'],
+    types: ['lib/kubernetes/kubelet'],
     packages: ['just-bash', 'msgpackr'],
     node: true
   },
@@ -153,9 +154,9 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], node: true },
-  'lib/containers/images': { imports: [...component, ...of('containers', 'shell module')] },
-  'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell images')] },
-  'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet', 'lib/containers/shell'] },
+  'lib/containers/images': { imports: [...component, 'lib/containers/shell'], types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
+  'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
   'lib/proof/chaos': { imports: [...ports, 'lib/runtime/sim', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check'] },

@@ -5,7 +5,7 @@ export { FileFault, type FileNode, FileTree, faultTexts, type Inode, root } from
 export { type FileStat, FileView } from './file-view.js'
 export { HostTree } from './host-tree.js'
 export { namespaceOf } from './mount-points.js'
-export { type Filesystem, Mount, type Spot } from './mounts.js'
+export { format, formatOf, Mount, type Spot } from './mounts.js'
 export { provideSubPath } from './sub-paths.js'
 export { volumeFolders } from './volumes/disk.js'
 export { ShellVolumes, volumeBytesMax } from './volumes/volumes.js'

@@ -6,7 +6,7 @@
 // Guarantee: a mount stands over a file or directory itself, not over its name: whoever moves a directory above it takes it along.
 
 import { assert } from '../../runtime/std/index.js'
-import { FileFault, type FileTree, type Inode } from './file-tree.js'
+import { FileFault, type FileNode, FileTree, type Inode } from './file-tree.js'
 
 /** How a copy follows what it is copied from. */
 export type Propagation = 'private' | 'slave' | 'shared'
@@ -204,4 +204,17 @@ function nodeBelow(from: Inode, path: string): Inode | undefined {
   let node: Inode | undefined = from
   for (const name of path.split('/')) if (name !== '') node = node?.kind === 'directory' ? node.entries.get(name) : undefined
   return node
+}
+
+// The filesystem that mkfs makes is not written into the bytes of its device: it goes with the thread, as loop devices do when a machine starts anew.
+const formats = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>()
+const keyOf = (node: Inode): Inode => (node.kind === 'file' ? (node.behind?.file ?? node) : node)
+
+/** What mkfs has made of a device or a file. */
+export const formatOf = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined => formats.get(keyOf(node))
+
+export function format(node: FileNode, type: string, nowMs: () => number): Pick<Filesystem, 'tree' | 'type'> {
+  const made = { type, tree: new FileTree(node.deviceBytes ?? node.size, nowMs) }
+  formats.set(keyOf(node), made)
+  return made
 }

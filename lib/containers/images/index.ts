@@ -1,6 +1,6 @@
 // images: the stand-in images, one file each and one line in `images`: small programs in place of what real images hold.
 
-import type { PodIdentity } from '../module/index.js'
+import type { PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { ShellFiles } from '../shell/index.js'
 import { agnhost, consumer, hostnameServer, livenessServer, pictures, testServer } from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
@@ -40,6 +40,7 @@ export {
   isFlow,
   type Process,
   type Program,
+  type ProgramRequest,
   type Running,
   responseOf,
   runningOf,

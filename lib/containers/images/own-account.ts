@@ -1,8 +1,7 @@
 // OwnAccount: requests of a program to the API as the account of its pod, by what it finds in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import type { Flow } from '../../runtime/actor/index.js'
-import type { ProgramRequest } from '../stand-in/index.js'
-import type { Process } from './program.js'
+import type { Process, ProgramRequest } from './program.js'
 
 const tokenFile = '/var/run/secrets/kubernetes.io/serviceaccount/token'
 const timeoutMs = 10_000

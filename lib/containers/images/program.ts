@@ -7,11 +7,9 @@
 import type { CertificateFacts, ExaminedCertificate, IssuedCertificate, IssueOrder } from '../../io/crypto/index.js'
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
 import type { FetchResponse, HeardPiece, SentHeaders, SocketsHearer } from '../../io/sockets/index.js'
+import type { PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
-import type { PodIdentity } from '../module/index.js'
 import type { ShellEntry, ShellFiles, ShellResult } from '../shell/index.js'
-
-import type { ProgramRequest } from '../stand-in/index.js'
 
 export interface Certificate {
   readonly certPem: string
@@ -21,6 +19,19 @@ export interface Certificate {
 export interface Usage {
   readonly milliCpu: number
   readonly memoryBytes: number
+}
+
+export interface ProgramRequest {
+  readonly scheme?: 'http' | 'https' // Certificates are not verified.
+  readonly host: string // A name or an address.
+  readonly port: number
+  readonly method: string
+  readonly path: string
+  readonly headers: SentHeaders
+  readonly body?: Uint8Array
+  readonly timeoutMs: number
+  /** The answer is cut there, and given at once. */
+  readonly bodyBytesMax?: number
 }
 
 /** What a program may read and do. */

@@ -6,6 +6,5 @@ export {
   type ModuleProtocol,
   type ModuleRun,
   type ModuleVolume,
-  modulePort,
-  type PodIdentity
+  modulePort
 } from './protocol.js'

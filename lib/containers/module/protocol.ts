@@ -6,6 +6,7 @@
 // (the number it returns, otherwise 0) or throws (1). `process.env` and `node:fs` show it the container's environment and mounts. A module that hangs its thread is ended with it.
 
 import type { SocketAddress } from '../../io/sockets/index.js'
+import type { PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const modulePort: PortKind<ModuleProtocol> = { name: 'module' }
@@ -40,15 +41,6 @@ export interface ModuleRun {
   readonly volumes: readonly ModuleVolume[]
   readonly resolvConf: string // How it looks names up; those of the host come after.
   readonly pod: PodIdentity
-}
-
-export interface PodIdentity {
-  readonly namespace: string
-  readonly name: string
-  readonly uid: string
-  readonly node: string
-  readonly ip: string
-  readonly hostname: string
 }
 
 /** What an owner must accept. All of it comes as tells. */

@@ -5,7 +5,6 @@ export {
   type ContainerNeighbour,
   execOutputBytesMax,
   lastWordsBytesMax,
-  type OpenedVolume,
   type ProgramCall,
   type ProgramEnd,
   type ProvidedPlace,

@@ -9,6 +9,7 @@
 
 import type { DnsAnswer, DnsQuestion } from '../../io/dns/index.js'
 import type { ConversationRef } from '../../io/http/index.js'
+import type { OpenedVolume } from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
 
 export const shellPort: PortKind<ShellProtocol> = { name: 'shell' }
@@ -96,14 +97,6 @@ export interface ShellVolume {
   readonly ifAbsent?: boolean
   /** Its files stand behind a link, `..data`, and are replaced all at once, as kubelet's atomic writer does it. */
   readonly isProjected?: boolean
-}
-
-/** What was found of a volume on disk. */
-export interface OpenedVolume {
-  /** `lost`: it had been there, and is made anew. `new`: nothing tells of an earlier one. */
-  readonly was: 'there' | 'lost' | 'new'
-  readonly missingCount: number // Of files that it had, and that no run has removed.
-  readonly missing: readonly string[] // The paths of the first of them.
 }
 
 export interface ProvidedPlace {

@@ -5,22 +5,24 @@
 
 import type { ClientContext } from '../../kubernetes/client/index.js'
 import type { Pod } from '../../kubernetes/kinds/index.js'
-import type {
-  ContainerConfig,
-  ContainerExit,
-  ContainerReport,
-  ContainerRuntime,
-  ExecResult,
-  ExitScript,
-  Pull,
-  SignalName,
-  TalkEnd,
-  Work
+import {
+  type ContainerConfig,
+  type ContainerExit,
+  type ContainerReport,
+  type ContainerRuntime,
+  containersOf,
+  type ExecResult,
+  type ExitScript,
+  isSidecar,
+  type OpenedVolume,
+  type Pull,
+  type SignalName,
+  scriptOf,
+  type TalkEnd,
+  type Work
 } from '../../kubernetes/kubelet/index.js'
-import { containersOf, isSidecar, scriptOf } from '../../kubernetes/kubelet/index.js'
 import { parseTime } from '../../kubernetes/object/index.js'
 import { type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
-import type { OpenedVolume } from '../shell/index.js'
 
 export interface SimulatedRuntimeOptions {
   readonly startDelayMs: number // Of the cluster's clock.

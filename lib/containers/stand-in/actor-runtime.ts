@@ -1,27 +1,26 @@
-// ActorRuntime: the kubelet's side of containers that are actors of another thread, `worker-1/containers`.
+// ActorRuntime: the kubelet's `ContainerRuntime` for containers that are actors of another thread, `worker-1/containers`.
 //
 // That thread is started when it is first needed, by the machine's supervisor, so that it outlives the kubelet. What it says of
 // itself is the truth: a kubelet that starts asks it who is there.
 
 import type { Pod } from '../../kubernetes/kinds/index.js'
-import type { Work } from '../../kubernetes/kubelet/index.js'
-import {
-  type ContainerConfig,
-  type ContainerProtocol,
-  type ContainerReport,
-  type ContainerRuntime,
-  type ContainersProtocol,
-  type ContainerTalk,
-  containerAddress,
-  type ExecCommand,
-  type ExecResult,
-  type Pull,
-  type SignalName,
-  type TalkEnd,
-  type VolumeFiles
+import type {
+  ContainerConfig,
+  ContainerReport,
+  ContainerRuntime,
+  ContainerTalk,
+  ExecCommand,
+  ExecResult,
+  LogKeeper,
+  OpenedVolume,
+  Pull,
+  SignalName,
+  TalkEnd,
+  VolumeFiles,
+  Work
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
-import type { OpenedVolume } from '../shell/index.js'
+import { type ContainerProtocol, type ContainersProtocol, containerAddress } from './protocol.js'
 
 export interface ActorRuntimeOptions {
   readonly machine: string
@@ -165,7 +164,11 @@ export class ActorRuntime implements ContainerRuntime {
     }
   }
 
+  logOf(id: string): Ref<LogKeeper> {
+    return this.#address(id)
+  }
+
   #address(id: string): Ref<ContainerProtocol> {
-    return containerAddress(this.#options.machine, id) as Ref<ContainerProtocol>
+    return containerAddress(this.#options.machine, id)
   }
 }

@@ -1,21 +1,9 @@
 // ContainerClient: how a program reaches others: by name, as resolv.conf has names searched, and from the address of its pod.
 
 import { namesToTry, readResolvConf } from '../../io/dns/index.js'
-import type { FetchResponse, SentHeaders, SocketsProtocol, Transport } from '../../io/sockets/index.js'
+import type { FetchResponse, SocketsProtocol, Transport } from '../../io/sockets/index.js'
 import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
-
-export interface ProgramRequest {
-  readonly scheme?: 'http' | 'https' // Certificates are not verified.
-  readonly host: string // A name or an address.
-  readonly port: number
-  readonly method: string
-  readonly path: string
-  readonly headers: SentHeaders
-  readonly body?: Uint8Array
-  readonly timeoutMs: number
-  /** The answer is cut there, and given at once. */
-  readonly bodyBytesMax?: number
-}
+import type { ProgramRequest } from '../images/index.js'
 
 const bodyBytesMaxDefault = 8 << 20
 const exchangeTimeoutMs = 5_000

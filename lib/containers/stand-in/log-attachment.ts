@@ -1,7 +1,8 @@
 // LogAttachment: what somebody hears who is attached to a program that is no shell: all that it writes from now on, until it ends.
 
-import type { ContainerProtocol, ContainerTalk } from '../../kubernetes/kubelet/index.js'
+import type { ContainerTalk } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source } from '../../runtime/actor/index.js'
+import type { ContainerProtocol } from './protocol.js'
 
 const openTimeoutMs = 10_000
 const sayTimeoutMs = 3_600_000 // Whoever does not read for an hour is gone.

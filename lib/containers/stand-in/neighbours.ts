@@ -1,23 +1,8 @@
 // Neighbours: processes of other containers that a container sees: of its whole pod (`shareProcessNamespace`), of the node (`hostPID`), or of the one
 // that an ephemeral container was started for (`kubectl debug --target`). Pure.
 
-import type { Pod } from '../../kubernetes/kinds/index.js'
-import type { ContainerReport } from '../../kubernetes/kubelet/index.js'
+import type { ContainerReport, Sight } from '../../kubernetes/kubelet/index.js'
 import type { ContainerNeighbour } from '../shell/index.js'
-
-/** `container`: that one alone. `isNode`: of all pods. Neither: of the pod. */
-export interface Sight {
-  readonly container?: string
-  readonly isNode?: true
-}
-
-/** Undefined: it sees its own processes only. */
-export function sightOf({ spec }: Pod, container: string): Sight | undefined {
-  if (spec.hostPID === true) return { isNode: true }
-  if (spec.shareProcessNamespace === true) return {}
-  const target = spec.ephemeralContainers?.find(({ name }) => name === container)?.targetContainerName ?? ''
-  return target === '' ? undefined : { container: target }
-}
 
 const pidsMax = 4_000
 const pidFirst = 10

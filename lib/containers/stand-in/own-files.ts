@@ -1,7 +1,6 @@
 // OwnFiles: what a container finds of its own pod, whatever its image holds: names, kernel parameters. Pure.
 
-import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
-import { statusFile } from '../../kubernetes/kubelet/index.js'
+import { type ContainerConfig, capabilityNames, usualCapabilities } from '../../kubernetes/kubelet/index.js'
 import { crc32c } from '../../runtime/std/index.js'
 
 /** Kernel parameters that scripts read, or set in a privileged container, as Linux has them at first. */
@@ -42,4 +41,32 @@ export function ownFiles(config: ContainerConfig): Record<string, string> {
 function idMap({ pod, hasOwnUsers = false }: ContainerConfig): string {
   const first = hasOwnUsers ? (1 + (crc32c(new TextEncoder().encode(pod.uid)) % (idsOfPod - 2))) * idsOfPod : 0
   return `${[0, first, hasOwnUsers ? idsOfPod : 2 ** 32 - 1].map(id => String(id).padStart(10)).join(' ')}\n`
+}
+
+/** The file /proc/1/status, as proc(5) has it. Only root has its capabilities in effect. */
+function statusFile({ runAs: { uid = 0, gid = 0, groups = [] }, mayEscalate, privileges }: ContainerConfig): string {
+  const { capabilities = usualCapabilities, isFiltered = false } = privileges ?? {}
+  const bits = capabilities.reduce((sum, name) => sum | (1n << BigInt(capabilityNames.indexOf(name))), 0n)
+  const hex = (set: bigint): string => set.toString(16).padStart(16, '0')
+  const inEffect = hex(uid === 0 ? bits : 0n)
+  const four = (id: number): string => Array(4).fill(id).join('\t')
+  const lines = {
+    State: 'S (sleeping)',
+    Pid: '1',
+    PPid: '0',
+    Uid: four(uid),
+    Gid: four(gid),
+    Groups: `${[...new Set([gid, ...groups])].join(' ')} `,
+    CapInh: hex(0n),
+    CapPrm: inEffect,
+    CapEff: inEffect,
+    CapBnd: hex(bits),
+    CapAmb: hex(0n),
+    NoNewPrivs: mayEscalate ? '0' : '1',
+    Seccomp: isFiltered ? '2' : '0',
+    Seccomp_filters: isFiltered ? '1' : '0'
+  }
+  return Object.entries(lines)
+    .map(([name, value]) => `${name}:\t${value}\n`)
+    .join('')
 }

@@ -1,16 +1,13 @@
-// Runtime: what a kubelet needs of whatever runs its containers, and the messages of those that are actors.
+// Runtime: the contract between a kubelet and whatever runs its containers. The runtimes are in lib/containers.
 //
-// A container outlives its kubelet: it knows what it is (`ContainerConfig`) and tells who asks. It tells its kubelet of its exit
-// by an event; a kubelet that was away learns it from `list`.
+// A container outlives its kubelet: it keeps its `ContainerConfig` and reports to whoever asks. The runtime tells the kubelet of each
+// exit; a kubelet that was away learns of it after `recover`.
 
-import type { PodIdentity } from '../../containers/module/index.js'
-import type { OpenedVolume, ShellFiles } from '../../containers/shell/index.js'
-import type { MovedPort, Neighbour, Sight } from '../../containers/stand-in/index.js'
 import type { ConversationRef } from '../../io/http/index.js'
-import type { Flow, Outcome, Stream } from '../../runtime/actor/index.js'
+import type { SocketAddress, Transport } from '../../io/sockets/index.js'
+import type { Flow, Outcome, Ref, Stream } from '../../runtime/actor/index.js'
+import type { Written } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
-import type { Privileges } from './containers/privileges.js'
-import type { Work } from './node/usage.js'
 
 /** Everything a container is told at its start. Plain data; enough to know it again. */
 export interface ContainerConfig {
@@ -62,6 +59,26 @@ export interface ContainerConfig {
   readonly kubeletCertificate?: KeyPair | undefined
 }
 
+export interface PodIdentity {
+  readonly namespace: string
+  readonly name: string
+  readonly uid: string
+  readonly node: string
+  readonly ip: string
+  readonly hostname: string
+}
+
+/** `container`: that one alone. `isNode`: of all pods. Neither: of the pod. */
+export interface Sight {
+  readonly container?: string
+  readonly isNode?: true
+}
+
+export interface Privileges {
+  readonly capabilities: readonly string[] // By their names without CAP_.
+  readonly isFiltered: boolean // By a profile of seccomp.
+}
+
 export interface KeyPair {
   readonly certPem: string
   readonly keyPem: string
@@ -99,6 +116,14 @@ export interface VolumeFiles {
   readonly isFrozen?: boolean
 }
 
+/** What was found of a volume on disk. */
+export interface OpenedVolume {
+  /** `lost`: it had been there, and is made anew. `new`: nothing tells of an earlier one. */
+  readonly was: 'there' | 'lost' | 'new'
+  readonly missingCount: number // Of files that it had, and that no run has removed.
+  readonly missing: readonly string[] // The paths of the first of them.
+}
+
 export interface ExitScript {
   readonly afterMs: number // Of the cluster's clock.
   readonly exitCode: number
@@ -116,6 +141,21 @@ export interface ContainerReport {
   readonly notes: readonly string[]
   /** Ports that programs of the host find elsewhere. */
   readonly moved?: readonly MovedPort[]
+}
+
+export interface MovedPort {
+  readonly transport: Transport
+  readonly port: number
+  readonly at: SocketAddress // For programs of the host.
+}
+
+/** What a container is seen to do. */
+export interface Work {
+  readonly cpuCores: number
+  readonly memoryBytes: number
+  /** It is all that the container takes: its program says so. */
+  readonly isWhole?: boolean
+  readonly written?: Written
 }
 
 export interface ContainerExit {
@@ -166,72 +206,13 @@ export interface LogOptions {
   readonly asFile?: boolean
 }
 
-export type SignalName = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2' | 'SIGWINCH'
-
-export const signalNumbers: Readonly<Record<SignalName, number>> = {
-  SIGHUP: 1,
-  SIGINT: 2,
-  SIGQUIT: 3,
-  SIGKILL: 9,
-  SIGUSR1: 10,
-  SIGUSR2: 12,
-  SIGTERM: 15,
-  SIGWINCH: 28
-}
-
-/** One that nothing here knows ends a program as SIGTERM does. */
-export const signalOf = (name: string): SignalName => (Object.hasOwn(signalNumbers, name) ? (name as SignalName) : 'SIGTERM')
-
-/** What one container accepts. */
-export interface ContainerProtocol {
-  /** Answered once it runs, or has exited at once. */
-  started(): ContainerReport
-  status(): ContainerReport
-  stop(how: { readonly signal: SignalName | undefined }): void // Undefined: the image's own stop signal.
-  exec(command: ExecCommand): ExecResult
-  /** Its one item tells how the command ended. Whoever closes it ends the command. */
-  converse(talk: ContainerTalk): Stream<TalkEnd>
-  /** What it is seen to do, beyond being there. */
-  work(): Work
-  /** Of one in a thread of its own: files of these volumes have changed. */
-  refresh(volumes: readonly VolumeFiles[]): void
+/** What the keeper of a container's log accepts. */
+export interface LogKeeper {
   /** Each item is whole lines as the API sends them. */
   logs(options: LogOptions): Stream<Uint8Array>
 }
 
-/** A signal to a process by its number. */
-export interface Told {
-  readonly pid: number
-  readonly signal: SignalName
-}
-
-/** What the runtime of a machine accepts: `worker-1/containers`. */
-export interface ContainersProtocol {
-  /** Starts a container. Refused `exists`, or `failed` with why. */
-  start(config: ContainerConfig): ContainerReport
-  list(): readonly ContainerReport[]
-  /** Ends it, if it runs, and forgets it with its log. */
-  remove(container: { readonly id: string }): void
-  /** Processes of other containers that a container sees. `told`: only the one that is sent that signal. */
-  neighbours(of: { readonly config: ContainerReport['config']; readonly sight: Sight; readonly told?: Told }): readonly Neighbour[]
-  /** From a container that is over. */
-  exited(report: ContainerReport): void
-  /** Reads a volume that lasts from the node's disk, or makes it there. Refused with what is wrong. */
-  openVolume(volume: VolumeFiles): OpenedVolume
-  /** Sees to what a pod wants at a path of a volume that the node has. Refused with what is wrong. */
-  provide(place: { readonly volume: VolumeFiles; readonly type: string; readonly mountAt?: string }): void
-  /** How many bytes these volumes hold. */
-  measure(volumes: { readonly names: readonly string[] }): Readonly<Record<string, number>>
-  /** Removes a volume with all that is in it. */
-  forget(volume: { readonly name: string }): void
-  /** What these volumes come from has changed: every container sees their new files, all at once. */
-  refresh(volumes: readonly VolumeFiles[]): void
-}
-
-/** What a kubelet must accept. */
-export interface ContainerEvents {
-  containerExited(report: ContainerReport): void
-}
+export type SignalName = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2' | 'SIGWINCH'
 
 export type Pull =
   | {
@@ -244,40 +225,43 @@ export type Pull =
       /** As a Dockerfile's USER; empty: root. Undefined: nobody knows. */
       readonly user?: string | undefined
       /** Those that it has in the containers of a pod, by absolute path. */
-      readonly filesIn?: (pod: PodIdentity) => ShellFiles
+      readonly filesIn?: (pod: PodIdentity) => VolumeFiles['files']
     }
   | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ErrImagePull'; readonly message: string }
 
 export interface ContainerRuntime {
   readonly kind: 'stand-in' | 'simulated'
-  /** Its containers of earlier lives of the kubelet are known once this is through. */
+  /** Finds the containers that earlier lives of the kubelet left. False: try again. */
   recover(): Flow<boolean>
   reports(pod: Pod): readonly ContainerReport[]
-  orphans(known: ReadonlySet<string>): readonly string[] // Ids of containers of pods, by uid, nobody knows any more.
+  /** The ids of containers whose pods are not among these uids. */
+  orphans(known: ReadonlySet<string>): readonly string[]
   pull(image: string): Pull
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>>
   stop(id: string, signal: SignalName | undefined): void
   remove(id: string): void
-  /** Brings new files to volumes of containers that run. */
-  refresh(volumes: readonly VolumeFiles[]): void
+
+  // Containers that run.
+  exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
+  /** Returns when the command has ended. */
+  converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>>
+  /** Says who keeps a container's log. Absent: the containers of this runtime write none. */
+  logOf?(id: string): Ref<LogKeeper>
+  /** What containers are seen to do, by their ids. */
+  works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>>
+
+  // Volumes.
   /** Reads a volume that lasts from the node's disk, or makes it there. */
   openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>>
-  /** Sees to what is at `volume.at`, by the type of a hostPath. Why it is not so; undefined: it is. */
-  /** `mountAt`: a block device is there, whose filesystem, of that type, is to be there. */
+  /**
+   * Checks or makes what is at `volume.at`, by the type of a hostPath, and answers what is wrong. With `mountAt` a block device is
+   * there, and its filesystem, of that type, is mounted at that path.
+   */
   provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined>
+  /** Brings new files to volumes of containers that run. */
+  refresh(volumes: readonly VolumeFiles[]): void
   /** How many bytes these volumes hold. */
   measure(names: readonly string[]): Flow<Readonly<Record<string, number>>>
   /** Removes a volume with all that is in it. */
   forget(name: string): void
-  exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
-  /** What containers are seen to do, by their ids. */
-  works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>>
-  /** Until the command has ended. */
-  converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>>
 }
-
-/** The address of a container: short, and unique as its id is. */
-export const containerAddress = (machine: string, id: string): string =>
-  `${machine}/container-${id.slice(id.indexOf('//') + 2).slice(0, 20)}`
-
-export const containersThread = (machine: string): string => `${machine}/containers`

@@ -2,7 +2,8 @@
 
 import t from 'tap'
 import type { Node, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
-import { foreignness, judge, NodeLoad, preempted, seatOf, shortageText } from '../../../lib/kubernetes/kubelet/index.js'
+import { foreignness, judge, NodeLoad, seatOf, shortageText } from '../../../lib/kubernetes/kubelet/admission/predicates.js'
+import { preempted } from '../../../lib/kubernetes/kubelet/admission/preemption.js'
 import { factsOf } from '../../../lib/kubernetes/scheduler/index.js'
 import { Cluster } from './cluster.js'
 

@@ -1,39 +1,34 @@
 // What a kubelet thinks: plans, phases, conditions, back-off, probes, environment, volumes, logs. Pure, by tables.
 
 import t from 'tap'
-import { LogBuffer, logBytesMax, ownFiles } from '../../../lib/containers/stand-in/index.js'
+import { LogBuffer, ownFiles } from '../../../lib/containers/stand-in/index.js'
+import { logBytesMax } from '../../../lib/containers/stand-in/log-buffer.js'
 import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
 import { cgroupFiles } from '../../../lib/kubernetes/kubelet/containers/cgroup.js'
-import { type BackOffPace, quickPace, usualPace } from '../../../lib/kubernetes/kubelet/containers/crash-back-off.js'
-import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
-import { limitedVolumes, storageExcess } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
 import {
   type BackOffEntry,
-  type ContainerView,
-  dueProbes,
-  environment,
-  expand,
+  type BackOffPace,
   goDuration,
-  healthOf,
-  newContainerView,
-  newProbes,
-  PodAddresses,
-  type PodView,
-  planPod,
-  podStatus,
-  probed,
-  probing,
-  recovered,
-  resolvConf,
-  resourceValue,
+  quickPace,
   retryAtMs,
-  serviceVariables,
-  statusPatch,
-  tried
-} from '../../../lib/kubernetes/kubelet/index.js'
+  tried,
+  usualPace
+} from '../../../lib/kubernetes/kubelet/containers/crash-back-off.js'
+import { resourceValue } from '../../../lib/kubernetes/kubelet/containers/downward-api.js'
+import { environment, expand, serviceVariables } from '../../../lib/kubernetes/kubelet/containers/environment.js'
+import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
+import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolver.js'
+import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/containers/view.js'
+import { limitedVolumes, storageExcess } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
+import { PodAddresses } from '../../../lib/kubernetes/kubelet/index.js'
+import { planPod } from '../../../lib/kubernetes/kubelet/pods/plan.js'
+import { recovered } from '../../../lib/kubernetes/kubelet/pods/recovery.js'
 import { PodAllocation, type ResizeRefusal } from '../../../lib/kubernetes/kubelet/pods/resize.js'
+import { dueProbes, healthOf, newProbes, probed, probing } from '../../../lib/kubernetes/kubelet/probes/probe.js'
 import type { ContainerConfig, VolumeFiles } from '../../../lib/kubernetes/kubelet/runtime.js'
+import { statusPatch } from '../../../lib/kubernetes/kubelet/status/patch.js'
+import { podStatus } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
 
 const nowMs = 1_800_000_000_000
 

@@ -2,14 +2,11 @@
 
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
-import {
-  healthOutcome,
-  isNextToEnd,
-  newContainerView,
-  probeHeaders,
-  redirected,
-  simulatedOutcome
-} from '../../../lib/kubernetes/kubelet/index.js'
+import { newContainerView } from '../../../lib/kubernetes/kubelet/containers/view.js'
+import { isNextToEnd } from '../../../lib/kubernetes/kubelet/pods/plan.js'
+import { healthOutcome } from '../../../lib/kubernetes/kubelet/probes/grpc.js'
+import { probeHeaders, redirected } from '../../../lib/kubernetes/kubelet/probes/http.js'
+import { simulatedOutcome } from '../../../lib/kubernetes/kubelet/probes/simulated.js'
 import { Cluster } from './cluster.js'
 import { simulatedPorts } from './ports.js'
 

@@ -3,7 +3,8 @@
 import t from 'tap'
 import { WorkMeter } from '../../../lib/containers/stand-in/index.js'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { UsageMeter, usageOf, type Work } from '../../../lib/kubernetes/kubelet/index.js'
+import { UsageMeter, type Work } from '../../../lib/kubernetes/kubelet/index.js'
+import { usageOf } from '../../../lib/kubernetes/kubelet/node/usage.js'
 import { subresourcesOf } from '../../../lib/kubernetes/kubelet/server/access.js'
 import { logFiles, namesIn } from '../../../lib/kubernetes/kubelet/server/node-logs.js'
 

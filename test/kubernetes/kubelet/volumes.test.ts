@@ -1,17 +1,12 @@
 // What a container is given and what it leaves: files of volumes, kept up to date, /etc/hosts, its user, its last words.
 
 import t from 'tap'
-import { LogBuffer } from '../../../lib/containers/stand-in/index.js'
+import { LogBuffer, withMessage } from '../../../lib/containers/stand-in/index.js'
 import type { Container, Node, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
-import {
-  cutMessage,
-  hostnameOf,
-  hostsFile,
-  podVolumes,
-  rootRefusal,
-  subPathRefusal,
-  withMessage
-} from '../../../lib/kubernetes/kubelet/index.js'
+import { rootRefusal, subPathRefusal } from '../../../lib/kubernetes/kubelet/containers/config.js'
+import { hostnameOf, hostsFile } from '../../../lib/kubernetes/kubelet/containers/hosts-file.js'
+import { cutMessage } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
+import { podVolumes } from '../../../lib/kubernetes/kubelet/volumes/volumes.js'
 import { Cluster } from './cluster.js'
 
 const encoder = new TextEncoder()

@@ -1,12 +1,12 @@
 // Volumes: the filesystems that runs of a thread share, by name, each as a mount of the node's; what runs see are copies of these. Most are in
 // memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
 
-import type { OpenedVolume, ProvidedPlace, ShellVolume } from '../../shell/index.js'
-import { format, formatOf } from '../../shell/node/index.js'
+import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
+import type { ProvidedPlace, ShellVolume } from '../../shell/index.js'
 import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from '../file-tree.js'
 import { lentTreeOf } from '../lent-tree.js'
 import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from '../mount-points.js'
-import { Mount } from '../mounts.js'
+import { format, formatOf, Mount } from '../mounts.js'
 import { bootNode, hideOnNode, showOnNode } from '../node-root.js'
 import { VolumeDisk, type VolumeFolders } from './disk.js'
 

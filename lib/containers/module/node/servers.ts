@@ -2,8 +2,7 @@
 
 import * as http from 'node:http'
 import * as net from 'node:net'
-import type { AddressTable } from '../../../io/network/index.js'
-import { bind, type TryBind } from '../../../io/network/index.js'
+import { type AddressTable, bind, type TryBind } from '../../../io/network/index.js'
 import type { ModuleOwner } from '../index.js'
 
 export type Serve = (request: Request) => Response | Promise<Response>

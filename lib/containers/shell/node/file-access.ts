@@ -1,8 +1,7 @@
 // Looks: single files of a run, read and written for its owner, with the run's own rights.
 
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
-import type { FileView } from '../../filesystem/index.js'
-import { FileFault, faultTexts } from '../../filesystem/index.js'
+import { FileFault, type FileView, faultTexts } from '../../filesystem/index.js'
 import type { ShellEntry, ShellWrite } from '../index.js'
 
 export const readFrom = async (fs: FileView | undefined, path: string): Promise<Uint8Array | null> =>

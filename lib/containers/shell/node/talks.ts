@@ -2,8 +2,7 @@
 //
 // Guarantee: who talks hears all that was written before he hears of the end. Who only looks on and does not listen is left behind, and slows nobody.
 
-import type { Refusal, Sink } from '../../../runtime/actor/index.js'
-import { refuse } from '../../../runtime/actor/index.js'
+import { type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
 import type { ShellTalk as Asked } from '../index.js'
 import type { ShellCommand } from './command.js'
 import { type AskClient, ShellTalk } from './talk.js'

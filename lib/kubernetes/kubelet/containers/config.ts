@@ -1,13 +1,12 @@
 // ContainerConfig: what a container is told at its start, made of its pod's spec. Pure but for the chance in its id.
 
-import { sightOf } from '../../../containers/stand-in/index.js'
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
 import { capacityDefault } from '../node/status.js'
 import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
 import { type PodHost, podText } from '../pods/host.js'
-import type { ContainerConfig, ExitScript, Mount, Pull, VolumeFiles } from '../runtime.js'
+import type { ContainerConfig, ExitScript, Mount, Pull, Sight, VolumeFiles } from '../runtime.js'
 import { imageFiles } from '../volumes/image-volume.js'
 import { isKept, wholeNode } from '../volumes/volumes.js'
 import { cgroupPath, cgroupVolume } from './cgroup.js'
@@ -77,6 +76,14 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
     script: isSidecar(container) ? undefined : scriptOf(pod, init),
     ...(pulled.simulated && pulled.kubeletCertificate && { kubeletCertificate: pulled.kubeletCertificate })
   }
+}
+
+/** Undefined: it sees its own processes only. */
+function sightOf({ spec }: Pod, container: string): Sight | undefined {
+  if (spec.hostPID === true) return { isNode: true }
+  if (spec.shareProcessNamespace === true) return {}
+  const target = spec.ephemeralContainers?.find(({ name }) => name === container)?.targetContainerName ?? ''
+  return target === '' ? undefined : { container: target }
 }
 
 function limitsOf({ resources }: Container): NonNullable<ContainerConfig['limits']> {

@@ -2,8 +2,7 @@
 
 import { type PodHost, type Subject, subjectOf } from '../pods/host.js'
 import type { Pull } from '../runtime.js'
-import type { BackOffEntry } from './crash-back-off.js'
-import { retryAtMs, tried } from './crash-back-off.js'
+import { type BackOffEntry, retryAtMs, tried } from './crash-back-off.js'
 
 /** What a pull that failed leaves behind. */
 export interface PullBackOff {

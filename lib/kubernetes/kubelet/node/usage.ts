@@ -7,20 +7,11 @@ import type { Container, Pod } from '../../kinds/index.js'
 import { parseQuantity } from '../../object/index.js'
 import type { ContainerView } from '../containers/view.js'
 import { pageBytes } from '../eviction/thresholds.js'
-import type { ContainerConfig } from '../runtime.js'
+import type { ContainerConfig, Work } from '../runtime.js'
 
 /** `250m` for every container of the pod, or `app=250m,proxy=10m`. It may change while the pod runs. */
 export const cpuAnnotation = 'kabuki.dev/cpu-usage'
 export const memoryAnnotation = 'kabuki.dev/memory-usage'
-
-/** What a container is seen to do. */
-export interface Work {
-  readonly cpuCores: number
-  readonly memoryBytes: number
-  /** It is all that the container takes: its program says so. */
-  readonly isWhole?: boolean
-  readonly written?: Written
-}
 
 export const noWork: Work = { cpuCores: 0, memoryBytes: 0 }
 const idle = { cpuCores: 0.001, memoryBytes: 8 << 20 } // And up to ten times that.

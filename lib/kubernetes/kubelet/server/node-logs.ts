@@ -49,12 +49,11 @@ export const logs: Route = {
   methods: ['GET'],
   serve(surroundings, { request, rest }) {
     const { workers, runtime } = surroundings
-    const files = logFiles(
-      runtime.kind === 'simulated' ? [] : [...workers.values()].map(one => ({ pod: one.pod, view: name => one.view(name) }))
-    )
+    const files = logFiles(runtime.logOf === undefined ? [] : workers.values())
     const path = rest.join('/')
     const run = files.get(path)
-    if (run !== undefined) return sendLog(surroundings, request.id, run, { asFile: true })
+    const log = run === undefined ? undefined : runtime.logOf?.(run)
+    if (log !== undefined) return sendLog(surroundings, request.id, log, { asFile: true })
     const names = namesIn(files, path === '' ? '' : `${path}/`)
     if (names === undefined) return refused(404, '404 page not found\n')
     // Its links lead on from the directory itself.

@@ -1,8 +1,8 @@
 // Pod routes: the pods of the node as their kubelet has them, and the logs of their containers.
 
-import { ask, type Flow, machineOf, open, type Ref } from '../../../runtime/actor/index.js'
+import { ask, type Flow, open, type Ref } from '../../../runtime/actor/index.js'
 import { logRun } from '../containers/log-run.js'
-import { type ContainerProtocol, containerAddress, type LogOptions } from '../runtime.js'
+import type { LogKeeper, LogOptions } from '../runtime.js'
 import { findPod } from './commands.js'
 import { type KubeletAnswer, type KubeletSurroundings, type Route, refused } from './route.js'
 
@@ -29,10 +29,10 @@ export const containerLogs: Route = {
     const container = rest.at(-1) ?? ''
     const worker = findPod(surroundings, rest.slice(0, -1))
     if ('status' in worker) return worker
-    if (runtime.kind === 'simulated') return refused(400, 'simulated containers write no log')
+    if (runtime.logOf === undefined) return refused(400, 'simulated containers write no log')
     const run = logRun(worker.pod, container, worker.view(container), query.get('previous')?.[0] === 'true')
     if ('fault' in run) return refused(400, run.fault)
-    return sendLog(surroundings, id, run.id, optionsOf(query))
+    return sendLog(surroundings, id, runtime.logOf(run.id), optionsOf(query))
   }
 }
 
@@ -40,11 +40,10 @@ export const containerLogs: Route = {
 export function* sendLog(
   { ctx, http }: KubeletSurroundings,
   id: number,
-  run: string,
+  log: Ref<LogKeeper>,
   options: LogOptions
 ): Flow<KubeletAnswer | undefined> {
-  const address = containerAddress(machineOf(ctx.self), run) as Ref<ContainerProtocol>
-  const opened = yield* open(address, openTimeoutMs, 'logs', options)
+  const opened = yield* open(log, openTimeoutMs, 'logs', options)
   if (!opened.ok) return refused(500, opened.error.detail)
   ctx.tell(http, 'begin', { id, status: 200, headers: { 'content-type': 'text/plain' } })
   try {

@@ -3,12 +3,12 @@
 // Conditions, reasons and texts are upstream's (kubelet_pods.go getPhase, status/generate.go). What others wrote into the status
 // (readiness gates, the scheduler's condition, nominatedNodeName) is kept.
 
+import { utf8Text } from '../../../runtime/std/index.js'
 import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { type Condition, findCondition, formatTime, setCondition } from '../../object/index.js'
 import { type ContainerRun, type ContainerView, isSidecar, type PodEnding, type PodView, viewOf } from '../containers/view.js'
 import { isInitialized } from '../pods/plan.js'
-import { cutMessage } from './termination-message.js'
 
 export interface StatusFacts {
   readonly hostIp: string
@@ -252,3 +252,16 @@ function judgeGates(pod: Pod, containersReady: Judgement): Judgement {
 }
 
 export const isTerminal = (pod: Pod): boolean => pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed'
+
+const messagesBytesMax = 12 << 10 // All termination messages of a pod have equal shares of this, as in upstream's normalizeStatus.
+
+/** The beginning of a message, as much of it as the status of a pod of so many containers has room for. */
+export function cutMessage(message: string, containers: number): string {
+  const bytesMax = Math.floor(messagesBytesMax / Math.max(1, containers))
+  if (message.length * 3 <= bytesMax) return message
+  const bytes = new TextEncoder().encode(message)
+  if (bytes.length <= bytesMax) return message
+  let end = bytesMax
+  while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
+  return utf8Text(bytes.subarray(0, end))
+}

@@ -1,8 +1,8 @@
 // VolumeLoss: what a pod is told of data that its volume no longer has. Pure.
 
-import type { OpenedVolume } from '../../../containers/shell/index.js'
 import type { PersistentVolume } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
+import type { OpenedVolume } from '../runtime.js'
 
 interface Mounted {
   readonly name: string // What the pod calls it.

@@ -4,8 +4,7 @@
 // Guarantee: a device is one pod's at a time, also for the kubelet's next life: what was given stands in a file.
 
 import type { FoldersProtocol } from '../../../../io/folders/index.js'
-import type { GrpcCall, GrpcProtocol } from '../../../../io/grpc/index.js'
-import { frameHeaderBytes, grpcCodes, writeFrameHeader } from '../../../../io/grpc/index.js'
+import { frameHeaderBytes, type GrpcCall, type GrpcProtocol, grpcCodes, writeFrameHeader } from '../../../../io/grpc/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'

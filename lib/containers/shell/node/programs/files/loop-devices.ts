@@ -1,9 +1,6 @@
 // LoopDevices: files as block devices (losetup), and the filesystems that mkfs makes of either.
-//
-// A filesystem is not written into the bytes of its device: it goes with the thread, as loop devices do when a machine starts anew.
 
-import type { Filesystem, FileView } from '../../../../filesystem/index.js'
-import { type FileNode, FileTree, type Inode, root } from '../../../../filesystem/index.js'
+import { type FileNode, type FileTree, type FileView, format, root } from '../../../../filesystem/index.js'
 import type { Options } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { mayMount } from '../launchers.js'
@@ -16,18 +13,6 @@ export const loopPrograms: Readonly<Record<string, Program>> = {
   losetup: reporting('a|all f|find show d|detach c|set-capacity', losetup),
   mkfs: reporting('t|type= F f q', (process, options) => mkfs(process, options.value('t') ?? 'ext2', options)),
   ...Object.fromEntries(types.map(type => [`mkfs.${type}`, reporting('F f q', (process, options) => mkfs(process, type, options))]))
-}
-
-const formats = new WeakMap<Inode, Pick<Filesystem, 'tree' | 'type'>>()
-const keyOf = (node: Inode): Inode => (node.kind === 'file' ? (node.behind?.file ?? node) : node)
-
-/** What mkfs has made of a device or a file. */
-export const formatOf = (node: Inode): Pick<Filesystem, 'tree' | 'type'> | undefined => formats.get(keyOf(node))
-
-export function format(node: FileNode, type: string, nowMs: () => number): Pick<Filesystem, 'tree' | 'type'> {
-  const made = { type, tree: new FileTree(node.deviceBytes ?? node.size, nowMs) }
-  formats.set(keyOf(node), made)
-  return made
 }
 
 /** `mkfs [-t TYPE] DEVICE` */

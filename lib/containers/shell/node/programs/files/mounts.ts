@@ -2,13 +2,12 @@
 //
 // What can be mounted: a tmpfs, a place once more (bind), and what mkfs has made of a device or a file. Any other filesystem is refused.
 
-import { FileFault, FileTree, Mount, type Spot, volumeBytesMax } from '../../../../filesystem/index.js'
+import { FileFault, FileTree, formatOf, Mount, type Spot, volumeBytesMax } from '../../../../filesystem/index.js'
 import { unsupported } from '../../system/failures.js'
 import type { Options } from '../../system/options.js'
 import type { Process, Program } from '../../system/process.js'
 import { mayMount } from '../launchers.js'
 import { done, failed, pathOf, type Report, reporting } from '../reports.js'
-import { formatOf } from './loop-devices.js'
 
 export const mountPrograms: Readonly<Record<string, Program>> = {
   mount: reporting('t|types= o|options= r|read-only B|bind rbind', mount),

@@ -1,15 +1,12 @@
 // TerminationMessage: what a container leaves as the reason of its end: the file at its terminationMessagePath or, if it is empty and
-// the policy says so, the end of a failed container's log. Pure. As upstream's getTerminationMessage and normalizeStatus.
+// the policy says so, the end of a failed container's log. Pure. As upstream's getTerminationMessage.
 
-import type { LogBuffer } from '../../../containers/stand-in/index.js'
-import { utf8Text } from '../../../runtime/std/index.js'
-import type { ContainerConfig, ContainerExit } from '../runtime.js'
+import type { ContainerConfig, ContainerExit } from '../../kubernetes/kubelet/index.js'
+import { utf8Text } from '../../runtime/std/index.js'
+import type { LogBuffer } from './log-buffer.js'
 
 const logLinesMax = 80
 const logBytesMax = 2048
-const podBytesMax = 12 << 10 // Of all messages of a pod, in equal shares.
-
-const encoder = new TextEncoder()
 
 export function withMessage(
   exit: ContainerExit,
@@ -26,20 +23,9 @@ export function withMessage(
 
 function endOfLog(log: LogBuffer): string {
   const { lines } = log.read(log.start({ tailLines: logLinesMax }), logLinesMax)
-  const bytes = encoder.encode(lines.map(({ text, whole }) => (whole ? `${text}\n` : text)).join(''))
+  const bytes = new TextEncoder().encode(lines.map(({ text, whole }) => (whole ? `${text}\n` : text)).join(''))
   // A character that is cut at the front is left out whole.
   let from = Math.max(0, bytes.length - logBytesMax)
   while (from > 0 && ((bytes[from] ?? 0) & 0xc0) === 0x80) from++
   return utf8Text(bytes.subarray(from))
-}
-
-/** The beginning of a message, as much of it as the status of a pod of so many containers has room for. */
-export function cutMessage(message: string, containers: number): string {
-  const bytesMax = Math.floor(podBytesMax / Math.max(1, containers))
-  if (message.length * 3 <= bytesMax) return message
-  const bytes = encoder.encode(message)
-  if (bytes.length <= bytesMax) return message
-  let end = bytesMax
-  while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--
-  return utf8Text(bytes.subarray(0, end))
 }
