@@ -84,7 +84,7 @@ function components(up: Command): void {
     .option('--schedulers <n>', 'how many schedulers, one of which leads', count(1, 3), 1)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration: profiles, plugins, their weights and arguments', filePath)
     .option('--scheduler-plugin <module>', 'a JS module that has a say in where pods go: trusted code; may be given several times', several)
-    .option('--node-grace <duration>', 'how long a node may be silent before it is NotReady', duration(timerMsMax, 1_000))
+    .option('--node-grace <duration>', 'how long a node may be silent before it is NotReady; default: 50s', duration(timerMsMax, 1_000))
     .addOption(
       new Option('--proxy-mode <mode>', 'how kube-proxies choose an endpoint').choices(Object.keys(proxyModes)).default('userspace')
     )
