@@ -1,0 +1,164 @@
+// Commands: writes docs/commands.md from the program: `kabuki` as commander holds it, and envtest's two programs as their `--help` lists them.
+
+import { execFileSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { type Argument, Command, type Option } from 'commander'
+
+const opening = `# Commands and flags
+
+<!-- \`npm run docs\` writes this page from the program. Change a text in bin/, or in test/docs/commands.ts. -->
+
+Every command of \`kabuki\` with all its flags, including those that \`--help\` leaves out. Where kabuki is installed in a project, write \`npx kabuki\`.
+A duration is written as \`500ms\`, \`30s\`, \`5m\` or \`1h30m\`. See also the [options of \`startCluster\`](in-a-test.md#options) and the [environment variables](annotations.md#environment-variables).`
+
+/** Most commands have these, so the page describes them once. */
+const shared = ['--data-dir', '--output']
+
+/** The flags of envtest's programs that `kabuki up` has not, or has with another meaning. Their `--help` only names them. */
+const envtestFlags: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'kube-apiserver': {
+    '--authorization-mode': 'as for `kabuki up`; default: AlwaysAllow',
+    '--bind-address': 'the address of the API; default: 127.0.0.1',
+    '--cert-dir': 'where `apiserver.crt` and `apiserver.key` are; default: /var/run/kubernetes',
+    '--controllers':
+      'which controllers run: `all`, or names as for `kabuki up`; default: `KABUKI_CONTROLLERS`, or [four](envtest.md#what-runs)',
+    '--disable-admission-plugins': 'admission plugins to turn off, with commas between',
+    '--enable-admission-plugins': 'admission plugins to turn on; one that is not built is refused',
+    '--etcd-servers': 'required: the `etcd` below, or a real one',
+    '--insecure-port': 'must be 0: the API is served over TLS only',
+    '--nodes': 'how many nodes run pods, up to 100; default: `KABUKI_NODES`, or 0',
+    '--plain': 'no controllers and no nodes, as in envtest',
+    '--secure-port': 'the port of the API, which must be free; default: 6443',
+    '--service-account-issuer': 'the issuer of service account tokens; needs the signing key',
+    '--service-account-key-file': 'accepted and not read: tokens are checked against the signing key',
+    '--service-account-signing-key-file': 'the key that signs service account tokens; needs the issuer',
+    '--service-cluster-ip-range': 'where Services get their addresses; default: 10.0.0.0/24',
+    '--tls-cert-file': 'the certificate that the API shows; default: `apiserver.crt` in `--cert-dir`',
+    '--tls-private-key-file': 'the key of that certificate; default: `apiserver.key` in `--cert-dir`'
+  },
+  etcd: {
+    '--data-dir': 'where the kube-apiserver keeps its data; default: default.etcd',
+    '--listen-client-urls': 'it answers `/health` and `/version` at the first of these; default: http://127.0.0.1:2379'
+  }
+}
+
+export async function commandsPage(): Promise<string> {
+  const { commands } = await program()
+  const up = commands.find(command => command.name() === 'up') as Command
+  const sections = [
+    opening,
+    table(['command', 'what it does'], commands.map(indexRowOf)),
+    '`kabuki --version` prints the version, and `kabuki help COMMAND` the help of a command. The last two sections are about the programs of `kabuki envtest`.',
+    '## Common flags',
+    flagTable(up.options.filter(isShared)),
+    ...commands.flatMap(leavesOf).flatMap(sectionOf),
+    ...Object.keys(envtestFlags).flatMap(name => envtestSection(name, up))
+  ]
+  return `${sections.join('\n\n')}\n`
+}
+
+/** The program runs as soon as it is imported, so it is caught as it begins to read its arguments. */
+async function program(): Promise<Command> {
+  const [{ parseAsync }, { argv }] = [Command.prototype, process]
+  let caught: Command | undefined
+  Command.prototype.parseAsync = async function () {
+    caught = this
+    return this
+  }
+  process.argv = [...argv, 'chaos', 'sim'] // These two load their flags only when they are named.
+  await import('../../bin/kabuki.js')
+  Command.prototype.parseAsync = parseAsync
+  process.argv = argv
+  return caught as Command
+}
+
+const leavesOf = (command: Command): Command[] => (command.commands.length === 0 ? [command] : command.commands.flatMap(leavesOf))
+const nameOf = (command: Command): string => (command.parent === null ? command.name() : `${nameOf(command.parent)} ${command.name()}`)
+const isShared = (option: Option): boolean => shared.includes(option.long ?? '')
+
+function indexRowOf(command: Command): string[] {
+  const links = leavesOf(command).map(leaf => `[${leaf.name()}](#${nameOf(leaf).replaceAll(' ', '-')})`)
+  return [`${command.commands.length === 0 ? '' : `${command.name()} `}${links.join(', ')}`, plain(command.description())]
+}
+
+function sectionOf(command: Command): string[] {
+  const { options, registeredArguments } = command
+  const usage = [nameOf(command), ...(options.length > 0 ? ['[flags]'] : []), ...registeredArguments.map(termOf)].join(' ')
+  const own = options.filter(option => !isShared(option))
+  const headings = [...new Set(own.map(option => option.helpGroupHeading))]
+  const common = options.filter(isShared).map(option => code(option.long))
+  const described = registeredArguments.filter(argument => argument.description !== '' || argument.argChoices !== undefined)
+  const sentence = plain(command.description())
+    .replace(/^./, first => first.toUpperCase())
+    .replace(/[^.]$/, '$&.')
+  return [
+    `## ${nameOf(command)}`,
+    `\`\`\`\n${usage}\n\`\`\``,
+    common.length === 0 ? sentence : `${sentence}\n\n[Common flags](#common-flags): ${common.join(', ')}.`,
+    ...(described.length === 0 ? [] : [described.map(argument => `- ${code(termOf(argument))}: ${wordsOf(argument)}`).join('\n')]),
+    ...headings.flatMap(heading => [
+      ...(heading === undefined ? [] : [`### ${heading.replace(/:$/, '')}`]),
+      flagTable(own.filter(option => option.helpGroupHeading === heading))
+    ])
+  ]
+}
+
+function termOf(argument: Argument): string {
+  const name = `${argument.name()}${argument.variadic ? '...' : ''}`
+  return argument.required ? `<${name}>` : `[${name}]`
+}
+
+const wordsOf = ({ description, argChoices }: Argument | Option): string =>
+  [plain(description), argChoices?.map(code).join(', ')].filter(Boolean).join(': ')
+
+function flagTable(options: readonly Option[]): string {
+  const rows = options.map(option => {
+    const [description = '', said] = option.description.split('; default: ')
+    const given = option.defaultValueDescription ?? (option.required ? option.defaultValue : undefined)
+    const usual = given === undefined ? plain(said ?? '') : code(given)
+    return [code(option.flags), wordsOf({ ...option, description }) + rangeOf(option), usual]
+  })
+  return table(['flag', 'what it does', 'default'], rows)
+}
+
+/** A number's parser tells its range when it refuses a value. */
+function rangeOf({ flags, parseArg }: Option): string {
+  try {
+    if (flags.endsWith('<n>')) parseArg?.('', undefined)
+    return ''
+  } catch (error) {
+    return ` (${(error as Error).message.replace('a whole number from ', '')})`
+  }
+}
+
+function envtestSection(name: string, up: Command): string[] {
+  const file = fileURLToPath(new URL(`../../bundle/envtest-${name.replace('kube-', '')}.cjs`, import.meta.url))
+  const help = execFileSync(process.execPath, [file, '--help'], { encoding: 'utf8', env: {} })
+  const listed = [...help.matchAll(/^ +(--\S+)(.*)$/gm)].filter(([, flag]) => flag !== '--help')
+  const [working, idle] = [false, true].map(isIdle => listed.filter(([, , note]) => (note !== '') === isIdle).map(([, flag]) => flag))
+  const own = envtestFlags[name]
+  const likeUp = working.filter(flag => own[flag] === undefined)
+  const astray = [
+    ...Object.keys(own).filter(flag => !working.includes(flag)),
+    ...likeUp.filter(flag => !up.options.some(({ long }) => long === flag))
+  ]
+  if (astray.length > 0) throw new Error(`${name} and envtestFlags in test/docs/commands.ts disagree about ${astray.join(', ')}`)
+  return [
+    `## ${name} for envtest`,
+    `[envtest](envtest.md) starts this program. It refuses any flag that is not listed here, except \`--help\`.`,
+    table(
+      ['flag', 'what it does', 'default'],
+      Object.entries(own).map(([flag, text]) => [code(flag), ...`${text}; default: `.split('; default: ', 2)])
+    ),
+    ...(likeUp.length === 0 ? [] : [`**As for [\`kabuki up\`](#kabuki-up):** ${likeUp.map(code).join(', ')}.`]),
+    `**Accepted, without effect:** ${idle.map(code).join(', ')}.`
+  ]
+}
+
+const code = (text: unknown): string => `\`${text}\``
+
+/** Help is plain text: outside its code spans, nothing in it may count as Markdown. */
+const plain = (text: string): string => text.replace(/`[^`]*`|[*<$_]/g, found => (found.length > 1 ? found : `\\${found}`))
+
+const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
+  [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.map(cell => cell.replaceAll('|', '\\|')).join(' | ')} |`).join('\n')

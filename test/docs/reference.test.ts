@@ -1,0 +1,120 @@
+// Reference: the pages for look-up say what the code has: commands and flags, the options of `startCluster`, annotations and variables.
+
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { readStartOptions } from '../../bin/commands/up/start-options.js'
+import { defaultShape } from '../../lib/plan/index.js'
+import { RunningCluster } from '../../lib/testing/start-cluster.js'
+import { commandsPage } from './commands.js'
+
+const read = (path: string): string => readFileSync(path, 'utf8')
+const sorted = (names: Iterable<string>): string[] => [...new Set(names)].sort()
+const found = (text: string, pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1])
+const codeIn = (text: string): string[] => found(text, /`([^`]+)`/g)
+
+/** The cells of the tables below that heading, in the rows that name something as code. */
+function rowsOf(page: string, heading: string): string[][] {
+  const sections = page.split(/^## /m).filter(section => section.startsWith(heading))
+  const rows = found(sections.join('\n'), /^\|(.*`.*)\|$/gm)
+  return rows.map(row => row.split('|').map(cell => cell.trim()))
+}
+
+/** The sources below these folders, without the lines that are comments. */
+function sourcesOf(...folders: string[]): string {
+  const files = folders.flatMap(folder => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map(name => join(folder, name)))
+  return files
+    .filter(file => file.endsWith('.ts'))
+    .map(read)
+    .join('\n')
+    .replace(/^ *(\/\/|\/?\*\*? ).*$/gm, '')
+}
+
+t.test('docs/commands.md is what the program says', async t => {
+  const page = await commandsPage()
+  if (process.env.KABUKI_RECORD === '1') writeFileSync('docs/commands.md', page)
+  t.equal(read('docs/commands.md'), page, 'it is current; `npm run docs` writes it anew')
+  for (const flag of ['--twice', '--history', '--oidc-ca-file'])
+    t.ok(page.includes(`| \`${flag} `), `${flag}, which is loaded late or hidden`)
+})
+
+// startCluster ---------------------------------------------------------------------------------------
+
+const inATest = read('docs/in-a-test.md')
+
+t.test('docs/in-a-test.md has every option of startCluster, with its default and a flag that exists', async t => {
+  const source = read('lib/testing/start-cluster.ts')
+  const own = found(/^export interface StartOptions .*?^}/ms.exec(source)[0], /^ {2}readonly (\w+)/gm)
+  const historyMs = Number(/historyDefaultMs = ([\d_]+)/.exec(source)[1].replaceAll('_', ''))
+  // Reading flags spells out settings that are off, which means the same as none.
+  const usual = { ...defaultShape, ...(await readStartOptions({ historyMs })), settings: defaultShape.settings }
+  const defaults = [...own, ...Object.keys(defaultShape)].map(name => [name, JSON.stringify(usual[name]) ?? '-'])
+  const rows = rowsOf(inATest, 'Options').map(row => row.map(cell => cell.replaceAll('`', '')))
+  t.strictSame(Object.fromEntries(rows.map(row => row.slice(0, 2))), Object.fromEntries(defaults))
+  const flags = rowsOf(read('docs/commands.md'), 'kabuki up\n').map(([flag]) => /--[\w-]+/.exec(flag)[0])
+  const strange = rows.map(([, , flag]) => flag).filter(flag => !['', '--data-dir', ...flags].includes(flag))
+  t.strictSame(strange, [])
+})
+
+t.test('docs/in-a-test.md has every member of the cluster and of its client', async t => {
+  const user = { 'client-certificate-data': '', 'client-key-data': '' }
+  const config = { clusters: [{ cluster: { server: 'https://127.0.0.1:1', 'certificate-authority-data': '' } }], users: [{ user }] }
+  const cluster = new RunningCluster({ kubeconfig: join(t.testdir({ config: JSON.stringify(config) }), 'config') })
+  const methodsOf = (object: object) => Object.getOwnPropertyNames(Object.getPrototypeOf(object)).filter(name => name !== 'constructor')
+  const fields = Object.keys(cluster).flatMap(name =>
+    ['chaos', 'clock'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
+  )
+  const named = (heading: string) => sorted(rowsOf(inATest, heading).flatMap(([cell]) => found(cell, /`([\w.]+)[^`]*`/g)))
+  t.strictSame(named('The cluster'), sorted([...fields, ...methodsOf(cluster)]))
+  t.strictSame(named('The client'), sorted(methodsOf(cluster.client)))
+})
+
+// Annotations and variables --------------------------------------------------------------------------
+
+const annotations = read('docs/annotations.md')
+
+/** Names of the same form that are no annotation or label of an object. */
+const others = {
+  'API groups and their resources': /\/v\d|^(apiextensions|apiregistration|apiserver\.config|authentication|meta|registry)\.k8s\.io/,
+  'annotations of audit events': /^(audit|authorization|.*\.admission)\.k8s\.io/,
+  'what is known of a user or told to a driver': /^(authentication\.kubernetes|csi\.storage\.k8s)\.io/,
+  finalizers: /-(protection|finalizer)$/,
+  taints: /^node(\.cloudprovider)?\.kubernetes\.io\/(?!instance-type)/,
+  'types of Secrets': /\/(basic-auth|ssh-auth|dockercfg|dockerconfigjson|tls|token|service-account-token)$/,
+  signers: /^kubernetes\.io\/(kube-apiserver-client.*|kubelet-serving|legacy-unknown)$/,
+  'controllers, provisioners and an image': /\/(ingress|ingress-nginx|job-controller|csi|no-provisioner|minikube-hostpath|any)$/,
+  'the prefix of resources': /^kubernetes\.io\/$/
+}
+
+t.test('docs/annotations.md has the annotations and labels of the source, and no others', async t => {
+  const source = sourcesOf('lib/kubernetes', 'lib/containers', 'actors')
+  const inSource = [
+    ...found(source, /['`]((?:\w[\w.-]*\.)?(?:kubernetes\.io|k8s\.io|kabuki\.dev|cert-manager\.io)\/[\w.-]*)/g),
+    ...found(source, /(?:const \w*(?:[aA]nnotation|Label) = |(?:annotations|labels)\?\.\[)'([\w.-]+)'/g)
+  ].filter(name => !Object.values(others).some(pattern => pattern.test(name)))
+  // Names stand in the first column; in a table that begins with where they are found, in the second.
+  const rows = ["kabuki's", "Kubernetes'"].flatMap(heading => rowsOf(annotations, heading))
+  const onPage = rows.flatMap(row => codeIn(row.length === 2 ? row[1].split(': ')[0] : row[0]))
+  const covers = (written: string, name: string) => (written.endsWith('*') ? name.startsWith(written.slice(0, -1)) : name === written)
+  t.strictSame(sorted(inSource.filter(name => !onPage.some(written => covers(written, name)))), [], 'missing on the page')
+  t.strictSame(sorted(onPage.filter(written => !inSource.some(name => covers(written, name)))), [], 'missing in the source')
+})
+
+t.test('docs/annotations.md has the variables that the source reads, and no others', async t => {
+  // Not the stand-ins, whose `process.env` is their container's.
+  const source = sourcesOf('bin', 'lib/runtime', 'lib/io', 'lib/cluster', 'lib/testing')
+  const inSource = [
+    ...found(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
+    ...found(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => found(names, /\b([A-Z][A-Z\d_]+)\b/g))
+  ]
+  /** The system reads these for kabuki, or kabuki sets them for others. */
+  const indirect = {
+    HOME: 'os.homedir()',
+    TMPDIR: 'os.tmpdir()',
+    PATH: '$PATH',
+    KUBECONFIG: 'KUBECONFIG:',
+    MALLOC_TRIM_THRESHOLD_: 'launchEnv('
+  }
+  inSource.push(...Object.keys(indirect).filter(name => source.includes(indirect[name])))
+  t.strictSame(sorted(rowsOf(annotations, 'Environment').flatMap(([cell]) => codeIn(cell))), sorted(inSource))
+})
