@@ -9,7 +9,9 @@ import { promisify } from 'node:util'
 import { Script } from 'node:vm'
 import t from 'tap'
 import { cacheName } from '../../build/bundles/loader.js'
+import { kubectlPath } from '../../build/kubectl-layer.js'
 import { deadLinks, existsIn, pagesOf } from '../docs/links.js'
+import { kubectlEnv } from './cluster.js'
 import { otherNode, otherReleases } from './other-nodes.js'
 
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
@@ -207,4 +209,23 @@ t.test('Yarn runs it, with Plug’n’Play', rare, async t => {
   t.equal((await yarn('kabuki', 'up', '--ephemeral', '--nodes=1', '--stores=1', '--', 'echo', 'up')).stdout, 'up\n')
   const script = "require('kabuki').startCluster().then(cluster => cluster.stop()).then(() => console.log('up'))"
   t.equal((await yarn('node', '-e', script)).stdout, 'up\n')
+})
+
+t.test('the examples of its README run as they are printed', rare, async t => {
+  const readme = readFileSync(path.join(installed, 'README.md'), 'utf8')
+  const blocksOf = (language: string) =>
+    [...readme.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms'))].map(([, text]) => text)
+  const [[test], [tour], [demo]] = [blocksOf('js'), blocksOf('sh'), /^npx kabuki demo.*/m.exec(readme)]
+  const app = path.join(folder, 'readme')
+  mkdirSync(app)
+  writeFileSync(path.join(app, 'package.json'), '{}')
+  writeFileSync(path.join(app, 'web.test.mjs'), test)
+  const [oldest] = await otherReleases()
+  const PATH = [path.dirname(await otherNode(oldest)), path.dirname(kubectlPath()), env.PATH].join(path.delimiter)
+  const shell = (text: string) => promisify(execFile)('sh', ['-ec', text], { cwd: app, env: { ...env, ...kubectlEnv(app), PATH } })
+  await shell(`npm install ../${filename}`)
+  t.teardown(() => shell('test ! -e .kabuki/control.sock || npx kabuki down'))
+  t.match((await shell(demo)).stdout, /the cluster\s+went on/)
+  t.match((await shell(tour)).stdout, /^web-\S+ +[01]\/1 .*^stopped$/ms)
+  t.match((await shell('node --version; node --test web.test.mjs')).stdout, new RegExp(`^v${oldest}$.*^# pass 1$`, 'ms'))
 })
