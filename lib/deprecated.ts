@@ -1,0 +1,56 @@
+// Deprecated: the host's insides that earlier releases exported. They keep working, but they are not meant for use: start a cluster with
+// `startCluster`. Nothing is added here.
+
+export {
+  /** @deprecated */ Chaos,
+  /** @deprecated */ type ClaimedAddresses,
+  /** @deprecated */ type ClaimedPort,
+  /** @deprecated */ type ClusterFacts,
+  /** @deprecated */ canListen,
+  /** @deprecated */ certifyServer,
+  /** @deprecated */ claimAddresses,
+  /** @deprecated */ claimDataDir,
+  /** @deprecated */ claimFreePort,
+  /** @deprecated */ claimPort,
+  /** @deprecated */ ensurePki,
+  /** @deprecated */ freePort,
+  /** @deprecated */ holdDataDir,
+  /** @deprecated */ type KillOptions,
+  /** @deprecated */ nodeAddress,
+  /** @deprecated */ type Pki,
+  /** @deprecated */ podCidr,
+  /** @deprecated */ readFacts,
+  /** @deprecated */ resumeClusterMs,
+  /** @deprecated */ serviceCidr,
+  /** @deprecated */ writeFacts,
+  /** @deprecated */ writeKubeconfig
+} from './cluster/index.js'
+export {
+  /** @deprecated */ type ControlRequest,
+  /** @deprecated */ callControl,
+  /** @deprecated */ controlSocketPath,
+  /** @deprecated */ NotRunning,
+  /** @deprecated */ serveControl
+} from './io/control/node/index.js'
+export {
+  /** @deprecated */ ClusterClock,
+  /** @deprecated */ Codec,
+  /** @deprecated */ Journal,
+  /** @deprecated */ launchEnv,
+  /** @deprecated */ launchOptions,
+  /** @deprecated */ launchText,
+  /** @deprecated */ markFileOf,
+  /** @deprecated */ marksFolder,
+  /** @deprecated */ type NetworkFaults,
+  /** @deprecated */ noFaults,
+  /** @deprecated */ type RosterModule,
+  /** @deprecated */ Runtime,
+  /** @deprecated */ type RuntimeOptions,
+  /** @deprecated */ readMark,
+  /** @deprecated */ runWorker,
+  /** @deprecated */ scaleMax,
+  /** @deprecated */ syncedBytes,
+  /** @deprecated */ type ThreadReport,
+  /** @deprecated */ type ThreadStatus,
+  /** @deprecated */ undoUnsynced
+} from './runtime/threads/index.js'
