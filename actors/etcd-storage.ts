@@ -9,11 +9,11 @@ import { type Actor, ask, type Flow, Refusal, refuse } from '../lib/runtime/acto
 import {
   compactionLoop,
   descriptorOf,
-  type EtcdConfig,
   EtcdConnection,
   type EtcdContext,
   type EtcdHeader,
   type EtcdRangeResponse,
+  type EtcdStorageArgs,
   type EtcdTxnResponse,
   EtcdWatches,
   etcdMethods,
@@ -21,11 +21,6 @@ import {
   Translation
 } from '../lib/store/etcd-storage/index.js'
 import type { StorageProtocol } from '../lib/store/storage/index.js'
-
-export type EtcdStorageArgs = EtcdConfig & {
-  /** 0: leave it to others. */
-  readonly compactEveryMs?: number
-}
 
 interface Ready {
   readonly connection: EtcdConnection

@@ -1,9 +1,16 @@
 // Roster: every actor a host can start, by name. The one place that loads code by need: a thread imports only what it plays.
 
+import type { PlannedArgs } from '../lib/plan/index.js'
 import type { AnyActor } from '../lib/runtime/actor/index.js'
 import type { pluginHostOf } from './plugin-host.js'
 
-const sources: Readonly<Record<string, () => Promise<unknown>>> = {
+// The protocols of the actors that the launcher talks to.
+export type { DashboardProtocol } from './dashboard.js'
+export type { KubeProxyProtocol } from './kube-proxy.js'
+export type { KubeletProtocol } from './kubelet.js'
+export type { SupervisorProtocol } from './supervisor.js'
+
+const sources = {
   apiserver: async () => (await import('./apiserver.js')).apiserver,
   container: async () => (await import('./container.js')).container,
   containers: async () => (await import('./containers.js')).containers,
@@ -20,6 +27,11 @@ const sources: Readonly<Record<string, () => Promise<unknown>>> = {
   supervisor: async () => (await import('./supervisor.js')).supervisorOf(find)
 }
 
+// This line compiles only if the plan gives each actor all arguments that it needs, and none that it does not know.
+null as unknown as PlannedArgs satisfies { [Name in keyof PlannedArgs]: Exactly<ArgsOf<Name>, PlannedArgs[Name]> }
+type ArgsOf<Name extends keyof typeof sources> = Parameters<Awaited<ReturnType<(typeof sources)[Name]>>['init']>[1]
+type Exactly<Wanted, Given> = Wanted & Record<Exclude<keyof Given, keyof Wanted>, never>
+
 const loaded = new Map<string, AnyActor>()
 
 export const actorNames: readonly string[] = Object.keys(sources)
@@ -32,9 +44,9 @@ export async function load(name: string): Promise<AnyActor> {
     const plugin: unknown = ((await import(name.slice(judgePrefix.length))) as { default?: unknown }).default
     return (await import('./plugin-host.js')).pluginHostOf(plugin as Parameters<typeof pluginHostOf>[0])
   }
-  const source = sources[name]
+  const source = sources[name as keyof typeof sources]
   if (source === undefined) throw new Error(`no actor is called ${name}; there are ${actorNames.join(', ')}`)
-  const actor = loaded.get(name) ?? ((await source()) as AnyActor)
+  const actor = loaded.get(name) ?? ((await source()) as unknown as AnyActor)
   loaded.set(name, actor)
   return actor
 }

@@ -3,6 +3,7 @@
 // It runs in the main thread, addressed `root/<machine>`, and handles no API object. A child that is held stays down
 // until it is released: that is how chaos keeps a component dead.
 
+import type { ChildSpec } from '../lib/plan/index.js'
 import {
   type Actor,
   type AnyActor,
@@ -18,15 +19,6 @@ import {
   restartPolicyDefault,
   sleep
 } from '../lib/runtime/actor/index.js'
-
-export interface ChildSpec {
-  readonly address: string
-  readonly actor: string // Its name in the roster.
-  readonly args: unknown
-  readonly thread: string
-  /** Not started before somebody needs it. */
-  readonly onDemand?: true
-}
 
 export interface SupervisorArgs {
   readonly children: readonly ChildSpec[] // In the order of their start; stopped in the reverse order.

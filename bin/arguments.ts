@@ -1,9 +1,9 @@
 // Arguments: what the words of a command line may be, and what is said of those that are not. Every command loads this: it loads little.
 
 import { InvalidArgumentError, Option } from 'commander'
-import type { ProxyMode } from '../lib/cluster/index.js'
 import { dataDirDefault } from '../lib/cluster/index.js'
 import { type Switches, switchesOf } from '../lib/kubernetes/gates/index.js'
+import type { ProxyMode } from '../lib/kubernetes/proxy/index.js'
 import { formatDuration, parseDuration } from '../lib/runtime/std/index.js'
 import { isServiceRange, rangeForm } from './settings/service-range.js'
 

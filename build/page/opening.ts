@@ -26,7 +26,7 @@ await session.post('Profiler.enable')
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: false })
 
 const { find, loadAll } = await import('../../actors/roster.js')
-const { defaultShape, plan, simulatedGround } = await import('../../lib/plan/plan.js')
+const { defaultShape, plan, simulatedGround } = await import('../../lib/plan/index.js')
 const { Conductor, playgroundShape, seedDefault } = await import('../../lib/page/playground/index.js')
 await loadAll()
 const loading = await calls()

@@ -1,18 +1,11 @@
 // Cluster: a whole cluster in this process: addresses, certificates, clock, plan and supervisors put together.
 
 import * as path from 'node:path'
+import type { KubeletProtocol } from '../../actors/roster.js'
 import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
-import {
-  type ChildSpec,
-  type ClusterPlan,
-  type ClusterShape,
-  clusterSupervisor,
-  defaultShape,
-  type KubeletProtocol,
-  plan,
-  serviceAddress
-} from '../plan/index.js'
+import { serviceAddress } from '../kubernetes/network/index.js'
+import { type ChildSpec, type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, plan } from '../plan/index.js'
 import { machineOf, type Ref } from '../runtime/actor/index.js'
 import { Runtime } from '../runtime/threads/index.js'
 import { answerControl } from './control/control.js'

@@ -1,6 +1,5 @@
 // cluster: a whole cluster in this process, and what it answers to commands.
 
-export type { ProxyMode, SchedulerPlugin } from '../plan/index.js'
 export { type ClaimedAddresses, claimAddresses, isClaimed, nodeAddress, podCidr, serviceCidr } from './addresses.js'
 export { addressesOf, keysOf } from './backup/state.js'
 export { Cluster, type ClusterOptions, ClusterStopped } from './cluster.js'

@@ -1,24 +1,5 @@
-// plan: the shape of a cluster, and the actors and machines that it comes to.
+// plan: the shape of a cluster, and the actors, threads and machines that it comes to. Pure.
 
-export {
-  type ApiserverRef,
-  type ChildSpec,
-  type ClusterPlan,
-  type ClusterShape,
-  clusterSupervisor,
-  dashboard,
-  defaultShape,
-  type Explanation,
-  type KubeletProtocol,
-  type KubeProxyProtocol,
-  type MachinePlan,
-  type ProxyMode,
-  plan,
-  rootSupervisor,
-  type SchedulerPlugin,
-  type ShutdownGrace,
-  type StarvedResource,
-  type SupervisorProtocol,
-  serviceAddress,
-  simulatedGround
-} from './plan.js'
+export type { ChildSpec, ClusterPlan, MachinePlan, PlannedArgs } from './plan.js'
+export { clusterSupervisor, dashboard, plan, rootSupervisor, simulatedGround } from './plan.js'
+export { type ClusterShape, defaultShape } from './shape.js'

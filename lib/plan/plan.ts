@@ -1,18 +1,8 @@
-// Plan: from a cluster's options to which actor runs in which thread on which machine, in which order. Placement is data.
+// Plan: turns a cluster's shape into data: which actor runs in which thread on which machine, with which arguments, in which order.
+//
+// It names actors and imports none. The roster checks at compile time that each actor takes the arguments that it is given here.
 
-import type { ApiserverArgs, ApiserverRef } from '../../actors/apiserver.js'
-import type { ContainersArgs } from '../../actors/containers.js'
-import type { ControllerManagerArgs } from '../../actors/controller-manager.js'
-import type { DashboardArgs, DashboardProtocol } from '../../actors/dashboard.js'
-import type { EtcdArgs } from '../../actors/etcd.js'
-import type { FabricArgs, FabricProtocol } from '../../actors/fabric.js'
-import type { KubeProxyArgs, KubeProxyProtocol } from '../../actors/kube-proxy.js'
-import type { KubeletArgs } from '../../actors/kubelet.js'
-import type { SchedulerArgs } from '../../actors/scheduler.js'
-import type { StoreArgs } from '../../actors/store.js'
-import type { ChildSpec, SupervisorProtocol } from '../../actors/supervisor.js'
 import type { RangePlace } from '../io/sockets/index.js'
-import type { ApiRef } from '../kubernetes/client/index.js'
 import type { ControllerOptions } from '../kubernetes/controllers/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
 import { clusterDnsIndex } from '../kubernetes/names/index.js'
@@ -30,18 +20,7 @@ import {
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
-import type { StoreRef } from '../store/storage/index.js'
 import type { ClusterShape } from './shape.js'
-
-export type { ApiserverRef } from '../../actors/apiserver.js'
-export type { KubeProxyProtocol } from '../../actors/kube-proxy.js'
-export type { KubeletProtocol } from '../../actors/kubelet.js'
-export type { ChildSpec, SupervisorProtocol } from '../../actors/supervisor.js'
-export type { ShutdownGrace, StarvedResource } from '../kubernetes/kubelet/index.js'
-export { serviceAddress } from '../kubernetes/network/index.js'
-export type { Explanation, ProxyMode } from '../kubernetes/proxy/index.js'
-export type { Plugin as SchedulerPlugin } from '../kubernetes/scheduler/index.js'
-export { type ClusterShape, defaultShape } from './shape.js'
 
 /** What the process provides. */
 export interface ClusterGround extends AddressGround {
@@ -71,7 +50,7 @@ export interface ClusterGround extends AddressGround {
   readonly page?: { readonly port: number; readonly token: string; readonly controlSocket: string } | undefined
 }
 
-/** Of a cluster that is simulated: nobody reaches it from outside. */
+/** The ground of a simulated cluster, which nobody reaches from outside. */
 export const simulatedGround: ClusterGround = {
   clusterId: 'simulated',
   podOctet: 10,
@@ -87,6 +66,16 @@ interface KeyPair {
   readonly keyPem: string
 }
 
+/** One child of a supervisor. */
+export interface ChildSpec {
+  readonly address: string
+  readonly actor: string // Its name in the roster.
+  readonly args: unknown
+  readonly thread: string
+  /** Not started before somebody needs it. */
+  readonly onDemand?: true
+}
+
 export interface MachinePlan {
   readonly name: string
   readonly children: readonly ChildSpec[]
@@ -98,12 +87,28 @@ export interface ClusterPlan {
   readonly places: readonly RangePlace[]
 }
 
+/** What the plan starts each actor with, by its name in the roster. */
+export interface PlannedArgs {
+  apiserver: ReturnType<typeof apiserverArgs>
+  containers: ReturnType<typeof containersArgs>
+  'controller-manager': ReturnType<typeof controllerManagerArgs>
+  dashboard: ReturnType<typeof dashboardArgs>
+  etcd: ReturnType<typeof etcdArgs>
+  fabric: ReturnType<typeof fabricArgs>
+  'kube-proxy': ReturnType<typeof kubeProxyArgs>
+  kubelet: ReturnType<typeof kubeletArgs>
+  scheduler: ReturnType<typeof schedulerArgs>
+  store: ReturnType<typeof storeArgs>
+}
+
 const leaseRenewMsMax = 10_000
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const control = (index: number): string => `control-${index}`
 const etcdStorage = (index: number): string => `${control(index)}/etcd-storage`
 const worker = (index: number): string => `worker-${index + 1}`
+/** The plan knows where an actor is, and not its protocol: this address fits any. */
+const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
 
 /** The first nodes are those that people look at and break: what one of them does holds nobody up. */
@@ -161,87 +166,78 @@ const nodeTiming = ({ nodeGraceMs }: ClusterShape): Partial<ControllerOptions> =
 const zonesOf = ({ nodes, zones }: ClusterShape): Record<string, string> =>
   Object.fromEntries(upTo(nodes).map(index => [worker(index), zones[index % zones.length] ?? '']))
 
-/** Of the supervisors of all machines. */
-export const clusterSupervisor = 'root/cluster'
+/** The supervisor of all machines' supervisors. */
+export const clusterSupervisor = refTo('root/cluster')
 
 const storesOf = (shape: ClusterShape): string[] =>
   upTo(shape.etcd === undefined ? shape.stores : 0).map(index => `${control(index)}/store`)
-const apiserversOf = (shape: ClusterShape): ApiRef[] =>
-  upTo(shape.apiservers).map(index => `${control(index)}/apiserver` as string as ApiRef)
+const apiserversOf = (shape: ClusterShape): Ref<never>[] => upTo(shape.apiservers).map(index => refTo(`${control(index)}/apiserver`))
 
 function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
   const machine = control(index)
-  const stores = storesOf(shape)
-  const apiservers = apiserversOf(shape)
   const children: ChildSpec[] = []
-  if (index < stores.length) {
-    const quota = shape.storeQuotaBytes > 0 ? { quotaBytes: shape.storeQuotaBytes } : {}
-    const history = shape.historyMs > 0 ? { compactEveryMs: shape.historyMs } : {}
-    const beside = shape.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(shape, ground) }] : []
-    const args: StoreArgs = {
-      clusterId: ground.clusterId,
-      members: stores,
-      knownMembers: ground.knownMembers ?? [],
-      supervisor: clusterSupervisor,
-      beside,
-      leaseReads: ground.hasOneClock === true,
-      ...quota,
-      ...history
-    }
+  if (index < storesOf(shape).length) {
+    const args = storeArgs(shape, ground)
     children.push(own(`${machine}/store`, 'store', args))
-    for (const { actor, args: its } of beside)
+    for (const { actor, args: its } of args.beside)
       children.push({ address: `${machine}/${actor}`, actor, args: its, thread: `${machine}/store` })
   }
   // Each apiserver has its own way to a real etcd: what befalls one leaves the others alone.
   if (shape.etcd !== undefined && index < shape.apiservers) children.push(own(etcdStorage(index), 'etcd-storage', shape.etcd))
   if (index < shape.apiservers) children.push(own(`${machine}/apiserver`, 'apiserver', apiserverArgs(shape, ground, index)))
-  if (index < shape.controllerManagers) {
-    const fabric =
-      shape.runtime === 'simulated' || shape.nodes === 0
-        ? {}
-        : { fabric: 'root/fabric' as string as Ref<FabricProtocol>, balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }
-    const args: ControllerManagerArgs = {
-      apiservers,
-      controllers: shape.controllers,
-      options: {
-        ...nodeTiming(shape),
-        nodeRangeFamilies: shape.nodes > 0 ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network here.
-        ...fabric,
-        rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
-        ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
-        ...(ground.authority && { authority: ground.authority })
-      }
-    }
-    children.push(own(`${machine}/controller-manager`, 'controller-manager', args))
-  }
-  if (index < shape.schedulers) {
-    const { schedulerConfiguration: configuration, schedulerPlugins: plugins } = shape
-    const args: SchedulerArgs = {
-      apiservers,
-      ...(configuration === undefined ? {} : { configuration }),
-      ...(plugins.length > 0 && { plugins })
-    }
-    children.push(own(`${machine}/scheduler`, 'scheduler', args))
-  }
+  if (index < shape.controllerManagers)
+    children.push(own(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(shape, ground)))
+  if (index < shape.schedulers) children.push(own(`${machine}/scheduler`, 'scheduler', schedulerArgs(shape)))
   const placed = shape.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
   const plugins = index < shape.schedulers ? shape.schedulerPlugins : []
+  const apiservers = apiserversOf(shape)
   // A user's code may hang, so it has its own thread in any case.
   return [...placed, ...plugins.map(({ url }, at) => own(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
 }
 
+const storeArgs = (shape: ClusterShape, ground: ClusterGround) => ({
+  clusterId: ground.clusterId,
+  members: storesOf(shape),
+  knownMembers: ground.knownMembers ?? [],
+  supervisor: clusterSupervisor,
+  beside: shape.etcdPort > 0 ? [{ actor: 'etcd', args: etcdArgs(shape, ground) }] : [],
+  leaseReads: ground.hasOneClock === true,
+  ...(shape.storeQuotaBytes > 0 && { quotaBytes: shape.storeQuotaBytes }),
+  ...(shape.historyMs > 0 && { compactEveryMs: shape.historyMs })
+})
+
 /** The same for all: from its own machine's name each knows its member and its port. */
-const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: ClusterGround): EtcdArgs => ({
+const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: ClusterGround) => ({
   cluster: clusterId,
   listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
+})
+
+function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
+  const hasFabric = shape.runtime !== 'simulated' && shape.nodes > 0
+  const options: Partial<ControllerOptions> = {
+    ...nodeTiming(shape),
+    nodeRangeFamilies: shape.nodes > 0 ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network here.
+    ...(hasFabric && { fabric: refTo('root/fabric'), balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
+    rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
+    ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
+    ...(ground.authority && { authority: ground.authority })
+  }
+  return { apiservers: apiserversOf(shape), controllers: shape.controllers, options }
+}
+
+const schedulerArgs = (shape: ClusterShape) => ({
+  apiservers: apiserversOf(shape),
+  ...(shape.schedulerConfiguration !== undefined && { configuration: shape.schedulerConfiguration }),
+  ...(shape.schedulerPlugins.length > 0 && { plugins: shape.schedulerPlugins })
 })
 
 const apiHost = ({ apiHost = '127.0.0.1' }: ClusterGround): string => apiHost
 
 /** One apiserver listens where clients look for it; several have an address each, and the fabric passes connections on. */
-function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number): ApiserverArgs {
+function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
   const address = shape.apiservers === 1 ? apiHost(ground) : apiserverAddress(ground, index)
   return {
-    stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index)]).map(store => store as string as StoreRef),
+    stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index)]).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     listen: { address, port: ground.apiPort, tls: ground.tls },
     advertised: apiserverName(shape.serviceCidr, address, index),
@@ -263,7 +259,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
   }
 }
 
-function settingsOf({ settings, schedulerConfiguration }: ClusterShape): ApiserverArgs['settings'] {
+function settingsOf({ settings, schedulerConfiguration }: ClusterShape): ClusterShape['settings'] {
   const { leaderElection } = (schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
   return leaderElection?.resourceName ? { ...settings, schedulerLease: leaderElection.resourceName } : settings
 }
@@ -279,10 +275,24 @@ const nodeIp = (shape: ClusterShape, ground: ClusterGround, index: number): stri
 
 function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
   const machine = worker(index)
+  const mates = matesOf(shape, ground, index)
+  const kubelet = shared(own(`${machine}/kubelet`, 'kubelet', kubeletArgs(shape, ground, index)), mates)
+  if (shape.runtime === 'simulated') return [kubelet]
+  return [
+    kubelet,
+    { ...own(`${machine}/containers`, 'containers', containersArgs(shape)), onDemand: true },
+    shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), mates)
+  ]
+}
+
+const containersArgs = ({ images }: ClusterShape) => ({ modules: images })
+
+function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
+  const machine = worker(index)
   const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
   const mates = matesOf(shape, ground, index)
   const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several within the grace, as upstream.
-  const kubelet: KubeletArgs = {
+  return {
     node: machine,
     podPrefix,
     twinPrefix,
@@ -290,7 +300,7 @@ function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number
     apiservers: apiserversOf(shape),
     runtime: shape.runtime,
     images: shape.images,
-    unknownImages: shape.unknownImages === 'fail' ? 'refuse' : 'simulate',
+    unknownImages: shape.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),
     supervisor: `root/${machine}`,
     ...(shape.zones.length > 0 && { isOfCloud: true }),
     gates: decideGates(shape).open,
@@ -303,23 +313,15 @@ function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number
     // One thread after the other.
     ...(mates !== undefined && { togetherAtMs: Math.round((leaseRenewMs * mates.first) / shape.nodes) })
   }
-  const children = [shared(own(`${machine}/kubelet`, 'kubelet', kubelet), mates)]
-  if (shape.runtime === 'simulated') return children
-  const containers: ContainersArgs = { modules: shape.images }
-  return [
-    ...children,
-    { ...own(`${machine}/containers`, 'containers', containers), onDemand: true },
-    shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), mates)
-  ]
 }
 
-function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number): KubeProxyArgs {
+function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
   const own = nodeIp(shape, ground, index)
   return {
     node: worker(index),
     nodeAddresses: ground.manyLoopbacks ? ['127.0.0.1', own] : ['127.0.0.1'],
     apiservers: apiserversOf(shape),
-    fabric: 'root/fabric' as string as Ref<FabricProtocol>,
+    fabric: refTo('root/fabric'),
     names: { address: own, port: 53 },
     mode: shape.proxyMode
   }
@@ -329,50 +331,46 @@ function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number
 function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
   const { page } = ground
   const hasWire = shape.runtime !== 'simulated' && (shape.nodes > 0 || shape.apiservers > 1)
-  if (page === undefined) return !hasWire ? [] : [own('root/fabric', 'fabric', fabricArgs(shape, ground))]
-  const listen = { address: '127.0.0.1', port: page.port }
-  const way = { listen, dashboard, supervisor: rootSupervisor }
-  return [
-    own('root/fabric', 'fabric', { ...fabricArgs(shape, ground), page: way } satisfies FabricArgs),
-    { ...own(dashboard, 'dashboard', dashboardArgs(shape, page)), onDemand: true }
-  ]
+  const fabric = hasWire || page !== undefined ? [own('root/fabric', 'fabric', fabricArgs(shape, ground))] : []
+  return page === undefined ? fabric : [...fabric, { ...own(dashboard, 'dashboard', dashboardArgs(shape, page)), onDemand: true }]
 }
 
 /** Who serves the page, and who starts it. */
-export const dashboard = 'root/dashboard' as string as Ref<DashboardProtocol>
-export const rootSupervisor = 'root/root' as string as Ref<SupervisorProtocol>
+export const dashboard = refTo('root/dashboard')
+export const rootSupervisor = refTo('root/root')
 
-function dashboardArgs(shape: ClusterShape, { token, controlSocket }: NonNullable<ClusterGround['page']>): DashboardArgs {
+function dashboardArgs(shape: ClusterShape, { token, controlSocket }: NonNullable<ClusterGround['page']>) {
   const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
   const stores = storesOf(shape)
   return {
     token,
     title: `kabuki up: ${count(shape.nodes, 'node')}, ${shape.etcd === undefined ? count(stores.length, 'store') : 'kept in etcd'}`,
     controlSocket,
-    stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(etcdStorage)).map(store => store as string as StoreRef),
+    stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(etcdStorage)).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     apiservers: apiserversOf(shape)
   }
 }
 
-function fabricArgs(shape: ClusterShape, ground: ClusterGround): FabricArgs {
+function fabricArgs(shape: ClusterShape, ground: ClusterGround) {
   // Simulated containers have no addresses.
   const nodes = shape.runtime === 'simulated' ? 0 : shape.nodes
   return {
     nodes: upTo(nodes).map(index => ({
-      proxy: `${worker(index)}/kube-proxy` as string as Ref<KubeProxyProtocol>,
+      proxy: refTo(`${worker(index)}/kube-proxy`),
       prefix: prefixesOf(shape, ground, index)[0] as string
     })),
-    ...(shape.apiservers === 1 ? {} : { api: apiListeners(shape, ground) })
+    ...(shape.apiservers === 1 ? {} : { api: apiListeners(shape, ground) }),
+    ...(ground.page && { page: { listen: { address: '127.0.0.1', port: ground.page.port }, dashboard, supervisor: rootSupervisor } })
   }
 }
 
-function apiListeners(shape: ClusterShape, ground: ClusterGround): NonNullable<FabricArgs['api']> {
+function apiListeners(shape: ClusterShape, ground: ClusterGround) {
   const port = ground.apiPort
   return {
     listen: { address: '127.0.0.1', port },
     apiservers: upTo(shape.apiservers).map(index => ({
-      actor: `${control(index)}/apiserver` as string as ApiserverRef,
+      actor: refTo(`${control(index)}/apiserver`),
       at: { address: apiserverAddress(ground, index), port }
     }))
   }

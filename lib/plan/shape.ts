@@ -1,16 +1,15 @@
-// Shape: what a user chooses of a cluster, and what it is unless one does.
+// Shape: the options that decide what a cluster consists of, and their defaults.
 
-import type { EtcdStorageArgs } from '../../actors/etcd-storage.js'
 import type { ModuleImage } from '../containers/images/index.js'
 import type { ApiserverSettings, ListedToken } from '../kubernetes/apiserver/index.js'
 import type { Switches } from '../kubernetes/gates/index.js'
 import type { ProxyMode } from '../kubernetes/proxy/index.js'
 import type { UserPlugin } from '../kubernetes/scheduler/index.js'
+import type { EtcdStorageArgs } from '../store/etcd-storage/index.js'
 
-/** What a user chooses of a cluster. */
 export interface ClusterShape {
   readonly nodes: number
-  /** Of the cloud that the nodes are in, one after the other. None: they are in no cloud. */
+  /** The zones of a simulated cloud; nodes are spread over them in order. Empty: there is no cloud. */
   readonly zones: readonly string[]
   readonly stores: number
   /** A real etcd instead: then there are no stores. */
@@ -38,17 +37,17 @@ export interface ClusterShape {
   readonly kubeletRoot: string | undefined
   /** How long a node may be silent before it counts as NotReady; cluster clock. */
   readonly nodeGraceMs: number
-  /** Of each store's keyspace; 0: the store's default. */
+  /** The size limit of each store's keyspace; 0: the store's default. */
   readonly storeQuotaBytes: number
   /** For how long each store keeps what happened, unless it is too much; 0: the store's default. */
   readonly historyMs: number
   /** Each store member answers etcd's API, the first on this port, the others on those after it. 0: none does. */
   readonly etcdPort: number
-  /** In plain text, to everybody on this machine. */
+  /** etcd's API is served in plain text, to everybody on this machine. */
   readonly etcdInsecure: boolean
   /** Users who show a token that stands in a file of the user's. */
   readonly listedTokens: readonly ListedToken[]
-  /** Those that an apiserver has only where they are asked for. */
+  /** Admission plugins that are off by default, to be turned on. */
   readonly admissionPlugins: readonly string[]
   readonly proxyMode: ProxyMode
   readonly disabledAdmissionPlugins: readonly string[]
@@ -61,7 +60,7 @@ export interface ClusterShape {
   readonly allowsAll: boolean
   /**
    * Where Services get their addresses: `10.96.0.0/16`, `fd00:10:96::/112`, or both with a comma; '': loopback addresses that the cluster has to
-   * itself. Of these families the cluster is, in this order.
+   * itself. The cluster has these IP families, in this order.
    */
   readonly serviceCidr: string
   /** `one`: the control plane shares a thread. It starts sooner, takes less memory, and does less at once. */

@@ -194,8 +194,8 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, ...of('kubernetes', 'gates names network')],
     types: [
       'lib/io/sockets',
-      'lib/store/storage',
-      ...of('kubernetes', 'client apiserver scheduler controllers kubelet proxy'),
+      'lib/store/etcd-storage',
+      ...of('kubernetes', 'apiserver scheduler controllers proxy'),
       'lib/containers/images'
     ]
   },
@@ -219,7 +219,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/page/actions',
       'lib/plan'
     ],
-    types: of('store', 'storage member'),
+    types: [...of('store', 'storage member'), ...of('kubernetes', 'apiserver kubelet proxy'), 'actors'],
     packages: ['nanoid'],
     node: true
   },
@@ -227,7 +227,12 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/runtime/threads', 'lib/io/control/node', 'lib/kubernetes/yaml', 'lib/proof/check', 'lib/plan', 'lib/cluster'],
     node: true
   },
-  lib: { imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/cluster', 'lib/testing'], node: true }, // What programs import.
+  // What programs import.
+  lib: {
+    imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/cluster', 'lib/testing'],
+    types: ['lib/kubernetes/scheduler'],
+    node: true
+  },
   bin: {
     imports: [
       ...component,
@@ -243,6 +248,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/cluster',
       'lib/testing'
     ],
+    types: ['lib/kubernetes/proxy'],
     packages: ['commander', 'nanoid'],
     node: true
   },

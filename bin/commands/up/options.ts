@@ -2,8 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import * as path from 'node:path'
-import type { ClusterOptions, ProxyMode } from '../../../lib/cluster/index.js'
+import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import type { Switches } from '../../../lib/kubernetes/gates/index.js'
+import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
 import { settingFlags } from '../../settings/flags.js'
 import { settingsOf } from '../../settings/settings.js'
 import { tokensOf } from '../../settings/token-file.js'

@@ -3,12 +3,15 @@
 import { createHmac } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nanoid } from 'nanoid'
+import type { DashboardProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import { readAction, sentenceOf } from '../../page/actions/index.js'
-import { dashboard, rootSupervisor } from '../../plan/index.js'
+import { dashboard as dashboardAddress, rootSupervisor } from '../../plan/index.js'
+import type { Ref } from '../../runtime/actor/index.js'
 import type { Cluster } from '../cluster.js'
 import type { ChaosParams } from '../faults/faults.js'
 import type { Pki } from '../pki/index.js'
 
+const dashboard: Ref<DashboardProtocol> = dashboardAddress
 const tokenLength = 32
 const startTimeoutMs = 20_000
 const startRetryMs = 20
@@ -28,7 +31,7 @@ export interface Opened {
 export async function openPage({ runtime, pageUrl }: Cluster): Promise<Opened> {
   if (pageUrl === undefined) throw new Error('this cluster has no page: `kabuki up` serves one')
   for (const untilMs = performance.now() + startTimeoutMs; performance.now() < untilMs; await sleep(startRetryMs)) {
-    await runtime.call(rootSupervisor, tellTimeoutMs, 'need', { address: dashboard })
+    await runtime.call(rootSupervisor as Ref<SupervisorProtocol>, tellTimeoutMs, 'need', { address: dashboard })
     const ticket = nanoid(tokenLength)
     if (
       (await runtime.call(dashboard, tellTimeoutMs, 'place')).ok &&

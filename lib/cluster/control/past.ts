@@ -1,7 +1,7 @@
 // Past: what a cluster's store has become since a revision, as text that this process does not read.
 
-import type { ApiserverRef } from '../../plan/index.js'
-import { ask, type Flow, open } from '../../runtime/actor/index.js'
+import type { ServerProtocol } from '../../kubernetes/apiserver/index.js'
+import { ask, type Flow, open, type Ref } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
 import type { Cluster } from '../cluster.js'
 import { storesOf } from './store-members.js'
@@ -43,7 +43,7 @@ const root = '/registry/'
 /** Not only objects, so that every revision shows itself. */
 const everyKey = { key: '\0', end: '\0' }
 const decoder = new TextDecoder()
-const apiserver = 'control-0/apiserver' as string as ApiserverRef
+const apiserver = 'control-0/apiserver' as Ref<ServerProtocol>
 
 export async function pastOf(cluster: Cluster, { after }: PastParams): Promise<PastReply> {
   const { remembered } = cluster

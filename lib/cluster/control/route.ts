@@ -1,6 +1,7 @@
 // Route: where connections to a service go, as the kube-proxies of all nodes tell it.
 
-import type { Explanation, KubeProxyProtocol } from '../../plan/index.js'
+import type { KubeProxyProtocol } from '../../../actors/roster.js'
+import type { Explanation } from '../../kubernetes/proxy/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { Cluster } from '../cluster.js'
 

@@ -1,7 +1,8 @@
 // Status: how the machines, threads and actors of a running cluster are. It needs no API server.
 
+import type { SupervisorProtocol } from '../../../actors/roster.js'
 import type { ActorLine, ClusterStatus, MachineStatus } from '../../kubernetes/health/index.js'
-import { clusterSupervisor, type SupervisorProtocol } from '../../plan/index.js'
+import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
@@ -102,7 +103,7 @@ function actorsOf({ runtime, plan, chaos }: Cluster, threads: readonly ThreadSta
 async function withRemoved({ runtime }: Cluster, actors: readonly ActorLine[]): Promise<readonly ActorLine[]> {
   const isMissed = ({ actor, state }: ActorLine): boolean => (actor === 'store' || actor === 'etcd') && state !== 'running'
   if (!actors.some(isMissed)) return actors
-  const placed = await runtime.call(clusterSupervisor as string as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })
+  const placed = await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })
   if (!placed.ok || placed.value.length === 0) return actors
   const machines = new Set(placed.value.map(machineOf))
   return actors.map(line => (isMissed(line) && !machines.has(machineOf(line.address)) ? { ...line, removed: true } : line))

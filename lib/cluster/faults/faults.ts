@@ -1,6 +1,6 @@
 // Faults: what `kabuki chaos`, the library and the page ask a running cluster to break or mend. An option that means nothing to a fault is refused.
 
-import type { ShutdownGrace } from '../../plan/index.js'
+import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import type { Cluster } from '../cluster.js'
 

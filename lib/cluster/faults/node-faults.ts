@@ -3,7 +3,9 @@
 // The kubelet is told again and again: one that starts meanwhile learns of it, too.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ChildSpec, KubeletProtocol, ShutdownGrace, StarvedResource, SupervisorProtocol } from '../../plan/index.js'
+import type { KubeletProtocol, SupervisorProtocol } from '../../../actors/roster.js'
+import type { ShutdownGrace, StarvedResource } from '../../kubernetes/kubelet/index.js'
+import type { ChildSpec } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'

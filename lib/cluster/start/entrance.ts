@@ -3,7 +3,8 @@
 // Thousands that register at once wait for each other until their requests are too old, and ask again: a slow machine would then only answer what
 // nobody waits for any more. So the next node starts when one is ready. Where nothing gets ready for a while, some start all the same.
 
-import { type ClusterPlan, clusterSupervisor, type SupervisorProtocol } from '../../plan/index.js'
+import type { SupervisorProtocol } from '../../../actors/roster.js'
+import { type ClusterPlan, clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Runtime } from '../../runtime/threads/index.js'
 
@@ -52,7 +53,7 @@ export class Entrance {
       const machine = this.#waiting.pop()
       if (machine === undefined) return this.close()
       this.#entering.add(machine)
-      void this.#runtime.call(clusterSupervisor as string as Ref<SupervisorProtocol>, tellMs, 'need', { address: `root/${machine}` })
+      void this.#runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, tellMs, 'need', { address: `root/${machine}` })
     }
   }
 }

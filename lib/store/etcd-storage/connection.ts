@@ -19,6 +19,10 @@ export interface EtcdConfig {
   readonly prefix: string
   readonly tls?: NonNullable<GrpcConnectOptions['tls']>
 }
+export interface EtcdStorageArgs extends EtcdConfig {
+  /** 0: leave it to others. */
+  readonly compactEveryMs?: number
+}
 export type EtcdContext = Context<StorageProtocol>
 
 export interface EtcdMember {
