@@ -10,6 +10,7 @@ import {
   workloads
 } from '../lib/proof/chaos/index.js'
 import { SeedPool } from '../lib/runtime/threads/seed-pool.js'
+import { seedsUrlOf } from '../lib/simulation/node/index.js'
 import { median } from './measure.js'
 import type { Figure, Scenario } from './scenario.js'
 
@@ -61,7 +62,7 @@ interface Round {
 }
 
 async function roundsOf(workload: WorkloadName, forMs: number, plan: object): Promise<Round[]> {
-  const module = new URL(`../bin/${workloads[workload].cast}-seed.js`, import.meta.url).href
+  const module = seedsUrlOf(workloads[workload].cast)
   const order: SeedOrder = { workload, options: { forMs, faults: [], plan } }
   const pool = new SeedPool({ threads: 1 })
   const one = async (seed: number): Promise<Round> => {

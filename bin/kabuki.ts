@@ -248,7 +248,7 @@ program
   .option('--port <port>', 'where it is served, to this machine alone; the next free one if it is taken', count(1, 65535), 7500)
   .option('--no-open', 'only say where it is')
   .addOption(output())
-  .action(async (shown, options) => (await import('./commands/playground.js')).playground(shown, options))
+  .action(async (shown, options) => (await import('./commands/playground/playground.js')).playground(shown, options))
 
 program
   .command('envtest')

@@ -69,8 +69,8 @@ export async function bundle(): Promise<void> {
       { in: `${root}bin/cluster-process.js`, out: 'cluster-process' },
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
-      { in: `${root}bin/store-seed.js`, out: 'store-seed' },
-      { in: `${root}bin/cluster-seed.js`, out: 'cluster-seed' }
+      { in: `${root}lib/simulation/node/store-seed.js`, out: 'store-seed' },
+      { in: `${root}lib/simulation/node/cluster-seed.js`, out: 'cluster-seed' }
     ],
     outdir,
     plugins: [...common.plugins, compiledUp],

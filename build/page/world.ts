@@ -31,8 +31,8 @@ export async function buildWorlds(outdir: string, common: BuildOptions): Promise
   const { outputFiles, metafile } = await build({
     ...common,
     entryPoints: [
-      { in: `${root}lib/page/web/world-worker.js`, out: 'world' },
-      { in: `${root}lib/page/web/sim-worker.js`, out: 'sim' }
+      { in: `${root}lib/simulation/web/world-worker.js`, out: 'world' },
+      { in: `${root}lib/simulation/web/sim-worker.js`, out: 'sim' }
     ],
     outdir,
     splitting: true,

@@ -1,12 +1,12 @@
 // Run: what the page shows of a link, as lines: the sentences, the messages, what became of objects, and why a pod is where it is.
 
-import { runSeed as runCluster } from '../../bin/cluster-seed.js'
-import { runSeed as runStore } from '../../bin/store-seed.js'
 import { Chronicle } from '../../lib/page/chronicle/index.js'
 import { Playground, readLink } from '../../lib/page/playground/index.js'
 import { accountOf, historyOf, moment, Story } from '../../lib/page/views/index.js'
 import { saying } from '../../lib/page/views/message-words.js'
 import { workloads } from '../../lib/proof/chaos/index.js'
+import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
+import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
 import { cast } from '../page/playground/cast.js'
 
 const stepUs = 1_000_000

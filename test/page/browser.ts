@@ -3,7 +3,7 @@
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { type Browser, chromium, type Page } from 'playwright-core'
-import { pageFolder, serveFolder } from '../../bin/page-folder.js'
+import { pageFolder, serveFolder } from '../../bin/commands/playground/page-folder.js'
 
 const names = ['chromium', 'chromium-browser', 'google-chrome']
 

@@ -210,6 +210,13 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/plan'
     ]
   },
+  'lib/simulation/node': { imports: ['lib/runtime/threads', 'lib/proof/chaos', 'lib/plan', 'actors'], node: true },
+  // Runs in browsers' workers.
+  'lib/simulation/web': {
+    imports: ['lib/runtime/trace', 'lib/proof/chaos', ...of('page', 'chronicle playground'), 'lib/plan', 'actors'],
+    packages: ['msgpackr'],
+    node: true
+  },
   'lib/cluster': {
     imports: [
       ...realPorts,
@@ -244,7 +251,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('proof', 'check chaos search live'),
       ...of('page', 'chronicle playground'),
       'lib/plan',
-      'actors',
+      'lib/simulation/node',
       'lib/cluster',
       'lib/testing'
     ],
@@ -285,6 +292,7 @@ export const otherDoors: Readonly<Record<string, { readonly files: readonly stri
   ),
   bin: { files: [], reason: 'nobody imports a command' },
   'lib/page/web': { files: [], reason: 'nobody imports the page: it is bundled for browsers' },
+  'lib/simulation/web': { files: [], reason: 'nobody imports a worker: it is bundled for browsers' },
   build: { files: [], reason: 'nobody imports the build' },
   examples: { files: [], reason: 'nobody imports an example' },
   bench: { files: [], reason: 'nobody imports a benchmark' },

@@ -1,7 +1,7 @@
 // Cluster seed: a run of a whole cluster, for the zoo.
 
-import { runSeed as run } from '../../bin/cluster-seed.js'
 import type { ClusterRunPlan } from '../../lib/proof/chaos/index.js'
+import { runSeed as run } from '../../lib/simulation/node/cluster-seed.js'
 import type { Finding } from './habitats.js'
 
 export const runSeed = (seed: number, plan: Partial<ClusterRunPlan>): Finding =>

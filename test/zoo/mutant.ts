@@ -48,7 +48,7 @@ export async function bundleRunner(runner: keyof typeof runners, outfile: string
     logLevel: 'silent',
     plugins: [mutation],
     // What is read beside a module is beside the one that was built.
-    define: { 'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/bin/bundled.js`).href) },
+    define: { 'import.meta.url': JSON.stringify(pathToFileURL(`${root}dist/lib/simulation/node/bundled.js`).href) },
     banner: { js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.filename);" }
   })
   if (left.size > 0) throw new Error(`the runner ${runner} does not load ${[...left].join()}`)

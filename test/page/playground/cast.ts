@@ -1,7 +1,7 @@
 // The cast of the playground's tests: that of `kabuki sim`, in the shape that the page has.
 
-import { cast as simulated } from '../../../bin/cluster-seed.js'
 import { playgroundShape } from '../../../lib/page/playground/index.js'
+import { cast as simulated } from '../../../lib/simulation/node/cluster-seed.js'
 
 export const cast = {
   supervisor: simulated.supervisor,

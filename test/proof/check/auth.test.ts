@@ -1,7 +1,6 @@
 // What a run of the workload `auth` saw is judged the same from its lines; and what the checker follows when answers are lost.
 
 import t from 'tap'
-import { runSeed } from '../../../bin/store-seed.js'
 import {
   type AuthHistory,
   type AuthOperation,
@@ -10,6 +9,7 @@ import {
   decodeHistory,
   encodeAuthHistory
 } from '../../../lib/proof/check/index.js'
+import { runSeed } from '../../../lib/simulation/node/store-seed.js'
 
 t.test('what a run saw is the same from its lines', async t => {
   const { auth } = runSeed(1, { workload: 'auth', options: { forMs: 4000, faults: ['isolate', 'crashMachine'] }, history: true })

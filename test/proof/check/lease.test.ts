@@ -1,7 +1,6 @@
 // Known histories of leases: what each breaks, or that it breaks nothing. Times are seconds.
 
 import t from 'tap'
-import { runSeed } from '../../../bin/store-seed.js'
 import {
   checkHistory,
   checkLeases,
@@ -11,6 +10,7 @@ import {
   type LeaseHistory,
   type LeaseOperation
 } from '../../../lib/proof/check/index.js'
+import { runSeed } from '../../../lib/simulation/node/store-seed.js'
 
 type Row = readonly [from: number, until: number, kind: string, answer: unknown, more?: object]
 

@@ -1,11 +1,11 @@
 // What `kabuki sim --out` writes of each workload, `kabuki check` reads, to the same verdict. `chaos run` has the same users and writes the same.
 
 import t from 'tap'
-import { runSeed as runCluster } from '../../../bin/cluster-seed.js'
-import { runSeed as runStore } from '../../../bin/store-seed.js'
 import { workloads } from '../../../lib/proof/chaos/index.js'
 import { checkHistory, decodeHistory } from '../../../lib/proof/check/index.js'
 import { historyFiles } from '../../../lib/proof/search/history-files.js'
+import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
+import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 
 const isLong = process.env.KABUKI_LONG !== undefined
 const seeds = isLong ? [1, 2, 3, 4] : [1]

@@ -27,8 +27,8 @@ const regressions = (JSON.parse(readFileSync('test/regressions/seeds.json', 'utf
   ({ workload }) => isLong || !isCluster(workload)
 )
 const modules = {
-  store: new URL('../../../bin/store-seed.js', import.meta.url).href,
-  cluster: new URL('../../../bin/cluster-seed.js', import.meta.url).href
+  store: new URL('../../../lib/simulation/node/store-seed.js', import.meta.url).href,
+  cluster: new URL('../../../lib/simulation/node/cluster-seed.js', import.meta.url).href
 }
 const moduleOf = (workload: WorkloadName): string => modules[workloads[workload].cast]
 

@@ -1,8 +1,8 @@
 // An onlooker changes nothing: a run has the same hash with and without one. What it hears is whole.
 
 import t from 'tap'
-import { runSeed as runCluster } from '../../../bin/cluster-seed.js'
-import { runSeed as runStore } from '../../../bin/store-seed.js'
+import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
+import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 
 const runs = [
   { run: runStore, seed: 3, order: { workload: 'kv', options: { forMs: 3_000 } } },

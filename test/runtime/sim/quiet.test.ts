@@ -4,10 +4,10 @@
 
 import t from 'tap'
 import { load } from '../../../actors/roster.js'
-import { cast, runSeed as clusterSeed } from '../../../bin/cluster-seed.js'
-import { runSeed as storeSeed } from '../../../bin/store-seed.js'
-import { wireCopy } from '../../../bin/wire-copy.js'
 import { perform, type WorkloadName, workloads } from '../../../lib/proof/chaos/index.js'
+import { cast, runSeed as clusterSeed } from '../../../lib/simulation/node/cluster-seed.js'
+import { runSeed as storeSeed } from '../../../lib/simulation/node/store-seed.js'
+import { wireCopy } from '../../../lib/simulation/node/wire-copy.js'
 
 const isLong = process.env.KABUKI_LONG !== undefined
 

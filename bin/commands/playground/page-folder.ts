@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 /** Where a file's content is: in another file, or here. */
 type Content = { readonly file: string } | { readonly text: string }
 
-const built = fileURLToPath(new URL('../resources/page/', import.meta.url))
+const built = fileURLToPath(new URL(`${import.meta.url.includes('/bundle/') ? '..' : '../../..'}/resources/page/`, import.meta.url))
 /** Of scripts that share code; their names change with it. */
 const part = /^part-\w+\.js$/
 const isOurs = (name: string): boolean =>

@@ -1,12 +1,12 @@
 // kabuki playground: a whole cluster in a browser tab, or the run of a simulator, or a trace that was saved: served here, or written as a folder.
 
 import * as path from 'node:path'
-import { freePort } from '../../lib/cluster/index.js'
-import { readLink } from '../../lib/page/playground/index.js'
-import { openBrowser } from '../browser.js'
-import { Interruption } from '../interruption.js'
-import { write } from '../output.js'
-import { pageFolder, serveFolder, traceName, writeFolder } from '../page-folder.js'
+import { freePort } from '../../../lib/cluster/index.js'
+import { readLink } from '../../../lib/page/playground/index.js'
+import { openBrowser } from '../../browser.js'
+import { Interruption } from '../../interruption.js'
+import { write } from '../../output.js'
+import { pageFolder, serveFolder, traceName, writeFolder } from './page-folder.js'
 
 export interface PlaygroundOptions {
   readonly out?: string

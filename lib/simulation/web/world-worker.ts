@@ -1,7 +1,7 @@
 // World worker: the thread in which a playground plays, so that the page stays smooth.
 
-import type { FromWorld, ToWorld, WorkerScope } from '../playground/index.js'
-import { Conductor, type Piece, playgroundShape } from '../playground/index.js'
+import type { FromWorld, ToWorld, WorkerScope } from '../../page/playground/index.js'
+import { Conductor, type Piece, playgroundShape } from '../../page/playground/index.js'
 import { loadCast, machinesOf } from './world-cast.js'
 
 const scope = self as unknown as WorkerScope<ToWorld, FromWorld>

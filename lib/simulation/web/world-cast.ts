@@ -1,8 +1,8 @@
 // World cast: who plays in a simulated cluster in a tab: the same plan and the same roster as `kabuki up`.
 
 import { find, loadAll } from '../../../actors/roster.js'
+import type { FromWorld, WorkerScope } from '../../page/playground/index.js'
 import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../plan/index.js'
-import type { FromWorld, WorkerScope } from '../playground/index.js'
 
 export const machinesOf = (shape: Partial<ClusterShape>) => plan({ ...defaultShape, ...shape }, simulatedGround).machines
 

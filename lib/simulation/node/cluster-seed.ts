@@ -4,13 +4,13 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { find, loadAll } from '../actors/roster.js'
-import { defaultShape, plan, simulatedGround } from '../lib/plan/index.js'
-import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../lib/proof/chaos/index.js'
+import { find, loadAll } from '../../../actors/roster.js'
+import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
+import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/chaos/index.js'
+import { schemasUrl } from './modules.js'
 import { wireCopy } from './wire-copy.js'
 
-const file = new URL('../resources/schemas.json', import.meta.url)
-if (!existsSync(file)) throw new Error(`${fileURLToPath(file)} is missing: \`npm run build\` makes it`)
+if (!existsSync(schemasUrl)) throw new Error(`${fileURLToPath(schemasUrl)} is missing: \`npm run build\` makes it`)
 
 await loadAll()
 
@@ -18,7 +18,7 @@ export const cast: ClusterCast = {
   supervisor: find('supervisor'),
   wireCopy,
   plan: shape => plan({ ...defaultShape, ...shape }, simulatedGround).machines,
-  resources: new Map([['schemas.json', new Uint8Array(readFileSync(file))]])
+  resources: new Map([['schemas.json', new Uint8Array(readFileSync(schemasUrl))]])
 }
 
 export const runSeed = (seed: number, order: SeedOrder, listener?: RunListener): SeedAnswer =>

@@ -1,6 +1,6 @@
 // Wire copy: what arrives of a body that is sent from thread to thread: not all values survive packing as they were.
 
-import { Codec } from '../lib/runtime/threads/links/codec.js'
+import { Codec } from '../../runtime/threads/links/codec.js'
 
 let codec = new Codec()
 

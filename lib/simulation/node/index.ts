@@ -1,0 +1,3 @@
+// simulation/node: the roster's actors in the simulator, one seed a call. A pool of threads loads these modules by their URLs.
+
+export { seedPoolUrl, seedsUrlOf } from './modules.js'
