@@ -2,6 +2,7 @@
 
 import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
 import { linksInWords } from '../../lib/kubernetes/health/index.js'
+import { machineOf } from '../../lib/runtime/actor/index.js'
 import { printableLine } from '../../lib/runtime/std/index.js'
 
 const now = { up: 'runs again', paused: 'is paused', down: 'is down' } as const
@@ -46,14 +47,12 @@ function partsBetween(before: ClusterStatus, after: ClusterStatus): string[] {
   ]
 }
 
-const machineIn = (address: string): string => address.slice(0, address.indexOf('/'))
-
 /** Of a machine that came or went whole, that is enough. */
 function actorsBetween(before: ClusterStatus, after: ClusterStatus, told: ReadonlySet<string>): string[] {
   const old = new Map(before.actors.map(actor => [actor.address, actor]))
   return after.actors.flatMap(actor => {
     const was = old.get(actor.address)
-    if (was === undefined || comesAndGoes.has(actor.actor) || told.has(machineIn(actor.address))) return []
+    if (was === undefined || comesAndGoes.has(actor.actor) || told.has(machineOf(actor.address))) return []
     const isStartedAgain = actor.restarts > was.restarts && actor.state === 'running'
     if (isStartedAgain) return [`${actor.address} was started again`]
     const is = stateOf(actor)
@@ -107,6 +106,6 @@ function pods(before: ClusterStatus, after: ClusterStatus): string[] {
 function containersOf({ actors }: ClusterStatus): Map<string, number> {
   const counts = new Map<string, number>()
   for (const { address, actor } of actors)
-    if (actor === 'container') counts.set(machineIn(address), (counts.get(machineIn(address)) ?? 0) + 1)
+    if (actor === 'container') counts.set(machineOf(address), (counts.get(machineOf(address)) ?? 0) + 1)
   return counts
 }

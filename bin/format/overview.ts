@@ -2,6 +2,7 @@
 
 import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
 import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
+import { machineOf } from '../../lib/runtime/actor/index.js'
 import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
 import { fitted, folded, listed } from './lines.js'
 
@@ -25,7 +26,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ['kubeconfig', [kubeconfig]],
     ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
     ['moved ports', movedIn(status)],
-    ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineIn(address)}`)]
+    ['leaders', Object.entries(leaders).map(([component, address]) => `${component} ${machineOf(address)}`)]
   ]
   return [
     ...lines.filter(([, words]) => words.length > 0).map(([label, words]) => listed(label.padEnd(labelWidth), words, width)),
@@ -39,7 +40,6 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
 const movedIn = ({ actors }: ClusterStatus): string[] =>
   [...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))].slice(0, movedShownMax)
 
-const machineIn = (address: string): string => address.slice(0, address.indexOf('/'))
 const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
 
 // What is wrong --------------------------------------------------------------------------------------
@@ -62,7 +62,7 @@ function wrongLines(problems: readonly Problem[], width: number, dataDir: string
 
 function machineLines({ machines, actors }: ClusterStatus, width: number): string[] {
   const on = new Map<string, ActorLine[]>(machines.map(({ name }) => [name, []]))
-  for (const actor of actors) on.get(machineIn(actor.address))?.push(actor)
+  for (const actor of actors) on.get(machineOf(actor.address))?.push(actor)
   const rows: Row[] = []
   for (const { name, state } of machines) {
     const runs = runsOn(on.get(name) ?? [])

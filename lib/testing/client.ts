@@ -3,9 +3,9 @@
 // Guarantee: what is not a success is thrown, as an ApiError with upstream's Status. Nothing is retried but reads of `until`.
 // biome-ignore-all lint/suspicious/noExplicitAny: what an object holds depends on its kind, which the caller knows.
 
-import { readFileSync } from 'node:fs'
 import type { IncomingMessage } from 'node:http'
 import * as https from 'node:https'
+import { readKubeconfig } from '../cluster/index.js'
 import { readDocuments } from '../kubernetes/yaml/index.js'
 import { Sightings } from './sightings.js'
 
@@ -67,17 +67,9 @@ export class Client {
 
   /** By a kubeconfig of kabuki's, which is JSON. */
   constructor(kubeconfig: string) {
-    const config = JSON.parse(readFileSync(kubeconfig, 'utf8'))
-    const pem = (base64: string): string => Buffer.from(base64, 'base64').toString()
-    const { cluster } = config.clusters[0]
-    const { user } = config.users[0]
-    this.#server = new URL(cluster.server)
-    this.#agent = new https.Agent({
-      keepAlive: true,
-      ca: pem(cluster['certificate-authority-data']),
-      cert: pem(user['client-certificate-data']),
-      key: pem(user['client-key-data'])
-    })
+    const { server, ...certificates } = readKubeconfig(kubeconfig)
+    this.#server = server
+    this.#agent = new https.Agent({ keepAlive: true, ...certificates })
   }
 
   create<T extends KubernetesObject>(object: T): Promise<T> {

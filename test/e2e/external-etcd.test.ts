@@ -6,7 +6,7 @@ import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { ensurePki } from '../../lib/cluster/pki/index.js'
-import { readCredentials } from '../../lib/proof/live/credentials.js'
+import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { findEtcd, RealEtcd } from '../store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 import { findGears, makeGears } from './gears.js'
@@ -24,7 +24,7 @@ interface Change {
 
 /** One watch over HTTP/2; it is not to end before it is closed. */
 function watch(cluster: TestCluster, resourceVersion: string) {
-  const session = connectHttp2(readCredentials(cluster.kubeconfig))
+  const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   const stream = session.request({ ':path': `${configMaps}?watch=1&resourceVersion=${resourceVersion}` })
   const changes: Change[] = []
   let rest = ''
@@ -42,7 +42,7 @@ function watch(cluster: TestCluster, resourceVersion: string) {
 
 /** Creates them one after the other. What may have happened is looked for. */
 async function create(cluster: TestCluster, count: number, created: (index: number) => void): Promise<void> {
-  const session = connectHttp2(readCredentials(cluster.kubeconfig))
+  const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
   for (let index = 0; index < count; index++) {
     const name = `c-${index}`
     const body = JSON.stringify({ metadata: { name }, data: { index: String(index) } })
@@ -131,7 +131,7 @@ else {
     const args = ['--nodes', '0', '--etcd-servers', await etcd.leader()]
     const cluster = await TestCluster.up({ dataDir: path.join(t.testdir(), 'data'), args })
     t.teardown(() => cluster.end())
-    const session = connectHttp2(readCredentials(cluster.kubeconfig))
+    const session = connectHttp2(readKubeconfig(cluster.kubeconfig))
     t.teardown(() => session.destroy())
     const headers = { 'content-type': 'application/json' }
     const post = (name: string) =>

@@ -5,8 +5,8 @@ import { readdirSync, readFileSync, readlinkSync, statSync, writeFileSync } from
 import * as path from 'node:path'
 import t from 'tap'
 import { ensurePki } from '../../lib/cluster/index.js'
+import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import { controlSocketPath } from '../../lib/io/control/node/index.js'
-import { readCredentials } from '../../lib/proof/live/credentials.js'
 import { badRequests, configMaps, deployments, json, kept, map } from './bad-requests.js'
 import { TestCluster, until } from './cluster.js'
 import { type Answered, connectHttp2, overHttp1, overHttp2, type Sent } from './requests.js'
@@ -16,7 +16,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
   const cluster = await TestCluster.up({ dataDir })
   let running = cluster
   t.teardown(() => running.end('SIGKILL'))
-  const admin = readCredentials(cluster.kubeconfig)
+  const admin = readKubeconfig(cluster.kubeconfig)
   const session = connectHttp2(admin)
   const send = (request: Sent): Promise<Answered> => overHttp2(session, request)
   t.equal((await send({ method: 'POST', path: configMaps, headers: json, body: JSON.stringify(kept) })).status, 201)
@@ -166,7 +166,7 @@ t.test('bad input, to one cluster', { timeout: 600_000 }, async t => {
     flipMiddle(segmentOf(dataDir, 'control-1'))
     tear(segmentOf(dataDir, 'control-2'))
     running = await TestCluster.up({ dataDir })
-    const again = readCredentials(running.kubeconfig)
+    const again = readKubeconfig(running.kubeconfig)
     const { json: found } = await overHttp1(again, { path: `${configMaps}/kept` })
     t.strictSame(found, last)
     const log = (member: string): string => readFileSync(path.join(dataDir, 'logs', member, 'store.log'), 'utf8')

@@ -7,8 +7,8 @@ import { CoreV1Api, KubeConfig, makeInformer, type V1ConfigMap } from '@kubernet
 import t from 'tap'
 import { Cluster } from '../../lib/cluster/index.js'
 import { workerUrl } from '../../lib/cluster/modules.js'
+import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
 import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
-import { readCredentials } from '../../lib/proof/live/credentials.js'
 import type { Ref } from '../../lib/runtime/actor/index.js'
 import { command, portStart, runNode, until } from './cluster.js'
 import { connectHttp2, type Kubeconfig, overHttp2 } from './requests.js'
@@ -197,7 +197,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
   const cluster = await start()
   t.teardown(() => cluster.stop())
   const kabuki = async (...args: string[]): Promise<string> => (await runNode([command, ...args, '--data-dir', cluster.dataDir])).stdout
-  const admin = readCredentials(cluster.kubeconfig)
+  const admin = readKubeconfig(cluster.kubeconfig)
   const connections = Array.from({ length: sessions }, () => new Connection(admin))
   const own = new Connection(admin)
   const object = JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } })
@@ -275,7 +275,7 @@ t.test('an informer and 200 watchers, through the death of the leader and of the
 t.test('the apiserver is killed while its connections are full: the process lives', { timeout: 600_000 }, async t => {
   const cluster = await start()
   t.teardown(() => cluster.stop())
-  const admin = readCredentials(cluster.kubeconfig)
+  const admin = readKubeconfig(cluster.kubeconfig)
   const apiserver = 'control-0/apiserver'
   let answered = 0
   let stopped = false

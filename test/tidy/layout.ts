@@ -162,7 +162,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/proof/chaos': { imports: [...ports, 'lib/runtime/sim', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check'] },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/live': {
-    imports: [...base, 'lib/io/control/node', ...api, ...of('kubernetes', 'health client'), ...of('proof', 'check chaos')],
+    imports: [...base, ...api, ...of('kubernetes', 'health client'), ...of('proof', 'check chaos')],
     node: true
   },
 
@@ -220,13 +220,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/cluster': {
     imports: [
       ...realPorts,
-      'lib/store/wal',
+      ...of('store', 'wal member'),
       ...of('kubernetes', 'gates health network network/ingress-router/node'),
       ...of('containers', 'shell/node module/node'),
       'lib/page/actions',
       'lib/plan'
     ],
-    types: [...of('store', 'storage member'), ...of('kubernetes', 'apiserver kubelet proxy'), 'actors'],
+    types: ['lib/store/storage', ...of('kubernetes', 'apiserver kubelet proxy'), 'actors'],
     packages: ['nanoid'],
     node: true
   },
@@ -245,7 +245,6 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...component,
       ...of('runtime', 'threads sim trace'),
       'lib/io/control/node',
-      'lib/store/member',
       ...of('kubernetes', 'health yaml apiserver scheduler'),
       'lib/containers/images',
       ...of('proof', 'check chaos search live'),
@@ -255,8 +254,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/cluster',
       'lib/testing'
     ],
-    types: ['lib/kubernetes/proxy'],
-    packages: ['commander', 'nanoid'],
+    types: ['lib/store/member', 'lib/kubernetes/proxy'],
+    packages: ['commander'],
     node: true
   },
   build: {

@@ -4,8 +4,9 @@ import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
 import { type Case, commandOf, isFailing, type SeedAnswer, workloads } from '../../../lib/proof/chaos/index.js'
 import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
-import { formatDuration, table } from '../../../lib/runtime/std/index.js'
+import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { listed } from '../../format/lines.js'
+import { table } from '../../format/table.js'
 
 const strikesShownMax = 40
 const failingShownMax = 20 // Of a workload, as one line each.

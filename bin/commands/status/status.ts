@@ -1,7 +1,8 @@
 // kabuki status: who leads, what is wrong, what runs where; with --all every thread and actor.
 
-import { type ClusterStatus, renderStatus } from '../../../lib/kubernetes/health/index.js'
+import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
 import { renderOverview } from '../../format/overview.js'
+import { renderStatus } from '../../format/status.js'
 import { type CommandOptions, call, print } from '../call.js'
 import { judged, ObjectReader } from './judgement.js'
 

@@ -3,8 +3,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { MembersParams, Replaced, ReplaceParams } from '../../../lib/cluster/index.js'
 import { located } from '../../../lib/cluster/index.js'
-import { table } from '../../../lib/runtime/std/index.js'
 import type { Replacement, StoreMembers, StoreReplacement } from '../../../lib/store/member/index.js'
+import { table } from '../../format/table.js'
 import { writeError } from '../../output.js'
 import { type CommandOptions, call, print } from '../call.js'
 

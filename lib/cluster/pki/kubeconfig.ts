@@ -1,7 +1,7 @@
 // Kubeconfig: the file kubectl reads to find the cluster and to prove who it is.
 
 import { createPrivateKey } from 'node:crypto'
-import { chmodSync, mkdirSync } from 'node:fs'
+import { chmodSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Issued } from '../../io/crypto/node/x509/index.js'
 import { replace } from './pki.js'
@@ -33,4 +33,17 @@ export function writeKubeconfig(path: string, { cluster, user, server, caPem, cl
   mkdirSync(dirname(path), { recursive: true })
   replace(path, `${JSON.stringify(config, null, 2)}\n`)
   chmodSync(path, 0o600)
+}
+
+/** The server and the administrator's certificates in a kubeconfig that `writeKubeconfig` wrote. */
+export function readKubeconfig(path: string): { readonly server: URL; readonly ca: string; readonly cert: string; readonly key: string } {
+  const { clusters, users } = JSON.parse(readFileSync(path, 'utf8'))
+  const [{ cluster }, { user }] = [clusters[0], users[0]]
+  const pem = (base64: string): string => Buffer.from(base64, 'base64').toString()
+  return {
+    server: new URL(cluster.server),
+    ca: pem(cluster['certificate-authority-data']),
+    cert: pem(user['client-certificate-data']),
+    key: pem(user['client-key-data'])
+  }
 }

@@ -1,6 +1,4 @@
-// Status: what `kabuki status` shows, as data and as text.
-
-import { formatDuration, printableLine, table } from '../../runtime/std/index.js'
+// Status: the state of a running cluster's parts, and its problems, as `kabuki status -o json` prints them.
 
 export interface ClusterStatus {
   readonly id: string
@@ -22,7 +20,7 @@ export interface ClusterStatus {
   readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
 }
 
-/** What the command prints: the cluster's own status, and the judgement of lib/kubernetes/health. */
+/** What the command prints: the cluster's own status, and the problems that `problemsOf` finds. */
 export interface JudgedStatus extends ClusterStatus {
   readonly problems: readonly Problem[]
 }
@@ -67,61 +65,3 @@ export interface ActorLine {
   /** What it shows of itself: role, term, leader, ready and the like. */
   readonly [fact: string]: string | number | boolean
 }
-
-const ownColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
-const mib = 1 << 20
-
-export function renderStatus(status: JudgedStatus): string {
-  const { machines, threads, actors, leaders, cuts } = status
-  const sections = [
-    [
-      `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
-      `api          ${status.api}`,
-      ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
-      ...(status.keptIn === '' ? [] : [`kept in      ${status.keptIn}`]),
-      `kubeconfig   ${status.kubeconfig}`,
-      `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
-      `leaders      ${Object.entries(leaders)
-        .map(([component, address]) => `${component} ${address}`)
-        .join(', ')}`
-    ].join('\n'),
-    table(
-      ['MACHINE', 'STATE', 'THREADS'],
-      machines.map(({ name, state, threads: count }) => [name, state, String(count)])
-    ),
-    table(
-      ['THREAD', 'ID', 'STATE', 'ACTORS', 'HEAP', 'DEAD LETTERS', 'REFUSED'],
-      threads.map(thread => [
-        thread.name,
-        String(thread.threadId),
-        thread.state,
-        String(thread.actors),
-        `${Math.round(thread.heapUsedBytes / mib)} MiB`,
-        String(thread.deadLetters),
-        String(thread.refused)
-      ])
-    ),
-    table(
-      ['ACTOR', 'STATE', 'RESTARTS', 'MAILBOX', 'TURNS', 'BUSY', 'FACTS'],
-      actors.map(actor => [
-        actor.address,
-        actor.state,
-        String(actor.restarts),
-        String(actor.mailbox),
-        String(actor.turns),
-        formatDuration(actor.busyMs),
-        factsOf(actor)
-      ])
-    )
-  ]
-  if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
-  const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
-  if (wrong.length > 0) sections.push(`WRONG\n${wrong.join('\n')}`)
-  return sections.join('\n\n')
-}
-
-const factsOf = (actor: ActorLine): string =>
-  Object.entries(actor)
-    .filter(([name, value]) => !ownColumns.has(name) && value !== '')
-    .map(([name, value]) => printableLine(`${name}=${value}`))
-    .join(' ')

@@ -1,0 +1,63 @@
+// Status: what `kabuki status --all` prints: every machine, thread and actor, in tables.
+
+import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
+import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
+import { table } from './table.js'
+
+const ownColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
+const mib = 1 << 20
+
+export function renderStatus(status: JudgedStatus): string {
+  const { machines, threads, actors, leaders, cuts } = status
+  const sections = [
+    [
+      `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
+      `api          ${status.api}`,
+      ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
+      ...(status.keptIn === '' ? [] : [`kept in      ${status.keptIn}`]),
+      `kubeconfig   ${status.kubeconfig}`,
+      `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
+      `leaders      ${Object.entries(leaders)
+        .map(([component, address]) => `${component} ${address}`)
+        .join(', ')}`
+    ].join('\n'),
+    table(
+      ['MACHINE', 'STATE', 'THREADS'],
+      machines.map(({ name, state, threads: count }) => [name, state, String(count)])
+    ),
+    table(
+      ['THREAD', 'ID', 'STATE', 'ACTORS', 'HEAP', 'DEAD LETTERS', 'REFUSED'],
+      threads.map(thread => [
+        thread.name,
+        String(thread.threadId),
+        thread.state,
+        String(thread.actors),
+        `${Math.round(thread.heapUsedBytes / mib)} MiB`,
+        String(thread.deadLetters),
+        String(thread.refused)
+      ])
+    ),
+    table(
+      ['ACTOR', 'STATE', 'RESTARTS', 'MAILBOX', 'TURNS', 'BUSY', 'FACTS'],
+      actors.map(actor => [
+        actor.address,
+        actor.state,
+        String(actor.restarts),
+        String(actor.mailbox),
+        String(actor.turns),
+        formatDuration(actor.busyMs),
+        factsOf(actor)
+      ])
+    )
+  ]
+  if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
+  const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
+  if (wrong.length > 0) sections.push(`WRONG\n${wrong.join('\n')}`)
+  return sections.join('\n\n')
+}
+
+const factsOf = (actor: ActorLine): string =>
+  Object.entries(actor)
+    .filter(([name, value]) => !ownColumns.has(name) && value !== '')
+    .map(([name, value]) => printableLine(`${name}=${value}`))
+    .join(' ')

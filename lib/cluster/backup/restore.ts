@@ -1,0 +1,69 @@
+// Restore: makes the data directory of a new cluster from a saved state.
+//
+// Guarantee: it touches no directory that has a cluster, and a directory that it did not finish is never taken for one.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { nanoid } from 'nanoid'
+import { Journal, markFileOf, syncedBytes } from '../../runtime/threads/index.js'
+import { isSnapshotFault, readParts, restoredMember, type SnapshotContent } from '../../store/member/index.js'
+import { holdDataDir, writeFacts } from '../data-dir.js'
+import { foundersOf } from '../stored-cluster.js'
+import { factsOf, partBytes, partsOf } from './snapshot-file.js'
+
+type Mvcc = SnapshotContent['mvcc']
+
+export async function restoreBackup(file: string, dataDir: string, stores: number, onProgress: (text: string) => void) {
+  const taken = ['cluster.json', 'disks', 'marks'].find(name => fs.existsSync(path.join(dataDir, name)))
+  if (taken !== undefined) throw new Error(`${dataDir} has a cluster already (${taken}): name a directory that does not exist, or is empty`)
+  if (!fs.statSync(file).isFile()) throw new Error(`${file} is no file that \`kabuki store save\` wrote`)
+  const content = readParts(partsOf(file))
+  if (isSnapshotFault(content)) throw new Error(`${file} cannot be restored: ${content.reason}`)
+  const { clusterId: from, revision, keys } = factsOf(content)
+  onProgress(`read revision ${revision}, ${keys} keys`)
+  const release = await holdDataDir(dataDir, async () => ({ pid: process.pid }))
+  const clusterId = nanoid(12)
+  const members = foundersOf(stores)
+  for (const member of members) {
+    writeMember(dataDir, member, restoredMember(clusterId, members, member, content.mvcc))
+    onProgress(`wrote ${member}`)
+  }
+  const addresses = addressesOf(content.mvcc)
+  if (addresses !== undefined) fs.writeFileSync(path.join(dataDir, 'addresses.json'), `${JSON.stringify(addresses)}\n`, { mode: 0o600 })
+  writeFacts(dataDir, { id: clusterId, clockOffsetMs: 0, clusterMs: 0, stores }) // Last: without it there is no cluster here.
+  await release()
+  return { dataDir: path.resolve(dataDir), clusterId, stores, revision, keys, from }
+}
+
+function writeMember(dataDir: string, member: string, { fileName, pieces, log }: ReturnType<typeof restoredMember>): void {
+  const journal = new Journal(path.join(dataDir, 'disks', member), new SharedArrayBuffer(syncedBytes), markFileOf(dataDir, member))
+  journal.beginFile(fileName)
+  let offset = 0
+  for (const piece of pieces) {
+    for (let at = 0; at < piece.length; at += partBytes) {
+      const part = piece.subarray(at, at + partBytes)
+      journal.appendFile(fileName, offset, part)
+      offset += part.length
+    }
+  }
+  journal.commitFile(fileName, offset)
+  journal.append(log.bytes, log.sequence)
+  journal.close()
+}
+
+/**
+ * The addresses that the objects have: pods of 127.P.0.0/16, services of 127.S.0.0/16. The new cluster takes the same if they are
+ * free: a Service keeps its address for life. Undefined: the state is not of a cluster, and any will do.
+ */
+function addressesOf(mvcc: Mvcc): { readonly podOctet: number; readonly serviceOctet: number } | undefined {
+  const podOctet = octetOf(mvcc, '/registry/minions/', /"podCIDR":"127\.(\d+)\./)
+  const serviceOctet = octetOf(mvcc, '/registry/services/specs/default/kubernetes', /"clusterIP":"127\.(\d+)\./)
+  return podOctet === undefined || serviceOctet === undefined ? undefined : { podOctet, serviceOctet }
+}
+
+function octetOf(mvcc: Mvcc, from: string, pattern: RegExp): number | undefined {
+  const found = mvcc.range({ key: from, end: `${from}\xff`, limit: 1 })
+  if ('type' in found || found.kvs[0] === undefined) return undefined
+  const octet = pattern.exec(new TextDecoder().decode(found.kvs[0].value))?.[1]
+  return octet === undefined ? undefined : Number(octet)
+}

@@ -1,0 +1,126 @@
+// Save: writes the state of a cluster's store to a file, whether the cluster runs or not.
+//
+// Guarantee: a saved file was read back and every checksum in it was right before it has its name; it holds every write that was
+// answered before the save began.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { callControl, controlSocketPath, NotRunning } from '../../io/control/node/index.js'
+import { someMark } from '../../io/disk/index.js'
+import { markFileOf, readMark } from '../../runtime/threads/index.js'
+import {
+  isSnapshotFault,
+  restoredMember,
+  type SnapshotContent,
+  SnapshotReader,
+  type StoppedDisk,
+  stateOfStopped
+} from '../../store/member/index.js'
+import type { FreshSnapshot, SnapshotPartReply } from '../control/store-snapshot.js'
+import { readStoredCluster } from '../stored-cluster.js'
+import { factsOf, partsOf } from './snapshot-file.js'
+
+interface SaveOptions {
+  readonly dataDir: string
+  /** If a stopped cluster has lost files, what is left is saved. */
+  readonly acceptLoss?: boolean
+  /** Sends one request to the cluster, if it runs. */
+  ask<R>(method: string, params: unknown, timeoutMs?: number): Promise<R>
+  onProgress(text: string): void
+}
+
+interface Saved {
+  readonly content: SnapshotContent
+  readonly loss?: string | undefined
+}
+
+const freshTimeoutMs = 70_000
+const pingTimeoutMs = 2_000
+const progressEveryBytes = 16 << 20
+
+/** `loss` says why acknowledged writes may be missing. */
+export async function saveBackup(file: string, options: SaveOptions) {
+  const temporary = `${file}.part`
+  const descriptor = fs.openSync(temporary, 'w', 0o600)
+  let state: Saved
+  try {
+    state = (await isRunning(options.dataDir)) ? { content: await saveRunning(descriptor, options) } : saveStopped(descriptor, options)
+    fs.fsyncSync(descriptor)
+  } catch (error) {
+    fs.rmSync(temporary, { force: true })
+    throw error
+  } finally {
+    fs.closeSync(descriptor)
+  }
+  fs.renameSync(temporary, file)
+  return { file: path.resolve(file), bytes: fs.statSync(file).size, ...factsOf(state.content), loss: state.loss }
+}
+
+function isRunning(dataDir: string): Promise<boolean> {
+  return callControl(controlSocketPath(dataDir), { method: 'ping', params: {} }, pingTimeoutMs).then(
+    () => true,
+    error => {
+      if (error instanceof NotRunning) return false
+      throw error
+    }
+  )
+}
+
+async function saveRunning(descriptor: number, { ask, onProgress }: SaveOptions): Promise<SnapshotContent> {
+  const fresh = await ask<FreshSnapshot>('freshSnapshot', {}, freshTimeoutMs)
+  const reader = new SnapshotReader()
+  let { index } = fresh
+  let toldBytes = 0
+  for (let offset = 0; ; ) {
+    const part = await ask<SnapshotPartReply>('snapshotPart', { member: fresh.member, index, offset })
+    index = part.index
+    const bytes = Buffer.from(part.base64, 'base64')
+    const fault = reader.add(bytes)
+    if (fault !== undefined) throw new Error(`the snapshot arrived damaged: ${fault.reason}`)
+    fs.writeSync(descriptor, bytes, 0, bytes.length, offset)
+    offset += bytes.length
+    if (offset - toldBytes >= progressEveryBytes) {
+      toldBytes = offset
+      onProgress(`${offset} of ${part.fileBytes} bytes`)
+    }
+    if (offset >= part.fileBytes) break
+    if (bytes.length === 0) throw new Error('the snapshot ends too early')
+  }
+  const outcome = reader.finish()
+  if (isSnapshotFault(outcome)) throw new Error(`the snapshot is not whole: ${outcome.reason}`)
+  return outcome
+}
+
+function saveStopped(descriptor: number, { dataDir, acceptLoss, onProgress }: SaveOptions): Saved {
+  const { facts, founders, knownMembers } = readStoredCluster(dataDir)
+  if (knownMembers.length === 0) throw new Error(`${dataDir} has no cluster with a store of its own`)
+  function* disks(): Generator<readonly [string, StoppedDisk]> {
+    for (const member of knownMembers) {
+      yield [member, stoppedDisk(dataDir, member)]
+      onProgress(`read ${member}`)
+    }
+  }
+  const { content, loss } = stateOfStopped(facts.id, founders, disks())
+  if (content === undefined) throw new Error(`nothing can be saved: ${loss}. Put the files back, or restore an earlier backup`)
+  if (loss !== undefined && acceptLoss !== true)
+    throw new Error(`${loss}: what was acknowledged may be missing. Put the files back, or save what is left with --accept-loss`)
+  const member = restoredMember(facts.id, content.header.membership.voters, '', content.mvcc)
+  let offset = 0
+  for (const piece of member.pieces) offset += fs.writeSync(descriptor, piece, 0, piece.length, offset)
+  return { content, loss }
+}
+
+function stoppedDisk(dataDir: string, member: string): StoppedDisk {
+  const directory = path.join(dataDir, 'disks', member)
+  function* segments(): Generator<{ sequence: number; bytes: Uint8Array }> {
+    for (const name of fs.existsSync(directory) ? fs.readdirSync(directory).sort() : []) {
+      const sequence = /^segment-(\d{8})$/.exec(name)?.[1]
+      if (sequence !== undefined) yield { sequence: Number(sequence), bytes: new Uint8Array(fs.readFileSync(path.join(directory, name))) }
+    }
+  }
+  const readFile = (name: string): Iterable<Uint8Array> | undefined => {
+    const file = path.join(directory, name)
+    return fs.existsSync(file) ? partsOf(file) : undefined
+  }
+  return { segments: segments(), mark: readMark(markFileOf(dataDir, member)) ?? someMark, readFile }
+}

@@ -1,0 +1,39 @@
+// Snapshot file: a saved state as bytes on disk, and the facts that are told of it.
+
+import { createHash } from 'node:crypto'
+import * as fs from 'node:fs'
+import type { SnapshotContent } from '../../store/member/index.js'
+
+export const partBytes = 1 << 20
+const sha256Bytes = 32
+const paddedTo = 512
+
+export function factsOf({ header, mvcc }: SnapshotContent) {
+  const found = mvcc.range({ key: '\0', end: '\0', countOnly: true })
+  if ('type' in found) throw new Error(found.message)
+  return { clusterId: header.clusterId, revision: mvcc.revision, keys: found.count }
+}
+
+/** Without the SHA-256 that etcdctl appends to what it saves, which has to be right. */
+export function* partsOf(file: string): Generator<Uint8Array> {
+  const descriptor = fs.openSync(file, 'r')
+  try {
+    const size = fs.fstatSync(descriptor).size
+    const end = size % paddedTo === sha256Bytes ? size - sha256Bytes : size
+    const hash = createHash('sha256')
+    for (let offset = 0; offset < end; ) {
+      const bytes = new Uint8Array(Math.min(partBytes, end - offset))
+      const read = fs.readSync(descriptor, bytes, 0, bytes.length, offset)
+      if (read === 0) throw new Error(`${file} became shorter while it was read`)
+      offset += read
+      hash.update(bytes.subarray(0, read))
+      yield bytes.subarray(0, read)
+    }
+    if (end === size) return
+    const expected = Buffer.alloc(sha256Bytes)
+    fs.readSync(descriptor, expected, 0, sha256Bytes, end)
+    if (!hash.digest().equals(expected)) throw new Error(`${file} is not what was saved: its SHA-256 does not fit`)
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
