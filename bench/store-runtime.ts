@@ -3,16 +3,15 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { Chaos } from '../lib/cluster/index.js'
+import { Chaos, ClusterRuntime } from '../lib/cluster/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
-import { Runtime } from '../lib/runtime/threads/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 
 export const members = ['control-0/store', 'control-1/store', 'control-2/store']
 export const loader = 'client-0/load' as string as Ref<LoadProtocol>
 
 export interface StoreRuntime {
-  readonly runtime: Runtime
+  readonly runtime: ClusterRuntime
   readonly chaos: Chaos
   readonly stop: () => Promise<void>
 }
@@ -20,10 +19,10 @@ export interface StoreRuntime {
 export async function startStore(): Promise<StoreRuntime> {
   const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
   const bundle = new URL('../bundle/', import.meta.url)
-  const runtime = await Runtime.start({
+  const runtime = await ClusterRuntime.start({
     dataDir,
     rosterUrl: new URL('./store-load.js', import.meta.url).href,
-    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/runtime/threads/worker-main.js', bundle).href
+    workerUrl: actor => new URL(actor === 'store' ? 'thread-store.cjs' : '../lib/cluster/worker-main.js', bundle).href
   })
   const stop = async (): Promise<void> => {
     await runtime.stop()
@@ -46,5 +45,5 @@ export async function startStore(): Promise<StoreRuntime> {
   return { runtime, chaos, stop }
 }
 
-export const startMember = (runtime: Runtime, member: string): Promise<void> =>
+export const startMember = (runtime: ClusterRuntime, member: string): Promise<void> =>
   runtime.startActor(member, 'store', { clusterId: 'bench', members, leaseReads: true }, member)

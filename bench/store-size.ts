@@ -6,8 +6,9 @@ import * as os from 'node:os'
 import * as path from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { ClusterRuntime } from '../lib/cluster/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
-import { Journal, Runtime, syncedBytes } from '../lib/runtime/threads/index.js'
+import { Journal, syncedBytes } from '../lib/runtime/threads/index.js'
 import { restoredMember, type StoreMemberProtocol, snapshotFile } from '../lib/store/member/index.js'
 import { CommandWriter, Mvcc } from '../lib/store/mvcc/index.js'
 import { type WalEntry, WalWriter } from '../lib/store/wal/index.js'
@@ -137,7 +138,7 @@ const startOverKeys = (): Promise<Figure[]> =>
 /** Until the member has recovered, leads and answers a read. */
 async function secondsToBegin(dataDir: string): Promise<{ seconds: number; cpuSeconds: number }> {
   const bundle = new URL('../bundle/', import.meta.url)
-  const runtime = await Runtime.start({
+  const runtime = await ClusterRuntime.start({
     dataDir,
     heapBudgetBytes: 4 * 2 ** 30,
     rosterUrl: new URL('./store-load.js', import.meta.url).href,

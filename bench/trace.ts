@@ -4,9 +4,9 @@
 // at once, and is measured by turns, in an order that changes. Where the machine is busy besides, compare the processor time.
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ClusterRuntime } from '../lib/cluster/index.js'
 import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
-import { Runtime } from '../lib/runtime/threads/index.js'
 import { startCluster } from '../lib/testing/index.js'
 import { credentialsOf, HttpLoad } from './http-load.js'
 import { median } from './measure.js'
@@ -101,7 +101,10 @@ const shuffled = <V>(values: readonly V[]): V[] =>
     .map(({ value }) => value)
 
 async function asking(way: Way): Promise<Contender> {
-  const runtime = await Runtime.start({ rosterUrl: new URL('./trace-actors.js', import.meta.url).href, isTraced: way !== 'not traced' })
+  const runtime = await ClusterRuntime.start({
+    rosterUrl: new URL('./trace-actors.js', import.meta.url).href,
+    isTraced: way !== 'not traced'
+  })
   const driver = 'm1/driver' as Ref<DriverProtocol>
   const watcher = 'm3/watcher' as Ref<WatcherProtocol>
   await runtime.startActor(driver, 'driver', undefined, driver)

@@ -2,8 +2,8 @@
 //
 // node dist/bench/wire.js [--rounds N]
 
+import { ClusterRuntime } from '../lib/cluster/index.js'
 import type { Ref } from '../lib/runtime/actor/index.js'
-import { Runtime } from '../lib/runtime/threads/index.js'
 import { type Comparison, measure, type Result } from './measure.js'
 import { report } from './report.js'
 import { creditEvery, type DriverProtocol } from './wire-actors.js'
@@ -22,7 +22,7 @@ const numberAfter = (flag: string, otherwise: number): number => {
 }
 
 export async function wire(rounds: number): Promise<Result[]> {
-  const runtime = await Runtime.start({ rosterUrl: new URL('./wire-actors.js', import.meta.url).href })
+  const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./wire-actors.js', import.meta.url).href })
   await runtime.startActor(driver, 'driver', undefined, driver)
   await runtime.startActor(peer, 'peer', undefined, peer)
   const bare = new Bare()

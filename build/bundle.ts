@@ -65,7 +65,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}actors/roster.js`, out: 'roster' },
       ...Object.entries(filesApart).map(([out, file]) => ({ in: `${root}${file}`, out })),
       // A thread of programs whose roster is their own.
-      { in: `${root}lib/runtime/threads/worker-main.js`, out: 'worker-main' },
+      { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
       { in: `${root}bin/cluster-process.js`, out: 'cluster-process' },
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
@@ -172,8 +172,9 @@ function threadOf(actors: readonly string[]): string {
   const own = actors.map(actor => ({ actor, name: actor.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()) }))
   return `
     import { workerData } from 'node:worker_threads'
+    import { ports } from './lib/cluster/ports.js'
     import { runWorker } from './lib/runtime/threads/index.js'
     ${own.map(({ actor, name }) => `import { ${name} } from './actors/${actor}.js'`).join('\n')}
     const own = { ${own.map(({ actor, name }) => `'${actor}': ${name}`).join(', ')} }
-    runWorker({ load: async name => own[name] ?? (await import(workerData.rosterUrl)).load(name) })`
+    runWorker({ load: async name => own[name] ?? (await import(workerData.rosterUrl)).load(name) }, () => ports)`
 }

@@ -9,6 +9,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { octetFirst, octetLast } from '../io/network/index.js'
 import { nodeAddressIn } from '../kubernetes/network/index.js'
 import { type Listen, listenAlone } from './claim.js'
 
@@ -32,9 +33,6 @@ export interface ClaimOptions {
 const fileName = 'addresses.json'
 const claimPort = 40_404
 const claimHost = '255.254'
-// 127.0 is everybody's; 127.1 is what `ping 127.1` users know; above 127.250 little is left to probe.
-const octetFirst = 2
-const octetLast = 250
 
 /** Refused (an Error) only when no /16 is left. */
 export async function claimAddresses({ dataDir, startAt, tryListen = listenAlone }: ClaimOptions): Promise<ClaimedAddresses> {
@@ -70,12 +68,6 @@ export async function claimAddresses({ dataDir, startAt, tryListen = listenAlone
   const changed = before !== undefined && (before.podOctet !== podOctet || before.serviceOctet !== serviceOctet)
   writeClaim(file, { podOctet, serviceOctet })
   return { loopback: 'many', podOctet, serviceOctet, changed, release }
-}
-
-/** Whether the address is of a /16 that a cluster may claim. */
-export function isClaimed(address: string): boolean {
-  const [first, second, ...rest] = address.split('.').map(Number)
-  return first === 127 && second !== undefined && second >= octetFirst && second <= octetLast && rest.length === 2
 }
 
 export const nodeAddress = ({ podOctet }: { readonly podOctet: number }, node: number): string => nodeAddressIn(`127.${podOctet}.${node}`)

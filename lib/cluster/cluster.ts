@@ -7,7 +7,6 @@ import { decideGates } from '../kubernetes/gates/index.js'
 import { serviceAddress } from '../kubernetes/network/index.js'
 import { type ChildSpec, type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, plan } from '../plan/index.js'
 import { machineOf, type Ref } from '../runtime/actor/index.js'
-import { Runtime } from '../runtime/threads/index.js'
 import { answerControl } from './control/control.js'
 import { ActionLog, pageToken } from './control/page.js'
 import type { Remembered } from './control/reset.js'
@@ -17,6 +16,7 @@ import { makeDriverFolders } from './driver-folders.js'
 import { Chaos } from './faults/chaos.js'
 import { NodeFaults } from './faults/node-faults.js'
 import { Ground } from './ground.js'
+import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
@@ -67,7 +67,7 @@ export class Cluster {
   readonly kubeconfig: string
   /** The real etcd that keeps it, and where in it; empty: stores of its own do. */
   readonly keptIn: string
-  readonly runtime: Runtime
+  readonly runtime: ClusterRuntime
   readonly chaos: Chaos
   readonly nodeFaults: NodeFaults
   readonly plan: ClusterPlan
@@ -93,7 +93,7 @@ export class Cluster {
     pki: Pki | undefined
     token: string
     keptIn: string
-    runtime: Runtime
+    runtime: ClusterRuntime
     plan: ClusterPlan
     isInCloud: boolean
     stopping: AbortController
@@ -216,7 +216,7 @@ export class Cluster {
         caPem: rootCaPem,
         client: pki.admin
       })
-    const runtime = await Runtime.start({
+    const runtime = await ClusterRuntime.start({
       dataDir,
       rosterUrl: options.rosterUrl ?? rosterUrl,
       workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),

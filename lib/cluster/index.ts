@@ -1,6 +1,6 @@
 // cluster: a whole cluster in this process, and what it answers to commands.
 
-export { type ClaimedAddresses, claimAddresses, isClaimed, nodeAddress, podCidr, serviceCidr } from './addresses.js'
+export { type ClaimedAddresses, claimAddresses, nodeAddress, podCidr, serviceCidr } from './addresses.js'
 export { restoreBackup } from './backup/restore.js'
 export { saveBackup } from './backup/save.js'
 export { Cluster, type ClusterOptions, ClusterStopped } from './cluster.js'
@@ -14,7 +14,7 @@ export { type ClusterFacts, claimDataDir, holdDataDir, readFacts, resumeClusterM
 export { Chaos, type KillOptions } from './faults/chaos.js'
 export type { ChaosParams } from './faults/faults.js'
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
+export { ClusterRuntime, type RosterModule, runClusterWorker } from './host.js'
 export { processUrl } from './modules.js'
 export { certifyServer, ensurePki, type Pki, readKubeconfig, writeKubeconfig } from './pki/index.js'
 export { refuseWindows } from './platform.js'
-export { ports } from './ports.js'

@@ -1,8 +1,8 @@
-// ports: the real implementations of the ports, by kind. Each is loaded when an actor that uses it starts.
+// Ports: the table of real ports that the threads of a cluster are handed, by kind. Each is loaded when an actor that uses it starts.
 
-import { immediate, type PortLoader } from '../runtime/threads/index.js'
+import { immediate, type PortTable } from '../runtime/threads/index.js'
 
-export const ports: Readonly<Record<string, PortLoader>> = {
+export const ports: PortTable = {
   control: async () => (await import('../io/control/node/port.js')).control,
   disk: immediate(async () => (await import('../io/disk/node/port.js')).disk),
   dns: async () => (await import('../io/dns/node/port.js')).loadDns(),

@@ -187,7 +187,7 @@ async function start(): Promise<Cluster> {
   const cluster = await Cluster.start({
     port: portStart,
     rosterUrl: local('./watching.js'),
-    workerUrl: actor => (actor === 'watching' ? local('../../lib/runtime/threads/worker-main.js') : workerUrl(actor))
+    workerUrl: actor => (actor === 'watching' ? local('../../lib/cluster/worker-main.js') : workerUrl(actor))
   })
   await cluster.ready(undefined, askTimeoutMs)
   return cluster

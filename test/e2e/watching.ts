@@ -1,10 +1,10 @@
 // Watching: an actor that watches config maps many times over by message, as components do, and tells what each watcher saw. Also the roster
 // that has it beside the product's own.
 
+import type { RosterModule } from '../../lib/cluster/index.js'
 import { ApiClient, type ApiRef, resources } from '../../lib/kubernetes/client/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { type Actor, type AnyActor, type Flow, sleep } from '../../lib/runtime/actor/index.js'
-import type { RosterModule } from '../../lib/runtime/threads/index.js'
 
 export interface WatchingArgs {
   readonly apiserver: string

@@ -4,7 +4,6 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/address-table.js'
-import { type Firewall, noFirewall } from '../../lib/io/sockets/index.js'
 import {
   type AnyActor,
   ask,
@@ -33,7 +32,8 @@ export class PortHarness implements Shell, PortServices {
   readonly addresses: AddressTable
   readonly clock: ClusterClock
   faults: NetworkFaults = noFaults
-  fences: Firewall = noFirewall
+  readonly published = new Map<string, unknown>()
+  readonly portMemory: SharedArrayBuffer
   readonly dataDir = dataDir
   readonly #kind: string
   readonly #owner: string
@@ -44,10 +44,11 @@ export class PortHarness implements Shell, PortServices {
   #timer: NodeJS.Timeout | undefined
   #pumping = false
 
-  private constructor(kind: string, owner: string, addresses: AddressTable) {
+  private constructor(kind: string, owner: string, portMemory: SharedArrayBuffer) {
     this.#kind = kind
     this.#owner = owner
-    this.addresses = addresses
+    this.portMemory = portMemory
+    this.addresses = new AddressTable(portMemory)
     this.clock = new ClusterClock(this.#shared)
     this.clock.set(Date.now(), 1)
   }
@@ -58,9 +59,9 @@ export class PortHarness implements Shell, PortServices {
     loader: PortLoader,
     on: AnyActor['on'],
     owner = 'worker-1/owner',
-    addresses = new AddressTable(new SharedArrayBuffer(addressTableBytes))
+    portMemory = new SharedArrayBuffer(addressTableBytes)
   ): Promise<PortHarness> {
-    const harness = new PortHarness(kind, owner, addresses)
+    const harness = new PortHarness(kind, owner, portMemory)
     harness.#factory = (await loader())(harness)
     harness.startOwner(on)
     return harness
@@ -107,9 +108,7 @@ export class PortHarness implements Shell, PortServices {
   }
 
   readonly directory = {
-    fence: async (fences: Firewall) => {
-      this.fences = fences
-    },
+    publish: async (name: string, value: unknown) => void this.published.set(name, value),
     recollect: () => Promise.reject(new Error('no trace'))
   }
 

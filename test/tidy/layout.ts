@@ -33,7 +33,7 @@ const base = of('runtime', 'std actor')
 
 /** The folder of a port: its protocol and its simulated form. `uses` names other folders of `lib/io`. */
 const port = (name: string, uses = ''): Record<string, Folder> => ({
-  [`lib/io/${name}`]: { imports: [...base, ...of('runtime', 'trace sim'), ...of('io', uses)] }
+  [`lib/io/${name}`]: { imports: [...base, ...of('io', uses)], types: of('runtime', 'trace sim') }
 })
 
 /** The real form of a port. */
@@ -53,7 +53,7 @@ const protocols = {
   ...port('trace'),
   ...port('sockets'),
   ...port('dns', 'sockets'),
-  ...port('http', 'sockets resources'),
+  ...port('http', 'sockets'),
   ...port('grpc', 'sockets'),
   ...port('grpc-client'),
   ...port('grpc-health', 'sockets'),
@@ -97,6 +97,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/threads': { imports: [...base, 'lib/runtime/trace'], packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'], node: true },
 
   ...protocols,
+  'lib/io/simulated': { imports: ports, types: ['lib/runtime/sim'] },
   ...realForms,
 
   'lib/store/storage': { imports: base },
@@ -159,7 +160,9 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
-  'lib/proof/chaos': { imports: [...ports, 'lib/runtime/sim', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check'] },
+  'lib/proof/chaos': {
+    imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
+  },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/live': {
     imports: [...base, ...api, ...of('kubernetes', 'health client'), ...of('proof', 'check chaos')],
@@ -180,7 +183,13 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/page/playground': {
-    imports: [...ports, ...of('runtime', 'trace sim'), 'lib/kubernetes/client', ...of('page', 'chronicle actions manifests')]
+    imports: [
+      ...ports,
+      ...of('runtime', 'trace sim'),
+      'lib/io/simulated',
+      'lib/kubernetes/client',
+      ...of('page', 'chronicle actions manifests')
+    ]
   },
   'lib/page/views': { imports: [...of('runtime', 'std trace'), ...api, ...of('kubernetes', 'health scheduler'), 'lib/page/chronicle'] },
   // Runs in browsers, which have promises and clocks, and nothing of Node.

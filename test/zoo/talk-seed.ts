@@ -1,6 +1,7 @@
 // Talk seed: actors that ask each other, answer late, die and are started again. What they promise each other (docs/actor-model.md)
 // is checked by themselves: every question is like no other, and an answer says which it answers.
 
+import { storePorts } from '../../lib/io/simulated/index.js'
 import { type Actor, ask, type Context, type Flow, type Ref, sleep } from '../../lib/runtime/actor/index.js'
 import { Nemesis, type Trouble, World } from '../../lib/runtime/sim/index.js'
 import type { Finding } from './habitats.js'
@@ -45,7 +46,7 @@ function* asking(ctx: Context<TalkProtocol>): Flow<void> {
 }
 
 export function runSeed(seed: number, plan: TalkPlan): Finding {
-  const world = new World({ seed })
+  const world = new World({ seed, ports: storePorts })
   const violations: { guarantee: string; excerpt: string }[] = []
   world.onLog(({ atUs, address, event, fields }) => {
     if (event === 'wrong answer')

@@ -6,7 +6,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { callControl, controlSocketPath, NotRunning } from '../../io/control/node/index.js'
-import { someMark } from '../../io/disk/index.js'
+import { someMark } from '../../runtime/actor/index.js'
 import { markFileOf, readMark } from '../../runtime/threads/index.js'
 import {
   isSnapshotFault,

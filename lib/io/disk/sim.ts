@@ -1,8 +1,17 @@
 // Disk port: the simulated implementation of lib/io/disk/protocol.ts, over a volume of the machine.
 
-import { type Actor, type Flow, type Refusal, refuse, sleep } from '../../runtime/actor/index.js'
+import {
+  type Actor,
+  type FilePart,
+  type Flow,
+  filePartBytesMax,
+  isFileName,
+  type Refusal,
+  refuse,
+  sleep
+} from '../../runtime/actor/index.js'
 import type { Disk, Volume } from '../../runtime/sim/index.js'
-import { type DiskProtocol, type FilePart, filePartBytesMax, invalid, ioError, isFileName, noSpace } from './protocol.js'
+import { type DiskProtocol, invalid, ioError, noSpace } from './protocol.js'
 
 type Handlers = Actor<DiskProtocol, void, null>['on']
 type JournalMessage = 'recover' | 'readSegment' | 'repair' | 'rotate' | 'release' | 'reserve'

@@ -9,5 +9,5 @@ export {
   type HttpResponse,
   httpPort
 } from './protocol.js'
-export { httpPortOf, resourcesPortOf } from './sim.js'
+export { httpPortOf } from './sim.js'
 export { type ConversationRef, type Heard, type HttpRelay, type HttpStreamsProtocol, heardBytesMax, type WantedStreams } from './streams.js'

@@ -1,9 +1,7 @@
-// Outside ports: the simulated http and resources ports. In a world, clients are actors and speak by message, so
-// nobody comes in over HTTP; what was generated at build time is handed to the world as data.
+// The simulated http port. In a world, clients are actors and speak by message, so nobody comes in over HTTP.
 
 import type { Actor, Refusal } from '../../runtime/actor/index.js'
 import { refuse } from '../../runtime/actor/index.js'
-import type { ResourcesProtocol } from '../resources/index.js'
 import type { HttpProtocol } from './protocol.js'
 
 /** Listens wherever it is asked to, and never has a request to hand over. */
@@ -30,9 +28,4 @@ export function httpPortOf(): Actor<HttpProtocol, void, null> {
       forward: absent
     }
   }
-}
-
-export function resourcesPortOf(files: ReadonlyMap<string, Uint8Array>): Actor<ResourcesProtocol, void, null> {
-  const read = (name: string): Uint8Array | Refusal => files.get(name) ?? refuse('not found', `no resource ${name}`)
-  return { name: 'resources', init: () => null, on: { read: (_ctx, _state, { name }) => read(name) } }
 }

@@ -14,7 +14,7 @@ function within(...texts: readonly string[]): (ip: Ip) => boolean {
 
 /**
  * Whether a program that dials it means the machine that it runs on. Systems take the unspecified addresses for their own. No cluster claims
- * 127.0.0.0/16 (addresses.ts).
+ * 127.0.0.0/16.
  */
 export const isLocalhost = within('127.0.0.0/16', '0.0.0.0', '::1', '::')
 
@@ -30,4 +30,14 @@ export function isHostAddress(address: string): boolean {
   } catch {
     return true // Some sandboxes do not list their interfaces.
   }
+}
+
+// 127.0 is everybody's; 127.1 is what `ping 127.1` users know; above 127.250 little is left to probe.
+export const octetFirst = 2
+export const octetLast = 250
+
+/** Whether the address is of a /16 that a cluster may claim. */
+export function isClaimed(address: string): boolean {
+  const [first, second, ...rest] = address.split('.').map(Number)
+  return first === 127 && second !== undefined && second >= octetFirst && second <= octetLast && rest.length === 2
 }

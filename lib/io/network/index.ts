@@ -2,7 +2,8 @@
 
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { bind, type TryBind } from './bind.js'
+export { octetFirst, octetLast } from './host-addresses.js'
 export { encoded, fieldsOf } from './http-fields.js'
-export { acceptedBy, closed, opened, resetLimits } from './listening.js'
-export { connectTimeoutMs, faultOf, Network, noFinalStatus, refusalOf, socketError } from './network.js'
+export { acceptedBy, closed, listenAt, opened, resetLimits } from './listening.js'
+export { connectTimeoutMs, faultOf, Network, noFinalStatus, refusalOf, setFirewall, socketError } from './network.js'
 export { distrustOf, trusting } from './trust.js'

@@ -43,7 +43,7 @@ export function acceptedBy(server: NetServer): ReadonlySet<Socket> {
 }
 
 /** Binds it to that address and port, 0 for any, or to a Unix socket at that path, and says which port it got; if it cannot, it is closed, and the code is the system's. */
-export function bind(
+export function listenAt(
   listener: Listening,
   { address, port }: { readonly address: string; readonly port: number },
   done: (outcome: { readonly port: number } | Refusal) => void

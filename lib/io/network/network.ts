@@ -5,14 +5,12 @@
 // decides this, and it judges the address that will really be dialled: however that was spelled, and whoever asks.
 
 import * as net from 'node:net'
-import { isClaimed } from '../../cluster/index.js'
-import { isNodeAddress } from '../../kubernetes/network/index.js'
 import type { Failure } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
 import type { PortServices } from '../../runtime/threads/index.js'
-import { type Destination, isKeptOut, noFirewall, type SocketAddress, type Transport } from '../sockets/index.js'
-import { isLoopback, loopback } from './address-table.js'
-import { isHostAddress, isLocalhost } from './host-addresses.js'
+import { type Destination, type Firewall, isGateway, isKeptOut, noFirewall, type SocketAddress, type Transport } from '../sockets/index.js'
+import { AddressTable, isLoopback, loopback } from './address-table.js'
+import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
 import { isTakenEverywhere } from './wildcard.js'
 
 /** Of a dial; more are worth no wait on loopback. */
@@ -28,14 +26,20 @@ export type Way =
 
 export class Network {
   readonly services: PortServices
+  readonly addresses: AddressTable
 
   constructor(services: PortServices) {
     this.services = services
+    this.addresses = new AddressTable(services.portMemory)
+  }
+
+  get firewall(): Firewall {
+    return (this.services.published.get(firewallName) as Firewall | undefined) ?? noFirewall
   }
 
   /** Where that address is really served. */
   locate(transport: Transport, { address, port }: SocketAddress): SocketAddress {
-    const { addresses } = this.services
+    const { addresses } = this
     return addresses.wayTo(transport, address, port) ?? { address: addresses.standIn(address), port }
   }
 
@@ -49,10 +53,10 @@ export class Network {
     if (to === undefined) return 'unknown'
     if (this.isCut(this.machineOf(from) ?? machine, this.machineOf(to.address))) return 'cut'
     if (this.#isVacant(transport, to)) return 'refused'
-    const { fences, addresses } = this.services
-    if (fences !== noFirewall) {
+    const { firewall, addresses } = this
+    if (firewall !== noFirewall) {
       const [client, known] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
-      if (isKeptOut(fences, transport, client, known)) return 'dropped'
+      if (isKeptOut(firewall, transport, client, known)) return 'dropped'
     }
     // An administrator who names 127.0.0.1 means the program that has the port, not a pod that asked for it and was moved.
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
@@ -70,7 +74,7 @@ export class Network {
     const ip = parseIp(address.toLowerCase() === 'localhost' ? loopback : address)
     if (ip === undefined) return undefined
     if (from === undefined || !isLocalhost(ip) || this.machineOf(from) === undefined) return { address: formatIp(ip), port }
-    const isServed = isNodeAddress(from) && this.services.addresses.boundAt(transport, loopback, port) !== undefined
+    const isServed = isGateway(from) && this.addresses.boundAt(transport, loopback, port) !== undefined
     return { address: isServed ? loopback : from, port }
   }
 
@@ -79,7 +83,7 @@ export class Network {
    * host that listens on all addresses answers in its place; what no Service has leaves the machine no more than what one has.
    */
   #isVacant(transport: Transport, { address, port }: SocketAddress): boolean {
-    const { addresses } = this.services
+    const { addresses } = this
     if (addresses.isRefused(transport, address, port)) return true
     if (addresses.wayTo(transport, address, port) !== undefined) return false
     const twin = addresses.twinOf(address)
@@ -89,24 +93,24 @@ export class Network {
 
   /** Whether that is an address of the cluster, or somebody listens there for it. */
   isOurs(transport: Transport, { address, port }: SocketAddress): boolean {
-    const { addresses } = this.services
+    const { addresses } = this
     if (isClaimed(address) || addresses.isPlaced(address) || addresses.isRefused(transport, address, port)) return true
     return addresses.placeOf(transport, address, port) !== undefined
   }
 
   /** What to bind before dialling: a loopback address can only be dialled from another, and the default needs no bind. */
   localAddress(from: string | undefined): string | undefined {
-    const own = from === undefined ? loopback : this.services.addresses.standIn(from)
+    const own = from === undefined ? loopback : this.addresses.standIn(from)
     return isLoopback(own) && own !== loopback ? own : undefined
   }
 
   /** Who a socket's other end is, as the cluster knows him. */
   clientOf({ remoteAddress = '', remotePort = 0 }: Pick<net.Socket, 'remoteAddress' | 'remotePort'>): SocketAddress {
-    return { address: this.services.addresses.nameOf(plainAddress(remoteAddress)), port: remotePort }
+    return { address: this.addresses.nameOf(plainAddress(remoteAddress)), port: remotePort }
   }
 
   machineOf(address: string | undefined): string | undefined {
-    return address === undefined ? undefined : this.services.addresses.machineOf(address)
+    return address === undefined ? undefined : this.addresses.machineOf(address)
   }
 
   /** Whether bytes cannot pass between those machines: a connection needs both directions. */
@@ -143,6 +147,12 @@ export class Network {
     return socket
   }
 }
+
+const firewallName = 'firewall'
+
+/** From now on all who dial keep to it, in every thread. One that isolates nobody is not kept, so that dialling then costs nothing. */
+export const setFirewall = (directory: PortServices['directory'], firewall: Firewall): Promise<void> =>
+  directory.publish(firewallName, Object.keys(firewall.pods).length === 0 ? undefined : firewall)
 
 export type Connected = (error: NodeJS.ErrnoException | undefined, socket: net.Socket) => void
 

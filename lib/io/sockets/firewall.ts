@@ -3,7 +3,6 @@
 // A pod without a fence may be reached by all, and reach all. What a fence keeps out is dropped, as a packet is: the dialler waits
 // until its time is over.
 
-import { isNodeAddress } from '../../kubernetes/network/index.js'
 import { isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { SocketAddress, Transport } from './protocol.js'
 
@@ -51,7 +50,7 @@ export function isKeptOut(fences: Firewall, transport: Transport, from: string |
   if (from === to.address) return false
   const out = from === undefined ? undefined : pods[from]?.out
   // Nodes always reach the pods on them (upstream's documentation of network policies); here, those on others, too.
-  const into = from === undefined || isNodeAddress(from) ? undefined : pods[to.address]?.into
+  const into = from === undefined || isGateway(from) ? undefined : pods[to.address]?.into
   return !leads(fences, out, transport, to.address, to.port) || !leads(fences, into, transport, from ?? '', to.port)
 }
 
@@ -72,3 +71,6 @@ export function contains(cidr: string, address: string): boolean {
   const [range, ip] = [parseIpRange(cidr), parseIp(address)]
   return range !== undefined && ip !== undefined && isFour(range.first) === isFour(ip) && isInRange(range, ip)
 }
+
+/** The first address of a subnet is that of the machine which has the subnet. */
+export const isGateway = (address: string): boolean => address.endsWith(address.includes(':') ? ':1' : '.1')

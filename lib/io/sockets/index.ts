@@ -7,6 +7,7 @@ export {
   type Firewall,
   type FirewallRule,
   type Isolation,
+  isGateway,
   isKeptOut,
   noFirewall,
   type PortSpan
@@ -19,7 +20,6 @@ export {
   type Destination,
   decisionTimeoutMs,
   type ExchangeRequest,
-  endpointAt,
   type FetchRequest,
   type FetchResponse,
   type HeardPiece,

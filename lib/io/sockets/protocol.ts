@@ -28,10 +28,6 @@ export interface Destination extends SocketAddress {
   readonly allowsHost?: true
 }
 
-/** Of an endpoint of a Service. That of a pod has the address of the pod's status, which no administrator has written. */
-export const endpointAt = (address: string, port: number, targetRef: { readonly kind?: string } | undefined): Destination =>
-  targetRef?.kind === 'Pod' ? { address, port } : { address, port, allowsHost: true }
-
 export interface Listener extends SocketAddress {
   readonly transport: Transport
 }

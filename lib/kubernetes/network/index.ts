@@ -12,6 +12,7 @@ export {
   serviceRanges,
   withTwin
 } from './cluster-addresses.js'
+export { endpointAt } from './endpoint.js'
 export {
   askedOf,
   closest,
@@ -33,4 +34,4 @@ export {
   ownAnswer,
   type RouteOptions
 } from './ingress-router/route-options.js'
-export { addressIn, isNodeAddress, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'
+export { addressIn, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'

@@ -16,5 +16,3 @@ export const nodeAddressIn = (prefix: string): string => addressIn(prefix, 1)
 
 /** Of the node that an address is on. */
 export const nodeAddressOf = (address: string): string => nodeAddressIn(prefixOf(address))
-
-export const isNodeAddress = (address: string): boolean => nodeAddressOf(address) === address

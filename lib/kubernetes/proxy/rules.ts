@@ -4,9 +4,10 @@
 // Local only the node's own count, but for NodePorts only if the connection comes from outside, or from
 // another node: what starts on the node itself never needs the detour that policy avoids. Hints count, if all ready endpoints have some and one is for this node, or for its zone.
 
-import { type Destination, endpointAt, type Listener } from '../../io/sockets/index.js'
+import type { Destination, Listener } from '../../io/sockets/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import type { EndpointSlice, Service, ServicePort } from '../kinds/index.js'
+import { endpointAt } from '../network/index.js'
 
 export interface Rule {
   readonly name: string // `TCP 127.9.0.10:80`

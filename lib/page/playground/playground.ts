@@ -3,11 +3,10 @@
 // Guarantee: the same seed and the same deeds at the same moments give the same records, on every machine. So going back in time is playing
 // again from the beginning: what is in `script` happens by itself when its moment comes.
 
-import { httpPortOf, resourcesPortOf } from '../../io/http/index.js'
-import { SimulatedSockets } from '../../io/sockets/index.js'
+import { clusterPorts } from '../../io/simulated/index.js'
 import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
 import type { AnyActor, Flow } from '../../runtime/actor/index.js'
-import { type Client, type Pending, type PortMaker, World } from '../../runtime/sim/index.js'
+import { type Client, type Pending, World } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, sentenceOf } from '../actions/index.js'
 import { ObjectTeller } from '../chronicle/index.js'
@@ -93,7 +92,7 @@ export class Playground {
       },
       message: this.#objects.message
     }
-    this.#world = new World({ seed, ports: portsOf(cast), handover, onlooker })
+    this.#world = new World({ seed, ports: clusterPorts(cast.resources), handover, onlooker })
     for (const { name, children } of cast.machines) this.#world.start(`root/${name}`, cast.supervisor, { children }, 'root/main')
     this.#client = this.#world.newClient(somebody)
     this.#breaker = new Breaker(this.#world, this.#client, cast.machines)
@@ -206,9 +205,3 @@ export class Playground {
     )
   }
 }
-
-const portsOf = ({ resources }: PlaygroundCast): Readonly<Record<string, PortMaker>> => ({
-  http: httpPortOf as unknown as PortMaker,
-  resources: (() => resourcesPortOf(resources)) as unknown as PortMaker,
-  sockets: new SimulatedSockets().port
-})

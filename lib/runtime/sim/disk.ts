@@ -3,7 +3,7 @@
 // Guarantee: what was synced stays as it was, unless `corrupt` or `lose` is called. A power loss may keep any part of what
 // was not synced, whole sectors lost in between and zeros in their place.
 
-import { type Mark, type Segment, sectorBytes } from '../../io/disk/index.js'
+import { type Mark, type Segment, sectorBytes } from '../actor/index.js'
 import { integerBelow, type Random } from '../std/index.js'
 
 export interface DiskOptions {

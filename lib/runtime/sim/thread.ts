@@ -317,7 +317,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
   beforeTurn(): void {} // Pauses are faults, and faults happen between batches.
 
   port(kind: string): PortFactory | undefined {
-    const make = this.#world.portMaker(kind)
+    const make = this.#world.options.ports?.[kind]
     if (make === undefined) return undefined
     const { dispatcher } = this
     return (owner, post) => {

@@ -3,8 +3,6 @@
 // Guarantee: the same seed, options and calls give the same run, and so the same `trace.hash`, on every machine.
 // It runs the same dispatcher as the real host does. What it does not do: run two turns at once, hang, or run out of memory.
 
-import { secretsPortOf } from '../../io/crypto/index.js'
-import { diskPort } from '../../io/disk/index.js'
 import { type AnyActor, downNotice, type Envelope, isPort, machineOf, ownerOf, type SpawnEffect } from '../actor/index.js'
 import { Chain, forkSeed, integerBelow, type Random, seededRandom, unlink } from '../std/index.js'
 import { Client } from './client.js'
@@ -44,6 +42,7 @@ export interface Handover {
 export interface WorldOptions {
   readonly seed: number
   readonly handover?: Handover
+  /** By kind. A world has no port that it is not handed. */
   readonly ports?: Readonly<Record<string, PortMaker>>
   readonly network?: Partial<NetworkOptions>
   readonly disk?: Partial<DiskOptions>
@@ -366,12 +365,6 @@ export class World {
       refuse('machine down')
     }
     this.network.convey(this.network.link(from, thread), arrive, from.departUs())
-  }
-
-  portMaker(kind: string): PortMaker | undefined {
-    if (kind === 'disk') return this.options.ports?.disk ?? ((owner, _post, { machine }) => diskPort(machine.disk, owner))
-    if (kind === 'secrets') return this.options.ports?.secrets ?? ((() => secretsPortOf()) as PortMaker)
-    return this.options.ports?.[kind]
   }
 
   services(thread: SimThread): PortServices {

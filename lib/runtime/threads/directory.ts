@@ -3,7 +3,6 @@
 //
 // Both sides are plain asynchronous calls: by comlink between a worker and the main thread, directly within it.
 
-import type { Firewall } from '../../io/sockets/index.js'
 import type { ActorMetrics, Counters, Facts } from '../actor/index.js'
 import type { LinkSide } from './links/link.js'
 import type { Progress, Recollection } from './trace/archive.js'
@@ -23,8 +22,8 @@ export interface Directory {
   journalOpened(address: string, directory: string, synced: SharedArrayBuffer): Promise<void>
   /** Why that thread ended, once it has, and which actors died with it. */
   epitaph(thread: number): Promise<Epitaph>
-  /** Sets who may talk to whom, for all threads. */
-  fence(fences: Firewall): Promise<void>
+  /** Gives that value to the ports of all threads, also of those that start later. */
+  publish(name: string, value: unknown): Promise<void>
   /** What is remembered of what happened, beyond what the asker has read; rejects if there is no trace. */
   recollect(progress: Progress): Promise<Recollection>
 }
@@ -55,7 +54,7 @@ export interface ThreadControl {
   down(address: string, reason: string): Promise<void>
   inspect(): Promise<ThreadReport>
   setFaults(faults: NetworkFaults): Promise<void>
-  setFences(fences: Firewall): Promise<void>
+  setPublished(name: string, value: unknown): Promise<void>
   /** Parks the thread if its pause flag is set: a busy thread sees the flag itself, an idle one needs the call. */
   hold(): Promise<void>
   /** Resolves when everything that fell due by a change of the cluster clock has run. */

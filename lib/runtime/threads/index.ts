@@ -1,4 +1,4 @@
-// host: actors on worker threads, for real.
+// threads: the host that plays actors on worker threads: links, clocks, journals, trace memory. It is handed its actors and ports.
 
 export { ClusterClock, scaleMax } from './clocks/clock.js'
 export { type NetworkFaults, noFaults, type ThreadReport } from './directory.js'
@@ -9,8 +9,9 @@ export { launchEnv, launchOptions, launchText } from './launch.js'
 export { Codec } from './links/codec.js'
 export { powerLost } from './main/outages.js'
 export type { Part } from './main/whereabouts.js'
-export { immediate, type PortLoader, type PortServices } from './port-services.js'
-export { mainThread, Runtime, type RuntimeOptions, type ThreadStatus } from './runtime.js'
+export { immediate, type PortLoader, type PortServices, type PortTable } from './port-services.js'
+export { mainThread, Runtime, type ThreadStatus } from './runtime.js'
+export type { RuntimeOptions } from './runtime-options.js'
 export type { Recollection } from './trace/archive.js'
 export { Recall } from './trace/recall.js'
-export { type RosterModule, runWorker } from './worker.js'
+export { type Roster, runWorker, type WorkerSetup } from './worker.js'

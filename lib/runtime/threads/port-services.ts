@@ -1,7 +1,5 @@
 // Port services: what a real port may use of the thread it lives in, and how its kind is loaded.
 
-import type { AddressTable } from '../../io/network/index.js'
-import type { Firewall } from '../../io/sockets/index.js'
 import type { PortFactory } from '../actor/index.js'
 import type { ClusterClock } from './clocks/clock.js'
 import type { Directory, NetworkFaults } from './directory.js'
@@ -13,17 +11,22 @@ export interface PortServices {
   readonly faults: NetworkFaults
   /** Calls back whenever `faults` changed, until the function returned is called. */
   onFaults(changed: () => void): () => void
-  readonly fences: Firewall
+  /** The latest value that a port of any thread has published under each name (`directory.publish`). */
+  readonly published: ReadonlyMap<string, unknown>
+  /** Memory that the ports of all threads share. The runtime neither reads nor writes it. */
+  readonly portMemory: SharedArrayBuffer
   readonly clock: ClusterClock
-  readonly addresses: AddressTable
-  readonly directory: Pick<Directory, 'fence' | 'recollect'>
+  readonly directory: Pick<Directory, 'publish' | 'recollect'>
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
 }
 
-export interface PortLoader {
-  (): Promise<(services: PortServices) => PortFactory>
+export interface PortLoader<S = PortServices> {
+  (): Promise<(services: S) => PortFactory>
   /** It does at once what it is told, and hears nothing from outside: its thread may wait for messages awake. */
   readonly isImmediate?: true
 }
+
+/** The ports that a host is handed, by kind. */
+export type PortTable = Readonly<Record<string, PortLoader>>
 
 export const immediate = (load: () => ReturnType<PortLoader>): PortLoader => Object.assign(load, { isImmediate: true as const })

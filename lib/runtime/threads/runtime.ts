@@ -5,9 +5,6 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import { ports } from '../../cluster/index.js'
-import { AddressTable, addressTableBytes } from '../../io/network/index.js'
-import { type Firewall, noFirewall } from '../../io/sockets/index.js'
 import type { Answer, AskName, Body, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
 import { ask, ownerOf } from '../actor/index.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
@@ -29,26 +26,10 @@ import { Outages } from './main/outages.js'
 import { introduce, ThreadHandle } from './main/thread-handle.js'
 import { Watchdog } from './main/watchdog.js'
 import { Whereabouts } from './main/whereabouts.js'
+import type { HostPorts, RuntimeOptions } from './runtime-options.js'
 import { Thread } from './thread.js'
 import { Archive, type Progress, type Recollection } from './trace/archive.js'
-import type { RosterModule, WorkerSetup } from './worker.js'
-
-export interface RuntimeOptions {
-  /** Holds journals and logs. Undefined: a temporary directory, removed at the end. */
-  readonly dataDir?: string
-  readonly rosterUrl: string // Exports `load(actor)`, see RosterModule.
-  /** What a worker thread runs that is started for that actor. Default: the host alone, which loads the roster. */
-  readonly workerUrl?: string | ((actor: string) => string)
-  readonly seed?: number
-  readonly clusterMs?: number // Where cluster time starts; default: now.
-  readonly scale?: number
-  readonly heapBudgetBytes?: number // Of each thread.
-  /** Those who make much that is soon forgotten: the threads that start with them get more room for it. */
-  readonly busyActors?: readonly string[]
-  readonly hungAfterMs?: number
-  /** Whether its threads remember what happens in them, for the port `trace`. Default: false. */
-  readonly isTraced?: boolean
-}
+import type { Roster, WorkerSetup } from './worker.js'
 
 export interface ThreadStatus extends ThreadReport {
   readonly name: string
@@ -66,8 +47,8 @@ export class Runtime implements Directory {
   readonly dataDir: string
   readonly clock: ClusterClock
   readonly #clockShared = new SharedArrayBuffer(clockBytes)
-  readonly #addressesShared = new SharedArrayBuffer(addressTableBytes)
-  readonly addresses = new AddressTable(this.#addressesShared)
+  readonly portMemory: SharedArrayBuffer
+  readonly #ports: HostPorts
   readonly #options: RuntimeOptions
   readonly where = new Whereabouts()
   readonly #epitaphs = new Map<number, Epitaph>()
@@ -76,7 +57,6 @@ export class Runtime implements Directory {
   readonly #log: LogFile
   readonly #watchdog: Watchdog
   faults: NetworkFaults = noFaults // To read; `setFaults` tells them to every thread.
-  #fences: Firewall = noFirewall
   readonly #seed: number
   #ordinalLast = 0
   #stopping = false
@@ -86,7 +66,9 @@ export class Runtime implements Directory {
   readonly #beganMs = machineMs()
   readonly #timekeeper: Timekeeper
 
-  private constructor(options: RuntimeOptions) {
+  constructor(options: RuntimeOptions, ports: HostPorts) {
+    this.#ports = ports
+    this.portMemory = new SharedArrayBuffer(ports.memoryBytes)
     this.#options = options
     this.#seed = options.seed ?? Math.floor(Math.random() * 2 ** 32)
     this.dataDir = options.dataDir ?? fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-'))
@@ -103,27 +85,26 @@ export class Runtime implements Directory {
     this.#watchdog = new Watchdog(options.hungAfterMs ?? 10_000, name => void this.killThread(name, 'hung'))
   }
 
-  static async start(options: RuntimeOptions): Promise<Runtime> {
-    const runtime = new Runtime(options)
-    const roster: RosterModule = await import(options.rosterUrl)
-    const own = runtime.#ownOf(mainThread)
+  /** Makes the main thread a host. To be called once, before all else. */
+  async open(): Promise<this> {
+    const roster: Roster = await import(this.#options.rosterUrl)
+    const own = this.#ownOf(mainThread)
     const control = new SharedArrayBuffer(controlBytes)
-    runtime.#main = new Thread({
+    this.#main = new Thread({
       ...own,
-      directory: runtime,
-      clock: runtime.clock,
-      addresses: runtime.addresses,
+      directory: this,
+      clock: this.clock,
       control,
       load: actor => roster.load(actor),
-      ports: async () => ({ ...ports, ...roster.ports }),
-      log: runtime.#log,
+      ports: async () => this.#ports.portsOf(roster),
+      log: this.#log,
       heapBudgetBytes: Number.POSITIVE_INFINITY,
-      isPatient: false,
+      maySpin: false,
       exit: () => undefined // The main thread ends with the process.
     })
-    runtime.where.add(new ThreadHandle(own.ordinal, mainThread, control, runtime.#main))
-    runtime.#archive?.clock(runtime.clock)
-    return runtime
+    this.where.add(new ThreadHandle(own.ordinal, mainThread, control, this.#main))
+    this.#archive?.clock(this.clock)
+    return this
   }
 
   /** Starts a root actor. Resolves when its first turn has been taken, rejects if it did not survive it. */
@@ -265,9 +246,8 @@ export class Runtime implements Directory {
     await this.#everyThread(handle => handle.remote.setFaults(faults))
   }
 
-  async fence(fences: Firewall): Promise<void> {
-    this.#fences = fences
-    await this.#everyThread(handle => handle.remote.setFences(fences))
+  async publish(name: string, value: unknown): Promise<void> {
+    await this.#everyThread(handle => handle.remote.setPublished(name, value))
   }
 
   /** Sets how fast cluster time goes. */
@@ -314,18 +294,17 @@ export class Runtime implements Directory {
   }
 
   /** What each thread is given that is its own. */
-  #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace'> {
+  #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
     const trace = this.#archive && { memory: this.#archive.memoryFor(ordinal, name), beganMs: this.#beganMs }
-    return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace }
+    return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace, portMemory: this.portMemory }
   }
 
   #createThread(name: string, actor: string): ThreadHandle {
-    const { rosterUrl, heapBudgetBytes = heapBudgetDefault, workerUrl = new URL('./worker-main.js', import.meta.url) } = this.#options
+    const { rosterUrl, heapBudgetBytes = heapBudgetDefault, workerUrl = this.#ports.workerUrl } = this.#options
     const setup = {
       ...this.#ownOf(name),
       clock: this.#clockShared,
-      addresses: this.#addressesShared,
       rosterUrl,
       logFile: this.#logFile(name),
       heapBudgetBytes,
@@ -337,7 +316,7 @@ export class Runtime implements Directory {
     this.where.add(handle)
     this.#watchdog.watch(name, handle.control)
     if (this.faults !== noFaults) void handle.remote.setFaults(this.faults).catch(() => undefined)
-    if (this.#fences !== noFirewall) void handle.remote.setFences(this.#fences).catch(() => undefined)
+    for (const [name, value] of this.#main.published) void handle.remote.setPublished(name, value).catch(() => undefined)
     return handle
   }
 

@@ -5,8 +5,6 @@
 
 import { dirname } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
-import type { AddressTable } from '../../io/network/index.js'
-import { type Firewall, noFirewall } from '../../io/sockets/index.js'
 import { Dispatcher, downNotice, type Envelope, type Facts, type PortFactory, type Shell, type SpawnEffect } from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
 import { Alarm } from './clocks/alarm.js'
@@ -41,7 +39,8 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   readonly dispatcher = new Dispatcher(this)
   readonly tracer: Scribe | undefined
   readonly clock: ClusterClock
-  readonly addresses: AddressTable
+  readonly portMemory: SharedArrayBuffer
+  readonly published = new Map<string, unknown>()
   readonly #faultListeners = new Set<() => void>()
   readonly #options: ThreadOptions
   readonly #control: Int32Array
@@ -50,11 +49,11 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   readonly #journals: Journals
   readonly #portFactories = new Map<string, PortFactory>()
   readonly #unsent = new Unsent()
-  readonly #patience = new SpinWait()
+  readonly #spinWait = new SpinWait()
   readonly #alarm: Alarm
   readonly #looks: Float64Array
   readonly #isWaiting = (): boolean => this.#network.waiting
-  #isPatient: boolean
+  #maySpin: boolean
   #lifeLast = 0
   #started = false
   #inside = false
@@ -64,13 +63,13 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   constructor(options: ThreadOptions) {
     this.#options = options
     this.clock = options.clock
-    this.addresses = options.addresses
+    this.portMemory = options.portMemory
     this.#control = new Int32Array(options.control)
     this.#journals = new Journals(
       options.journalRoot,
       (...opened) => void options.directory.journalOpened(...opened).catch(() => undefined)
     )
-    this.#isPatient = options.isPatient
+    this.#maySpin = options.maySpin
     this.#network = new Network(options.ordinal, options.directory, this)
     this.#alarm = new Alarm(options.clock, () => this.#wake())
     this.tracer = options.trace && scribeOf(options.trace, options.clock, () => loadOf(this.dispatcher, this.#control[turnsAt] as number))
@@ -162,8 +161,6 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.#network.faults
   }
 
-  fences: Firewall = noFirewall
-
   get directory(): Directory {
     return this.#options.directory
   }
@@ -199,7 +196,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     const loader = (await this.#options.ports())[kind]
     if (loader === undefined) throw new Error(`this host has no port of kind ${kind}`)
     this.#portFactories.set(kind, (await loader())(this))
-    if (loader.isImmediate !== true) this.#isPatient = false // What comes from outside is not seen awake.
+    if (loader.isImmediate !== true) this.#maySpin = false // What comes from outside is not seen awake.
   }
 
   async link(peer: number, side: LinkSide): Promise<void> {
@@ -243,8 +240,8 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     for (const changed of this.#faultListeners) changed()
   }
 
-  async setFences(fences: Firewall): Promise<void> {
-    this.fences = Object.keys(fences.pods).length === 0 ? noFirewall : fences // Without any, dialling costs nothing.
+  async setPublished(name: string, value: unknown): Promise<void> {
+    this.published.set(name, value)
   }
 
   onFaults(changed: () => void): () => void {
@@ -287,7 +284,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   received(envelopes: Envelope[]): void {
     this.#inside = true
     this.#control[busyAt] = 1
-    if (this.#isPatient) this.#patience.came()
+    if (this.#maySpin) this.#spinWait.came()
     const { dispatcher } = this
     if (this.#early.isEmpty) for (const envelope of envelopes) dispatcher.deliver(envelope)
     else for (const envelope of envelopes) if (!this.#early.keep(envelope)) dispatcher.deliver(envelope)
@@ -338,7 +335,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#batch(() => {
       if (this.dispatcher.drain(turnsPerDrain)) this.dispatcher.settle(turnsPerDrain)
     })
-    if (this.#isPatient && !this.#ticking) this.#patience.rest(this.#isWaiting)
+    if (this.#maySpin && !this.#ticking) this.#spinWait.rest(this.#isWaiting)
   }
 
   #wake(): void {

@@ -2,13 +2,11 @@
 
 import { availableParallelism } from 'node:os'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
-import { ports } from '../../cluster/index.js'
-import { AddressTable } from '../../io/network/index.js'
 import type { AnyActor } from '../actor/index.js'
 import { ClusterClock } from './clocks/clock.js'
 import { type Directory, type Ending, endingAt, endings } from './directory.js'
 import { LogFile } from './log-file.js'
-import type { PortLoader } from './port-services.js'
+import type { PortTable } from './port-services.js'
 import { expose, remote } from './remote-calls.js'
 import { Thread } from './thread.js'
 import type { TraceSetup } from './trace/archive.js'
@@ -18,7 +16,7 @@ export interface WorkerSetup {
   readonly name: string
   readonly directory: MessagePort
   readonly clock: SharedArrayBuffer
-  readonly addresses: SharedArrayBuffer
+  readonly portMemory: SharedArrayBuffer
   readonly control: SharedArrayBuffer
   readonly rosterUrl: string
   readonly journalRoot: string
@@ -30,15 +28,13 @@ export interface WorkerSetup {
 }
 
 /** What the module at `rosterUrl` exports. */
-export interface RosterModule {
+export interface Roster {
   load(actor: string): Promise<AnyActor>
-  /** Ports of its own, by kind: besides the host's, or instead of them. */
-  readonly ports?: Readonly<Record<string, PortLoader>>
 }
 
-/** To be called once, by the module the worker thread was started with. `roster` finds its actors. */
-export function runWorker(roster: RosterModule | Promise<RosterModule>): void {
-  const { directory, clock, addresses, logFile, ...setup } = workerData as WorkerSetup
+/** To be called once, by the module the worker thread was started with. `roster` finds its actors, and `portsOf` their ports. */
+export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (roster: R) => PortTable): void {
+  const { directory, clock, logFile, ...setup } = workerData as WorkerSetup
   const log = new LogFile(logFile)
 
   // At once, so that no further turn runs; the main thread reads the reason when it sees the thread end.
@@ -51,11 +47,10 @@ export function runWorker(roster: RosterModule | Promise<RosterModule>): void {
     ...setup,
     directory: remote<Directory>(directory),
     clock: new ClusterClock(clock),
-    addresses: new AddressTable(addresses),
     load: async actor => (await roster).load(actor),
-    ports: async () => ({ ...ports, ...(await roster).ports }),
+    ports: async () => portsOf(await roster),
     log,
-    isPatient: availableParallelism() > 1,
+    maySpin: availableParallelism() > 1,
     exit
   })
   expose(thread, parentPort as MessagePort)

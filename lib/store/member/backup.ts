@@ -5,7 +5,7 @@
 // The log of one stopped member may be behind. So the logs of a majority of the voters are compared, and the one that could have led is
 // taken (Raft §5.4.1).
 
-import type { Mark } from '../../io/disk/index.js'
+import type { Mark } from '../../runtime/actor/index.js'
 import { Mvcc } from '../mvcc/index.js'
 import { changedBy, decodeChange, foundedBy, majority, misfitOfChange } from '../raft/index.js'
 import { Recovery, type WalSave, type WalSegment, WalWriter } from '../wal/index.js'

@@ -1,7 +1,7 @@
 // Recovery: how a member begins: from its log, or, if that is damaged, cut or gone, from the others (rejoining.ts).
 
-import { disk, type Mark, type Segment, someMark } from '../../io/disk/index.js'
-import { ask, type Context, type Flow } from '../../runtime/actor/index.js'
+import { disk } from '../../io/disk/index.js'
+import { ask, type Context, type Flow, type Mark, type Segment, someMark } from '../../runtime/actor/index.js'
 import { Mvcc } from '../mvcc/index.js'
 import type { SnapshotMeta } from '../raft/index.js'
 import { Recovery, type WalIdentity, type WalRecovered, WalWriter } from '../wal/index.js'

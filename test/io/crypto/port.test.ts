@@ -5,6 +5,7 @@ import t from 'tap'
 import { type CryptoProtocol, cryptoPort, hashesMax, type IssuedCertificate, type PublicKey } from '../../../lib/io/crypto/index.js'
 import { secrets } from '../../../lib/io/crypto/node/port.js'
 import { makeAuthority } from '../../../lib/io/crypto/node/x509/certificates.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import { type Actor, ask, type Flow, type Outcome, type Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { PortHarness } from '../port-harness.js'
@@ -26,7 +27,7 @@ const owner: Actor<Owner, undefined, null> = {
 }
 
 function simulated(seed: number): Ask {
-  const world = new World({ seed })
+  const world = new World({ seed, ports: storePorts })
   const address = 'control-0/owner' as string as Ref<Owner>
   world.start(address, owner, undefined)
   return async <T>(type: keyof CryptoProtocol, body?: object) => {

@@ -1,8 +1,9 @@
 // Disk conformance: what lib/io/disk/protocol.ts promises, as one suite for every implementation.
 
 import t from 'tap'
-import { type DiskProtocol, filePartBytesMax, invalid, noSpace } from '../../../lib/io/disk/index.js'
+import { type DiskProtocol, invalid, noSpace } from '../../../lib/io/disk/index.js'
 import type { Outcome } from '../../../lib/runtime/actor/index.js'
+import { filePartBytesMax } from '../../../lib/runtime/actor/index.js'
 
 /** A keeper (keeper.ts) with a disk of its own, empty at first. */
 export interface DiskHarness {

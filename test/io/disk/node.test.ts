@@ -1,6 +1,6 @@
+import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
-import { Runtime } from '../../../lib/runtime/threads/index.js'
 import { bundle } from '../../runtime/threads/bundle.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
 import type { KeeperProtocol } from './keeper.js'
@@ -11,11 +11,11 @@ const timeoutMs = 60_000
 
 /** A keeper in a worker thread, with a directory of a real disk. */
 class HostDisk implements DiskHarness {
-  readonly #runtime: Runtime
+  readonly #runtime: ClusterRuntime
   readonly #small: SmallDisk | undefined
   readonly fill?: (full: boolean) => Promise<void>
 
-  constructor(runtime: Runtime, small: SmallDisk | undefined) {
+  constructor(runtime: ClusterRuntime, small: SmallDisk | undefined) {
     this.#runtime = runtime
     this.#small = small
     if (small !== undefined) this.fill = async full => small.fill(full)
@@ -55,7 +55,7 @@ const bundled = bundle('../../io/disk/roster.js')
 diskConformance('the real disk', async () => {
   const small = SmallDisk.mount(16)
   const dataDir = small === undefined ? {} : { dataDir: small.directory }
-  const disk = new HostDisk(await Runtime.start({ ...(await bundled), ...dataDir }), small)
+  const disk = new HostDisk(await ClusterRuntime.start({ ...(await bundled), ...dataDir }), small)
   await disk.start()
   return disk
 })

@@ -1,5 +1,6 @@
 import t from 'tap'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { Disk, diskDefaults } from '../../../lib/runtime/sim/disk.js'
 import { inject, World } from '../../../lib/runtime/sim/index.js'
@@ -13,7 +14,7 @@ class SimDisk implements DiskHarness {
   readonly #world: World
 
   constructor(seed: number) {
-    this.#world = new World({ seed })
+    this.#world = new World({ seed, ports: storePorts })
     this.#world.start(address, keeper)
     this.#up()
   }

@@ -7,8 +7,9 @@ import { networkInterfaces } from 'node:os'
 import t from 'tap'
 import { claimAddresses } from '../../../lib/cluster/addresses.js'
 import { isHostAddress } from '../../../lib/io/network/host-addresses.js'
-import { type Destination, endpointAt, type SocketAddress } from '../../../lib/io/sockets/index.js'
+import type { Destination, SocketAddress } from '../../../lib/io/sockets/index.js'
 import { loadSockets } from '../../../lib/io/sockets/node/port.js'
+import { endpointAt } from '../../../lib/kubernetes/network/index.js'
 import { PortHarness } from '../port-harness.js'
 
 const claimed = await claimAddresses({ dataDir: t.testdir(), startAt: (process.pid % 89) / 89 })
@@ -97,7 +98,7 @@ t.test('localhost is the pod or node that dials', { skip }, async t => {
 })
 
 t.test('a policy holds for every spelling of a pod’s address', { skip }, async t => {
-  port.fences = { gates: [], pods: { [pod]: { into: [] } }, services: {} }
+  await port.must('fence', { gates: [], pods: { [pod]: { into: [] } }, services: {} })
   t.equal(await said('dial', { address: `::ffff:${pod}`, port: 20_000, from: `${net}.6`, timeoutMs: 50 }), 'ETIMEDOUT')
 })
 

@@ -15,10 +15,10 @@ type Decide = (request: { transport: string; listener: SocketAddress; client: So
 const limitMs = 60_000
 const nobody: Decide = () => ({ endpoints: [] })
 
-const start = (decide: Decide = nobody, owner?: string, addresses?: AddressTable): Promise<PortHarness> =>
+const start = (decide: Decide = nobody, owner?: string, addresses?: SharedArrayBuffer): Promise<PortHarness> =>
   PortHarness.start('sockets', loadSockets, { connection: (_: unknown, __: unknown, request) => decide(request) }, owner, addresses)
 
-const table = (): AddressTable => new AddressTable(new SharedArrayBuffer(addressTableBytes))
+const table = (): SharedArrayBuffer => new SharedArrayBuffer(addressTableBytes)
 
 /** A program of the host, as an administrator names it. */
 const listening = (server: net.Server, address = '127.0.0.1'): Promise<Destination> =>
@@ -243,7 +243,7 @@ t.test('the cluster and the programs of the host do not take ports from each oth
 
 t.test('one loopback address: all others are names for ports of 127.0.0.1', async t => {
   const addresses = table()
-  addresses.confine()
+  new AddressTable(addresses).confine()
   const port = await start(({ listener }) => ({ endpoints: [{ address: '127.77.1.4', port: listener.port }] }), 'root/fabric', addresses)
   t.teardown(() => port.kill())
   const at = await Promise.all(

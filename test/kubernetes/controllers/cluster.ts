@@ -1,6 +1,7 @@
 // Cluster: the controller managers of a cluster, with a played API server and nodes, under virtual time.
 
 import { type ControllerManagerArgs, controllerManager } from '../../../actors/controller-manager.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../lib/kubernetes/client/index.js'
 import type { Deployment, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
@@ -25,7 +26,7 @@ export class Cluster {
 
   constructor({ seed, managers = 1, manager, node, shows }: ClusterOptions) {
     const onlooker: Onlooker = { record: one => (one.what === 'actor' ? shows?.(one.address, one.facts.problem) : undefined) }
-    this.world = new World({ seed, onlooker: shows === undefined ? undefined : onlooker })
+    this.world = new World({ seed, ports: storePorts, onlooker: shows === undefined ? undefined : onlooker })
     for (const address of this.apiservers) this.world.start(address, fakeApiserver(this.history))
     this.world.run(30)
     this.call(function* (client) {

@@ -4,6 +4,7 @@ import { container } from '../../../actors/container.js'
 import { type ContainersArgs, containers } from '../../../actors/containers.js'
 import { type KubeletArgs, type KubeletProtocol, kubelet } from '../../../actors/kubelet.js'
 import { supervisorOf } from '../../../actors/supervisor.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import type { ApiRef, ApiRequest } from '../../../lib/kubernetes/client/index.js'
 import type { ContainerStatus, Event, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../../lib/kubernetes/object/index.js'
@@ -37,7 +38,7 @@ export class Cluster {
   readonly world: World
 
   constructor({ seed = 1, args = {}, containers: containersArgs = {}, ports = simulatedPorts().ports }: ClusterOptions = {}) {
-    this.world = new World({ seed, ports })
+    this.world = new World({ seed, ports: { ...storePorts, ...ports } })
     this.world.start(apiAddress, fakeApi as AnyActor)
     this.world.run(100)
     const kubeletArgs: KubeletArgs = { node: 'worker-1', podPrefix: '127.9.2', apiservers: [apiAddress], ...args }

@@ -6,12 +6,11 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import t, { type Test } from 'tap'
-import { freePort } from '../../../lib/cluster/index.js'
+import { ClusterRuntime, freePort } from '../../../lib/cluster/index.js'
 import { ports } from '../../../lib/cluster/ports.js'
 import type { ApiRef } from '../../../lib/kubernetes/client/index.js'
 import type { Container, Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { ask, type Context, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
-import { Runtime } from '../../../lib/runtime/threads/index.js'
 import type { HandProtocol } from './roster.js'
 
 const podPrefix = `127.${200 + (process.pid % 50)}.7` // Other test files may run beside this one.
@@ -31,9 +30,9 @@ const moduleText = `export default async ({ args, env, pod, http, log, signal })
 }`
 
 class Node {
-  readonly runtime: Runtime
+  readonly runtime: ClusterRuntime
 
-  constructor(runtime: Runtime) {
+  constructor(runtime: ClusterRuntime) {
     this.runtime = runtime
   }
 
@@ -41,7 +40,7 @@ class Node {
     const file = join(directory, 'own.mjs')
     writeFileSync(file, moduleText)
     const modules = [{ name: 'example.com/own', url: pathToFileURL(file).href }]
-    const runtime = await Runtime.start({ rosterUrl: new URL('./roster.js', import.meta.url).href })
+    const runtime = await ClusterRuntime.start({ rosterUrl: new URL('./roster.js', import.meta.url).href })
     const own = (address: string, actor: string, args: object, more = {}): object => ({ address, actor, args, thread: address, ...more })
     const children = [
       own(api, 'apiserver', {}),

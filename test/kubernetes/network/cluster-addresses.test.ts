@@ -1,8 +1,8 @@
 import t from 'tap'
+import { isGateway } from '../../../lib/io/sockets/index.js'
 import {
   apiserverName,
   balancerPrefixes,
-  isNodeAddress,
   nodeAddressOf,
   nodePrefixes,
   rangePlaces,
@@ -55,7 +55,7 @@ t.test('addresses of one node', async t => {
     ['fd00:10:244:2::4d', 'fd00:10:244:2::1']
   ] as const) {
     t.equal(nodeAddressOf(address), node)
-    t.strictSame([isNodeAddress(address), isNodeAddress(node)], [false, true])
+    t.strictSame([isGateway(address), isGateway(node)], [false, true])
   }
   t.strictSame(withTwin('127.9.2.77', 'fd00:10:244:2::'), ['127.9.2.77', 'fd00:10:244:2::4d'])
   t.strictSame(withTwin('fd00:10:244:2::4d', '127.9.2'), ['fd00:10:244:2::4d', '127.9.2.77'])

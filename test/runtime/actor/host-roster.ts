@@ -1,7 +1,7 @@
 // The cast as a roster of worker threads: what the tests of the real host start.
 
+import type { RosterModule } from '../../../lib/cluster/index.js'
 import type { AnyActor } from '../../../lib/runtime/actor/index.js'
-import type { RosterModule } from '../../../lib/runtime/threads/index.js'
 import { cast, jarPort } from './cast.js'
 
 export const load: RosterModule['load'] = async name => {

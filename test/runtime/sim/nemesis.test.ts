@@ -1,4 +1,5 @@
 import t from 'tap'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { type Injection, InjectionLog, Nemesis, World } from '../../../lib/runtime/sim/index.js'
 import { type LedgerProtocol, ledger } from './ledger.js'
@@ -10,7 +11,7 @@ function raged(
   only?: readonly number[],
   behind: readonly string[] = []
 ): { world: World; nemesis: Nemesis; left: readonly string[] } {
-  const world = new World({ seed })
+  const world = new World({ seed, ports: storePorts })
   for (const machine of machines) world.start(`${machine}/ledger`, ledger)
   const nemesis = new Nemesis(world, {
     seed,

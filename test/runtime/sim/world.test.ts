@@ -1,4 +1,5 @@
 import t from 'tap'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
 import { detectionUs, heal, inject, Nemesis, Volume, World } from '../../../lib/runtime/sim/index.js'
 import { cast, type PuppetRef } from '../actor/cast.js'
@@ -15,7 +16,7 @@ interface Told {
 
 /** Three ledgers, a writer each on another machine, and everything that can happen to them. */
 function battle(seed: number): { world: World; nemesis: Nemesis; told: Told[]; refused: Told[]; tried: number } {
-  const world = new World({ seed })
+  const world = new World({ seed, ports: storePorts })
   for (const address of ledgers) world.start(address, ledger)
   const told: Told[] = []
   const refused: Told[] = []
@@ -101,7 +102,7 @@ t.test('whatever happens, what was acknowledged is kept, what was refused is not
 })
 
 t.test('clocks differ between machines, never run back, and timers keep to them', async t => {
-  const world = new World({ seed: 5 })
+  const world = new World({ seed: 5, ports: storePorts })
   world.start('m1/a', puppet)
   world.start('m2/a', puppet)
   world.run(100)
@@ -136,7 +137,7 @@ t.test('clocks differ between machines, never run back, and timers keep to them'
 
 t.test('a death behind a cut is told when the cut heals, or after its detection', async t => {
   for (const heals of [true, false]) {
-    const world = new World({ seed: 3 })
+    const world = new World({ seed: 3, ports: storePorts })
     world.start('m1/a', puppet)
     world.start('m2/b', puppet)
     const down: number[] = []
@@ -158,7 +159,7 @@ t.test('a death behind a cut is told when the cut heals, or after its detection'
 })
 
 t.test('a cut is one way, loses messages, and leaves supervision waiting', async t => {
-  const world = new World({ seed: 4 })
+  const world = new World({ seed: 4, ports: storePorts })
   world.start('m1/a', puppet)
   world.start('m2/b', puppet)
   world.run(100)
@@ -183,7 +184,7 @@ t.test('a cut is one way, loses messages, and leaves supervision waiting', async
 t.test('loss, duplication and reordering are what they are called', async t => {
   const count = 2000
   for (const fault of ['lose', 'duplicate', 'reorder'] as const) {
-    const world = new World({ seed: 6 })
+    const world = new World({ seed: 6, ports: storePorts })
     world.start('m1/a', puppet)
     world.start('m2/b', puppet)
     world.run(100)
@@ -232,7 +233,7 @@ t.test('a power loss keeps what was synced, and any part of what was not', async
 })
 
 t.test('what was sent is frozen, bytes are copied', async t => {
-  const world = new World({ seed: 8 })
+  const world = new World({ seed: 8, ports: storePorts })
   const sent = { list: [1], bytes: new Uint8Array([1]) }
   let got: typeof sent | undefined
   world.start('m1/a', {
@@ -255,10 +256,12 @@ t.test('what was sent is frozen, bytes are copied', async t => {
 
 t.test('where the wire is given, what is sent is frozen in a share of the seeds, those with copies among them', async t => {
   const wireCopy = (body: unknown): unknown => body
-  const freezing = Array.from({ length: 300 }, (_, seed) => new World({ seed, handover: { wireCopy } }).freezes).filter(Boolean).length
+  const freezing = Array.from({ length: 300 }, (_, seed) => new World({ seed, ports: storePorts, handover: { wireCopy } }).freezes).filter(
+    Boolean
+  ).length
   t.ok(freezing > 45 && freezing < 150, `${freezing} of 300`)
   for (const freezeShare of [0, 1]) {
-    const world = new World({ seed: 8, handover: { wireCopy, wireCopyShare: 0, freezeShare } })
+    const world = new World({ seed: 8, ports: storePorts, handover: { wireCopy, wireCopyShare: 0, freezeShare } })
     const sent = { list: [1] }
     world.start('m1/a', { name: 'a', init: () => null, on: { take: () => undefined } })
     world.client.tell('m1/a' as Ref<{ take(body: typeof sent): void }>, 'take', sent)
@@ -268,7 +271,7 @@ t.test('where the wire is given, what is sent is frozen in a share of the seeds,
 })
 
 t.test('a spawn on a machine that is down, and a thread killed before it began, are told to the parent', async t => {
-  const world = new World({ seed: 10, startUsMin: 20_000 })
+  const world = new World({ seed: 10, ports: storePorts, startUsMin: 20_000 })
   world.start('root/parent', puppet)
   const told: unknown[] = []
   world.onLog(({ event, fields }) => void (event === 'down' && told.push(fields)))
@@ -295,7 +298,7 @@ t.test('a spawn on a machine that is down, and a thread killed before it began, 
 })
 
 t.test('two actors that keep each other busy do not stop time', async t => {
-  const world = new World({ seed: 9 })
+  const world = new World({ seed: 9, ports: storePorts })
   const busy = {
     name: 'busy',
     init: () => null,

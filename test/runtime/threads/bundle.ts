@@ -19,7 +19,7 @@ export async function bundle(roster = '../actor/host-roster.js'): Promise<Bundle
   const outdir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bundle-'))
   process.once('exit', () => fs.rmSync(outdir, { recursive: true, force: true }))
   await build({
-    entryPoints: { worker: source('../../../lib/runtime/threads/worker-main.js'), roster: source(roster) },
+    entryPoints: { worker: source('../../../lib/cluster/worker-main.js'), roster: source(roster) },
     outdir,
     outExtension: { '.js': '.mjs' },
     bundle: true,

@@ -1,7 +1,8 @@
 // The real host behind the face of the semantics suite: each case has a runtime, and threads, of its own.
 
+import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
-import { Runtime, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
+import type { RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import type { PuppetArgs, PuppetProtocol } from '../actor/cast.js'
 import type { Harness, Line, Target } from '../actor/harness.js'
 import { type Bundle, bundle } from './bundle.js'
@@ -11,17 +12,17 @@ const limitMs = 60_000
 let bundled: Promise<Bundle> | undefined
 
 export class HostHarness implements Harness {
-  readonly runtime: Runtime
+  readonly runtime: ClusterRuntime
   readonly #lines: Lines
 
-  private constructor(runtime: Runtime) {
+  private constructor(runtime: ClusterRuntime) {
     this.runtime = runtime
     this.#lines = new Lines(runtime.dataDir)
   }
 
   static async start(options: Partial<RuntimeOptions> = {}): Promise<HostHarness> {
     bundled ??= bundle()
-    return new HostHarness(await Runtime.start({ ...(await bundled), ...options }))
+    return new HostHarness(await ClusterRuntime.start({ ...(await bundled), ...options }))
   }
 
   start(address: string, actor = 'puppet', args?: PuppetArgs, thread = address): Promise<void> {

@@ -1,9 +1,9 @@
 // A roster for the tests of the host itself: the cast of the semantics suite, supervisors, and a troublemaker.
 
 import { supervisorOf } from '../../../actors/supervisor.js'
+import type { RosterModule } from '../../../lib/cluster/index.js'
 import { tracePort } from '../../../lib/io/trace/index.js'
 import { type Actor, type AnyActor, ask, type Flow, type PortKind, passOn, type Ref, sleep } from '../../../lib/runtime/actor/index.js'
-import type { RosterModule } from '../../../lib/runtime/threads/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import * as castRoster from '../actor/host-roster.js'
 

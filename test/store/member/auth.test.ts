@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { store } from '../../../actors/store.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import type { AuthChange } from '../../../lib/store/auth/index.js'
@@ -250,7 +251,7 @@ t.test('tokens: the one that was used longest ago makes room', async t => {
 })
 
 t.test('three members: a login at one is good at all, and what was acknowledged is seen by who asks next', async t => {
-  const world = new World({ seed: 7 })
+  const world = new World({ seed: 7, ports: storePorts })
   const members = ['control-0/store', 'control-1/store', 'control-2/store'] as const
   for (const member of members) world.start(member, store, { clusterId: 'c', members })
   const call = (at: number, type: string, body: object): any => {

@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { store } from '../../../actors/store.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
 import { inject, World } from '../../../lib/runtime/sim/index.js'
 import type { StoreMemberProtocol } from '../../../lib/store/member/index.js'
@@ -241,7 +242,7 @@ t.test('who is over a full disk tells its leader again and again, and says when 
 
 t.test('where the disks of all but the leader are full, writes are refused for it, and taken when one has space', async t => {
   for (let seed = 1; seed <= 10; seed++) {
-    const world = new World({ seed })
+    const world = new World({ seed, ports: storePorts })
     const members = ['control-0/store', 'control-1/store', 'control-2/store'] as string[] as Ref<StoreMemberProtocol>[]
     for (const member of members) world.start(member, store, { clusterId: 'c', members, roomBytes: 64 << 10 })
     world.run(2_000)
@@ -285,7 +286,7 @@ t.test('where the disks of all but the leader are full, writes are refused for i
 // A new leader needs room for its first entry, without which nothing is known to be committed: half of what is kept is for such entries.
 t.test('where all disks are full, a new leader still learns what is committed, and reads are served', async t => {
   for (let seed = 1; seed <= 10; seed++) {
-    const world = new World({ seed })
+    const world = new World({ seed, ports: storePorts })
     const members = ['control-0/store', 'control-1/store', 'control-2/store'] as string[] as Ref<StoreMemberProtocol>[]
     for (const member of members) world.start(member, store, { clusterId: 'c', members, roomBytes: 64 << 10 })
     world.run(2_000)

@@ -2,6 +2,7 @@
 
 import t from 'tap'
 import { store } from '../../../actors/store.js'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import { machineOf, type Ref } from '../../../lib/runtime/actor/index.js'
 import { inject, World } from '../../../lib/runtime/sim/index.js'
 import { type StoppedDisk, type StoreMemberProtocol, stateOfStopped } from '../../../lib/store/member/index.js'
@@ -15,7 +16,7 @@ class Store {
   readonly events: string[] = []
 
   constructor(size: number, seed: number, entriesMax: number) {
-    this.world = new World({ seed })
+    this.world = new World({ seed, ports: storePorts })
     this.members = Array.from({ length: size }, (_, at) => `control-${at}/store`)
     this.world.onLog(({ address, event }) => void this.events.push(`${address} ${event}`))
     for (const member of this.members) this.world.start(member, store, { clusterId: 'c', members: this.members, snapshots: { entriesMax } })
@@ -83,7 +84,7 @@ for (const [size, lost] of [
 }
 
 t.test('a member that is known to have had a past is not new, even without a mark', async t => {
-  const world = new World({ seed: 1 })
+  const world = new World({ seed: 1, ports: storePorts })
   const members = ['control-0/store']
   const reasons: unknown[] = []
   world.onLog(({ event, fields }) => void (event === 'cannot begin' && reasons.push(fields.reason)))

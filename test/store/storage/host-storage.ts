@@ -1,7 +1,7 @@
 // A storage on worker threads behind the face of the suite.
 
+import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
-import { Runtime } from '../../../lib/runtime/threads/index.js'
 import type { StorageHarness } from './harness.js'
 import type { ProbeProtocol } from './probe.js'
 
@@ -20,8 +20,8 @@ const rosterUrl = new URL('./host-roster.js', import.meta.url).href
 export async function hostStorage(
   actors: readonly StorageActor[],
   to = actors[0]?.address as string
-): Promise<StorageHarness & { readonly runtime: Runtime }> {
-  const runtime = await Runtime.start({ rosterUrl })
+): Promise<StorageHarness & { readonly runtime: ClusterRuntime }> {
+  const runtime = await ClusterRuntime.start({ rosterUrl })
   for (const { address, actor, args } of actors) await runtime.startActor(address, actor, args, address)
   await runtime.startActor(probeAddress, 'probe', undefined, probeAddress)
   const must = async <T>(outcome: Promise<Outcome<T>>): Promise<T> => {
@@ -46,6 +46,6 @@ export async function hostStorage(
       }
     },
     close: () => runtime.stop()
-  } satisfies StorageHarness & { readonly runtime: Runtime }
+  } satisfies StorageHarness & { readonly runtime: ClusterRuntime }
   return harness
 }

@@ -1,6 +1,7 @@
 // The store in the simulator behind the face of the suite.
 
 import { Packr, Unpackr } from 'msgpackr'
+import { storePorts } from '../../../lib/io/simulated/index.js'
 import type { AnyActor, Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import type { StorageHarness } from './harness.js'
@@ -14,7 +15,7 @@ const unpackr = new Unpackr({ sequential: true, structures: [] })
 
 /** `to`: the member that is asked. */
 export async function simStorage(seed: number, store: AnyActor, members: readonly string[], to: string): Promise<StorageHarness> {
-  const world = new World({ seed, handover: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 } })
+  const world = new World({ seed, ports: storePorts, handover: { wireCopy: body => unpackr.unpack(packr.pack(body)), wireCopyShare: 0.5 } })
   for (const member of members) world.start(member, store, { clusterId: 'conformance', members })
   world.start(address, probe)
   const call = <T>(type: string, body: unknown): T => {

@@ -24,16 +24,16 @@ export const module =
   (owner, post) => {
     const to = owner as Ref<ModuleOwner>
     const abort = new AbortController()
-    const servers = new ModuleServers(services.addresses, moved => tell('bound', moved))
+    const network = new Network(services)
+    const servers = new ModuleServers(network.addresses, moved => tell('bound', moved))
     const tell = <K extends keyof Notices & string>(type: K, body: Parameters<Notices[K]>[0]): void => post(type, body)
     let waiting: Later<unknown> | undefined
     let files: ModuleFiles | undefined
     async function play(run: ModuleRun): Promise<void> {
-      const network = new Network(services)
       const find = findIn(network, readResolvConf(run.resolvConf))
       routeDials(network, run.pod.ip, find)
       routeLookups(find)
-      routeListens(services.addresses)
+      routeListens(network.addresses)
       Object.assign(process.env, run.env)
       const main = await mainOf(run.url, () => (files = new ModuleFiles(run.mounts, run.volumes, scratchIn(services.dataDir))))
       if (typeof main === 'string') return tell('loaded', { error: main })

@@ -3,8 +3,8 @@
 import type * as dgram from 'node:dgram'
 import type * as net from 'node:net'
 import { type Actor, type AnyActor, ask, type Flow, type Later, type Ref, Refusal } from '../../../runtime/actor/index.js'
-import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
-import { bind, refusalOf } from '../../network/index.js'
+import type { PortLoader } from '../../../runtime/threads/index.js'
+import { AddressTable, bind, refusalOf } from '../../network/index.js'
 import type { SocketAddress } from '../../sockets/index.js'
 import { openTcp, openUdp } from '../../sockets/node/index.js'
 import type { DnsAnswer, DnsOwner, DnsProtocol, DnsQuestion } from '../index.js'
@@ -50,7 +50,7 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
     on: {
       serve(ctx, _state, at) {
         const later = ctx.defer()
-        open(services, at, servers, answering).then(
+        open(new AddressTable(services.portMemory), at, servers, answering).then(
           outcome => post('opened', { later, outcome }),
           (error: Error) => {
             const { code, detail } = refusalOf(error)
@@ -74,7 +74,7 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
 }
 
 /** UDP and TCP at one place: that of the first holds for the second. */
-async function open({ addresses }: PortServices, at: SocketAddress, servers: Set<{ close(): unknown }>, answering: Answering) {
+async function open(addresses: AddressTable, at: SocketAddress, servers: Set<{ close(): unknown }>, answering: Answering) {
   const { socket, ...place } = await bind(addresses, { ...at, transport: 'UDP' }, openUdp)
   servers.add(closing(socket, () => addresses.note('UDP', at.address, at.port, null)))
   socket.on('message', (bytes, client) => datagram(bytes, client, socket, answering))

@@ -3,7 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http2'
 import type { Actor, AnyActor, Later, PortFactory, Ref, Refusal } from '../../../runtime/actor/index.js'
 import { refuse } from '../../../runtime/actor/index.js'
-import { bind } from '../../network/listening.js'
+import { listenAt } from '../../network/index.js'
 import type { GrpcCall, GrpcListenOptions, GrpcOwner, GrpcProtocol } from '../index.js'
 import type { Call } from './call.js'
 import { GrpcListener, type ListenerEvents } from './listener.js'
@@ -113,7 +113,7 @@ function listen(
   } catch (error) {
     return done(refuse('invalid', String(error))) // Of certificates that are none.
   }
-  bind(listener, options, outcome => {
+  listenAt(listener, options, outcome => {
     if ('port' in outcome) state.listeners.set(`${options.address} ${outcome.port}`, listener)
     done(outcome)
   })

@@ -11,7 +11,7 @@ import {
   refuse
 } from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
-import { bind } from '../../network/listening.js'
+import { AddressTable, listenAt } from '../../network/index.js'
 import type { SocketAddress } from '../../sockets/index.js'
 import {
   bufferedBytesMax,
@@ -55,12 +55,12 @@ interface State {
 export const http =
   (services?: PortServices): PortFactory =>
   (owner, post) => {
-    let idLast = 0
+    const addresses = services && new AddressTable(services.portMemory)
     const exchanges = new Map<number, Exchange>()
     const streams = httpStreams(services, machineOf(owner), exchanges, settled => post('settled', settled))
     const events = {
-      nameOf: (address: string) => services?.addresses.nameOf(address) ?? address,
-      exchangeId: () => ++idLast,
+      nameOf: (address: string) => addresses?.nameOf(address) ?? address,
+      exchangeId: counter(),
       request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
       closed: (exchange: Exchange) => (exchange.answered ? undefined : post('gone', exchange))
     }
@@ -147,7 +147,7 @@ function listen(
   done: (outcome: { readonly port: number } | Refusal) => void
 ): void {
   const listener = new HttpListener(options, events)
-  bind(listener, options, outcome => {
+  listenAt(listener, options, outcome => {
     if ('port' in outcome) state.listeners.set(keyOf({ ...options, port: outcome.port }), listener)
     done(outcome)
   })
@@ -220,4 +220,9 @@ function take(state: State, id: number): Exchange | undefined {
   const exchange = state.exchanges.get(id)
   state.exchanges.delete(id)
   return exchange
+}
+
+function counter(): () => number {
+  let last = 0
+  return () => ++last
 }

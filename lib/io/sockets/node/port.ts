@@ -16,13 +16,14 @@ import {
 } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
-import { bind, Network, refusalOf } from '../../network/index.js'
+import { bind, Network, refusalOf, setFirewall } from '../../network/index.js'
 import {
   connectionsMax,
   type Destination,
   decisionTimeoutMs,
   type ExchangeRequest,
   type FetchRequest,
+  type Firewall,
   type HeardPiece,
   type Listener,
   type ListenOptions,
@@ -68,13 +69,9 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     closeListener: (_, __, listener) => sockets.closeListener(listener),
     probe: (ctx, _, listener) => sockets.begin(ctx, sockets.probe(listener)),
     locate: (_, __, { transport, ...at }) => sockets.network.locate(transport, at),
-    moved: (_, __, { from, to }) => void sockets.network.services.addresses.note(from.transport, from.address, from.port, to),
-    place: (_, __, place) => void sockets.network.services.addresses.place(place),
-    fence: (ctx, _, fences) =>
-      sockets.begin(
-        ctx,
-        fromPromise(() => sockets.network.services.directory.fence(fences))
-      ),
+    moved: (_, __, { from, to }) => void sockets.network.addresses.note(from.transport, from.address, from.port, to),
+    place: (_, __, place) => void sockets.network.addresses.place(place),
+    fence: (ctx, _, firewall) => sockets.begin(ctx, sockets.fence(firewall)),
     dial: (ctx, _, options) => sockets.begin(ctx, dial(sockets.network, sockets.machine, options)),
     fetch: (ctx, _, request: FetchRequest) => sockets.begin(ctx, fetchOnce(sockets.network, sockets.machine, request)),
     exchange: (ctx, _, request: ExchangeRequest) => sockets.begin(ctx, exchange(sockets.network, sockets.machine, request)),
@@ -156,11 +153,15 @@ class Sockets {
   reserve(listener: Listener & { readonly promised?: boolean }): Work<Place> {
     return fromPromise(async () => {
       if (!isListenable(listener)) throw invalid(listener)
-      const { addresses } = this.network.services
+      const { addresses } = this.network
       const { socket, ...place } = await bind<{ close(): unknown }>(addresses, listener, listener.transport === 'TCP' ? openTcp : openUdp)
       await new Promise<void>(resolve => (socket as net.Server).close(() => resolve()))
       return place
     })
+  }
+
+  fence(firewall: Firewall): Work<void> {
+    return fromPromise(() => setFirewall(this.network.services.directory, firewall))
   }
 
   closeListener(listener: Listener): void {
@@ -169,7 +170,7 @@ class Sockets {
   }
 
   probe({ transport, address, port }: Listener): Work<boolean> {
-    const at = this.network.services.addresses.standIn(address)
+    const at = this.network.addresses.standIn(address)
     return fromPromise(async () => {
       try {
         const { socket } = transport === 'TCP' ? await openTcp(at, port) : await openUdp(at, port)
@@ -219,7 +220,7 @@ class Sockets {
 
   async #listenTcp(options: ListenOptions): Promise<Opened> {
     const { address, serves } = options
-    const { socket: server, ...bound } = await bind(this.network.services.addresses, options, openTcp)
+    const { socket: server, ...bound } = await bind(this.network.addresses, options, openTcp)
     const asked = { address, port: options.port === 0 ? bound.port : options.port }
     server.on('connection', socket => (serves === undefined ? this.#accept(socket, asked) : this.#serve(socket, serves, asked)))
     return this.#opened({ ...asked, transport: 'TCP' }, bound, () => server.close())
@@ -227,7 +228,7 @@ class Sockets {
 
   async #listenUdp(options: ListenOptions): Promise<Opened> {
     const { address, serves } = options
-    const { socket, ...bound } = await bind(this.network.services.addresses, options, openUdp)
+    const { socket, ...bound } = await bind(this.network.addresses, options, openUdp)
     const asked = { address, port: options.port === 0 ? bound.port : options.port }
     const ids = new Map<UdpSession, number>()
     const begun = (session: UdpSession): boolean => {
@@ -253,7 +254,7 @@ class Sockets {
     const key = listenerKey(asked)
     const closeOnce = (): void => {
       if (!this.#servers.delete(key)) return
-      this.network.services.addresses.note(asked.transport, asked.address, asked.port, null)
+      this.network.addresses.note(asked.transport, asked.address, asked.port, null)
       close()
     }
     this.#servers.set(key, { asked, close: closeOnce })

@@ -1,7 +1,8 @@
 // ServicePlace: where one of the pods behind a Service answers, for requests that this server makes itself.
 
-import { type Destination, endpointAt } from '../../../io/sockets/index.js'
+import type { Destination } from '../../../io/sockets/index.js'
 import { type EndpointSlice, type Endpoints, endpointSliceKind, type Service } from '../../kinds/index.js'
+import { endpointAt } from '../../network/index.js'
 import { type ApiObject, errors } from '../../object/index.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { Serving } from '../serving.js'

@@ -2,9 +2,10 @@
 //
 // Served are Ingresses without a class, those of `nginx`, whose controller nobody could run here, and those whose class names this router.
 
-import { type Destination, endpointAt } from '../../../io/sockets/index.js'
+import type { Destination } from '../../../io/sockets/index.js'
 import type { EndpointSlice, Ingress, IngressClass, Secret, Service } from '../../kinds/index.js'
 import type { Canary, RoutedCertificate, RoutedHost, RoutedPath, RouteOptions } from '../../network/index.js'
+import { endpointAt } from '../../network/index.js'
 import { objectKey } from '../../object/index.js'
 import { serviceNameLabel } from '../endpoints/endpoint-plan.js'
 import { type Annotations, annotationsOf, canaryOf, isCanary, routeOptionsOf } from './ingress-annotations.js'

@@ -1,9 +1,10 @@
 // HttpExtender: an extender that is asked over HTTP, as KubeSchedulerConfiguration and k8s.io/kube-scheduler/extender/v1 specify.
 
-import { type Destination, endpointAt, fetchFault, type SocketsProtocol } from '../../../io/sockets/index.js'
+import { type Destination, fetchFault, type SocketsProtocol } from '../../../io/sockets/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { type ApiClient, resources } from '../../client/index.js'
+import { endpointAt } from '../../network/index.js'
 import { type ExtenderSettings, extenderUrl } from '../config/extender-fields.js'
 import type { NodeInfo } from '../framework/node-info.js'
 import { type Rejection, rejection, scoreMax } from '../framework/plugin.js'

@@ -1,11 +1,10 @@
 // Cluster run: a whole cluster, users and watchers, a nemesis; then peace, first without a minority of the stores if the seed says
 // so, in which everything must become what was asked for; then the verdict.
 
-import { httpPortOf, resourcesPortOf } from '../../../io/http/index.js'
-import { SimulatedSockets } from '../../../io/sockets/index.js'
+import { clusterPorts } from '../../../io/simulated/index.js'
 import { ApiClient, type ApiRef, type Resource, resources } from '../../../kubernetes/client/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
-import { InjectionLog, type LogRecord, Nemesis, type PortMaker, rootMachine, World } from '../../../runtime/sim/index.js'
+import { InjectionLog, type LogRecord, Nemesis, rootMachine, World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
 import type { StoreMemberProtocol } from '../../../store/member/index.js'
 import type { StoreRef } from '../../../store/storage/index.js'
@@ -76,7 +75,7 @@ export class ClusterRun {
     this.#running = { stopping: false, operationsLeft: plan.operationsMax }
     this.#world = new World({
       seed: plan.seed,
-      ports: portsOf(cast),
+      ports: clusterPorts(cast.resources),
       disk: { syncUs: plan.syncUs },
       handover: cast,
       onlooker: listener.onlooker
@@ -377,14 +376,5 @@ export class ClusterRun {
       if (caughtUp || this.#world.nowMs >= limitMs) return states
       this.#world.run(this.#world.nowMs + pollMs)
     }
-  }
-}
-
-function portsOf(cast: ClusterCast): Record<string, PortMaker> {
-  const sockets = new SimulatedSockets()
-  return {
-    http: httpPortOf as unknown as PortMaker,
-    resources: (() => resourcesPortOf(cast.resources)) as unknown as PortMaker,
-    sockets: sockets.port
   }
 }

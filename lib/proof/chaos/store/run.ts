@@ -1,6 +1,7 @@
 // Store run: members of a store, clients and watchers, a nemesis; then peace, first for a majority if the seed says so, in which
 // all must find their way back; then the verdict.
 
+import { storePorts } from '../../../io/simulated/index.js'
 import { machineOf, type Ref } from '../../../runtime/actor/index.js'
 import { InjectionLog, isDamage, type LogRecord, Nemesis, type Pending, rootMachine, World } from '../../../runtime/sim/index.js'
 import { forkSeed, type Random, seededRandom } from '../../../runtime/std/index.js'
@@ -61,6 +62,7 @@ export class StoreRun {
     this.#running = { stopping: false, operationsLeft: plan.operationsMax, alarms: 0 }
     this.#world = new World({
       seed: forkSeed(random),
+      ports: storePorts,
       disk: { syncUs: plan.syncUs },
       handover: cast,
       onlooker: listener.onlooker

@@ -5,7 +5,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type Mark, someMark } from '../../../io/disk/index.js'
+import { type Mark, someMark } from '../../actor/index.js'
 import { crc32c } from '../../std/index.js'
 
 /** The sequence, the length and a checksum of both, as 32-bit numbers. They lie within one sector, which a disk writes whole. */

@@ -6,7 +6,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../../io/disk/index.js'
+import { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
 import { JournalMark } from './journal-mark.js'
 
 const aheadBytes = 1 << 20

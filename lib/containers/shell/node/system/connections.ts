@@ -137,7 +137,7 @@ export class Connection extends Stream {
 
 /** Listens on the pod's address until the process ends. Answers a function that waits for the next connection. */
 export async function listen(process: Process, port: number): Promise<() => Promise<Connection>> {
-  const { addresses } = process.host.network.services
+  const { addresses } = process.host.network
   const address = process.host.run.podIp || loopback
   const waiting: net.Socket[] = []
   const came = new Condition()

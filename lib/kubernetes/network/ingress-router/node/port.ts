@@ -83,7 +83,6 @@ interface Listening {
 }
 
 class Router {
-  readonly #services: PortServices
   readonly #network: Network
   readonly #listening = new Map<number, Listening>()
   readonly #offering = new Set<Duplex>() // Node's servers forget a connection that offers an upgrade.
@@ -93,7 +92,6 @@ class Router {
   #work: Promise<unknown> = Promise.resolve()
 
   constructor(services: PortServices) {
-    this.#services = services
     this.#network = new Network(services)
   }
 
@@ -129,7 +127,7 @@ class Router {
         server.once('error', reject)
         server.listen(candidate, address, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
       })
-    const { socket: server, ...at } = await bind(this.#services.addresses, { transport: 'TCP', address: this.#table.address, port }, open)
+    const { socket: server, ...at } = await bind(this.#network.addresses, { transport: 'TCP', address: this.#table.address, port }, open)
     const isSecure = port === securePort
     server.on('error', () => undefined)
     server.on('clientError', (_error, socket) => void socket.destroy())
@@ -249,7 +247,7 @@ class Router {
     for (const [port, { server }] of this.#listening) {
       server.close()
       server.closeAllConnections()
-      this.#services.addresses.note('TCP', this.#table.address, port, null)
+      this.#network.addresses.note('TCP', this.#table.address, port, null)
     }
     this.#listening.clear()
     for (const socket of this.#offering) socket.destroy()

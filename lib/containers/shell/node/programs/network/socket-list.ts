@@ -19,7 +19,7 @@ interface Served {
 /** Those of the transports that are asked for: `-t`, `-u`; default: all. */
 function served({ host }: Process, options: Options): readonly Served[] {
   const [network, podIp] = [host.network, host.run.podIp]
-  const ports = podIp === undefined ? [] : network.services.addresses.portsOf(podIp)
+  const ports = podIp === undefined ? [] : network.addresses.portsOf(podIp)
   const asked = [...(options.has('t') ? ['TCP'] : []), ...(options.has('u') ? ['UDP'] : [])]
   return ports.filter(({ transport }) => asked.length === 0 || asked.includes(transport))
 }

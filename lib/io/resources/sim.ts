@@ -1,0 +1,9 @@
+// The simulated resources port. What was generated at build time is handed to it as data.
+
+import { type Actor, type Refusal, refuse } from '../../runtime/actor/index.js'
+import type { ResourcesProtocol } from './protocol.js'
+
+export function resourcesPortOf(files: ReadonlyMap<string, Uint8Array>): Actor<ResourcesProtocol, void, null> {
+  const read = (name: string): Uint8Array | Refusal => files.get(name) ?? refuse('not found', `no resource ${name}`)
+  return { name: 'resources', init: () => null, on: { read: (_ctx, _state, { name }) => read(name) } }
+}
