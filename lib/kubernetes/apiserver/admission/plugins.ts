@@ -1,7 +1,6 @@
 // Plugins: all admission plugins, in upstream's order (pkg/kubeapiserver/options/plugins.go, AllOrderedPlugins). A new one is one line
 // here, above the last, so that lines of several branches merge by themselves (.gitattributes).
 
-import { definitionNames } from '../crd/crd-names.js'
 import { certificateApproval, certificateSigning } from './certificates/approval.js'
 import { certificateRequester } from './certificates/requester.js'
 import { certificateSignature } from './certificates/signature.js'
@@ -9,6 +8,7 @@ import { certificateSubjectRestriction } from './certificates/subject-restrictio
 import type { Plugin } from './plugin.js'
 import { claimResize } from './plugins/claim-resize.js'
 import { objectLifecycle } from './plugins/crd-lifecycle.js'
+import { definitionNames } from './plugins/crd-names.js'
 import { defaultIngressClass } from './plugins/default-ingress-class.js'
 import { defaultStorageClass } from './plugins/default-storage-class.js'
 import { defaultTolerationSeconds } from './plugins/default-toleration-seconds.js'

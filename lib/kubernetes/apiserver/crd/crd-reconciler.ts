@@ -12,11 +12,11 @@ import {
   withCondition
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
+import { judged } from '../admission/plugins/crd-names.js'
 import type { Send } from '../context/loopback.js'
 import type { Serving } from '../serving.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
-import { judged } from './crd-names.js'
 import type { Definition } from './crd-registry.js'
 
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'

@@ -2,13 +2,13 @@
 // group is approved; the entry in managedFields is as that of upstream's controllers. A new one is stored without conditions, as upstream's,
 // and gets them in a write of its own (crd-reconciler.ts): who watches for `Established` waits for a change.
 
-import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type CustomResourceDefinition, judgeApproval, judgeNames } from '../../kinds/index.js'
-import { type ApiObject, formatTime, type ManagedFieldsEntry, updateManagedFields } from '../../object/index.js'
-import type { Plugin } from '../admission/plugin.js'
-import type { Resource } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
-import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import { type CustomResourceDefinition, judgeApproval, judgeNames } from '../../../kinds/index.js'
+import { type ApiObject, formatTime, type ManagedFieldsEntry, updateManagedFields } from '../../../object/index.js'
+import type { Resource } from '../../resources/catalogue.js'
+import type { Serving } from '../../serving.js'
+import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
+import type { Plugin } from '../plugin.js'
 
 const none: readonly never[] = []
 
