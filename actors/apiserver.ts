@@ -168,7 +168,7 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
   server.useSchemas(file.value)
   const endpoint = args.listen === undefined ? undefined : yield* listen(ctx, args.listen, args.settings?.proxies?.caPem)
   if (args.listen !== undefined && endpoint === undefined) return
-  const problem = yield* awaitFamilyFault(server.serving)
+  const problem = yield* awaitFamilyFault(server.serving, (args.ranges ?? rangesDefault).serviceCidrs)
   if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
   const { rootCaPem, nameServers = [], hasNodes = true, advertised } = args
   const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, isPlain: args.settings?.isPlain === true }

@@ -3,7 +3,7 @@
 
 import type { ApiObject } from '../../object/index.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from '../storage/storage.js'
 import type { Admission } from './plugin.js'
 
 export interface GroupVersionResource {
@@ -56,7 +56,7 @@ function namedAs(view: Resource, subresource: string): Named {
 }
 
 /** The other versions and groups under which the same objects are served. */
-export const equivalentsOf = ({ catalogue }: Serving, { asked: { view }, subresource }: Attributes): readonly Named[] =>
+export const equivalentsOf = ({ catalogue }: CacheReader, { asked: { view }, subresource }: Attributes): readonly Named[] =>
   catalogue.all.flatMap(other => {
     const isSame = other !== view && other.stored.storedUnder === view.stored.storedUnder
     const hasPart = subresource === '' || other.kind.subresources.some(({ name }) => name === subresource)

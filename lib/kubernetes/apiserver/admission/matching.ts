@@ -4,8 +4,8 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type MatchRule, namespaceKind } from '../../kinds/index.js'
 import { errors, type LabelSelector, matchesLabels, type StatusError, selectorOf } from '../../object/index.js'
-import type { Serving } from '../serving.js'
 import { findEntry } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
 import { type Attributes, equivalentsOf, labelsOf, type Named } from './attributes.js'
 
 export interface Criteria {
@@ -18,12 +18,12 @@ export interface Criteria {
 }
 
 /** How the request is named to whom it is for; undefined: it is not for him. Throws if its namespace is not there. */
-export function* matched(serving: Serving, attributes: Attributes, criteria: Criteria): Flow<Named | undefined> {
+export function* matched(reader: CacheReader, attributes: Attributes, criteria: Criteria): Flow<Named | undefined> {
   if (!selectsObject(criteria.objectSelector, attributes)) return undefined
-  if (ruled(serving, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
-  const named = criteria.rules === undefined ? attributes.asked : ruled(serving, attributes, criteria.rules, criteria.matchPolicy)
+  if (ruled(reader, attributes, criteria.excluded ?? [], criteria.matchPolicy) !== undefined) return undefined
+  const named = criteria.rules === undefined ? attributes.asked : ruled(reader, attributes, criteria.rules, criteria.matchPolicy)
   if (named === undefined || isEmpty(criteria.namespaceSelector)) return named
-  const isSelected = yield* selectsNamespace(serving, criteria.namespaceSelector as LabelSelector, attributes)
+  const isSelected = yield* selectsNamespace(reader, criteria.namespaceSelector as LabelSelector, attributes)
   return isSelected ? named : undefined
 }
 
@@ -32,11 +32,11 @@ const isEmpty = (selector: LabelSelector | undefined): boolean =>
 
 // Rules --------------------------------------------------------------------------------------------
 
-function ruled(serving: Serving, attributes: Attributes, rules: readonly MatchRule[], policy = 'Equivalent'): Named | undefined {
+function ruled(reader: CacheReader, attributes: Attributes, rules: readonly MatchRule[], policy = 'Equivalent'): Named | undefined {
   const { asked } = attributes
   if (rules.some(rule => covers(rule, asked, attributes))) return asked
   if (policy === 'Exact' || rules.length === 0) return undefined
-  const others = equivalentsOf(serving, attributes)
+  const others = equivalentsOf(reader, attributes)
   for (const rule of rules) {
     const other = others.find(named => covers(rule, named, attributes))
     if (other !== undefined) return other
@@ -70,14 +70,14 @@ function selectsObject(selector: LabelSelector | undefined, { admission: { objec
 
 /** What is in no namespace is selected; a namespace goes by its own labels. */
 function* selectsNamespace(
-  serving: Serving,
+  reader: CacheReader,
   selector: LabelSelector,
   { admission, asked, subresource, namespace }: Attributes
 ): Flow<boolean> {
   if (namespace === '') return true
   const isItself = asked.resource.resource === 'namespaces' && subresource === '' && ['CREATE', 'UPDATE'].includes(admission.operation)
   if (isItself) return matchesLabels(selectorOf(selector), labelsOf(admission.object))
-  const entry = yield* findEntry(serving, namespaceKind, namespace)
+  const entry = yield* findEntry(reader, namespaceKind, namespace)
   if (entry === undefined) throw namespaceMissing(namespace)
   return matchesLabels(selectorOf(selector), entry.selectable.labels)
 }

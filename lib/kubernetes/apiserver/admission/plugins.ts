@@ -67,6 +67,5 @@ export const plugins: readonly Plugin[] = [
   roleEscalation,
   serviceAllocation,
   serviceEndpoints,
-  deviceAdmin,
   resourceQuota
 ]

@@ -19,8 +19,7 @@ import {
 } from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
-import type { Serving } from '../serving.js'
-import { hasOtherVersions, Versions } from './versions.js'
+import { hasOtherVersions, type Scheme, Versions } from './versions.js'
 
 /** What an object is: the kind of the request, or that of its subresource. */
 type Typed = Pick<Expected, 'apiVersion' | 'schemaName'>
@@ -28,14 +27,14 @@ type Typed = Pick<Expected, 'apiVersion' | 'schemaName'>
 const typedOf = ({ resource }: Call): Typed => ({ apiVersion: resource.apiVersion, schemaName: resource.kind.schemaName })
 
 /** Sets the entries of a new object: all of it is its creator's. */
-export function attributeNew(serving: Serving, call: Call, object: ApiObject, { apiVersion, schemaName } = typedOf(call)): void {
-  const typed = { schemas: serving.schemas, schemaName }
-  setEntries(object, updateManagedFields(object, undefined, managerOf(serving, call, apiVersion), typed, []))
+export function attributeNew(scheme: Scheme, call: Call, object: ApiObject, { apiVersion, schemaName } = typedOf(call)): void {
+  const typed = { schemas: scheme.schemas, schemaName }
+  setEntries(object, updateManagedFields(object, undefined, managerOf(scheme, call, apiVersion), typed, []))
 }
 
 /** Sets the entries of `object`, which is made of `old`. */
 export function* attribute(
-  serving: Serving,
+  scheme: Scheme,
   call: Call,
   object: ApiObject,
   old: ApiObject,
@@ -47,11 +46,11 @@ export function* attribute(
   const stated = target.subresource === '' ? statedEntries(object.metadata.managedFields, live) : live
   const faults = stated === live ? [] : validateManagedFields(stated, 'metadata.managedFields')
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
-  const manager = managerOf(serving, call, apiVersion)
-  let entries = updateManagedFields(object, old, manager, { schemas: serving.schemas, schemaName }, stated)
+  const manager = managerOf(scheme, call, apiVersion)
+  let entries = updateManagedFields(object, old, manager, { schemas: scheme.schemas, schemaName }, stated)
   if (hasOtherVersions(entries, apiVersion)) {
     try {
-      const versions = new Versions(serving, resource)
+      const versions = new Versions(scheme, resource)
       entries = (yield* versions.settled(entries, withoutEntries(old), withoutEntries(object), resetFields(call))).entries
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
@@ -61,7 +60,7 @@ export function* attribute(
   setEntries(object, entries)
 }
 
-export const managerOf = ({ ctx }: Serving, call: Call, apiVersion: string): FieldManager => ({
+export const managerOf = ({ ctx }: Scheme, call: Call, apiVersion: string): FieldManager => ({
   manager: call.query.get('fieldManager') || managerOfAgent(call.agent),
   apiVersion,
   time: formatTime(ctx.clusterMs),

@@ -15,13 +15,22 @@ import {
   fieldsStated,
   intersection,
   type ManagedFieldsEntry,
+  type Schemas,
   settle,
   type TypedBy,
   withoutFields
 } from '../../object/index.js'
+import type { CrdReader } from '../crd/crd-registry.js'
+import type { Egress } from '../remote/call.js'
 import { convertedAs } from '../request/conversion.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
+import type { Decoder } from '../resources/schemas.js'
+
+/** The types of all kinds, and what converts between their versions (upstream's runtime.Scheme). A conversion may call a webhook. */
+export interface Scheme extends Egress, CrdReader {
+  readonly schemas: Schemas
+  readonly decoders: Decoder
+}
 
 type Fields = Record<string, unknown>
 
@@ -32,12 +41,12 @@ export const hasOtherVersions = (entries: readonly Owned[], apiVersion: string):
   entries.some(entry => entry.apiVersion !== apiVersion)
 
 export class Versions {
-  readonly #serving: Serving
+  readonly #scheme: Scheme
   /** That of the request. */
   readonly #resource: Resource
 
-  constructor(serving: Serving, resource: Resource) {
-    this.#serving = serving
+  constructor(scheme: Scheme, resource: Resource) {
+    this.#scheme = scheme
     this.#resource = resource
   }
 
@@ -87,7 +96,7 @@ export class Versions {
 
   /** A version that its definition lists but does not serve has no view of its own: it counts as the request's. */
   #viewOf(apiVersion = ''): Resource | undefined {
-    const { catalogue, definitions } = this.#serving
+    const { catalogue, definitions } = this.#scheme
     const own = this.#resource
     if (apiVersion === own.apiVersion) return own
     const view = catalogue.ofKind(apiVersion, own.kind.kind)
@@ -96,18 +105,18 @@ export class Versions {
   }
 
   #typed({ kind }: Resource): TypedBy {
-    return { schemas: this.#serving.schemas, schemaName: kind.schemaName }
+    return { schemas: this.#scheme.schemas, schemaName: kind.schemaName }
   }
 
   *#as(object: Fields, from: Resource, to: Resource): Flow<Fields> {
     if (from === to) return object
     const given = from.kind.schema === undefined ? this.#decoded(object, from) : object
-    return (yield* convertedAs(this.#serving, given as unknown as ApiObject, from, to)) as unknown as Fields
+    return (yield* convertedAs(this.#scheme, given as unknown as ApiObject, from, to)) as unknown as Fields
   }
 
   /** Built-in kinds convert what Go could hold: no nulls, and every struct, even if all of it was taken away. */
   #decoded(object: Fields, { kind: { schemaName } }: Resource): Fields {
-    const { decoders, schemas } = this.#serving
+    const { decoders, schemas } = this.#scheme
     const decoded = (decoders.get(schemaName)?.(cloneJson(object)).object ?? object) as Fields
     return { ...Object.fromEntries((schemas.get(schemaName)?.structs ?? []).map(name => [name, {}])), ...decoded }
   }

@@ -6,7 +6,7 @@ import type { Kind } from '../../kinds/index.js'
 import { type ApiObject, formatTime } from '../../object/index.js'
 import { keyOf, type Resource } from '../resources/catalogue.js'
 import { makeUid } from '../resources/uid.js'
-import type { Serving } from '../serving.js'
+import type { Storage } from '../storage/storage.js'
 
 const writeTimeoutMs = 5_000
 
@@ -17,13 +17,13 @@ export interface Default {
 }
 
 /** None of a kind that is not served. */
-export function defaultsOf({ catalogue }: Serving, kind: Kind, objects: readonly ApiObject[]): Default[] {
+export function defaultsOf({ catalogue }: Storage, kind: Kind, objects: readonly ApiObject[]): Default[] {
   const resource = catalogue.get(kind.group, kind.version, kind.plural)
   return resource === undefined ? [] : objects.map(object => ({ resource, object }))
 }
 
 /** False: some are there, or it cannot be known. */
-export function* createAll({ ctx, cache, store }: Serving, all: readonly Default[]): Flow<boolean> {
+export function* createAll({ ctx, cache, store }: Storage, all: readonly Default[]): Flow<boolean> {
   const compares: StoreCompare[] = []
   const success: StoreOp[] = []
   const creationTimestamp = formatTime(ctx.clusterMs)

@@ -3,10 +3,10 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Kind, serviceKind } from '../../kinds/index.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from '../storage/storage.js'
 
 /** `make` makes what is missing: now, and whenever the Service is gone. */
-export function* keepOwnService({ cache, ctx }: Serving, make: () => Flow<void>): Flow<void> {
+export function* keepOwnService({ cache, ctx }: CacheReader, make: () => Flow<void>): Flow<void> {
   yield* make()
   let isBusy = false
   const remake = function* (): Flow<void> {

@@ -3,29 +3,25 @@
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
-import { type Kind, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
+import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
 import { firstServiceRange } from '../../names/index.js'
-import type { ApiObject } from '../../object/index.js'
-import type { Serving } from '../serving.js'
+import { cachedEntry } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 
 const retryMs = 200
 const triesMax = 10 // A store that does not answer for so long is told of by itself.
 
 /** What is wrong with this server's ranges for the objects that it found, once it has read them. */
-export function* awaitFamilyFault(serving: Serving): Flow<string | undefined> {
+export function* awaitFamilyFault(reader: CacheReader, serviceCidrs: readonly string[]): Flow<string | undefined> {
   for (let tries = 0; tries < triesMax; tries++) {
-    const loaded = yield* ask(serving.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+    const loaded = yield* ask(reader.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     if (loaded.ok) break
     yield* sleep('real', retryMs)
   }
-  const found = <T extends ApiObject>(kind: Kind<T>, path: string): T | undefined => {
-    const cacher = serving.cache.cacherOf(kind as unknown as Kind)
-    return cacher.get(`${cacher.prefix}${path}`)?.object() as T | undefined
-  }
-  const service = found(serviceKind, 'default/kubernetes')
-  const range = found(serviceCIDRKind, firstServiceRange)
-  return familyFault(service?.spec.clusterIP, range?.spec.cidrs, serving.ranges.serviceCidrs)
+  const service = cachedEntry(reader, serviceKind, 'kubernetes', 'default')?.object() as Service | undefined
+  const range = cachedEntry(reader, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
+  return familyFault(service?.spec.clusterIP, range?.spec.cidrs, serviceCidrs)
 }
 
 /** `address`: of the API's own Service; `before`: the ranges it was made with, if that is known; `now`: those that the server was given. */

@@ -8,16 +8,17 @@ import {
   type CustomResourceDefinition,
   cleanupFinalizer,
   customResourceDefinitionKind,
+  judgeApproval,
+  judgeNames,
   type Kind,
   withCondition
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
-import { judged } from '../admission/plugins/crd-names.js'
 import type { Send } from '../context/loopback.js'
-import type { Serving } from '../serving.js'
+import { cachedEntry } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
-import type { Definition } from './crd-registry.js'
+import type { CrdReader, Definition } from './crd-registry.js'
 
 const definitionsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions'
 const firstWaitMs = 20
@@ -27,19 +28,19 @@ const waitMaxMs = 1000 // For objects that somebody holds.
 const task = (uid: string, goes: boolean): string => `${goes ? 'empty' : 'name'} ${uid}`
 
 export class CrdReconciler {
-  readonly #serving: Serving
+  readonly #reader: CrdReader
   readonly #send: Send
   readonly #busy = new Set<string>()
 
-  constructor(serving: Serving, send: Send) {
-    this.#serving = serving
+  constructor(reader: CrdReader, send: Send) {
+    this.#reader = reader
     this.#send = send
   }
 
   /** Whenever definitions have changed. */
   follow(cacher: Cacher): void {
-    this.#serving.definitions.follow(cacher)
-    for (const definition of this.#serving.definitions.all) {
+    this.#reader.definitions.follow(cacher)
+    for (const definition of this.#reader.definitions.all) {
       const { isTerminating, holdsObjects, isContested } = definition
       if (isTerminating ? holdsObjects : isContested) this.#start(definition, isTerminating)
     }
@@ -48,12 +49,12 @@ export class CrdReconciler {
   #start({ name, uid }: Definition, goes: boolean): void {
     if (this.#busy.has(task(uid, goes))) return
     this.#busy.add(task(uid, goes))
-    this.#serving.ctx.run(this.#work(name, uid, goes))
+    this.#reader.ctx.run(this.#work(name, uid, goes))
   }
 
   *#work(name: string, uid: string, goes: boolean): Flow<void> {
     try {
-      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+      yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
       if (goes) yield* this.#empty(name, uid)
       else yield* this.#name(name)
     } finally {
@@ -65,17 +66,17 @@ export class CrdReconciler {
     for (let round = 0; ; round++) {
       const definition = this.#read(name)
       if (definition === undefined) return
-      const status = judged(this.#serving, definition)
+      const status = judged(this.#reader, definition)
       if (status === definition.status || (yield* this.#write(definition, { status })) < 300) return
       yield* sleep('real', Math.min(waitMaxMs, firstWaitMs * 4 ** round))
-      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+      yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
     }
   }
 
   /** Deletes the objects of a definition, and then lets it go. */
   *#empty(name: string, uid: string): Flow<void> {
     for (let round = 0; ; round++) {
-      const found = this.#serving.definitions.get(name)
+      const found = this.#reader.definitions.get(name)
       const definition = this.#read(name)
       if (found?.uid !== uid || !found.holdsObjects || definition === undefined) return
       // As it is stored: nobody else has to convert what only goes.
@@ -92,13 +93,13 @@ export class CrdReconciler {
       if (round === 2) yield* this.#write(definition, { status: this.#told(definition, underWay) })
       for (const path of places) yield* this.#send('DELETE', path)
       yield* sleep('real', Math.min(waitMaxMs, firstWaitMs * 4 ** round))
-      yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+      yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
     }
   }
 
   /** Collections that are not empty. */
   #placesOf(kind: Kind): string[] {
-    const { cache, catalogue } = this.#serving
+    const { cache, catalogue } = this.#reader
     const { stored } = catalogue.of(kind)
     const cacher = cache.cacherOf(stored)
     const namespaces = new Set<string>()
@@ -113,12 +114,12 @@ export class CrdReconciler {
   }
 
   #told({ status = {} }: CustomResourceDefinition, condition: Condition): CustomResourceDefinition['status'] {
-    return withCondition(status, condition, formatTime(this.#serving.ctx.clusterMs))
+    return withCondition(status, condition, formatTime(this.#reader.ctx.clusterMs))
   }
 
   #read(name: string): CustomResourceDefinition | undefined {
-    const cacher = this.#serving.cache.cacherOf(customResourceDefinitionKind as unknown as Kind)
-    return cacher.get(cacher.prefix + name)?.object() as CustomResourceDefinition | undefined
+    const entry = cachedEntry(this.#reader, customResourceDefinitionKind as unknown as Kind, name)
+    return entry?.object() as CustomResourceDefinition | undefined
   }
 
   /** Only what was read is written over. */
@@ -136,3 +137,24 @@ const underWay: Condition = {
 }
 const done: Condition = { type: 'Terminating', status: 'False', reason: 'InstanceDeletionCompleted', message: 'removed all instances' }
 const never: Condition = { type: 'Terminating', status: 'False', reason: 'NeverEstablished', message: 'resource was never established' }
+
+/** The status with what is to be said of its names now; the same if that is said already. */
+export function judged({ ctx, definitions }: CrdReader, definition: CustomResourceDefinition): CustomResourceDefinition['status'] {
+  const { name } = definition.metadata
+  const others = [...definitions.all].filter(other => other.group === definition.spec.group && other.name !== name)
+  const taken = others.map(({ acceptedNames }) => acceptedNames)
+  const now = formatTime(ctx.clusterMs)
+  return judgeApproval(definition, judgeNames(definition, taken, now), now)
+}
+
+const pauseMs = 2
+const pausesMax = 2500
+
+/** Waits until the definitions that are new now have their conditions. So who has made one can use its kind at once. */
+export function* awaitJudged({ ctx, definitions }: CrdReader): Flow<void> {
+  yield* ask(ctx.self, freshTimeoutMs, 'fresh')
+  const waiting = [...definitions.all].filter(({ isNew }) => isNew)
+  for (let pauses = 0; pauses < pausesMax && waiting.some(({ name }) => definitions.get(name)?.isNew === true); pauses++) {
+    yield* sleep('real', pauseMs)
+  }
+}

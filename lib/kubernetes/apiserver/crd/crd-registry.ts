@@ -6,6 +6,7 @@
 import { type CustomResourceDefinition, cleanupFinalizer, customKinds, isServed, type Kind, servedVersions } from '../../kinds/index.js'
 import { findCondition } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
+import type { CacheReader } from '../storage/storage.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 import { outlineOf } from './outline.js'
@@ -30,6 +31,10 @@ export interface Definition {
   /** The names of all that it lists, served or not. */
   readonly versions: readonly string[]
   readonly kinds: readonly Kind[]
+}
+
+export interface CrdReader extends CacheReader {
+  readonly definitions: CrdRegistry
 }
 
 interface Known extends Definition {

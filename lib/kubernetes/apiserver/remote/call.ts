@@ -8,7 +8,6 @@ import { type FetchResponse, fetchFault, type SentHeaders, socketsPort, type Tru
 import { ask, type Flow, type Outcome } from '../../../runtime/actor/index.js'
 import type { Service } from '../../kinds/index.js'
 import { StatusError } from '../../object/index.js'
-import type { Serving } from '../serving.js'
 import type { CacheReader } from '../storage/storage.js'
 import { failureText, followRetries, type Hop } from './following.js'
 import { coreObject, type Place, placeOfService } from './service-place.js'
@@ -56,30 +55,30 @@ const httpsPort = 443
 const graceMs = 1000 // The port itself says that time is over.
 
 /** One request, whatever its answer is: a server of other groups has its answers passed on. */
-export function* callRemote(serving: Serving, config: ClientConfig, request: RemoteRequest): Flow<Called> {
+export function* callRemote(egress: Egress, config: ClientConfig, request: RemoteRequest): Flow<Called> {
   const hop = firstHop(config, request)
   if (hop === undefined) return unparsable(config)
-  const answer = yield* send(serving, config, request, hop.url, hop)
+  const answer = yield* send(egress, config, request, hop.url, hop)
   return typeof answer === 'string' ? { ok: false, why: failureText(hop, answer) } : { ok: true, response: answer }
 }
 
 /** With redirects and `Retry-After`, as client-go calls a webhook. */
-export function* callWebhook(serving: Serving, config: ClientConfig, request: RemoteRequest): Flow<Called> {
+export function* callWebhook(egress: Egress, config: ClientConfig, request: RemoteRequest): Flow<Called> {
   const first = firstHop(config, request)
   if (first === undefined) return unparsable(config)
-  const answer = yield* followRetries(serving.ctx, first, hop => send(serving, config, request, first.url, hop))
+  const answer = yield* followRetries(egress.ctx, first, hop => send(egress, config, request, first.url, hop))
   return typeof answer === 'string' ? { ok: false, why: answer } : { ok: true, response: answer }
 }
 
 const unparsable = ({ url = '' }: ClientConfig): Called => ({ ok: false, why: `unparsable URL ${JSON.stringify(url)}` })
 
 /** `named`: where the configuration leads. A redirect to another server may reach the host only if that may: a pod cannot lead there. */
-function* send(serving: Serving, config: ClientConfig, request: RemoteRequest, named: Url, hop: Hop): Flow<FetchResponse | string> {
+function* send(egress: Egress, config: ClientConfig, request: RemoteRequest, named: Url, hop: Hop): Flow<FetchResponse | string> {
   const { headers, trustsAnybody = false, client } = request
   const { url, method, body, timeoutMs } = hop
   let place: Place = { address: named.host, port: named.port, allowsHost: true }
   try {
-    if (config.service !== undefined) place = placeBehind(serving, config.service)
+    if (config.service !== undefined) place = placeBehind(egress, config.service)
   } catch (error) {
     if (error instanceof StatusError) return error.message
     throw error
@@ -91,8 +90,8 @@ function* send(serving: Serving, config: ClientConfig, request: RemoteRequest, n
     ...(client !== undefined && { client })
   }
   const host = config.service !== undefined && isSameServer(url, named) ? `${url.host}:${url.port}` : authorityOf(url)
-  const fetched = yield* trusting(serving, config, trust, trust =>
-    ask(serving.ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
+  const fetched = yield* trusting(egress, config, trust, trust =>
+    ask(egress.ctx.port(socketsPort), timeoutMs + graceMs, 'fetch', {
       ...place,
       scheme: url.scheme,
       method,
@@ -118,7 +117,7 @@ export function answerOf(fetched: Outcome<FetchResponse>, place: Place): FetchRe
  * never does: it shows its kubelet's certificate, which is good enough then.
  */
 export function* trusting<T>(
-  { kubeletClient }: Pick<Serving, 'kubeletClient'>,
+  { kubeletClient }: Egress,
   { service }: ClientConfig,
   trust: Trust,
   send: (trust: Trust) => Flow<Outcome<T>>
@@ -143,11 +142,8 @@ function firstHop(
 }
 
 /** Throws a StatusError: nobody is behind the service. */
-export function placeBehind(
-  serving: Serving,
-  { name = '', namespace = '', port = httpsPort }: NonNullable<ClientConfig['service']>
-): Place {
-  const { spec } = coreObject<Service>(serving, 'services', namespace, name) ?? {}
+export function placeBehind(egress: Egress, { name = '', namespace = '', port = httpsPort }: NonNullable<ClientConfig['service']>): Place {
+  const { spec } = coreObject<Service>(egress, 'services', namespace, name) ?? {}
   if (spec?.type === 'ExternalName') return { address: spec.externalName ?? '', port, allowsHost: true }
-  return placeOfService(serving, { namespace, name, port: String(port) })
+  return placeOfService(egress, { namespace, name, port: String(port) })
 }

@@ -5,7 +5,7 @@ import { type EndpointSlice, type Endpoints, endpointSliceKind, type Service } f
 import { endpointAt } from '../../network/index.js'
 import { type ApiObject, errors } from '../../object/index.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from '../storage/storage.js'
 
 export type Place = Destination
 
@@ -17,37 +17,37 @@ interface ServiceName {
 }
 
 /** As the cache has it; undefined: there is none. */
-export function coreObject<T extends ApiObject>(serving: Serving, plural: string, namespace: string, name: string): T | undefined {
-  const resource = serving.catalogue.get('', 'v1', plural)
-  const cacher = resource && serving.cache.cacherOf(resource.stored)
+export function coreObject<T extends ApiObject>(reader: CacheReader, plural: string, namespace: string, name: string): T | undefined {
+  const resource = reader.catalogue.get('', 'v1', plural)
+  const cacher = resource && reader.cache.cacherOf(resource.stored)
   return resource && (cacher?.get(keyOf(resource, namespace, name))?.object() as T | undefined)
 }
 
 export const portNumber = (text: string): number | undefined => (/^\d{1,5}$/.test(text) ? Number(text) : undefined)
 
 /** One of those that are ready, by chance. Throws a StatusError that says what is missing; `called`: how the client named the service. */
-export function placeOfService(serving: Serving, { namespace, name, port }: ServiceName, called = name): Place {
-  const found = placesOfService(serving, { namespace, name, port })
-  const place = found?.[Math.floor(serving.ctx.random() * found.length)]
+export function placeOfService(reader: CacheReader, { namespace, name, port }: ServiceName, called = name): Place {
+  const found = placesOfService(reader, { namespace, name, port })
+  const place = found?.[Math.floor(reader.ctx.random() * found.length)]
   if (place === undefined) throw errors.serviceUnavailable(`no endpoints available for service "${called}"`)
   return place
 }
 
 /** All that are ready. Undefined: nobody has said yet who is behind it. Throws a StatusError: there is no such service, or port. */
-export function placesOfService(serving: Serving, { namespace, name, port }: ServiceName): readonly Place[] | undefined {
-  const service = coreObject<Service>(serving, 'services', namespace, name)
+export function placesOfService(reader: CacheReader, { namespace, name, port }: ServiceName): readonly Place[] | undefined {
+  const service = coreObject<Service>(reader, 'services', namespace, name)
   if (service === undefined) throw errors.notFound({ group: '', resource: 'services' }, name)
   const number = portNumber(port)
   const asked = (service.spec.ports ?? []).find(one => one.port === number)
   if (number !== undefined && asked === undefined) throw errors.serviceUnavailable(`no service port ${number} found for service "${name}"`)
   const portName = asked === undefined ? port : (asked.name ?? '')
   const isMeant = (one: { readonly name?: string }): boolean => (one.name ?? '') === portName
-  const endpoints = coreObject<Endpoints>(serving, 'endpoints', namespace, name)
+  const endpoints = coreObject<Endpoints>(reader, 'endpoints', namespace, name)
   if (endpoints !== undefined)
     return (endpoints.subsets ?? []).flatMap(({ addresses = [], ports = [] }) =>
       ports.filter(isMeant).flatMap(one => addresses.map(({ ip, targetRef }) => endpointAt(ip, one.port, targetRef)))
     )
-  const slices = slicesOf(serving, namespace, name)
+  const slices = slicesOf(reader, namespace, name)
   if (slices.length === 0) return undefined
   return slices.flatMap(({ endpoints: all = [], ports = [] }) => {
     const ready = all.filter(({ conditions }) => conditions?.ready !== false)
@@ -60,7 +60,7 @@ export function placesOfService(serving: Serving, { namespace, name, port }: Ser
 }
 
 /** Whoever writes slices by hand has no Endpoints. */
-function slicesOf({ cache }: Serving, namespace: string, name: string): readonly EndpointSlice[] {
+function slicesOf({ cache }: CacheReader, namespace: string, name: string): readonly EndpointSlice[] {
   const cacher = cache.cacherOf(endpointSliceKind)
   const found: EndpointSlice[] = []
   cacher.visit(`${cacher.prefix}${namespace}/`, '', entry => {

@@ -7,11 +7,10 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { apiVersionOf } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, readJson, type StatusError, writeJson } from '../../object/index.js'
-import { callWebhook } from '../remote/call.js'
+import { callWebhook, type Egress } from '../remote/call.js'
 import { statusFault } from '../remote/following.js'
 import type { Resource } from '../resources/catalogue.js'
 import { makeUid } from '../resources/uid.js'
-import type { Serving } from '../serving.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 
@@ -55,55 +54,55 @@ export function learn(resource: Resource, entry: Entry, object: ApiObject): void
 }
 
 /** Brings these entries to hand. Throws if they cannot be converted. */
-export function* prepare(serving: Serving, resource: Resource, entries: readonly Entry[]): Flow<void> {
+export function* prepare(egress: Egress, resource: Resource, entries: readonly Entry[]): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   const missing = entries.filter(entry => !isAtHand(resource, entry))
   for (let at = 0; at < missing.length; at += objectsMax) {
     const some = missing.slice(at, at + objectsMax)
     const objects = some.map(entry => ({ ...entry.object(), apiVersion: versionOf(entry, resource) }))
-    const converted = yield* convertAll(serving, resource, objects, resource.apiVersion)
+    const converted = yield* convertAll(egress, resource, objects, resource.apiVersion)
     for (const [index, entry] of some.entries()) learn(resource, entry, resource.convert.fromStored(converted[index] as ApiObject))
   }
 }
 
 /** All that are there, of which others may write more while it waits. */
-export function* prepareCacher(serving: Serving, resource: Resource, cacher: Cacher, prefix: string): Flow<void> {
+export function* prepareCacher(egress: Egress, resource: Resource, cacher: Cacher, prefix: string): Flow<void> {
   if (resource.convert?.webhook === undefined) return
   for (;;) {
     const missing: Entry[] = []
     cacher.visit(prefix, '', entry => (isAtHand(resource, entry) ? undefined : void missing.push(entry)))
     if (missing.length === 0) return
-    yield* prepare(serving, resource, missing)
+    yield* prepare(egress, resource, missing)
   }
 }
 
 /** As it is to be stored. */
-export function* storedAs(serving: Serving, resource: Resource, object: ApiObject): Flow<ApiObject> {
+export function* storedAs(egress: Egress, resource: Resource, object: ApiObject): Flow<ApiObject> {
   const { convert, stored, apiVersion } = resource
   if (convert === undefined) return resource.withZeros(object)
-  if (stored.schema === undefined) return serving.catalogue.of(stored).withZeros(convert.toStored(object))
+  if (stored.schema === undefined) return egress.catalogue.of(stored).withZeros(convert.toStored(object))
   const wanted = apiVersionOf(stored)
   if (convert.webhook === undefined || apiVersion === wanted) return convert.toStored(object)
-  const [converted] = yield* convertAll(serving, resource, [{ ...object, apiVersion }], wanted)
+  const [converted] = yield* convertAll(egress, resource, [{ ...object, apiVersion }], wanted)
   return convert.toStored(converted as ApiObject)
 }
 
 /** The same object if it need not be converted. Both are views of one storage. */
-export function* shownAs(serving: Serving, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+export function* shownAs(egress: Egress, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
   if (from === to) return object
   if (to.convert?.webhook === undefined) {
     const stored = from.convert?.toStored(object) ?? object
     return to.convert?.fromStored(stored) ?? stored
   }
-  const [converted] = yield* convertAll(serving, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  const [converted] = yield* convertAll(egress, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
   return to.convert.fromStored(converted as ApiObject)
 }
 
 /** As `shownAs`, but a custom object is not pruned and gets no defaults: a field that was taken away must stay away. */
-export function* convertedAs(serving: Serving, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
-  if (to.kind.schema === undefined) return yield* shownAs(serving, object, from, to)
+export function* convertedAs(egress: Egress, object: ApiObject, from: Resource, to: Resource): Flow<ApiObject> {
+  if (to.kind.schema === undefined) return yield* shownAs(egress, object, from, to)
   if (to.convert?.webhook === undefined) return { ...object, apiVersion: to.apiVersion }
-  const [converted] = yield* convertAll(serving, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
+  const [converted] = yield* convertAll(egress, to, [{ ...object, apiVersion: from.apiVersion }], to.apiVersion)
   return converted as ApiObject
 }
 
@@ -115,10 +114,10 @@ interface ReviewResponse {
   readonly result?: { readonly status?: string; readonly message?: string }
 }
 
-function* convertAll(serving: Serving, resource: Resource, objects: readonly ApiObject[], wanted: string): Flow<readonly ApiObject[]> {
+function* convertAll(egress: Egress, resource: Resource, objects: readonly ApiObject[], wanted: string): Flow<readonly ApiObject[]> {
   const { clientConfig = {}, conversionReviewVersions = [] } = resource.convert?.webhook ?? {}
   const version = conversionReviewVersions.find(one => versions.includes(one)) ?? 'v1'
-  const uid = makeUid(serving.ctx)
+  const uid = makeUid(egress.ctx)
   const review = {
     kind: 'ConversionReview',
     apiVersion: `apiextensions.k8s.io/${version}`,
@@ -128,7 +127,7 @@ function* convertAll(serving: Serving, resource: Resource, objects: readonly Api
     const { apiVersion, kind } = objects[0] as ApiObject
     return errors.unclassified(`conversion webhook for ${apiVersion}, Kind=${kind} failed: ${why}`)
   }
-  const called = yield* callWebhook(serving, clientConfig, {
+  const called = yield* callWebhook(egress, clientConfig, {
     method: 'POST',
     query: `?timeout=${timeoutMs / 1000}s`,
     headers: { 'content-type': 'application/json', accept: 'application/json, */*' },

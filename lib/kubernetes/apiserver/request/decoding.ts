@@ -13,21 +13,14 @@ import {
   parseJson,
   type StatusError,
   strictErrorText,
-  unknownFieldText,
-  type Validate
+  unknownFieldText
 } from '../../object/index.js'
+import type { Decoder } from '../resources/schemas.js'
 import { bodyType, yamlType } from './negotiation.js'
 import type { Query } from './request-info.js'
 import { parseYaml } from './yaml.js'
 
 export type FieldValidation = 'Ignore' | 'Warn' | 'Strict'
-
-export interface Decoder {
-  /** The validator of a model; undefined if no schema of it is known. */
-  get(model: string): Validate | undefined
-  /** Whether there is such a kind. */
-  isKind(apiVersion: string, kind: string): boolean
-}
 
 /** What a body is expected to be. */
 export interface Expected {

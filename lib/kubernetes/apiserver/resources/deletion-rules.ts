@@ -6,14 +6,19 @@
 
 import type { Ending } from '../../kinds/index.js'
 import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } from '../../object/index.js'
-import type { Decision } from '../verbs/change.js'
 import type { Resource } from './catalogue.js'
+
+/** `shown`: its last state, as the client is to see it. */
+type Deletion =
+  | { readonly kind: 'store'; readonly object: ApiObject }
+  | { readonly kind: 'remove'; readonly shown: ApiObject }
+  | { readonly kind: 'keep' }
 
 const orphan = 'orphan'
 const foreground = 'foregroundDeletion'
 
 /** `object`, stored at `revision`, is changed. */
-export function decideDeletion(resource: Resource, options: DeleteOptions, object: ApiObject, revision: number, nowMs: number): Decision {
+export function decideDeletion(resource: Resource, options: DeleteOptions, object: ApiObject, revision: number, nowMs: number): Deletion {
   checkPreconditions(resource, options, object, revision)
   const meta = object.metadata
   const { ending } = resource.kind
@@ -103,7 +108,7 @@ function bumpGeneration({ metadata }: ApiObject): void {
   if ((metadata.generation ?? 0) > 0) metadata.generation = (metadata.generation ?? 0) + 1
 }
 
-function begun(ending: Ending, object: ApiObject, options: DeleteOptions, nowMs: number): Decision {
+function begun(ending: Ending, object: ApiObject, options: DeleteOptions, nowMs: number): Deletion {
   object.metadata.deletionTimestamp = formatTime(nowMs)
   ending.begin(object, nowMs)
   const had = object.metadata.finalizers ?? []

@@ -7,8 +7,14 @@
 import { closedFields, type Gates } from '../../gates/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { createValidators, type Schema, type Schemas, type Validate } from '../../object/index.js'
-import type { Decoder } from '../request/decoding.js'
 import type { Catalogue, Change } from './catalogue.js'
+
+export interface Decoder {
+  /** The validator of a model; undefined if no schema of it is known. */
+  get(model: string): Validate | undefined
+  /** Whether there is such a kind. */
+  isKind(apiVersion: string, kind: string): boolean
+}
 
 interface Compiled {
   readonly schemas: Schemas

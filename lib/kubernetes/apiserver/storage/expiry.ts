@@ -2,14 +2,14 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
-import type { Serving } from '../serving.js'
+import type { Storage } from './storage.js'
 
 const deletionsPerRound = 500
 const deadlineMs = 10_000
 
 /** One round: deletes what was last written longer ago than its kind lives. */
-export function* expireEvents(serving: Serving): Flow<void> {
-  const { ctx, cache, store } = serving
+export function* expireEvents(storage: Storage): Flow<void> {
+  const { ctx, cache, store } = storage
   for (const cacher of cache.cachers) {
     const { ttlSeconds } = cacher.format.kind
     if (ttlSeconds === undefined) continue

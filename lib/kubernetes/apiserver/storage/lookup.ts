@@ -1,24 +1,27 @@
-// Lookup: objects that a plugin goes by, as the watch cache has them.
+// Lookup: objects as the watch cache has them.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { Kind } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from './storage.js'
 import type { Entry } from './watch-cache/entry.js'
 import { freshTimeoutMs } from './watch-cache/feed.js'
 
 /** Undefined: there is none. The cache may be a moment behind whoever made the object, so what it misses is looked for once more. */
-export function* findEntry(serving: Serving, kind: Kind, name: string, namespace?: string): Flow<Entry | undefined> {
-  const cacher = serving.cache.cacherOf(kind)
-  const key = `${cacher.prefix}${namespace === undefined ? '' : `${namespace}/`}${name}`
-  const entry = cacher.get(key)
+export function* findEntry(reader: CacheReader, kind: Kind, name: string, namespace?: string): Flow<Entry | undefined> {
+  const entry = cachedEntry(reader, kind, name, namespace)
   if (entry !== undefined) return entry
-  yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-  return cacher.get(key)
+  yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
+  return cachedEntry(reader, kind, name, namespace)
+}
+
+export function cachedEntry({ cache }: CacheReader, kind: Kind, name: string, namespace?: string): Entry | undefined {
+  const cacher = cache.cacherOf(kind)
+  return cacher.get(namespace === undefined ? cacher.prefix + name : `${cacher.prefix}${namespace}/${name}`)
 }
 
 /** All objects of a kind, or those of one namespace. */
-export function entriesOf({ cache }: Serving, kind: Kind, namespace?: string): readonly Entry[] {
+export function entriesOf({ cache }: CacheReader, kind: Kind, namespace?: string): readonly Entry[] {
   const cacher = cache.cacherOf(kind)
   if (cacher.size === 0) return none
   const found: Entry[] = []
@@ -29,8 +32,8 @@ export function entriesOf({ cache }: Serving, kind: Kind, namespace?: string): r
 const none: readonly Entry[] = []
 
 /** Of those marked as the default the newest, and of several as new the first by name. */
-export function defaultOf(serving: Serving, kind: Kind, annotations: readonly string[]): string | undefined {
-  const marked = entriesOf(serving, kind)
+export function defaultOf(reader: CacheReader, kind: Kind, annotations: readonly string[]): string | undefined {
+  const marked = entriesOf(reader, kind)
     .map(entry => entry.object())
     .filter(({ metadata }) => annotations.some(name => metadata.annotations?.[name] === 'true'))
   const timeOf = ({ metadata }: ApiObject): string => metadata.creationTimestamp ?? ''

@@ -16,7 +16,7 @@ export interface CacheReader {
 export interface Storage extends CacheReader {
   readonly store: StoreClient
   /** Knows which objects cannot be decrypted, and which have an old key. */
-  readonly encryption: EncryptionTransformer
+  readonly transformer: EncryptionTransformer
   readonly metrics: {
     stored(operation: string, resource: Resource, ms: number): void
     watchEvents(resource: Resource, count: number): void

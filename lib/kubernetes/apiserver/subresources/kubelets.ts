@@ -8,10 +8,9 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
 import { errors } from '../../object/index.js'
-import { kubeletName } from '../remote/call.js'
+import { type Egress, kubeletName } from '../remote/call.js'
+import { coreObject } from '../remote/service-place.js'
 import type { Incoming } from '../request/incoming.js'
-import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 
 /** Where a request goes, and with which path. */
 export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'allowsHost' | 'path' | 'trust'>
@@ -20,22 +19,16 @@ export type Way = Pick<HttpRelay, 'scheme' | 'address' | 'port' | 'allowsHost' |
 const answerTimeoutMs = 30_000
 
 /** Throws what is to be told to whoever asks for a node that has no server. */
-export function kubeletOf(serving: Serving, name: string): Omit<Way, 'path'> {
-  const resource = serving.catalogue.get('', 'v1', 'nodes')
-  const node =
-    resource &&
-    (serving.cache
-      .cacherOf(resource.stored)
-      .get(keyOf(resource, '', name))
-      ?.object() as Node | undefined)
+export function kubeletOf(egress: Egress, name: string): Omit<Way, 'path'> {
+  const node = coreObject<Node>(egress, 'nodes', '', name)
   if (node === undefined) throw errors.notFound({ group: '', resource: 'nodes' }, name)
   const address = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address
   const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0
   if (address === undefined || port === 0)
     throw errors.serviceUnavailable(`the containers of node ${name} are simulated: nothing can be run in them, or asked of their kubelet`)
   const place = { scheme: 'https', address, port, allowsHost: true } as const // A kubelet of one's own may run on this machine.
-  if (serving.kubeletClient === undefined) return place
-  const { caPem, ...client } = serving.kubeletClient
+  if (egress.kubeletClient === undefined) return place
+  const { caPem, ...client } = egress.kubeletClient
   return { ...place, trust: { serverName: kubeletName, caPem, client } }
 }
 
@@ -46,7 +39,7 @@ export const onwardHeaders = (incoming: Incoming, { address, port }: Pick<Way, '
 })
 
 /** Sends the request on its way. Throws a StatusError as long as nobody has answered it. */
-export function* relay(serving: Serving, incoming: Incoming, id: number, way: Way): Flow<void> {
+export function* relay(egress: Egress, incoming: Incoming, id: number, way: Way): Flow<void> {
   const { method, body } = incoming
   const request = {
     ...way,
@@ -56,7 +49,7 @@ export function* relay(serving: Serving, incoming: Incoming, id: number, way: Wa
     headers: onwardHeaders(incoming, way),
     timeoutMs: answerTimeoutMs
   }
-  const relayed = yield* ask(serving.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', request)
+  const relayed = yield* ask(egress.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', request)
   if (relayed.ok) return
   const { code, detail } = relayed.error
   const why = code === 'ECONNREFUSED' ? 'connect: connection refused' : detail || code

@@ -17,7 +17,7 @@ import type { Serving } from '../serving.js'
 import { Applier } from '../verbs/apply.js'
 import { change } from '../verbs/change.js'
 import { patchOf } from '../verbs/patch.js'
-import { awaitRevision } from '../verbs/reading.js'
+import { awaitRevision } from '../verbs/revision.js'
 import { checkNames, checkUid, decideAdmitted } from '../verbs/update.js'
 
 const expected: Expected = { apiVersion: 'autoscaling/v1', kind: 'Scale', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }

@@ -6,6 +6,8 @@ import { type ApiObject, errors, parseTime } from '../../object/index.js'
 import type { Call, Reply } from '../request/call.js'
 import { Presentation } from '../request/presentation.js'
 import type { Serving } from '../serving.js'
+import { cachedEntry } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { Entry } from '../storage/watch-cache/entry.js'
 import { listReply } from './reading.js'
@@ -33,11 +35,10 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
 }
 
 /** Undefined: somebody leads. */
-function faultOf({ cache, ctx }: Serving, name: string): string | undefined {
-  const cacher = cache.cacherOf(leaseKind)
-  const { spec } = (cacher.get(`${cacher.prefix}kube-system/${name}`)?.object() ?? {}) as Partial<Lease>
+function faultOf(reader: CacheReader, name: string): string | undefined {
+  const { spec } = (cachedEntry(reader, leaseKind, name, 'kube-system')?.object() ?? {}) as Partial<Lease>
   const renewedMs = parseTime(spec?.renewTime ?? '')
   if (renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
-  const silentMs = ctx.clusterMs - renewedMs
+  const silentMs = reader.ctx.clusterMs - renewedMs
   return silentMs > (spec.leaseDurationSeconds ?? 0) * 1000 ? `no ${name} has led for ${Math.round(silentMs / 1000)} s` : undefined
 }

@@ -3,27 +3,27 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors, StatusError } from '../../object/index.js'
+import type { Egress } from '../remote/call.js'
 import { prepare } from '../request/conversion.js'
-import type { Serving } from '../serving.js'
 import type { CacheEvent } from '../storage/watch-cache/watch-cache.js'
 import { type Audience, type Broadcast, deliver, type Outlet } from './broadcast.js'
 import { bookmark } from './watching.js'
 
 export class ConvertedWatches {
-  readonly #serving: Serving
+  readonly #egress: Egress
   readonly #broadcast: Broadcast
   readonly #outlet: () => Outlet
   readonly #waiting = new Map<Audience, CacheEvent[]>()
 
-  constructor(serving: Serving, broadcast: Broadcast, outlet: () => Outlet) {
-    this.#serving = serving
+  constructor(egress: Egress, broadcast: Broadcast, outlet: () => Outlet) {
+    this.#egress = egress
     this.#broadcast = broadcast
     this.#outlet = outlet
   }
 
   /** To all who were told everything so far. */
   sendBookmarks(): void {
-    const { revision } = this.#serving.cache
+    const { revision } = this.#egress.cache
     for (const audience of this.#broadcast.audiences()) {
       if (!this.#waiting.has(audience)) deliver(audience.bookmarked, bookmark(audience.presentation, revision), this.#outlet())
     }
@@ -36,7 +36,7 @@ export class ConvertedWatches {
       return
     }
     this.#waiting.set(audience, [...events])
-    this.#serving.ctx.run(this.#deliver(audience))
+    this.#egress.ctx.run(this.#deliver(audience))
   }
 
   *#deliver(audience: Audience): Flow<void> {
@@ -45,7 +45,7 @@ export class ConvertedWatches {
     try {
       while (waiting.length > 0 && !audience.isOver && audience.size > 0) {
         const events = waiting.slice()
-        yield* prepare(this.#serving, presentation.resource, statesOf(events))
+        yield* prepare(this.#egress, presentation.resource, statesOf(events))
         waiting.splice(0, events.length)
         const outlet = this.#outlet()
         const seen = audience.written(events, outlet.nowMs)

@@ -12,8 +12,6 @@ import { listOptionsOf } from './list-options.js'
 import { type Page, readPage } from './page.js'
 import { awaitRevision } from './revision.js'
 
-export { awaitRevision }
-
 export function* get(serving: Serving, call: Call): Flow<Reply> {
   const { resource, target, query } = call
   yield* awaitRevision(serving, query.get('resourceVersion'), call.deadlineMs)

@@ -3,15 +3,15 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { errors, field } from '../../object/index.js'
-import type { Serving } from '../serving.js'
+import type { Storage } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { freshTimeoutMs, readTimeoutMsOf } from '../storage/watch-cache/feed.js'
 
 /** Waits until the cache may answer a read of that resource version. */
-export function* awaitRevision(serving: Serving, version: string | undefined, deadlineMs: number): Flow<void> {
-  const { ctx, cache } = serving
+export function* awaitRevision(storage: Storage, version: string | undefined, deadlineMs: number): Flow<void> {
+  const { ctx, cache } = storage
   if (version === undefined || version === '') {
-    const timeoutMs = Math.max(1, Math.min(readTimeoutMsOf(serving.store), deadlineMs - ctx.nowMs))
+    const timeoutMs = Math.max(1, Math.min(readTimeoutMsOf(storage.store), deadlineMs - ctx.nowMs))
     const fresh = yield* ask(ctx.self, timeoutMs, 'fresh')
     if (!fresh.ok && fresh.error.code === 'restored') throw errors.serviceUnavailable(fresh.error.detail)
     if (!fresh.ok) throw errors.timeout(`the store does not answer: ${failureText(fresh.error)}`)

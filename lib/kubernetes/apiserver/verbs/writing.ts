@@ -10,7 +10,7 @@ import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { TxnPart } from '../admission/plugin.js'
 import type { Call } from '../request/call.js'
 import { isApply } from '../request/negotiation.js'
-import type { Serving } from '../serving.js'
+import type { Storage } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 
 const decoder = new TextDecoder()
@@ -38,17 +38,17 @@ interface TooLarge {
 
 const none: readonly TxnPart[] = []
 
-export function* write(serving: Serving, call: Call, request: Write): Flow<Written> {
+export function* write(storage: Storage, call: Call, request: Write): Flow<Written> {
   let written: Written | undefined
   try {
-    written = yield* attempt(serving, call, request)
+    written = yield* attempt(storage, call, request)
     return written
   } finally {
     for (const part of request.txnParts ?? none) part.settled?.(written?.ok === true ? written.revision : undefined)
   }
 }
 
-function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
+function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
   const { key, expected, value, txnParts = none } = request
   const compares: StoreCompare[] = [
     expected === 0 ? { key, target: 'create', result: 'equal', operand: 0 } : { key, target: 'mod', result: 'equal', operand: expected }
@@ -60,13 +60,13 @@ function* attempt(serving: Serving, call: Call, request: Write): Flow<Written> {
     for (const op of part.ops) success.push(op)
     for (const read of part.keys) failure.push({ type: 'range', key: read })
   }
-  const startMs = serving.ctx.nowMs
-  const { outcome, uncertain } = yield* serving.store.txn({ compares, success, failure }, call.deadlineMs, expected !== 0)
+  const startMs = storage.ctx.nowMs
+  const { outcome, uncertain } = yield* storage.store.txn({ compares, success, failure }, call.deadlineMs, expected !== 0)
   const operation = value === undefined ? 'delete' : expected === 0 ? 'create' : 'update'
-  serving.metrics.stored(operation, call.resource, serving.ctx.nowMs - startMs)
+  storage.metrics.stored(operation, call.resource, storage.ctx.nowMs - startMs)
   if (!outcome.ok) {
     if (expected === 0 && uncertain && value !== undefined) {
-      const read = yield* serving.store.range({ key }, call.deadlineMs)
+      const read = yield* storage.store.range({ key }, call.deadlineMs)
       const [found] = read.ok ? read.value.kvs : []
       // Created by us, and perhaps changed by others since.
       if (found !== undefined && uidOf(found.value) === uidOf(value)) return { ok: true, revision: found.createRevision }

@@ -7,7 +7,7 @@ import type { ContainerUsage, KubeletRef, NodeUsage, PodUsage, Usage } from '../
 import type { Node, Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, formatTime, matchesLabels, parseLabelSelector } from '../../object/index.js'
 import type { Query, ResourceRequest } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from '../storage/storage.js'
 
 const usageTimeoutMs = 5_000
 const apiVersion = 'metrics.k8s.io/v1beta1'
@@ -20,8 +20,8 @@ const amounts = ({ cpuCores, memoryBytes }: Usage): object => ({
 const timesOf = ({ atMs, windowMs }: NodeUsage): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
 
 /** NodeMetrics: one, or those whose labels are selected. */
-export function* nodeMetrics(serving: Serving, { name }: ResourceRequest, query: Query): Flow<object> {
-  const nodes = selected<Node>(serving, 'nodes', '', name, query)
+export function* nodeMetrics(reader: CacheReader, { name }: ResourceRequest, query: Query): Flow<object> {
+  const nodes = selected<Node>(reader, 'nodes', '', name, query)
   const items: object[] = []
   for (const { metadata } of nodes) {
     const usage = yield* usageOf(metadata.name ?? '')
@@ -31,8 +31,8 @@ export function* nodeMetrics(serving: Serving, { name }: ResourceRequest, query:
 }
 
 /** PodMetrics: one, or those of a namespace, or all. */
-export function* podMetrics(serving: Serving, { name, namespace }: ResourceRequest, query: Query): Flow<object> {
-  const pods = selected<Pod>(serving, 'pods', namespace, name, query)
+export function* podMetrics(reader: CacheReader, { name, namespace }: ResourceRequest, query: Query): Flow<object> {
+  const pods = selected<Pod>(reader, 'pods', namespace, name, query)
   const usages = new Map<string, NodeUsage | undefined>()
   const items: object[] = []
   for (const { metadata, spec } of pods) {
@@ -62,13 +62,13 @@ const shown = ({ name, namespace, labels, creationTimestamp }: ApiObject['metada
   creationTimestamp
 })
 
-function selected<T extends ApiObject>(serving: Serving, plural: string, namespace: string, name: string, query: Query): readonly T[] {
-  const resource = serving.catalogue.get('', 'v1', plural)
+function selected<T extends ApiObject>(reader: CacheReader, plural: string, namespace: string, name: string, query: Query): readonly T[] {
+  const resource = reader.catalogue.get('', 'v1', plural)
   if (resource === undefined) return []
   const parsed = parseLabelSelector(query.get('labelSelector') ?? '')
   if (!parsed.ok) throw errors.badRequest(`unable to parse requirement: ${parsed.fault}`)
   const found: T[] = []
-  const cacher = serving.cache.cacherOf(resource.stored)
+  const cacher = reader.cache.cacherOf(resource.stored)
   cacher.visit(cacher.prefix, '', entry => {
     const object = entry.object() as T
     const { metadata } = object

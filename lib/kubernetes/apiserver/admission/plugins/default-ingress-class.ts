@@ -7,10 +7,10 @@ import type { Plugin } from '../plugin.js'
 export const defaultIngressClass: Plugin = {
   name: 'DefaultIngressClass',
   handles: [{ operations: ['CREATE'], group: 'networking.k8s.io', resources: ['ingresses'] }],
-  admit(serving, { object }) {
+  admit(reader, { object }) {
     const { metadata, spec } = object as Ingress
     if (spec.ingressClassName !== undefined || metadata.annotations?.['kubernetes.io/ingress.class'] !== undefined) return
-    const name = defaultOf(serving, ingressClassKind, ['ingressclass.kubernetes.io/is-default-class'])
+    const name = defaultOf(reader, ingressClassKind, ['ingressclass.kubernetes.io/is-default-class'])
     if (name !== undefined) spec.ingressClassName = name
   }
 }

@@ -9,11 +9,11 @@ const annotations = ['storageclass.kubernetes.io/is-default-class', 'storageclas
 export const defaultStorageClass: Plugin = {
   name: 'DefaultStorageClass',
   handles: [{ operations: ['CREATE'], group: '', resources: ['persistentvolumeclaims'] }],
-  admit(serving, { object }) {
+  admit(reader, { object }) {
     const { metadata, spec } = object as PersistentVolumeClaim
     // The empty name is a choice: no class.
     if (spec.storageClassName !== undefined || classOf(metadata.annotations, undefined) !== '') return
-    const name = defaultOf(serving, storageClassKind, annotations)
+    const name = defaultOf(reader, storageClassKind, annotations)
     if (name !== undefined) spec.storageClassName = name
   }
 }

@@ -6,7 +6,7 @@ import type { Plugin } from '../plugin.js'
 export const defaultTolerationSeconds: Plugin = {
   name: 'DefaultTolerationSeconds',
   handles: [{ operations: ['CREATE', 'UPDATE'], group: '', resources: ['pods'] }],
-  admit(_serving, { operation, object }) {
+  admit(_context, { operation, object }) {
     const { spec } = object as Pod
     const tolerations = defaultTolerations(spec.tolerations)
     if (operation === 'CREATE' || (tolerations !== spec.tolerations && tolerations.length > 0)) spec.tolerations = [...tolerations]

@@ -12,10 +12,10 @@ const kinds: Readonly<Record<string, string>> = { resourceclaims: 'ResourceClaim
 export const deviceAdmin: Plugin = {
   name: 'DeviceAdmin',
   handles: [{ operations: ['CREATE'], group: 'resource.k8s.io', resources: Object.keys(kinds) }],
-  *validate(serving, { call, object }) {
+  *validate(reader, { call, object }) {
     const at = object === undefined ? -1 : asked(object)
     if (object === undefined || at === -1) return
-    const namespace = yield* findEntry(serving, namespaceKind, object.metadata.namespace ?? '')
+    const namespace = yield* findEntry(reader, namespaceKind, object.metadata.namespace ?? '')
     if (namespace?.object().metadata.labels?.[label] === 'true') return
     const why = `admin access to devices requires the \`${label}: true\` label on the containing namespace`
     const fault = field.forbidden(`spec.devices.requests[${at}].adminAccess`, why)

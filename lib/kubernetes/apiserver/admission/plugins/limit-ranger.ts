@@ -13,8 +13,8 @@ import {
 } from '../../../kinds/index.js'
 import { compareQuantities, errors, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
 import { podLimits, podRequests } from '../../../usage/index.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { admittedName } from '../refusal.js'
 
@@ -25,14 +25,14 @@ export const limitRanger: Plugin = {
     { operations: ['UPDATE'], group: '', resources: ['pods/resize'] },
     { operations: ['CREATE', 'UPDATE'], group: '', resources: ['persistentvolumeclaims'] }
   ],
-  admit(serving, admission) {
+  admit(reader, admission) {
     if (admission.call.target.resource !== 'pods' || admission.old?.metadata.deletionTimestamp !== undefined) return
-    for (const { spec } of rangesOf(serving, admission)) fillIn(admission.object as Pod, spec.limits)
+    for (const { spec } of rangesOf(reader, admission)) fillIn(admission.object as Pod, spec.limits)
   },
-  validate(serving, admission): Flow<void> | void {
+  validate(reader, admission): Flow<void> | void {
     const { call, object, old } = admission
     if (object === undefined || old?.metadata.deletionTimestamp !== undefined) return
-    for (const { spec } of rangesOf(serving, admission)) {
+    for (const { spec } of rangesOf(reader, admission)) {
       const faults = spec.limits.flatMap(item =>
         call.target.resource === 'pods' ? podFaults(object as Pod, item) : claimFaults(object as PersistentVolumeClaim, item)
       )
@@ -47,8 +47,8 @@ export const limitRanger: Plugin = {
   }
 }
 
-const rangesOf = (serving: Serving, { call }: Admission): readonly LimitRange[] =>
-  entriesOf(serving, limitRangeKind, call.target.namespace).map(entry => entry.object() as LimitRange)
+const rangesOf = (reader: CacheReader, { call }: Admission): readonly LimitRange[] =>
+  entriesOf(reader, limitRangeKind, call.target.namespace).map(entry => entry.object() as LimitRange)
 
 // Filling in ---------------------------------------------------------------------------------------
 

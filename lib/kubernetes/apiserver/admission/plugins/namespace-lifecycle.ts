@@ -3,16 +3,16 @@
 // The namespace looked at is compared in the transaction that creates, so a namespace that goes meanwhile refuses the create, too.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { type Kind, namespaceKind } from '../../../kinds/index.js'
+import { namespaceKind } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
-import type { Serving } from '../../serving.js'
+import { cachedEntry } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, TxnPart } from '../plugin.js'
 import { refusedName } from '../refusal.js'
 
 const immortal = ['default', 'kube-system', 'kube-public']
-const kind: Kind = namespaceKind
 
 export const namespaceLifecycle: Plugin = {
   name: 'NamespaceLifecycle',
@@ -20,38 +20,35 @@ export const namespaceLifecycle: Plugin = {
     { operations: ['CREATE'], resources: ['**'], namespaced: true },
     { operations: ['DELETE'], group: '', resources: ['namespaces'] }
   ],
-  admit(serving, admission) {
+  admit(reader, admission) {
     if (admission.operation === 'DELETE') return refuseImmortal(admission)
-    const entry = entryOf(serving, admission)
-    if (entry === undefined) return awaited(serving, admission)
+    const entry = entryOf(reader, admission)
+    if (entry === undefined) return awaited(reader, admission)
     check(admission, entry)
   },
-  txnPart(serving, admission) {
+  txnPart(reader, admission) {
     if (admission.operation === 'DELETE') return undefined
-    const entry = entryOf(serving, admission)
-    return entry === undefined ? awaitedTxnPart(serving, admission) : txnPartOf(admission, entry)
+    const entry = entryOf(reader, admission)
+    return entry === undefined ? awaitedTxnPart(reader, admission) : txnPartOf(admission, entry)
   }
 }
 
-const entryOf = ({ cache }: Serving, { call }: Admission): Entry | undefined => {
-  const cacher = cache.cacherOf(kind)
-  return cacher.get(cacher.prefix + call.target.namespace)
-}
+const entryOf = (reader: CacheReader, { call }: Admission): Entry | undefined => cachedEntry(reader, namespaceKind, call.target.namespace)
 
 /** The cache may be a moment behind whoever made the namespace. */
-function* awaitEntry(serving: Serving, admission: Admission): Flow<Entry> {
-  yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-  const entry = entryOf(serving, admission)
+function* awaitEntry(reader: CacheReader, admission: Admission): Flow<Entry> {
+  yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
+  const entry = entryOf(reader, admission)
   if (entry === undefined) throw errors.notFound({ group: '', resource: 'namespaces' }, admission.call.target.namespace)
   return entry
 }
 
-function* awaited(serving: Serving, admission: Admission): Flow<void> {
-  check(admission, yield* awaitEntry(serving, admission))
+function* awaited(reader: CacheReader, admission: Admission): Flow<void> {
+  check(admission, yield* awaitEntry(reader, admission))
 }
 
-function* awaitedTxnPart(serving: Serving, admission: Admission): Flow<TxnPart> {
-  return txnPartOf(admission, yield* awaitEntry(serving, admission))
+function* awaitedTxnPart(reader: CacheReader, admission: Admission): Flow<TxnPart> {
+  return txnPartOf(admission, yield* awaitEntry(reader, admission))
 }
 
 function txnPartOf(admission: Admission, entry: Entry): TxnPart {

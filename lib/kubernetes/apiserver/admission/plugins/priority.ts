@@ -3,8 +3,8 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
 import { errors } from '../../../object/index.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf, findEntry } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { refusedPod } from '../refusal.js'
 
@@ -18,15 +18,15 @@ export const priority: Plugin = {
     { operations: ['CREATE', 'UPDATE'], group: '', resources: ['pods'] },
     { operations: ['CREATE', 'UPDATE', 'DELETE'], group, resources: ['priorityclasses'] }
   ],
-  admit(serving, { call, object, old }) {
+  admit(reader, { call, object, old }) {
     if (call.target.resource !== 'pods' || object === undefined) return undefined
     if (old !== undefined) return keep(object as Pod, old as Pod)
     const { priorityClassName = '' } = (object as Pod).spec
-    if (priorityClassName !== '') return resolve(serving, object as Pod, priorityClassName)
-    return fillIn(object as Pod, defaultClass(serving))
+    if (priorityClassName !== '') return resolve(reader, object as Pod, priorityClassName)
+    return fillIn(object as Pod, defaultClass(reader))
   },
-  validate(serving, admission) {
-    if (admission.call.target.resource === 'priorityclasses') checkClass(serving, admission)
+  validate(reader, admission) {
+    if (admission.call.target.resource === 'priorityclasses') checkClass(reader, admission)
   }
 }
 
@@ -36,16 +36,16 @@ function keep({ spec }: Pod, { spec: before }: Pod): void {
   if (before.preemptionPolicy !== undefined) spec.preemptionPolicy ??= before.preemptionPolicy
 }
 
-function* resolve(serving: Serving, pod: Pod, name: string): Flow<void> {
+function* resolve(reader: CacheReader, pod: Pod, name: string): Flow<void> {
   const system = systemPriorityClasses.find(({ metadata }) => metadata.name === name)
-  const found = system ?? ((yield* findEntry(serving, priorityClassKind, name))?.object() as PriorityClass | undefined)
+  const found = system ?? ((yield* findEntry(reader, priorityClassKind, name))?.object() as PriorityClass | undefined)
   if (found === undefined) throw refusedPod(pod, `no PriorityClass with name ${name} was found`)
   fillIn(pod, found)
 }
 
 /** Of several, which there may be for a moment, the one of the lowest value. */
-function defaultClass(serving: Serving): Class | undefined {
-  const marked = entriesOf(serving, priorityClassKind)
+function defaultClass(reader: CacheReader): Class | undefined {
+  const marked = entriesOf(reader, priorityClassKind)
     .map(entry => entry.object() as PriorityClass)
     .filter(({ globalDefault }) => globalDefault === true)
   return marked.sort((a, b) => a.value - b.value)[0]
@@ -69,7 +69,7 @@ function fillIn(pod: Pod, found: Class | undefined): void {
 }
 
 /** Those of the system stay, and only one is the default. */
-function checkClass(serving: Serving, { operation, call, object }: Admission): void {
+function checkClass(reader: CacheReader, { operation, call, object }: Admission): void {
   const { groupResource } = call.resource
   if (operation === 'DELETE') {
     const { name } = call.target
@@ -77,7 +77,7 @@ function checkClass(serving: Serving, { operation, call, object }: Admission): v
     throw errors.forbidden(groupResource, name, 'this is a system priority class and cannot be deleted')
   }
   const { metadata, globalDefault } = object as PriorityClass
-  const other = globalDefault === true ? defaultClass(serving)?.metadata.name : undefined
+  const other = globalDefault === true ? defaultClass(reader)?.metadata.name : undefined
   if (other === undefined || (operation === 'UPDATE' && other === metadata.name)) return
   throw errors.forbidden(
     groupResource,

@@ -3,22 +3,22 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Pod, type RuntimeClass, runtimeClassKind } from '../../../kinds/index.js'
 import { field, semanticEqual } from '../../../object/index.js'
-import type { Serving } from '../../serving.js'
 import { findEntry } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Plugin } from '../plugin.js'
 import { refusedPod } from '../refusal.js'
 
 export const runtimeClass: Plugin = {
   name: 'RuntimeClass',
   handles: [{ operations: ['CREATE'], group: '', resources: ['pods'] }],
-  admit(serving, { object }) {
+  admit(reader, { object }) {
     const pod = object as Pod
-    return pod.spec.runtimeClassName ? fillIn(serving, pod) : undefined
+    return pod.spec.runtimeClassName ? fillIn(reader, pod) : undefined
   },
   // After webhooks, which may have changed the class or the overhead.
-  validate(serving, { object }) {
+  validate(reader, { object }) {
     const pod = object as Pod
-    if (pod.spec.runtimeClassName) return checkOverhead(serving, pod)
+    if (pod.spec.runtimeClassName) return checkOverhead(reader, pod)
     if (pod.spec.overhead !== undefined) throw refusedPod(pod, overheadAlone)
   }
 }
@@ -26,20 +26,20 @@ export const runtimeClass: Plugin = {
 const overheadAlone = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead'
 const overheadOther = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"
 
-function* classOf(serving: Serving, pod: Pod): Flow<RuntimeClass> {
+function* classOf(reader: CacheReader, pod: Pod): Flow<RuntimeClass> {
   const { runtimeClassName: name = '' } = pod.spec
-  const found = yield* findEntry(serving, runtimeClassKind, name)
+  const found = yield* findEntry(reader, runtimeClassKind, name)
   if (found === undefined) throw refusedPod(pod, `pod rejected: RuntimeClass ${field.quote(name)} not found`)
   return found.object() as RuntimeClass
 }
 
-function* checkOverhead(serving: Serving, pod: Pod): Flow<void> {
-  const { overhead } = yield* classOf(serving, pod)
+function* checkOverhead(reader: CacheReader, pod: Pod): Flow<void> {
+  const { overhead } = yield* classOf(reader, pod)
   if (!semanticEqual(pod.spec.overhead, overhead?.podFixed)) throw refusedPod(pod, overhead === undefined ? overheadAlone : overheadOther)
 }
 
-function* fillIn(serving: Serving, pod: Pod): Flow<void> {
-  const { overhead, scheduling } = yield* classOf(serving, pod)
+function* fillIn(reader: CacheReader, pod: Pod): Flow<void> {
+  const { overhead, scheduling } = yield* classOf(reader, pod)
   const { spec } = pod
   if (spec.overhead !== undefined && overhead !== undefined && !semanticEqual(spec.overhead, overhead.podFixed)) {
     throw refusedPod(pod, overheadOther)

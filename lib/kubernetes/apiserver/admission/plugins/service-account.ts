@@ -1,14 +1,14 @@
 // ServiceAccount: a pod runs as an account that exists, `default` if it names none, and finds where its clients look for it what it needs to reach
 // the API: a token, the certificate of the cluster's authority, its namespace.
 
-import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import { type Flow, sleep } from '../../../../runtime/actor/index.js'
 import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type Volume } from '../../../kinds/index.js'
 import { cloneJson, generateName } from '../../../object/index.js'
 import { mountedSeconds } from '../../authentication/service-account/tokens.js'
 import type { Call } from '../../request/call.js'
 import type { Serving } from '../../serving.js'
+import { cachedEntry, findEntry } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
-import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Plugin } from '../plugin.js'
 import { refusedPod } from '../refusal.js'
 
@@ -64,16 +64,10 @@ function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
 }
 
 function* find(serving: Serving, namespace: string, name: string): Flow<Entry | undefined> {
-  const cacher = serving.cache.cacherOf(serviceAccountKind)
-  const key = `${cacher.prefix}${namespace}/${name}`
-  let entry = cacher.get(key)
-  if (entry === undefined) {
-    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-    entry = cacher.get(key)
-  }
+  let entry = yield* findEntry(serving, serviceAccountKind, name, namespace)
   for (let waitedMs = 0; entry === undefined && name === defaultName && waitedMs < defaultWaitMs; waitedMs += retryMs) {
     yield* sleep('real', retryMs)
-    entry = cacher.get(key)
+    entry = cachedEntry(serving, serviceAccountKind, name, namespace)
   }
   return entry
 }

@@ -14,7 +14,7 @@ export const storageProtection: Plugin = {
     { operations: ['CREATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumes'] },
     { operations: ['CREATE'], group: 'storage.k8s.io', resources: ['volumeattributesclasses'] }
   ],
-  admit(_serving, { call, object }) {
+  admit(_context, { call, object }) {
     const finalizer = finalizers[call.target.resource]
     if (object === undefined || finalizer === undefined || object.metadata.finalizers?.includes(finalizer)) return
     object.metadata.finalizers = [...(object.metadata.finalizers ?? []), finalizer]

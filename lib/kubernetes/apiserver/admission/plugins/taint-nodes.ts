@@ -10,7 +10,7 @@ const effect = 'NoSchedule'
 export const taintNodesByCondition: Plugin = {
   name: 'TaintNodesByCondition',
   handles: [{ operations: ['CREATE'], group: '', resources: ['nodes'] }],
-  admit(_serving, { call, object }) {
+  admit(_context, { call, object }) {
     const node = object as Node
     // The cluster's own kubelets register when they are ready: their pods would wait for a controller, at every start.
     if (call.inside && isConditionTrue(node.status?.conditions, 'Ready')) return

@@ -6,8 +6,8 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import { namespaceKind, type Pod, type PodTemplateSpec, podKind } from '../../../kinds/index.js'
 import { type ApiObject, errors } from '../../../object/index.js'
 import { type Call, warn } from '../../request/call.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf, findEntry } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { admittedName } from '../refusal.js'
 import { baselineChecks } from './baseline.js'
@@ -25,18 +25,18 @@ export const podSecurity: Plugin = {
     { operations, group: 'apps', resources: ['daemonsets', 'deployments', 'replicasets', 'statefulsets'] },
     { operations, group: 'batch', resources: ['cronjobs', 'jobs'] }
   ],
-  validate(serving, admission) {
+  validate(reader, admission) {
     const { call, object, old } = admission
     if (object === undefined) return undefined
-    if (call.target.resource === 'namespaces') return checkNamespace(serving, admission, object)
+    if (call.target.resource === 'namespaces') return checkNamespace(reader, admission, object)
     const isPod = call.target.resource === 'pods'
     if (isPod && old !== undefined && !changesImages(object as Pod, old as Pod)) return undefined
-    return checkPod(serving, call, object, isPod)
+    return checkPod(reader, call, object, isPod)
   }
 }
 
-function* checkPod(serving: Serving, call: Call, object: ApiObject, isPod: boolean): Flow<void> {
-  const namespace = yield* findEntry(serving, namespaceKind, call.target.namespace)
+function* checkPod(reader: CacheReader, call: Call, object: ApiObject, isPod: boolean): Flow<void> {
+  const namespace = yield* findEntry(reader, namespaceKind, call.target.namespace)
   const policy = policyOf(namespace?.selectable.labels)
   const pod = policy === undefined ? undefined : podOf(object)
   const { audited } = call
@@ -107,14 +107,14 @@ const texts = (faults: readonly Fault[]): string =>
 const podsCheckedMax = 3_000
 
 /** Labels must be right; whoever makes a namespace stricter is told which of its pods would not come in any more. */
-function checkNamespace(serving: Serving, { call, old }: Admission, namespace: ApiObject): void {
+function checkNamespace(reader: CacheReader, { call, old }: Admission, namespace: ApiObject): void {
   const policy = policyOf(namespace.metadata.labels)
   const before = old === undefined ? undefined : policyOf(old.metadata.labels)
   if (policy === undefined) return
   if (policy.faults.length > 0 && JSON.stringify(policy.faults) !== JSON.stringify(before?.faults ?? [])) {
     throw errors.invalid(call.resource.groupKind, namespace.metadata.name ?? '', policy.faults)
   }
-  if (old !== undefined && isRaised(policy, before)) warn(call, violations(serving, namespace.metadata.name ?? '', policy.enforce))
+  if (old !== undefined && isRaised(policy, before)) warn(call, violations(reader, namespace.metadata.name ?? '', policy.enforce))
 }
 
 function isRaised({ enforce }: Policy, before: Policy | undefined): boolean {
@@ -122,8 +122,8 @@ function isRaised({ enforce }: Policy, before: Policy | undefined): boolean {
   return before === undefined || isStricter(enforce, before.enforce) || enforce.minor !== before.enforce.minor
 }
 
-function violations(serving: Serving, namespace: string, standard: Standard): string[] {
-  const entries = entriesOf(serving, podKind, namespace)
+function violations(reader: CacheReader, namespace: string, standard: Standard): string[] {
+  const entries = entriesOf(reader, podKind, namespace)
   const names = new Map<string, string[]>() // By what is wrong with them.
   for (const entry of entries.slice(0, podsCheckedMax)) {
     const pod = entry.object() as Pod

@@ -13,7 +13,7 @@ import {
 } from '../../../cel/index.js'
 import type { MutatingAdmissionPolicy } from '../../../kinds/index.js'
 import { type ApiObject, applyJsonPatch, atomicsIn, conformityFault, type Json, mergeStated } from '../../../object/index.js'
-import type { Serving } from '../../serving.js'
+import type { Scheme } from '../../apply/versions.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { type Condition, conditionsOf } from '../expressions.js'
 
@@ -46,7 +46,7 @@ export function readMutations(entry: Entry): Mutations {
 export type Mutated = { readonly value: Json } | { readonly fault: string }
 
 /** `object`: in the version in which the policy sees it; it is not changed. */
-export function mutated(serving: Serving, environment: Environment, step: Step, subject: Subject, schemaName: string): Mutated {
+export function mutated(scheme: Scheme, environment: Environment, step: Step, subject: Subject, schemaName: string): Mutated {
   const object = subject.object as ApiObject & Record<string, unknown>
   let given: ReturnType<Evaluation['evaluate']>
   try {
@@ -60,7 +60,7 @@ export function mutated(serving: Serving, environment: Environment, step: Step, 
   if (step.isPatch) return patched(object, given.value, stated)
   const fault = misnamed(given.value, 'Object')
   if (fault !== undefined) return { fault: `type mismatch: ${fault}` }
-  const typed = { schemas: serving.schemas, schemaName }
+  const typed = { schemas: scheme.schemas, schemaName }
   const whole = { ...(stated as Record<string, unknown>), apiVersion: object.apiVersion, kind: object.kind }
   const unfit = conformityFault(whole, typed)
   if (unfit !== undefined) return { fault: `error applying patch: failed to convert patch object to typed object: ${unfit}` }

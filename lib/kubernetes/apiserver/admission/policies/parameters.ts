@@ -4,33 +4,33 @@
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ParamRef, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
 import { type ApiObject, matchesLabels, selectorOf } from '../../../object/index.js'
+import type { Egress } from '../../remote/call.js'
 import { entryAs, prepare } from '../../request/conversion.js'
 import type { Resource } from '../../resources/catalogue.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf, findEntry } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 
 type ParamKind = ValidatingAdmissionPolicy['spec']['paramKind']
 
 /** Why no binding can have any: there is no such kind. */
-export function kindFault({ catalogue }: Serving, kind: ParamKind): string | undefined {
+export function kindFault({ catalogue }: Egress, kind: ParamKind): string | undefined {
   if (kind === undefined || catalogue.ofKind(kind.apiVersion ?? '', kind.kind ?? '') !== undefined) return undefined
   return `failed to find resource referenced by paramKind: '${kind.apiVersion}, Kind=${kind.kind}'`
 }
 
 /** The policy is asked once for each, and once without any where there is to be none. A text says what is wrong with the binding. */
 export function* parametersOf(
-  serving: Serving,
+  egress: Egress,
   kind: ParamKind,
   reference: ParamRef | undefined,
   namespace: string
 ): Flow<readonly (ApiObject | undefined)[] | string> {
   if (kind === undefined) return [undefined]
-  const resource = serving.catalogue.ofKind(kind.apiVersion ?? '', kind.kind ?? '')
+  const resource = egress.catalogue.ofKind(kind.apiVersion ?? '', kind.kind ?? '')
   if (reference === undefined || resource === undefined) return [undefined]
   const place = placeOf(resource, reference, namespace)
   if ('fault' in place) return place.fault
-  const found = yield* find(serving, resource, reference, place.namespace)
+  const found = yield* find(egress, resource, reference, place.namespace)
   if (found.length === 0 && reference.parameterNotFoundAction === 'Deny') {
     return 'no params found for policy binding with `Deny` parameterNotFoundAction'
   }
@@ -44,17 +44,17 @@ function placeOf({ kind }: Resource, reference: ParamRef, asked: string): { read
   return { fault: 'cannot use namespaced paramRef in policy binding that matches cluster-scoped resources' }
 }
 
-function* find(serving: Serving, resource: Resource, { name = '', selector }: ParamRef, namespace?: string): Flow<readonly ApiObject[]> {
+function* find(egress: Egress, resource: Resource, { name = '', selector }: ParamRef, namespace?: string): Flow<readonly ApiObject[]> {
   if (name !== '') {
-    const entry = yield* findEntry(serving, resource.stored, name, namespace)
-    return entry === undefined ? [] : yield* shown(serving, resource, [entry])
+    const entry = yield* findEntry(egress, resource.stored, name, namespace)
+    return entry === undefined ? [] : yield* shown(egress, resource, [entry])
   }
   const wanted = selectorOf(selector)
-  const selected = entriesOf(serving, resource.stored, namespace).filter(entry => matchesLabels(wanted, entry.selectable.labels))
-  return yield* shown(serving, resource, selected)
+  const selected = entriesOf(egress, resource.stored, namespace).filter(entry => matchesLabels(wanted, entry.selectable.labels))
+  return yield* shown(egress, resource, selected)
 }
 
-function* shown(serving: Serving, resource: Resource, entries: readonly Entry[]): Flow<readonly ApiObject[]> {
-  yield* prepare(serving, resource, entries)
+function* shown(egress: Egress, resource: Resource, entries: readonly Entry[]): Flow<readonly ApiObject[]> {
+  yield* prepare(egress, resource, entries)
   return entries.map(entry => entryAs(resource, entry))
 }

@@ -8,8 +8,8 @@ import {
   validatingAdmissionPolicyBindingKind,
   validatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { type Condition, conditionsOf } from '../expressions.js'
 
@@ -43,22 +43,22 @@ const read = new WeakMap<Entry, unknown>()
 
 /** Those that hold somewhere, by name; each revision is read once. */
 export function boundPolicies<P extends { readonly name: string }, B extends { readonly spec: { readonly policyName?: string } }>(
-  serving: Serving,
+  reader: CacheReader,
   policyKind: Kind,
   bindingKind: Kind,
   make: (entry: Entry) => P
 ): readonly Bound<P, B>[] {
-  const all = entriesOf(serving, bindingKind).map(entry => kept(entry, () => entry.object() as unknown as B))
+  const all = entriesOf(reader, bindingKind).map(entry => kept(entry, () => entry.object() as unknown as B))
   if (all.length === 0) return []
-  return entriesOf(serving, policyKind).flatMap(entry => {
+  return entriesOf(reader, policyKind).flatMap(entry => {
     const policy = kept(entry, make)
     const bindings = all.filter(({ spec }) => spec.policyName === policy.name)
     return bindings.length === 0 ? [] : [{ policy, bindings }]
   })
 }
 
-export const policiesOf = (serving: Serving): readonly BoundPolicy[] =>
-  boundPolicies(serving, validatingAdmissionPolicyKind, validatingAdmissionPolicyBindingKind, readPolicy)
+export const policiesOf = (reader: CacheReader): readonly BoundPolicy[] =>
+  boundPolicies(reader, validatingAdmissionPolicyKind, validatingAdmissionPolicyBindingKind, readPolicy)
 
 function kept<T>(entry: Entry, make: (entry: Entry) => T): T {
   const made = (read.get(entry) as T | undefined) ?? make(entry)
