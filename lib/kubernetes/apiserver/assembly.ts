@@ -51,7 +51,7 @@ export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogu
     unwanted: options.disabledAdmissionPlugins ?? [],
     gates: options.gates
   }),
-  flowControl: new FlowControl(ctx, cache, catalogue),
+  flowControl: new FlowControl({ ctx, cache, catalogue }),
   keyedQueue: new KeyedQueue(ctx),
   joins: new Joins(ctx, later => ctx.answer(later, undefined)),
   ranges: options.ranges,

@@ -5,10 +5,8 @@ import type { Gates } from '../gates/index.js'
 import type { Kind } from '../kinds/index.js'
 import type { ServiceRanges } from './admission/services/addresses.js'
 import type { AuditSettings } from './audit/audit-log.js'
-import type { AuthenticationConfiguration } from './authentication/configuration.js'
-import type { ProxySettings } from './authentication/request-header.js'
+import type { AuthenticatorSettings } from './authentication/token-authenticator.js'
 import type { ListedToken } from './authentication/token-file.js'
-import type { TokenWebhookSettings } from './authentication/token-webhook.js'
 import type { AuthorizerSettings } from './authorization/authorizers.js'
 import type { KubeletClient } from './remote/call.js'
 import type { EncryptionSettings } from './storage/encryption/configuration.js'
@@ -44,28 +42,15 @@ export interface ServerOptions {
 }
 
 /** What operators set up by flags of kube-apiserver and the files that these name. All of it is off by default. */
-export interface ApiserverSettings {
+export interface ApiserverSettings extends AuthenticatorSettings {
   /** Which requests are written down, and where. */
   readonly audit?: AuditSettings
   /** Which objects are stored encrypted. */
   readonly encryption?: EncryptionSettings
-  /** Bootstrap tokens authenticate. */
-  readonly bootstrapTokens?: boolean
-  /** Issuers of tokens, and whether anybody may ask who shows none. */
-  readonly authentication?: AuthenticationSettings
-  /** Another server says whose a token is. */
-  readonly tokenWebhook?: TokenWebhookSettings
   /** Who says what somebody may do, in this order. Absent: nodes by their pods, and roles. */
   readonly authorizers?: readonly AuthorizerSettings[]
   /** The Lease by which schedulers elect their leader, if their configuration names one. */
   readonly schedulerLease?: string
   /** No controller and no node runs beside it, and it does nothing in their place: it is what kube-apiserver is alone. */
   readonly isPlain?: boolean
-  /** Proxies that say whom they speak for. */
-  readonly proxies?: ProxySettings
-}
-
-export interface AuthenticationSettings extends AuthenticationConfiguration {
-  /** Its path; absent: it is not read again. */
-  readonly file?: string
 }

@@ -87,7 +87,7 @@ export class ApiServer {
     catalogue.follow(({ removed }) => this.#endWatchesOf(removed))
     this.#defaults = new DefaultObjects(this.serving, this.#send)
     const upkeep = new CrdReconciler(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
-    new Availability(this.serving, (path, body) => this.#ownRequest('PATCH', path, body, patchTypes.merge)).start()
+    new Availability(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge)).start()
     cache.follow(customResourceDefinitionKind as unknown as Kind, cacher => upkeep.follow(cacher))
     const server = this
     this.#late = new ConvertedWatches(this.serving, this.broadcast, () => this.#outlet)

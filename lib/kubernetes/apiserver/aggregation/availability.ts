@@ -15,15 +15,13 @@ import {
   serviceKind
 } from '../../kinds/index.js'
 import { type ApiObject, type Condition, setCondition } from '../../object/index.js'
+import type { Send } from '../context/loopback.js'
 import { type Called, callRemote } from '../remote/call.js'
 import { coreObject, placesOfService } from '../remote/service-place.js'
-import type { Serving } from '../serving.js'
+import type { Aggregating } from './forwarding.js'
 import { aggregator, configOf, identityOf } from './forwarding.js'
 import type { Heard, Remote } from './remotes.js'
 import { documentIn, resourcesOf } from './resources.js'
-
-/** A merge patch of the server's own; the status of the answer. */
-export type Patch = (path: string, body: object) => Flow<number>
 
 const lookTimeoutMs = 5_000
 const lookEveryMs = 30_000
@@ -39,21 +37,22 @@ interface Watched {
 }
 
 export class Availability {
-  readonly #serving: Serving
-  readonly #patch: Patch
+  readonly #aggregation: Aggregating
+  readonly #patch: Send
   readonly #watched = new Map<string, Watched>()
 
-  constructor(serving: Serving, patch: Patch) {
-    this.#serving = serving
+  /** `patch` sends merge patches. */
+  constructor(aggregation: Aggregating, patch: Send) {
+    this.#aggregation = aggregation
     this.#patch = patch
   }
 
   start(): void {
-    for (const kind of followed) this.#serving.cache.follow(kind, () => this.#follow())
+    for (const kind of followed) this.#aggregation.cache.follow(kind, () => this.#follow())
   }
 
   #follow(): void {
-    const { ctx, remotes } = this.#serving
+    const { ctx, remotes } = this.#aggregation
     const gone = new Set(this.#watched.keys())
     for (const remote of remotes.all) {
       gone.delete(remote.name)
@@ -73,10 +72,10 @@ export class Availability {
   /** All that the last look went by, but for its own outcome. */
   #basisOf(remote: Remote): string {
     const { name = '', namespace = '', port } = remote.service
-    const fault = faultOf(this.#serving, remote)
-    const { spec } = coreObject<Service>(this.#serving, 'services', namespace, name) ?? {}
+    const fault = faultOf(this.#aggregation, remote)
+    const { spec } = coreObject<Service>(this.#aggregation, 'services', namespace, name) ?? {}
     const isFollowed = fault === undefined && spec?.type === 'ClusterIP'
-    const places = isFollowed ? placesOfService(this.#serving, { namespace, name, port: String(port) }) : spec
+    const places = isFollowed ? placesOfService(this.#aggregation, { namespace, name, port: String(port) }) : spec
     return JSON.stringify([remote.spec, fault?.message, places])
   }
 
@@ -87,10 +86,10 @@ export class Availability {
 
   *#watch(remote: Remote): Flow<void> {
     for (let waitMs = firstRetryMs; ; ) {
-      const fault = faultOf(this.#serving, remote)
+      const fault = faultOf(this.#aggregation, remote)
       const said = fault === undefined ? yield* this.#look(remote) : undefined
       const failed = typeof said === 'string' ? said : undefined
-      this.#serving.remotes.hear(remote.name, typeof said === 'string' ? undefined : said)
+      this.#aggregation.remotes.hear(remote.name, typeof said === 'string' ? undefined : said)
       const isWritten = yield* this.#write(remote, fault ?? (failed === undefined ? passed : unavailable('FailedDiscoveryCheck', failed)))
       const isSettled = isWritten && failed === undefined
       yield* sleep('real', isSettled ? lookEveryMs : waitMs)
@@ -112,8 +111,8 @@ export class Availability {
   }
 
   #ask(remote: Remote, path: string): Flow<Called> {
-    const { frontProxy } = this.#serving
-    return callRemote(this.#serving, configOf(remote), {
+    const { frontProxy } = this.#aggregation
+    return callRemote(this.#aggregation, configOf(remote), {
       method: 'GET',
       path,
       headers: { accept: 'application/json', ...identityOf(aggregator) },
@@ -125,7 +124,7 @@ export class Availability {
 
   /** False: somebody else wrote it meanwhile, or the store does not answer. */
   *#write({ name }: Pick<Remote, 'name'>, condition: Condition): Flow<boolean> {
-    const { cache, ctx } = this.#serving
+    const { cache, ctx } = this.#aggregation
     const cacher = cache.cacherOf(apiServiceKind)
     const service = cacher.get(cacher.prefix + name)?.object() as (ApiService & ApiObject) | undefined
     if (service === undefined) return true
@@ -133,7 +132,7 @@ export class Availability {
     const conditions = setCondition(status?.conditions, condition, ctx.clusterMs)
     if (conditions === status?.conditions) return true
     const { resourceVersion } = metadata
-    const written = yield* this.#patch(`/apis/apiregistration.k8s.io/v1/apiservices/${name}/status`, {
+    const written = yield* this.#patch('PATCH', `/apis/apiregistration.k8s.io/v1/apiservices/${name}/status`, {
       metadata: { resourceVersion },
       status: { conditions }
     })
@@ -147,16 +146,16 @@ const passed: Condition = { type: 'Available', status: 'True', reason: 'Passed',
 
 /** What is seen without asking anybody. */
 export function faultOf(
-  serving: Serving,
+  aggregation: Aggregating,
   { service: { name = '', namespace = '', port = 443 } }: Pick<Remote, 'service'>
 ): Condition | undefined {
   const at = `service/${name} in ${JSON.stringify(namespace)}`
-  const service = coreObject<Service>(serving, 'services', namespace, name)
+  const service = coreObject<Service>(aggregation, 'services', namespace, name)
   if (service === undefined) return unavailable('ServiceNotFound', `${at} is not present`)
   if (service.spec.type !== 'ClusterIP') return undefined
   const served = service.spec.ports?.find(one => one.port === port)
   if (served === undefined) return unavailable('ServicePortError', `${at} is not listening on port ${port}`)
-  const found = placesOfService(serving, { namespace, name, port: String(port) })
+  const found = placesOfService(aggregation, { namespace, name, port: String(port) })
   if (found === undefined) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${at}`)
   const portName = JSON.stringify(served.name ?? '')
   return found.length > 0

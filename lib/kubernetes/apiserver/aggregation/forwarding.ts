@@ -9,19 +9,25 @@ import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
+import type { Egress, KubeletClient } from '../remote/call.js'
 import { type Called, callRemote, placeBehind, type RemoteRequest, trusting } from '../remote/call.js'
 import type { Place } from '../remote/service-place.js'
 import type { Reply } from '../request/call.js'
 import type { Marks } from '../request/heads.js'
 import type { Incoming } from '../request/incoming.js'
-import type { Serving } from '../serving.js'
-import type { Remote } from './remotes.js'
+import type { Remote, Remotes } from './remotes.js'
 
 const unavailable = 'service unavailable'
 const answerTimeoutMs = 60_000
 const documentTimeoutMs = 10_000
 const encoder = new TextEncoder()
 const none = new Uint8Array(0)
+
+export interface Aggregating extends Egress {
+  readonly remotes: Remotes
+  /** The client certificate that the other servers are shown. */
+  readonly frontProxy: KubeletClient | undefined
+}
 
 export interface Relayed {
   readonly reply: Reply
@@ -30,19 +36,19 @@ export interface Relayed {
 }
 
 /** Sends it on over HTTP; an answer may be of any length, and an upgrade. */
-export function* relayRemote(serving: Serving, remote: Remote, incoming: Incoming, id: number, marks: Marks): Flow<Relayed> {
+export function* relayRemote(aggregation: Aggregating, remote: Remote, incoming: Incoming, id: number, marks: Marks): Flow<Relayed> {
   const refused = (why: string): Relayed => ({ reply: plain(503, why), isSent: false })
   if (!remote.isAvailable) return refused(unavailable)
   let place: Place
   try {
-    place = placeBehind(serving, remote.service)
+    place = placeBehind(aggregation, remote.service)
   } catch (error) {
     if (error instanceof StatusError) return refused(unavailable)
     throw error
   }
   const { method, url: path, body } = incoming
-  const relayed = yield* trusting(serving, configOf(remote), trustOf(serving, remote), trust =>
-    ask(serving.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', {
+  const relayed = yield* trusting(aggregation, configOf(remote), trustOf(aggregation, remote), trust =>
+    ask(aggregation.ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', {
       ...place,
       id,
       scheme: 'https',
@@ -64,10 +70,10 @@ export function* relayRemote(serving: Serving, remote: Remote, incoming: Incomin
 }
 
 /** Of a component, which wants the whole answer. */
-export function* askRemote(serving: Serving, remote: Remote, incoming: Incoming): Flow<Reply> {
+export function* askRemote(aggregation: Aggregating, remote: Remote, incoming: Incoming): Flow<Reply> {
   const { method, url, body, contentType, timeoutMs, user } = incoming
   if (!remote.isAvailable) throw errors.serviceUnavailable(unavailable)
-  const called = yield* call(serving, remote, {
+  const called = yield* call(aggregation, remote, {
     method,
     path: url,
     headers: { accept: 'application/json', 'content-type': contentType ?? 'application/json', ...identityOf(user as User) },
@@ -89,9 +95,9 @@ const unwatched = (list: Uint8Array): Uint8Array =>
   )
 
 /** What it says of itself in OpenAPI of version 2; undefined: nothing. */
-export function* documentOfRemote(serving: Serving, remote: Remote): Flow<Readonly<Record<string, unknown>> | undefined> {
+export function* documentOfRemote(aggregation: Aggregating, remote: Remote): Flow<Readonly<Record<string, unknown>> | undefined> {
   const headers = { accept: 'application/json', ...identityOf(aggregator) }
-  const called = yield* call(serving, remote, { method: 'GET', path: '/openapi/v2', headers, timeoutMs: documentTimeoutMs })
+  const called = yield* call(aggregation, remote, { method: 'GET', path: '/openapi/v2', headers, timeoutMs: documentTimeoutMs })
   if (!called.ok || called.response.status !== 200) return undefined
   try {
     const document: unknown = JSON.parse(new TextDecoder().decode(called.response.body))
@@ -101,16 +107,16 @@ export function* documentOfRemote(serving: Serving, remote: Remote): Flow<Readon
   }
 }
 
-const call = (serving: Serving, remote: Remote, request: RemoteRequest): Flow<Called> =>
-  callRemote(serving, configOf(remote), {
+const call = (aggregation: Aggregating, remote: Remote, request: RemoteRequest): Flow<Called> =>
+  callRemote(aggregation, configOf(remote), {
     ...request,
     trustsAnybody: remote.spec.insecureSkipTLSVerify === true,
-    ...(serving.frontProxy && { client: serving.frontProxy })
+    ...(aggregation.frontProxy && { client: aggregation.frontProxy })
   })
 
 export const configOf = ({ service, spec: { caBundle } }: Remote) => ({ service, ...(caBundle !== undefined && { caBundle }) })
 
-function trustOf({ frontProxy }: Serving, { service, spec: { caBundle = '', insecureSkipTLSVerify } }: Remote): Trust {
+function trustOf({ frontProxy }: Aggregating, { service, spec: { caBundle = '', insecureSkipTLSVerify } }: Remote): Trust {
   const serverName = `${service.name}.${service.namespace}.svc`
   return { serverName, ...(insecureSkipTLSVerify !== true && { caPem: atob(caBundle) }), ...(frontProxy && { client: frontProxy }) }
 }

@@ -7,7 +7,6 @@ import { type ApiObject, isConditionTrue } from '../../object/index.js'
 import type { Catalogue } from '../resources/catalogue.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { WatchCache } from '../storage/watch-cache/watch-cache.js'
-import type { VirtualResource } from '../virtual/virtual-resources.js'
 import { type Order, orderOf } from './local-api-services.js'
 import type { DiscoveredResource } from './resources.js'
 
@@ -38,14 +37,14 @@ const versionPath = /^(?:\/openapi\/v3)?\/apis\/([^/?]+)\/([^/?]+)/
 export class Remotes {
   readonly #cache: WatchCache
   readonly #catalogue: Catalogue
-  readonly #virtuals: readonly VirtualResource[]
+  readonly #virtuals: readonly Pick<Remote, 'group' | 'version'>[]
   readonly #read = new WeakMap<Entry, ApiService>()
   readonly #heard = new Map<string, Heard>()
   #isStale = true
   #all = new Map<string, Remote>() // By `GROUP/VERSION`, as the next.
   #orders = new Map<string, Order>()
 
-  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly VirtualResource[]) {
+  constructor(cache: WatchCache, catalogue: Catalogue, virtuals: readonly Pick<Remote, 'group' | 'version'>[]) {
     this.#virtuals = virtuals
     this.#cache = cache
     this.#catalogue = catalogue

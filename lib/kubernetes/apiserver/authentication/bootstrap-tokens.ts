@@ -4,8 +4,8 @@
 import type { Secret } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
-import type { ApiserverSettings } from '../options.js'
 import { entryAnew } from './service-account/tokens.js'
+import type { AuthenticatorSettings } from './token-authenticator.js'
 import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
 import type { User } from './user.js'
 
@@ -13,17 +13,17 @@ const form = /^([a-z0-9]{6})\.([a-z0-9]{16})$/
 const group = 'system:bootstrappers'
 const groupForm = /^system:bootstrappers:[a-z0-9:-]{0,255}[a-z0-9]$/
 
-export const bootstrapTokens = (_ctx: ServerContext, settings: ApiserverSettings): TokenAuthenticator | undefined =>
+export const bootstrapTokens = (_ctx: ServerContext, settings: AuthenticatorSettings): TokenAuthenticator | undefined =>
   settings.bootstrapTokens === true ? secretTokens : undefined
 
 const secretTokens: TokenAuthenticator = {
   name: 'bootstrap',
-  *holderOf(serving, token, audiences) {
+  *holderOf(authentication, token, audiences) {
     const [, id, secret = ''] = form.exec(token) ?? []
     if (id === undefined) return undefined
-    const entry = yield* entryAnew(serving, 'secrets', 'kube-system', { name: `bootstrap-token-${id}` })
-    const user = entry && bootstrapperOf(entry.object() as Secret, id, secret, serving.ctx.clusterMs)
-    return holderFor(serving, user, audiences)
+    const entry = yield* entryAnew(authentication, 'secrets', 'kube-system', { name: `bootstrap-token-${id}` })
+    const user = entry && bootstrapperOf(entry.object() as Secret, id, secret, authentication.ctx.clusterMs)
+    return holderFor(authentication, user, audiences)
   }
 }
 

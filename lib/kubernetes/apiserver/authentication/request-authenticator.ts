@@ -4,12 +4,10 @@
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
-import type { ApiserverSettings } from '../options.js'
-import type { Serving } from '../serving.js'
 import type { Anonymity, AuthenticationConfiguration } from './configuration.js'
 import { OidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { type ProxySettings, proxiedUser } from './request-header.js'
-import type { Holder, TokenAuthenticator } from './token-authenticator.js'
+import type { Authenticating, AuthenticatorSettings, Holder, TokenAuthenticator } from './token-authenticator.js'
 import { authenticatorsOf } from './token-authenticators.js'
 import { anonymous, authenticated, tokenOf, type User, unauthenticated, userOfRequest } from './user.js'
 
@@ -18,7 +16,7 @@ export class RequestAuthenticator {
   readonly #proxies: ProxySettings | undefined
   readonly #anonymity: Anonymity | undefined
 
-  constructor(ctx: ServerContext, settings: ApiserverSettings) {
+  constructor(ctx: ServerContext, settings: AuthenticatorSettings) {
     this.#authenticators = authenticatorsOf(ctx, settings)
     this.#proxies = settings.proxies
     this.#anonymity = settings.authentication?.anonymity
@@ -30,18 +28,22 @@ export class RequestAuthenticator {
   }
 
   /** Undefined: what it shows is not good. */
-  *userBehind(serving: Serving, request: HttpRequest): Flow<User | undefined> {
+  *userBehind(authentication: Authenticating, request: HttpRequest): Flow<User | undefined> {
     const proxied = this.#proxies && proxiedUser(this.#proxies, request)
     if (proxied !== undefined) return known(proxied)
     const token = tokenOf(request)
-    const user = userOfRequest(request, token === undefined ? undefined : yield* this.userOfToken(serving, token))
+    const user = userOfRequest(request, token === undefined ? undefined : yield* this.userOfToken(authentication, token))
     return user === anonymous && this.#anonymity !== undefined && !isOpen(this.#anonymity, request.path) ? undefined : user
   }
 
   /** Undefined: it is not good, or for none of these. */
-  *userOfToken(serving: Serving, token: string, audiences: readonly string[] = serving.issuers): Flow<Holder | undefined> {
+  *userOfToken(
+    authentication: Authenticating,
+    token: string,
+    audiences: readonly string[] = authentication.issuers
+  ): Flow<Holder | undefined> {
     for (const one of this.#authenticators) {
-      const holder = yield* one.holderOf(serving, token, audiences)
+      const holder = yield* one.holderOf(authentication, token, audiences)
       if (holder !== undefined) return known(holder)
     }
     return undefined

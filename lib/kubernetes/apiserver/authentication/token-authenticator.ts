@@ -1,9 +1,37 @@
 // TokenAuthenticator: one that knows whose a token is, or does not. They are asked in order, and the first who knows decides (apiserver,
-// pkg/authentication/token/union). One is a file, and a line in `authenticators.ts`.
+// pkg/authentication/token/union). One is a file, and a line in `token-authenticators.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from '../storage/storage.js'
+import type { AuthenticationConfiguration } from './configuration.js'
+import type { ProxySettings } from './request-header.js'
+import type { SigningKey } from './service-account/signing-key.js'
+import type { TokenWebhookSettings } from './token-webhook.js'
 import type { User } from './user.js'
+
+/** What tokens are checked against. */
+export interface Authenticating extends CacheReader {
+  /** Signs the tokens of service accounts; undefined: there are none. */
+  readonly signingKey: SigningKey | undefined
+  readonly issuers: readonly string[]
+  readonly listedTokens: ReadonlyMap<string, User>
+}
+
+export interface AuthenticatorSettings {
+  /** Bootstrap tokens authenticate. */
+  readonly bootstrapTokens?: boolean
+  /** Issuers of tokens, and whether anybody may ask who shows none. */
+  readonly authentication?: AuthenticationSettings
+  /** Another server says whose a token is. */
+  readonly tokenWebhook?: TokenWebhookSettings
+  /** Proxies that say whom they speak for. */
+  readonly proxies?: ProxySettings
+}
+
+export interface AuthenticationSettings extends AuthenticationConfiguration {
+  /** Its path; absent: it is not read again. */
+  readonly file?: string
+}
 
 export interface Holder extends User {
   /** Those asked for that the token is meant for. */
@@ -13,11 +41,11 @@ export interface Holder extends User {
 export interface TokenAuthenticator {
   readonly name: string
   /** Undefined: it is none of its tokens, or not good, or for none of these. */
-  holderOf(serving: Serving, token: string, audiences: readonly string[]): Flow<Holder | undefined>
+  holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined>
 }
 
 /** Of a token that says nothing of whom it is for: it is for the API. */
-export function holderFor({ issuers }: Serving, user: User | undefined, audiences: readonly string[]): Holder | undefined {
+export function holderFor({ issuers }: Authenticating, user: User | undefined, audiences: readonly string[]): Holder | undefined {
   const meant = audiences.filter(one => issuers.includes(one))
   return user !== undefined && meant.length > 0 ? { ...user, audiences: meant } : undefined
 }

@@ -1,10 +1,10 @@
 // Token authenticators: all that say whose a token is, in upstream's order. Each is there if its settings ask for it.
 
 import type { ServerContext } from '../context/context.js'
-import type { ApiserverSettings } from '../options.js'
 import { bootstrapTokens } from './bootstrap-tokens.js'
 import { oidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { accountTokens } from './service-account/tokens.js'
+import type { AuthenticatorSettings } from './token-authenticator.js'
 import { holderFor, type TokenAuthenticator } from './token-authenticator.js'
 import { webhookTokens } from './token-webhook.js'
 
@@ -12,14 +12,14 @@ import { webhookTokens } from './token-webhook.js'
 const listedTokens: TokenAuthenticator = {
   name: 'listed',
   // biome-ignore lint/correctness/useYield: it never has to wait.
-  *holderOf(serving, token, audiences) {
-    return holderFor(serving, serving.listedTokens.get(token), audiences)
+  *holderOf(authentication, token, audiences) {
+    return holderFor(authentication, authentication.listedTokens.get(token), audiences)
   }
 }
 
-type Make = (ctx: ServerContext, settings: ApiserverSettings) => TokenAuthenticator | undefined
+type Make = (ctx: ServerContext, settings: AuthenticatorSettings) => TokenAuthenticator | undefined
 
 const all: readonly Make[] = [() => listedTokens, () => accountTokens, bootstrapTokens, oidcAuthenticator, webhookTokens]
 
-export const authenticatorsOf = (ctx: ServerContext, settings: ApiserverSettings): readonly TokenAuthenticator[] =>
+export const authenticatorsOf = (ctx: ServerContext, settings: AuthenticatorSettings): readonly TokenAuthenticator[] =>
   all.flatMap(make => make(ctx, settings) ?? [])

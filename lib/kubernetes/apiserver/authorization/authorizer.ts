@@ -6,9 +6,18 @@
 import { errors, StatusError } from '../../object/index.js'
 import type { AuditedRequest } from '../audit/audited-request.js'
 import type { User } from '../authentication/user.js'
+import type { ServerContext } from '../context/context.js'
 import type { Incoming } from '../request/incoming.js'
 import type { RequestTarget } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { PodRelations } from './node/pod-relations.js'
+import type { RoleIndex } from './rbac/role-index.js'
+
+/** The authorizers in their order, and the indexes that they decide by. */
+export interface Authorizing {
+  readonly authorizers: readonly Authorizer[]
+  readonly roles: RoleIndex
+  readonly relations: PodRelations
+}
 
 export interface Attributes {
   readonly verb: string
@@ -28,13 +37,17 @@ export interface Attributes {
 const byName = /(?:^|,)metadata\.name==?([^,=/%]+)(?:,|$)/
 
 /** Throws if it is not known who asks, or if he may not. */
-export function authorize(serving: Serving, { user, method, inside, audited }: Incoming, target: RequestTarget): void {
+export function authorize(
+  authorization: Authorizing & { ctx: ServerContext },
+  { user, method, inside, audited }: Incoming,
+  target: RequestTarget
+): void {
   if (user === undefined) throw errors.unauthorized()
   try {
-    requireAllowed(serving, user, attributesOf(method, target), audited)
+    requireAllowed(authorization, user, attributesOf(method, target), audited)
   } catch (error) {
     // A component would try for ever, and nobody would see why nothing happens.
-    if (inside && error instanceof StatusError) serving.ctx.log('component denied', { why: error.message })
+    if (inside && error instanceof StatusError) authorization.ctx.log('component denied', { why: error.message })
     throw error
   }
 }
@@ -59,9 +72,9 @@ export interface Verdict {
 
 export interface Authorizer {
   readonly name: string
-  decide(user: User, attributes: Attributes, serving: Serving): Verdict
+  decide(user: User, attributes: Attributes, authorization: Authorizing): Verdict
   /** All that it lets somebody do, for `kubectl auth can-i --list`. */
-  rules?(user: User, namespace: string, serving: Serving): Rules
+  rules?(user: User, namespace: string, authorization: Authorizing): Rules
 }
 
 /** In the form of a SelfSubjectRulesReview's status. */
@@ -80,10 +93,10 @@ export interface RulesStatus extends Omit<Rules, 'incomplete'> {
 export const allowed: Verdict = { decision: 'allow' }
 export const noOpinion: Verdict = { decision: 'no opinion' }
 
-export function verdictOf(serving: Serving, user: User, attributes: Attributes): Verdict {
+export function verdictOf(authorization: Authorizing, user: User, attributes: Attributes): Verdict {
   let silent = noOpinion
-  for (const authorizer of serving.authorizers) {
-    const verdict = authorizer.decide(user, attributes, serving)
+  for (const authorizer of authorization.authorizers) {
+    const verdict = authorizer.decide(user, attributes, authorization)
     if (verdict.decision !== 'no opinion') return verdict
     if (verdict.reason !== undefined) silent = verdict
   }
@@ -91,8 +104,8 @@ export function verdictOf(serving: Serving, user: User, attributes: Attributes):
 }
 
 /** Throws a Forbidden that says who may not do what. */
-export function requireAllowed(serving: Serving, user: User, attributes: Attributes, audited?: AuditedRequest): void {
-  const { decision, reason } = verdictOf(serving, user, attributes)
+export function requireAllowed(authorization: Authorizing, user: User, attributes: Attributes, audited?: AuditedRequest): void {
+  const { decision, reason } = verdictOf(authorization, user, attributes)
   audited?.annotate('authorization.k8s.io/decision', decision === 'allow' ? 'allow' : 'forbid')
   audited?.annotate('authorization.k8s.io/reason', reason ?? '')
   if (decision === 'allow') return
@@ -100,8 +113,8 @@ export function requireAllowed(serving: Serving, user: User, attributes: Attribu
   throw errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
 }
 
-export function rulesFor(serving: Serving, user: User, namespace: string): RulesStatus {
-  const known = serving.authorizers.map(authorizer => authorizer.rules?.(user, namespace, serving))
+export function rulesFor(authorization: Authorizing, user: User, namespace: string): RulesStatus {
+  const known = authorization.authorizers.map(authorizer => authorizer.rules?.(user, namespace, authorization))
   const reasons = known.flatMap(rules => rules?.incomplete ?? [])
   return {
     resourceRules: known.flatMap(rules => rules?.resourceRules ?? []),

@@ -2,12 +2,12 @@
 //
 // An authorizer answers at once. So one that has to ask first throws `Undecided`, and finds the answer when the request is served anew.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
 import { compileSettingExpression, type SettingExpression } from '../../cel/index.js'
 import { type LabelOperator, parseLabelSelector } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
 import type { ServerContext } from '../context/context.js'
-import { type ConfiguredServer, postConfigured } from '../remote/configured.js'
+import { type ConfiguredServer, postReview } from '../remote/configured.js'
 import { type Attributes, type Authorizer, noOpinion, type Rules, type Verdict } from './authorizer.js'
 import type { AuthorizationWebhook } from './configuration.js'
 import { Undecided } from './undecided.js'
@@ -30,12 +30,8 @@ interface ReviewStatus {
 const knownMax = 8192
 /** Of all questions that are kept: anybody may ask one of megabytes by a review. */
 const knownCharactersMax = 16 << 20
-const triesMax = 5
-const retryMs = 500
-const growth = 1.5
 /** However short an answer counts, the request that asked finds it. */
 const keptMsMin = 1_000
-const decoder = new TextDecoder()
 
 export class WebhookAuthorizer implements Authorizer {
   readonly name = 'Webhook'
@@ -83,8 +79,9 @@ export class WebhookAuthorizer implements Authorizer {
   }
 
   *#ask(spec: object, question: string): Flow<void> {
-    const { allowedMs, deniedMs, name } = this.#settings
-    const status = yield* this.#asked(spec)
+    const { allowedMs, deniedMs, name, server, version, timeoutMs } = this.#settings
+    const review = { kind: 'SubjectAccessReview', apiVersion: `authorization.k8s.io/${version}`, metadata: {}, ...specIn(spec, version) }
+    const status = yield* postReview<ReviewStatus>(this.#ctx, server, review, timeoutMs)
     if (typeof status === 'string') this.#ctx.log('authorization webhook failed', { name, why: status })
     const { allowed = false, denied = false, reason } = typeof status === 'string' ? {} : status
     const decision = denied ? 'deny' : allowed ? 'allow' : 'no opinion'
@@ -97,24 +94,6 @@ export class WebhookAuthorizer implements Authorizer {
     if (!this.#known.has(question)) this.#knownCharacters += question.length
     this.#known.set(question, { verdict, untilMs: this.#ctx.nowMs + Math.max(keptMsMin, keptMs) })
   }
-
-  /** A text says why there is no answer. */
-  *#asked(spec: object): Flow<ReviewStatus | string> {
-    const { server, version, timeoutMs } = this.#settings
-    const body = JSON.stringify({
-      kind: 'SubjectAccessReview',
-      apiVersion: `authorization.k8s.io/${version}`,
-      metadata: {},
-      ...specIn(spec, version)
-    })
-    for (let tries = 1; ; tries++) {
-      const said = yield* postConfigured(this.#ctx, server, body, timeoutMs)
-      if (typeof said !== 'string' && said.status < 300) return statusIn(said.body)
-      const isFinal = typeof said !== 'string' && said.status < 500 && said.status !== 429
-      if (isFinal || tries === triesMax) return typeof said === 'string' ? said : `it answers ${said.status}`
-      yield* sleep('real', retryMs * growth ** (tries - 1))
-    }
-  }
 }
 
 /** The old version has another name for groups. */
@@ -122,14 +101,6 @@ function specIn(spec: object, version: string): object {
   if (version === 'v1') return { spec, status: { allowed: false } }
   const { groups, ...rest } = spec as { groups?: unknown }
   return { spec: { ...rest, ...(groups !== undefined && { group: groups }) }, status: { allowed: false } }
-}
-
-function statusIn(body: Uint8Array): ReviewStatus | string {
-  try {
-    return (JSON.parse(decoder.decode(body)) as { status?: ReviewStatus }).status ?? {}
-  } catch {
-    return 'it answers no JSON'
-  }
 }
 
 /** The spec of a SubjectAccessReview. */

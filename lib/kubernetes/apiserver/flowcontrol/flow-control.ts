@@ -17,8 +17,7 @@ import { type Attributes, attributesOf } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
 import type { Incoming } from '../request/incoming.js'
 import { parseTarget, type RequestTarget } from '../request/request-info.js'
-import type { Catalogue } from '../resources/catalogue.js'
-import type { WatchCache } from '../storage/watch-cache/watch-cache.js'
+import type { CacheReader } from '../storage/storage.js'
 import { Counts, flowFamilies, type Refused } from './counts.js'
 import { type Entrant, Level, type Queuing } from './fair-queuing.js'
 import { distinguisherOf, matches } from './flow-schemas.js'
@@ -68,8 +67,7 @@ export interface Seat extends Entrant {
 
 export class FlowControl {
   readonly #ctx: ServerContext
-  readonly #cache: WatchCache
-  readonly #catalogue: Catalogue
+  readonly #reader: CacheReader
   #isStale = true
   #schemas: readonly { readonly schema: FlowSchema; readonly of: Class }[] = []
   #levels = new Map<string, OpenLevel>()
@@ -79,12 +77,11 @@ export class FlowControl {
   #borrowedMs = Number.NEGATIVE_INFINITY
   #lastId = 0
 
-  constructor(ctx: ServerContext, cache: WatchCache, catalogue: Catalogue) {
-    this.#ctx = ctx
-    this.#cache = cache
-    this.#catalogue = catalogue
+  constructor(reader: CacheReader) {
+    this.#ctx = reader.ctx
+    this.#reader = reader
     for (const kind of [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly Kind[])
-      cache.follow(kind, () => {
+      reader.cache.follow(kind, () => {
         this.#isStale = true
       })
   }
@@ -116,7 +113,7 @@ export class FlowControl {
     const attributes = attributesOf(method, target)
     const found = this.#classOf(user, attributes)
     const { level, schema } = found
-    const seats = level.share.isExempt ? 1 : widthOf({ cache: this.#cache, catalogue: this.#catalogue }, target, level.widthMax)
+    const seats = level.share.isExempt ? 1 : widthOf(this.#reader, target, level.widthMax)
     const flow = level.queuing === undefined ? '' : `${schema.metadata.name} ${distinguisherOf(schema, user, attributes)}`
     const seat: Seat = { id: ++this.#lastId, class: found, flow, seats, state: 'new' }
     found.counts.served++
@@ -190,7 +187,7 @@ export class FlowControl {
 
   #configure(): void {
     this.#isStale = false
-    const { schemas, levels } = configured({ cache: this.#cache, catalogue: this.#catalogue })
+    const { schemas, levels } = configured(this.#reader)
     const shares = sharesOf(levels)
     const open = levels.map((level, index) => this.#opened(level, shares[index] as Share))
     this.#levels = new Map(open.map(level => [level.name, level]))

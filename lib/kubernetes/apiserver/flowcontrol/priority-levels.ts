@@ -8,8 +8,8 @@ import {
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
 import { flowSchemas, priorityLevels } from './default-configuration.js'
 import { inOrder } from './flow-schemas.js'
 
@@ -22,19 +22,19 @@ export interface Configured {
 }
 
 /** Until the store has any, the default ones count. Schemas come in the order in which they are asked. */
-export function configured(serving: Pick<Serving, 'cache' | 'catalogue'>): Configured {
-  const levels = withDefaults(stored<PriorityLevelConfiguration>(serving, priorityLevelConfigurationKind), priorityLevels)
-  const schemas = withDefaults(stored<FlowSchema>(serving, flowSchemaKind), flowSchemas(''))
+export function configured(reader: CacheReader): Configured {
+  const levels = withDefaults(stored<PriorityLevelConfiguration>(reader, priorityLevelConfigurationKind), priorityLevels)
+  const schemas = withDefaults(stored<FlowSchema>(reader, flowSchemaKind), flowSchemas(''))
   return { levels, schemas: inOrder(schemas.filter(schema => levels.some(level => isOf(schema, level)))) }
 }
 
 export const isOf = ({ spec }: FlowSchema, { metadata }: PriorityLevelConfiguration): boolean =>
   spec.priorityLevelConfiguration?.name === metadata.name
 
-function stored<T extends ApiObject>(serving: Pick<Serving, 'cache' | 'catalogue'>, kind: Kind<T>): readonly T[] {
+function stored<T extends ApiObject>(reader: CacheReader, kind: Kind<T>): readonly T[] {
   const { group, version, plural } = kind
-  if (serving.catalogue.get(group, version, plural) === undefined) return []
-  return entriesOf(serving as Serving, kind as unknown as Kind).map(entry => entry.object() as ApiObject as T)
+  if (reader.catalogue.get(group, version, plural) === undefined) return []
+  return entriesOf(reader, kind as unknown as Kind).map(entry => entry.object() as ApiObject as T)
 }
 
 function withDefaults<T extends ApiObject>(found: readonly T[], defaults: readonly ApiObject[]): readonly T[] {

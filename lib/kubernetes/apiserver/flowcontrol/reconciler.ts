@@ -13,8 +13,8 @@ import {
 } from '../../kinds/index.js'
 import { type ApiObject, type Condition, findCondition, formatTime, semanticEqual } from '../../object/index.js'
 import type { Send } from '../context/loopback.js'
-import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { flowSchemas, priorityLevels } from './default-configuration.js'
 import { isOf, mandatory } from './priority-levels.js'
@@ -27,26 +27,26 @@ const autoUpdate = 'apf.kubernetes.io/autoupdate-spec'
 const kinds = [flowSchemaKind, priorityLevelConfigurationKind] as readonly unknown[] as readonly [Kind, Kind]
 
 export class FlowControlReconciler {
-  readonly #serving: Serving
+  readonly #reader: CacheReader
   readonly #send: Send
   #isStale = false
   #isBusy = false
   #isRestoring = false
 
-  constructor(serving: Serving, send: Send) {
-    this.#serving = serving
+  constructor(reader: CacheReader, send: Send) {
+    this.#reader = reader
     this.#send = send
   }
 
   /** To be called once the default objects are there. */
   start(): void {
-    for (const kind of kinds) this.#serving.cache.follow(kind, () => this.#changed())
+    for (const kind of kinds) this.#reader.cache.follow(kind, () => this.#changed())
     this.#changed()
   }
 
   #changed(): void {
     this.#isStale = true
-    if (!this.#isBusy) this.#serving.ctx.run(this.#follow())
+    if (!this.#isBusy) this.#reader.ctx.run(this.#follow())
   }
 
   *#follow(): Flow<void> {
@@ -54,7 +54,7 @@ export class FlowControlReconciler {
     try {
       while (this.#isStale) {
         this.#isStale = false
-        yield* ask(this.#serving.ctx.self, freshTimeoutMs, 'fresh')
+        yield* ask(this.#reader.ctx.self, freshTimeoutMs, 'fresh')
         if (yield* this.#reconcile()) continue
         this.#isStale = true
         yield* sleep('real', retryMs)
@@ -67,12 +67,12 @@ export class FlowControlReconciler {
   /** False: the store does not answer. */
   *#reconcile(): Flow<boolean> {
     const [schemas, levels] = this.#read()
-    const now = formatTime(this.#serving.ctx.clusterMs)
+    const now = formatTime(this.#reader.ctx.clusterMs)
     let isDone = true
     for (const { method, path, object } of this.#repairs()) {
       if (method === 'POST' && mandatory.includes(object.metadata.name ?? ''))
         isDone = (yield* this.#send(method, path, object)) < 500 && isDone
-      else if (!this.#isRestoring) this.#serving.ctx.run(this.#restore())
+      else if (!this.#isRestoring) this.#reader.ctx.run(this.#restore())
     }
     for (const schema of schemas) {
       const condition = danglingOf(schema, levels)
@@ -96,12 +96,12 @@ export class FlowControlReconciler {
   }
 
   #read(): [FlowSchema[], PriorityLevelConfiguration[]] {
-    return kinds.map(kind => entriesOf(this.#serving, kind).map(entry => entry.object())) as [FlowSchema[], PriorityLevelConfiguration[]]
+    return kinds.map(kind => entriesOf(this.#reader, kind).map(entry => entry.object())) as [FlowSchema[], PriorityLevelConfiguration[]]
   }
 
   #repairs(): readonly Repair[] {
     const [schemas, levels] = this.#read()
-    const defaults = flowSchemas(formatTime(this.#serving.ctx.clusterMs))
+    const defaults = flowSchemas(formatTime(this.#reader.ctx.clusterMs))
     return [...repairsOf('prioritylevelconfigurations', levels, priorityLevels), ...repairsOf('flowschemas', schemas, defaults)]
   }
 }

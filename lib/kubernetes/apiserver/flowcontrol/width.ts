@@ -2,17 +2,13 @@
 // pkg/util/flowcontrol/request/list_work_estimator.go).
 
 import type { RequestTarget } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { CacheReader } from '../storage/storage.js'
 
 const seatBytes = 100_000
 /** A list is written piece by piece: no more than this of it is in memory at once. */
 const listBytesMax = 1_000_000
 
-export function widthOf(
-  { catalogue, cache }: Pick<Serving, 'catalogue' | 'cache'>,
-  { resource, query }: RequestTarget,
-  most: number
-): number {
+export function widthOf({ catalogue, cache }: CacheReader, { resource, query }: RequestTarget, most: number): number {
   if (resource === undefined || resource.name !== '') return 1
   const isList = resource.verb === 'list' || (resource.verb === 'watch' && query.get('sendInitialEvents') === 'true')
   const served = isList ? catalogue.get(resource.group, resource.version, resource.resource) : undefined

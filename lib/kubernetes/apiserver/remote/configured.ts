@@ -4,7 +4,7 @@
 // Guarantee: it ends in time, and an answer has at most `answerBytesMax`.
 
 import { type FetchResponse, socketsPort, type Trust } from '../../../io/sockets/index.js'
-import { ask, type Flow } from '../../../runtime/actor/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { ServerContext } from '../context/context.js'
 import { answerBytesMax, answerOf } from './call.js'
 import { followRedirects, followRetries, type Send } from './following.js'
@@ -61,3 +61,29 @@ const senderTo = (ctx: Context, server: ConfiguredServer): Send =>
     })
     return answerOf(fetched, place)
   }
+
+const reviewTriesMax = 5
+const reviewRetryMs = 500
+const growth = 1.5
+
+/** Returns the status of a TokenReview or a SubjectAccessReview, or a text that says why there is none. A webhook in trouble is asked again. */
+export function* postReview<Status>(
+  ctx: Context,
+  server: ConfiguredServer,
+  review: object,
+  timeoutMs?: number
+): Flow<Partial<Status> | string> {
+  for (let tries = 1; ; tries++) {
+    const said = yield* postConfigured(ctx, server, JSON.stringify(review), timeoutMs)
+    if (typeof said !== 'string' && said.status < 300) {
+      try {
+        return JSON.parse(new TextDecoder().decode(said.body)).status ?? {}
+      } catch {
+        return 'it answers no JSON'
+      }
+    }
+    const isFinal = typeof said !== 'string' && said.status < 500 && said.status !== 429
+    if (isFinal || tries === reviewTriesMax) return typeof said === 'string' ? said : `it answers ${said.status}`
+    yield* sleep('real', reviewRetryMs * growth ** (tries - 1))
+  }
+}

@@ -4,9 +4,8 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ServerContext } from '../../context/context.js'
-import type { ApiserverSettings } from '../../options.js'
-import type { Serving } from '../../serving.js'
 import type { IssuerSettings } from '../configuration.js'
+import type { Authenticating, AuthenticatorSettings } from '../token-authenticator.js'
 import { type Holder, holderFor, type TokenAuthenticator } from '../token-authenticator.js'
 import { type Claims, userOfClaims } from './claims.js'
 import { Issuer } from './issuer.js'
@@ -14,7 +13,7 @@ import { Issuer } from './issuer.js'
 const leewaySeconds = 60 // Of a token that is not good yet, as upstream's library has it.
 const tokenLengthMax = 65_536
 
-export const oidcAuthenticator = (ctx: ServerContext, { authentication }: ApiserverSettings): OidcAuthenticator | undefined =>
+export const oidcAuthenticator = (ctx: ServerContext, { authentication }: AuthenticatorSettings): OidcAuthenticator | undefined =>
   authentication === undefined ? undefined : new OidcAuthenticator(ctx, authentication.issuers)
 
 export class OidcAuthenticator implements TokenAuthenticator {
@@ -31,7 +30,7 @@ export class OidcAuthenticator implements TokenAuthenticator {
     this.#issuers = new Map(issuers.map(settings => [settings.url, { settings, issuer: new Issuer(this.#ctx, settings) }]))
   }
 
-  *holderOf(serving: Serving, token: string, audiences: readonly string[]): Flow<Holder | undefined> {
+  *holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined> {
     if (this.#issuers.size === 0 || token.length > tokenLengthMax) return undefined
     const [head = '', body = '', signature = '', ...more] = token.split('.')
     const header = decoded(head)
@@ -45,7 +44,7 @@ export class OidcAuthenticator implements TokenAuthenticator {
     if (typeof exp !== 'number' || exp <= now || typeof nbf !== 'number' || nbf > now + leewaySeconds) return undefined
     if (![aud].flat().some(one => settings.audiences.includes(String(one)))) return undefined
     try {
-      return holderFor(serving, userOfClaims(settings, claims), audiences)
+      return holderFor(authentication, userOfClaims(settings, claims), audiences)
     } catch (error) {
       this.#ctx.log('token refused', { issuer: settings.url, why: (error as Error).message })
       return undefined

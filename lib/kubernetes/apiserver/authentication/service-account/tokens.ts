@@ -8,10 +8,10 @@ import { clusterDomain, type Pod } from '../../../kinds/index.js'
 import { type ApiObject, parseTime } from '../../../object/index.js'
 import { keyOf } from '../../resources/catalogue.js'
 import { makeUid } from '../../resources/uid.js'
-import type { Serving } from '../../serving.js'
+import type { CacheReader } from '../../storage/storage.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { TokenAuthenticator } from '../token-authenticator.js'
+import type { Authenticating, TokenAuthenticator } from '../token-authenticator.js'
 import { serviceAccount, type User } from '../user.js'
 
 /** Unless the server is told another. */
@@ -52,10 +52,10 @@ export type Grant = Pick<Claims, 'aud'> & { readonly bound: Bound; readonly seco
 
 /** Undefined: there is no key, or it could not be used. */
 export function* issueToken(
-  { ctx, signingKey, issuers: [iss = ''] }: Serving,
+  { ctx, signingKey, issuers: [iss = ''] }: Authenticating,
   { aud, bound, seconds, warnSeconds }: Grant
 ): Flow<string | undefined> {
-  const key = yield* signingKey?.publicKey() ?? none()
+  const key = signingKey && (yield* signingKey.publicKey())
   if (signingKey === undefined || key === undefined) return undefined
   const iat = Math.floor(ctx.clusterMs / 1000)
   const sub = serviceAccount(bound.namespace, bound.serviceaccount.name).name
@@ -64,21 +64,16 @@ export function* issueToken(
   return yield* signingKey.signed(`${encoded({ alg: key.algorithm, kid: key.id })}.${encoded(claims)}`)
 }
 
-// biome-ignore lint/correctness/useYield: a flow that never has to wait.
-function* none(): Flow<undefined> {
-  return undefined
-}
-
 export const accountTokens: TokenAuthenticator = {
   name: 'accounts',
-  *holderOf(serving, token, audiences) {
-    const { ctx, signingKey } = serving
+  *holderOf(authentication, token, audiences) {
+    const { ctx, signingKey } = authentication
     if (signingKey === undefined || token.length > tokenLengthMax || !form.test(token)) return undefined
     if (!(yield* signingKey.isGenuine(token))) return undefined
     const claims = decoded(token.split('.')[1] ?? '')
-    if (claims === undefined || !isCurrent(claims, serving.issuers, ctx.clusterMs / 1000)) return undefined
+    if (claims === undefined || !isCurrent(claims, authentication.issuers, ctx.clusterMs / 1000)) return undefined
     const meant = audiences.filter(one => claims.aud.includes(one))
-    if (meant.length === 0 || !(yield* stands(serving, claims['kubernetes.io']))) return undefined
+    if (meant.length === 0 || !(yield* stands(authentication, claims['kubernetes.io']))) return undefined
     return { ...accountOf(claims), audiences: meant }
   }
 }
@@ -98,9 +93,9 @@ function accountOf({ jti, 'kubernetes.io': { namespace, serviceaccount: account,
 }
 
 /** Whether all is there that a token is bound to. The node of its pod may be gone. */
-function* stands(serving: Serving, { namespace, serviceaccount: account, pod, secret, node }: Bound): Flow<boolean> {
+function* stands(reader: CacheReader, { namespace, serviceaccount: account, pod, secret, node }: Bound): Flow<boolean> {
   const lives = function* (plural: string, reference: Reference | undefined, within = namespace): Flow<boolean> {
-    return reference === undefined || (yield* entryAnew(serving, plural, within, reference)) !== undefined
+    return reference === undefined || (yield* entryAnew(reader, plural, within, reference)) !== undefined
   }
   if (!(yield* lives('serviceaccounts', account)) || !(yield* lives('secrets', secret))) return false
   return pod === undefined ? yield* lives('nodes', node, '') : yield* lives('pods', pod)
@@ -108,20 +103,20 @@ function* stands(serving: Serving, { namespace, serviceaccount: account, pod, se
 
 /** The cache may be a moment behind whoever asked for the token: what it does not know is looked for once more when it knows all. */
 export function* entryAnew(
-  serving: Serving,
+  reader: CacheReader,
   plural: string,
   namespace: string,
   { name, uid }: { readonly name: string; readonly uid?: string }
 ): Flow<Entry | undefined> {
   const find = (): Entry | undefined => {
-    const entry = entryOf(serving, plural, namespace, name)
+    const entry = entryOf(reader, plural, namespace, name)
     if (entry === undefined) return undefined
     const head = headOf(entry)
-    return isOver(head, serving.ctx.clusterMs) || (uid !== undefined && head.uid !== uid) ? undefined : entry
+    return isOver(head, reader.ctx.clusterMs) || (uid !== undefined && head.uid !== uid) ? undefined : entry
   }
   const found = find()
   if (found !== undefined) return found
-  yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
+  yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
   return find()
 }
 
@@ -142,17 +137,17 @@ function headOf(entry: Entry): Head {
   return head
 }
 
-function entryOf({ catalogue, cache }: Serving, plural: string, namespace: string, name: string): Entry | undefined {
+function entryOf({ catalogue, cache }: CacheReader, plural: string, namespace: string, name: string): Entry | undefined {
   const resource = catalogue.get('', 'v1', plural)
   return resource && cache.cacherOf(resource.stored).get(keyOf(resource, namespace, name))
 }
 
-export const objectOf = (serving: Serving, plural: string, namespace: string, name: string): ApiObject | undefined =>
-  entryOf(serving, plural, namespace, name)?.object()
+export const objectOf = (reader: CacheReader, plural: string, namespace: string, name: string): ApiObject | undefined =>
+  entryOf(reader, plural, namespace, name)?.object()
 
 /** The node of a pod, as a token of it names it. */
-export function nodeOf(serving: Serving, { spec }: Pod): Reference | undefined {
-  const entry = spec.nodeName === undefined ? undefined : entryOf(serving, 'nodes', '', spec.nodeName)
+export function nodeOf(reader: CacheReader, { spec }: Pod): Reference | undefined {
+  const entry = spec.nodeName === undefined ? undefined : entryOf(reader, 'nodes', '', spec.nodeName)
   const uid = entry && headOf(entry).uid
   return uid === undefined ? undefined : { name: spec.nodeName as string, uid }
 }
