@@ -128,20 +128,22 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
       server.feed.awaitRevision(revision, later)
       return later
     },
-    watches: (_ctx, { server }) => ({ revision: server.serving.cache.revision, watches: server.broadcast.asked() }),
+    watches: (_ctx, { server }) => ({ revision: server.parts.storage.cache.revision, watches: server.broadcast.asked() }),
     seat(ctx, { server }, { id }) {
       const later = ctx.defer()
-      server.serving.flowControl.announce(id, later)
+      server.parts.flowControl.announce(id, later)
       return later
     },
     turn(ctx, { server }, ticket) {
       const later = ctx.defer()
-      server.serving.keyedQueue.announce(ticket, later)
+      server.parts.keyedQueue.announce(ticket, later)
       return later
     },
     reveal: (ctx, { server }, values) =>
-      machineOf(ctx.from) === 'root' ? server.serving.transformer.revealed(values) : refuse('forbidden', 'only the root machine may ask'),
-    join: (ctx, { server }, id) => server.serving.joins.join(id, () => ctx.defer()),
+      machineOf(ctx.from) === 'root'
+        ? server.parts.storage.transformer.revealed(values)
+        : refuse('forbidden', 'only the root machine may ask'),
+    join: (ctx, { server }, id) => server.parts.joins.join(id, () => ctx.defer()),
     httpRequest: (_ctx, { server }, request) => server.httpRequest(request),
     httpClosed: (_ctx, { server }, { id }) => server.httpGone(id),
     httpStalled: (_ctx, { server }, { id }) => server.httpStalled(id)
@@ -168,7 +170,7 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
   server.useSchemas(file.value)
   const endpoint = args.listen === undefined ? undefined : yield* listen(ctx, args.listen, args.settings?.proxies?.caPem)
   if (args.listen !== undefined && endpoint === undefined) return
-  const problem = yield* awaitFamilyFault(server.serving, (args.ranges ?? rangesDefault).serviceCidrs)
+  const problem = yield* awaitFamilyFault(server.parts.bootstrap)
   if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
   const { rootCaPem, nameServers = [], hasNodes = true, advertised } = args
   const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, isPlain: args.settings?.isPlain === true }

@@ -1,68 +1,91 @@
-// Assembly: the parts of an apiserver, made of its options.
+// Assembly: the one place that makes the parts of an apiserver and hands each what it needs. All are made once, none for a request.
 
 import { Joins } from '../../runtime/actor/index.js'
 import { AdmissionChain } from './admission/admission.js'
+import type { PluginContext } from './admission/plugin.js'
 import { plugins } from './admission/plugins.js'
+import type { Aggregating } from './aggregation/forwarding.js'
 import { Remotes } from './aggregation/remotes.js'
+import type { Scheme } from './apply/versions.js'
 import { AuditLog } from './audit/audit-log.js'
 import { RequestAuthenticator } from './authentication/request-authenticator.js'
 import { SigningKey } from './authentication/service-account/signing-key.js'
 import { issuerDefault } from './authentication/service-account/tokens.js'
+import type { Authenticating } from './authentication/token-authenticator.js'
+import type { Authorizing } from './authorization/authorizer.js'
 import { authorizersOf } from './authorization/authorizers.js'
 import { PodRelations } from './authorization/node/pod-relations.js'
 import { RoleIndex } from './authorization/rbac/role-index.js'
+import type { BootstrapContext } from './bootstrap/bootstrap.js'
 import type { ServerContext } from './context/context.js'
 import { CrdRegistry } from './crd/crd-registry.js'
+import type { PathContext } from './discovery/paths.js'
 import { FlowControl } from './flowcontrol/flow-control.js'
-import { Metrics } from './monitoring/metrics.js'
+import { Metrics, type Monitoring } from './monitoring/metrics.js'
 import type { ServerOptions } from './options.js'
-import type { Catalogue } from './resources/catalogue.js'
-import type { ServedSchemas } from './resources/schemas.js'
-import type { Serving } from './serving.js'
-import type { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
+import { Catalogue } from './resources/catalogue.js'
+import { ServedSchemas } from './resources/schemas.js'
+import { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
 import { KeyedQueue } from './storage/keyed-queue.js'
+import type { CacheReader, Storage } from './storage/storage.js'
 import { StoreClient } from './storage/store-client.js'
-import type { WatchCache } from './storage/watch-cache/watch-cache.js'
-import { virtualsOf } from './virtual/virtual-resources.js'
+import { WatchCache } from './storage/watch-cache/watch-cache.js'
+import type { SubresourceRegistry } from './subresources/handlers.js'
+import { type VirtualContext, virtualsOf } from './virtual/virtual-resources.js'
 
-interface Known {
-  readonly catalogue: Catalogue
-  readonly cache: WatchCache
-  readonly schemas: ServedSchemas
-  readonly transformer: EncryptionTransformer
+export type Parts = ReturnType<typeof assemble>
+
+export function assemble(ctx: ServerContext, options: ServerOptions) {
+  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, signingKeyPem, settings = {} } = options
+  const { isPlain = false, schedulerLease = 'kube-scheduler', proxies } = settings
+
+  const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
+  const schemas = new ServedSchemas(catalogue, gates)
+  const { decoders } = schemas
+  const cache = new WatchCache(catalogue)
+  const reader: CacheReader = { ctx, catalogue, cache }
+  const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings)
+  const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
+  const metrics = new Metrics()
+  const storage: Storage = { ...reader, store, transformer, metrics }
+  const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue) }
+
+  const signingKey = signingKeyPem === undefined ? undefined : new SigningKey(ctx, signingKeyPem)
+  const listedTokens = new Map(options.listedTokens?.map(({ token, user }) => [token, user]))
+  const authentication: Authenticating = { ...reader, signingKey, issuers: options.issuers ?? [issuerDefault], listedTokens }
+  const authenticator = new RequestAuthenticator(ctx, settings)
+  const authorizers = authorizersOf(ctx, options)
+  const authorization: Authorizing = { authorizers, roles: new RoleIndex(cache), relations: new PodRelations(cache) }
+  const audit = settings.audit && new AuditLog(ctx, settings.audit)
+  const flowControl = new FlowControl(reader)
+
+  const keyedQueue = new KeyedQueue(ctx)
+  const joins = new Joins(ctx, later => ctx.answer(later, undefined))
+  const pluginContext: PluginContext = {
+    ...scheme,
+    authorization,
+    keyedQueue,
+    joins,
+    ranges,
+    mountsTokens: signingKey !== undefined,
+    isPlain
+  }
+  const { admissionPlugins: wanted = [], disabledAdmissionPlugins: unwanted = [] } = options
+  const admission = new AdmissionChain(plugins, pluginContext, { wanted, unwanted, gates })
+  const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, schedulerLease, gates, authentication }
+
+  const virtuals = virtualsOf(isPlain)
+  const virtual: VirtualContext = { ...reader, resources: virtuals, decoders, authorization, authentication, authenticator }
+  const aggregation: Aggregating = { ...reader, kubeletClient, frontProxy, remotes: new Remotes(cache, catalogue, virtuals) }
+  const monitoring: Monitoring = { ...storage, metrics, flowControl, audit }
+  const paths: PathContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }
+  const bootstrap: BootstrapContext = {
+    ...storage,
+    serviceCidrs: ranges.serviceCidrs,
+    trust: { clientCaPem, frontProxy, proxies },
+    isPlain
+  }
+
+  const forFilters = { authenticator, authentication, authorization, audit, flowControl, metrics, aggregation, registry, virtual, paths }
+  return { ...forFilters, ctx, settings, storage, schemas, bootstrap, pluginContext, keyedQueue, joins }
 }
-
-export const servingOf = (ctx: ServerContext, options: ServerOptions, { catalogue, cache, schemas, transformer }: Known): Serving => ({
-  ctx,
-  cache,
-  definitions: new CrdRegistry(catalogue),
-  store: new StoreClient(options.stores, ctx, options.findStores, transformer),
-  transformer,
-  settings: options.settings ?? {},
-  metrics: new Metrics(),
-  schemas: schemas.schemas,
-  decoders: schemas.decoders,
-  authorizers: authorizersOf(ctx, options),
-  audit: options.settings?.audit && new AuditLog(ctx, options.settings.audit),
-  roles: new RoleIndex(cache),
-  relations: new PodRelations(cache),
-  admission: new AdmissionChain(plugins, {
-    wanted: options.admissionPlugins ?? [],
-    unwanted: options.disabledAdmissionPlugins ?? [],
-    gates: options.gates
-  }),
-  flowControl: new FlowControl({ ctx, cache, catalogue }),
-  keyedQueue: new KeyedQueue(ctx),
-  joins: new Joins(ctx, later => ctx.answer(later, undefined)),
-  ranges: options.ranges,
-  gates: options.gates,
-  signingKey: options.signingKeyPem === undefined ? undefined : new SigningKey(ctx, options.signingKeyPem),
-  issuers: options.issuers ?? [issuerDefault],
-  kubeletClient: options.kubeletClient,
-  frontProxy: options.frontProxy,
-  clientCaPem: options.clientCaPem,
-  remotes: new Remotes(cache, catalogue, virtualsOf(options.settings ?? {})),
-  listedTokens: new Map(options.listedTokens?.map(({ token, user }) => [token, user])),
-  authenticator: new RequestAuthenticator(ctx, options.settings ?? {}),
-  catalogue
-})

@@ -9,7 +9,7 @@ import { customResourceDefinitionKind, type Kind } from '../kinds/index.js'
 import { errors, StatusError } from '../object/index.js'
 import { Availability } from './aggregation/availability.js'
 import { askRemote, relayRemote } from './aggregation/forwarding.js'
-import { servingOf } from './assembly.js'
+import { assemble, type Parts } from './assembly.js'
 import type { AuditedRequest } from './audit/audited-request.js'
 import { needsRoles } from './authentication/user.js'
 import { mayBeRelated } from './authorization/node/node-authorizer.js'
@@ -38,14 +38,10 @@ import { loadProtobuf, type ProtobufForm } from './request/protobuf/protobuf.js'
 import { type Answer, deliver, errorReply, respond } from './request/replies.js'
 import { parseTarget, type RequestTarget } from './request/request-info.js'
 import { StreamedAnswer } from './request/streamed-answer.js'
-import { Catalogue, type Resource } from './resources/catalogue.js'
-import { ServedSchemas } from './resources/schemas.js'
-import type { Serving } from './serving.js'
+import type { Resource } from './resources/catalogue.js'
 import { followSettings } from './settings-reload.js'
-import { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
 import { expireEvents } from './storage/expiry.js'
 import { Feed, freshTimeoutMs } from './storage/watch-cache/feed.js'
-import { WatchCache } from './storage/watch-cache/watch-cache.js'
 import { type FindWay, wayOf } from './subresources/handlers.js'
 import { relay } from './subresources/kubelets.js'
 import type { LogChannel } from './subresources/logs.js'
@@ -64,14 +60,13 @@ const bookmarkEveryMs = 60_000
 type WatchTurn = Turn<ServerProtocol, ServerTimer, ReturnType<ServerProtocol['watch']>>
 
 export class ApiServer {
-  readonly serving: Serving
+  readonly parts: Parts
   readonly feed: Feed
   readonly broadcast = new Broadcast()
   readonly #ctx: ServerContext
   readonly #running = new Map<number, Running>()
   readonly #outlet: Outlet
   readonly #late: ConvertedWatches
-  readonly #schemas: ServedSchemas
   readonly #roles = new RoleBootstrap()
   readonly #defaults: DefaultObjects
   #protobuf: ProtobufForm | undefined // Read when first needed.
@@ -79,18 +74,15 @@ export class ApiServer {
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
-    const catalogue = new Catalogue(options.kinds, { get: name => this.#schemas.schemas.get(name) })
-    this.#schemas = new ServedSchemas(catalogue, options.gates)
-    const cache = new WatchCache(catalogue)
-    const transformer = new EncryptionTransformer(ctx, catalogue, options.settings?.encryption?.sealings)
-    this.serving = servingOf(ctx, options, { catalogue, cache, schemas: this.#schemas, transformer })
+    this.parts = assemble(ctx, options)
+    const { catalogue, cache, store } = this.parts.storage
     catalogue.follow(({ removed }) => this.#endWatchesOf(removed))
-    this.#defaults = new DefaultObjects(this.serving, this.#send)
-    const upkeep = new CrdReconciler(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
-    new Availability(this.serving, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge)).start()
+    this.#defaults = new DefaultObjects(this.parts.bootstrap, this.#send)
+    const upkeep = new CrdReconciler(this.parts.registry, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge))
+    new Availability(this.parts.aggregation, (method, path, body) => this.#ownRequest(method, path, body, patchTypes.merge)).start()
     cache.follow(customResourceDefinitionKind as unknown as Kind, cacher => upkeep.follow(cacher))
     const server = this
-    this.#late = new ConvertedWatches(this.serving, this.broadcast, () => this.#outlet)
+    this.#late = new ConvertedWatches(this.parts.registry, this.broadcast, () => this.#outlet)
     this.#outlet = {
       write: (ids, bytes) => ctx.tell(ctx.port(httpPort), 'write', { ids, bytes }),
       end(ids) {
@@ -98,12 +90,12 @@ export class ApiServer {
         for (const id of ids) server.httpGone(id)
       },
       convert: (audience, events) => this.#late.tell(audience, events),
-      count: (resource, events) => this.serving.metrics.watchEvents(resource, events),
+      count: (resource, events) => this.parts.metrics.watchEvents(resource, events),
       get nowMs() {
         return ctx.clusterMs
       }
     }
-    this.feed = new Feed(cache, this.serving.store, {
+    this.feed = new Feed(cache, store, {
       get nowMs() {
         return ctx.nowMs
       },
@@ -123,28 +115,28 @@ export class ApiServer {
 
   start(): void {
     this.feed.start()
-    this.serving.transformer.start(() => this.feed.readAnew())
-    followSettings(this.serving)
+    this.parts.storage.transformer.start(() => this.feed.readAnew())
+    followSettings(this.parts.storage, this.parts.authenticator, this.parts.settings)
     this.#ctx.timer('bookmarks', 'real', bookmarkEveryMs)
   }
 
   /** The generated schemas, as they are in the resources. */
   useSchemas(bytes: Uint8Array): void {
-    this.#schemas.use(bytes)
+    this.parts.schemas.use(bytes)
   }
 
   /** Makes what every cluster has; `address` is where this server is reached. */
   *bootstrap(surroundings: Surroundings): Flow<void> {
-    yield* keepOwnService(this.serving, () => bootstrap(this.#send, this.serving.ranges.serviceCidrs, surroundings))
-    yield* repairAddresses(this.serving, this.#send)
+    yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.#send, this.parts.bootstrap.serviceCidrs, surroundings))
+    yield* repairAddresses(this.parts.bootstrap, this.#send)
     this.#hasBegun = true
   }
 
   /** Writes the default roles, which have counted all the while. */
   *bootstrapRoles(): Flow<void> {
-    yield* this.#roles.write(this.serving, this.#send)
+    yield* this.#roles.write(this.parts.bootstrap, this.#send)
     yield* this.#defaults.write()
-    new FlowControlReconciler(this.serving, this.#send).start()
+    new FlowControlReconciler(this.parts.storage, this.#send).start()
   }
 
   readonly #send: Send = (method, path, object) => this.#ownRequest(method, path, object, patchTypes.apply);
@@ -179,7 +171,7 @@ export class ApiServer {
   }
 
   *#serveHttp(request: HttpRequest): Flow<void> {
-    const { ctx, audit, flowControl } = this.serving
+    const { ctx, audit, flowControl } = this.parts
     const stream = new StreamedAnswer(ctx, request.id)
     let audited: AuditedRequest | undefined
     let pass: Seat | undefined
@@ -188,14 +180,14 @@ export class ApiServer {
       if (!this.feed.ready && needsRoles(request)) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
       yield* this.#roles.awaited(request.path)
       if (mentionsProtobuf(request.headers)) this.#protobuf ??= yield* loadProtobuf(ctx)
-      const user = yield* this.serving.authenticator.userBehind(this.serving, request)
+      const user = yield* this.parts.authenticator.userBehind(this.parts.authentication, request)
       audited = audit?.receiveHttp(request, user)
       if (audited !== undefined) marks = { 'audit-id': audited.id }
       if (audit !== undefined && !(yield* audit.settled())) {
         audited = undefined // Nothing more is written of it.
         throw errors.internalError('failed to store audit event')
       }
-      const incoming = yield* decided(() => incomingOfHttp(this.serving, request, requestTimeoutMs, user, audited))
+      const incoming = yield* decided(() => incomingOfHttp(this.parts.authorization, request, requestTimeoutMs, user, audited))
       pass = yield* flowControl.enter(incoming)
       if (pass !== undefined) marks = audited === undefined ? pass.class.headers : { ...marks, ...pass.class.headers }
       yield* this.#answerHttp(request, incoming, stream, marks, () => flowControl.leave(pass))
@@ -217,7 +209,7 @@ export class ApiServer {
     const { id } = request
     const { audited } = incoming
     const call = yield* this.#admitted(incoming)
-    const remote = call === undefined ? this.serving.remotes.serving(incoming.url) : undefined
+    const remote = call === undefined ? this.parts.aggregation.remotes.serving(incoming.url) : undefined
     const begin = (contentType: string, status = 200): void => {
       audited?.begins(status)
       stream.begin({ status, contentType }, call?.warnings ?? [], marks)
@@ -229,22 +221,22 @@ export class ApiServer {
         text: `GET ${incoming.url} by ${incoming.agent.split(/[/\s]/)[0] || 'somebody'} (${id})`
       }
       const channel: Channel = { asked, listener: { id }, begin: () => begin(type), joined, tell: stream.tell, send: stream.send }
-      yield* measuredStay(this.serving, incoming, call, watch(this.serving, this.broadcast, call, channel))
+      yield* measuredStay(this.parts, incoming, call, watch(this.parts.registry, this.broadcast, call, channel))
       stream.end()
     } else if (call?.handler !== undefined && 'stream' in call.handler) {
       const channel: LogChannel = { begin: status => begin('text/plain', status), send: stream.send }
-      yield* measuredStay(this.serving, incoming, call, call.handler.stream(this.serving, call, channel))
+      yield* measuredStay(this.parts, incoming, call, call.handler.stream(this.parts.registry, call, channel))
       stream.end()
     } else if (call !== undefined && wayOf(call, incoming) !== undefined) {
-      const way = yield* (wayOf(call, incoming) as FindWay)(this.serving, call, incoming)
+      const way = yield* (wayOf(call, incoming) as FindWay)(this.parts.registry, call, incoming)
       audited?.begins(101)
-      yield* measuredStay(this.serving, incoming, call, relay(this.serving, incoming, id, way))
+      yield* measuredStay(this.parts, incoming, call, relay(this.parts.registry, incoming, id, way))
     } else if (remote !== undefined) {
-      const { reply, isSent } = yield* relayRemote(this.serving, remote, incoming, id, marks)
+      const { reply, isSent } = yield* relayRemote(this.parts.aggregation, remote, incoming, id, marks)
       audited?.answers(reply)
       if (!isSent) respond(this.#ctx, request, { reply, warnings: [], form: 'forwarded' }, undefined, marks)
     } else {
-      const answer = yield* measured(this.serving, incoming, this.#answered(incoming, call))
+      const answer = yield* measured(this.parts, incoming, this.#answered(incoming, call))
       yield* deliver(this.#ctx, request, answer, this.#protobuf, marks, stream)
     }
   }
@@ -252,23 +244,23 @@ export class ApiServer {
   // Messages ----------------------------------------------------------------------------------------
 
   *request(from: string, request: ApiRequest, leftMs: number): Flow<ApiResponse> {
-    const incoming = incomingOfMessage(from, request, Math.min(requestTimeoutMs, leftMs), this.serving.audit)
+    const incoming = incomingOfMessage(from, request, Math.min(requestTimeoutMs, leftMs), this.parts.audit)
     let pass: Seat | undefined
     try {
-      pass = yield* this.serving.flowControl.enter(incoming)
-      const { reply } = yield* measured(this.serving, incoming, this.#answered(incoming))
+      pass = yield* this.parts.flowControl.enter(incoming)
+      const { reply } = yield* measured(this.parts, incoming, this.#answered(incoming))
       return { status: reply.status, body: reply.body }
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       return { status: error.code, body: this.#errorReply(error).body }
     } finally {
-      this.serving.flowControl.leave(pass)
+      this.parts.flowControl.leave(pass)
     }
   }
 
   *watch(turn: WatchTurn, from: string, request: ApiRequest): Flow<void | Refusal> {
-    const incoming = incomingOfMessage(from, request, requestTimeoutMs, this.serving.audit)
-    const { flowControl } = this.serving
+    const incoming = incomingOfMessage(from, request, requestTimeoutMs, this.parts.audit)
+    const { flowControl } = this.parts
     let pass: Seat | undefined
     try {
       pass = yield* flowControl.enter(incoming)
@@ -298,7 +290,7 @@ export class ApiServer {
     const { handler } = call
     const begin = (): void => void sink()
     if (handler !== undefined && 'stream' in handler) {
-      yield* measuredStay(this.serving, incoming, call, handler.stream(this.serving, call, { begin, send }))
+      yield* measuredStay(this.parts, incoming, call, handler.stream(this.parts.registry, call, { begin, send }))
       return
     }
     const listener = {
@@ -308,7 +300,7 @@ export class ApiServer {
     }
     const asked = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
     const channel: Channel = { asked, listener, begin, joined, tell: bytes => sink().push(bytes), send }
-    yield* measuredStay(this.serving, incoming, call, watch(this.serving, this.broadcast, call, channel))
+    yield* measuredStay(this.parts, incoming, call, watch(this.parts.registry, this.broadcast, call, channel))
   }
 
   // Both --------------------------------------------------------------------------------------------
@@ -324,15 +316,15 @@ export class ApiServer {
       if (incoming.contentType?.startsWith(protobufType) && incoming.body.length > 0 && !isForwarded) {
         this.#protobuf ??= yield* loadProtobuf(this.#ctx)
         incoming = { ...incoming, body: this.#protobuf.jsonOf(incoming.body), contentType: jsonType }
-        call = callOf(this.serving, incoming, this.#protobuf)
+        call = callOf(this.parts, incoming, this.#protobuf)
       }
       if (call === undefined) {
         const target = parseTarget(incoming.method, incoming.url)
-        const virtual = virtualOf(this.serving, target)
+        const virtual = virtualOf(this.parts.virtual, target)
         if (virtual !== undefined) asked = target.resource
         return { reply: yield* this.#answerOther(incoming, target, virtual, warnings), warnings, asked }
       }
-      const reply = yield* served(this.serving, call, incoming)
+      const reply = yield* served(this.parts, call, incoming)
       return isForwarded
         ? { reply, warnings: [], form: 'forwarded', asked }
         : { reply, warnings: call.warnings, form: call.accepted.form, asked }
@@ -348,24 +340,24 @@ export class ApiServer {
   /** A kind, or a kubelet's pod, may have been made a moment ago, through another server: it is looked for once more when all of that is known. */
   *#admitted(incoming: Incoming): Flow<Call | undefined> {
     try {
-      return callOf(this.serving, incoming, this.#protobuf)
+      return callOf(this.parts, incoming, this.#protobuf)
     } catch (error) {
       if (error instanceof Undecided) yield* error.ask()
       else if (!(error instanceof StatusError) || (error.code !== 404 && !mayBeRelated(error))) throw error
       else yield* ask(this.#ctx.self, freshTimeoutMs, 'fresh')
-      return yield* decided(() => callOf(this.serving, incoming, this.#protobuf))
+      return yield* decided(() => callOf(this.parts, incoming, this.#protobuf))
     }
   }
 
   *#answerOther(incoming: Incoming, target: RequestTarget, virtual: VirtualResource | undefined, warnings: string[]): Flow<Reply> {
-    const remote = this.serving.remotes.serving(target.path)
-    if (remote !== undefined) return yield* askRemote(this.serving, remote, incoming)
+    const remote = this.parts.aggregation.remotes.serving(target.path)
+    if (remote !== undefined) return yield* askRemote(this.parts.aggregation, remote, incoming)
     if (virtual === undefined) {
       const { method, accept, headers } = incoming
       const request = { method, path: target.path, query: target.query, accept, headers }
-      return yield* answerPath(this.serving, request, this.feed.ready && this.#hasBegun)
+      return yield* answerPath(this.parts.paths, request, this.feed.ready && this.#hasBegun)
     }
-    return yield* answerVirtual(this.serving, virtual, target, incoming, url => this.#again({ ...incoming, url }), warnings)
+    return yield* answerVirtual(this.parts.virtual, virtual, target, incoming, url => this.#again({ ...incoming, url }), warnings)
   }
 
   *#again(incoming: Incoming): Flow<Reply> {
@@ -381,10 +373,10 @@ export class ApiServer {
     this.#late.sendBookmarks()
   }
 
-  readonly expireEvents = (): Flow<void> => expireEvents(this.serving)
+  readonly expireEvents = (): Flow<void> => expireEvents(this.parts.storage)
 
   #endWatches(): void {
-    const { status } = errors.tooOldForCache('0', String(this.serving.cache.revision))
+    const { status } = errors.tooOldForCache('0', String(this.parts.storage.cache.revision))
     for (const audience of this.broadcast.audiences())
       this.broadcast.end(audience, this.#outlet, audience.presentation.eventOf('ERROR', status))
   }

@@ -5,9 +5,11 @@ import { namedFilesPort } from '../../io/named-files/index.js'
 import { ask, type Flow, sleep } from '../../runtime/actor/index.js'
 import { readSettings } from '../yaml/index.js'
 import { authenticationOf } from './authentication/configuration.js'
+import type { RequestAuthenticator } from './authentication/request-authenticator.js'
 import type { ServerContext } from './context/context.js'
-import type { Serving } from './serving.js'
+import type { ApiserverSettings } from './options.js'
 import { encryptedResourcesOf } from './storage/encryption/configuration.js'
+import type { Storage } from './storage/storage.js'
 
 type Use = (value: unknown) => readonly string[]
 
@@ -15,7 +17,11 @@ const readEveryMs = 5_000
 const readTimeoutMs = 5_000
 
 /** Those that the flags name, and want to be followed. */
-export function followSettings({ ctx, transformer, authenticator, settings: { encryption, authentication } }: Serving): void {
+export function followSettings(
+  { ctx, transformer }: Storage,
+  authenticator: RequestAuthenticator,
+  { encryption, authentication }: ApiserverSettings
+): void {
   const follow = (path: string | undefined, use: Use): void => void (path !== undefined && ctx.run(followFile(ctx, path, use)))
   follow(encryption?.file, value => {
     const read = encryptedResourcesOf(value)

@@ -183,7 +183,7 @@ t.test('requests wait and are refused by what the objects say', async t => {
   }
   const configurations = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
   await cluster.post(configurations, { metadata: { name: 'slow' }, webhooks: [webhook] })
-  const gate = cluster.servers[0]?.serving.flowControl
+  const gate = cluster.servers[0]?.parts.flowControl
   const create = (name: string) =>
     cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name } }, 'control-0/controller-manager')
   const first = create('first')

@@ -57,8 +57,8 @@ export const apiAnimals: readonly Animal[] = [
     file: 'lib/kubernetes/apiserver/verbs/watching.ts',
     replace: [
       [
-        '? serving.cache.revision : parseRevision(options.version)',
-        '? serving.cache.revision : Math.max(serving.cache.revision, parseRevision(options.version))'
+        '? registry.cache.revision : parseRevision(options.version)',
+        '? registry.cache.revision : Math.max(registry.cache.revision, parseRevision(options.version))'
       ]
     ],
     habitat: 'apiservers',

@@ -14,8 +14,8 @@ import type { MatchCondition } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import { serviceAccount } from '../authentication/user.js'
 import { verdictOf } from '../authorization/authorizer.js'
-import type { Serving } from '../serving.js'
 import type { Attributes, Named } from './attributes.js'
+import type { PluginContext } from './plugin.js'
 import { requestOf } from './webhooks/review.js'
 
 export interface Shown {
@@ -23,17 +23,17 @@ export interface Shown {
   readonly old: ApiObject | undefined
 }
 
-export function subjectOf(serving: Serving, attributes: Attributes, named: Named, { object, old }: Shown): Subject {
-  return { object, oldObject: old, request: requestOf(attributes, named), authorizer: authorizerOf(serving, attributes) }
+export function subjectOf(context: PluginContext, attributes: Attributes, named: Named, { object, old }: Shown): Subject {
+  return { object, oldObject: old, request: requestOf(attributes, named), authorizer: authorizerOf(context, attributes) }
 }
 
 function authorizerOf(
-  serving: Serving,
+  context: PluginContext,
   { admission: { call }, asked: { resource }, subresource, namespace, name }: Attributes
 ): Authorizer {
   const authorize = ({ account, ...attributes }: AccessQuestion) => {
     const user = account === undefined ? call.user : serviceAccount(account.namespace, account.name)
-    const { decision, reason = '' } = verdictOf(serving, user, attributes)
+    const { decision, reason = '' } = verdictOf(context.authorization, user, attributes)
     return { allowed: decision === 'allow', reason }
   }
   return new Authorizer(authorize, { group: resource.group, resource: resource.resource, subresource, namespace, name })

@@ -3,12 +3,15 @@
 // A plugin is one file and one line in `plugins.ts`. It refuses by throwing a Status, and may wait: then it is a flow. What it has to write
 // or to compare itself is a `TxnPart`: it goes with the object, in the same transaction, so that nothing is counted or taken twice.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import type { Flow, Joins } from '../../../runtime/actor/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import type { GateName } from '../../gates/index.js'
 import type { ApiObject, DeleteOptions } from '../../object/index.js'
+import type { Scheme } from '../apply/versions.js'
+import type { Authorizing } from '../authorization/authorizer.js'
 import type { Call } from '../request/call.js'
-import type { Serving } from '../serving.js'
+import type { KeyedQueue } from '../storage/keyed-queue.js'
+import type { ServiceRanges } from './services/addresses.js'
 
 export type Operation = 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT'
 
@@ -25,6 +28,18 @@ export interface Admission {
   readonly options?: DeleteOptions
 }
 
+/** What a plugin is handed (upstream's plugin initializer). It has no store client: a plugin writes only by its `txnPart`. */
+export interface PluginContext extends Scheme {
+  readonly authorization: Authorizing
+  readonly keyedQueue: KeyedQueue
+  readonly joins: Joins
+  readonly ranges: ServiceRanges
+  /** The server has a key to sign the tokens of service accounts with. */
+  readonly mountsTokens: boolean
+  /** The server runs alone, and does not do the work of upstream's controllers. */
+  readonly isPlain: boolean
+}
+
 export type Admitted = void | undefined | 'again'
 
 export interface Plugin {
@@ -38,13 +53,13 @@ export interface Plugin {
    * Fills in and refuses, before the object is validated. `again`: it changed what others go by, so that all plugins are asked once more, and
    * not a third time.
    */
-  admit?(serving: Serving, admission: Admission): Flow<Admitted> | Admitted
+  admit?(context: PluginContext, admission: Admission): Flow<Admitted> | Admitted
   /** Picks what no other object may have, before `validate` sees the object; asked anew at each attempt. Answers a copy, or undefined. */
-  allocate?(serving: Serving, admission: Admission): Flow<ApiObject | undefined>
+  allocate?(context: PluginContext, admission: Admission): Flow<ApiObject | undefined>
   /** Refuses, after the object was found valid. It changes nothing. */
-  validate?(serving: Serving, admission: Admission): Flow<void> | void
+  validate?(context: PluginContext, admission: Admission): Flow<void> | void
   /** What goes along with the write; asked anew at each attempt. Of an object that goes away `object` is undefined. */
-  txnPart?(serving: Serving, admission: Admission): Flow<TxnPart | undefined> | TxnPart | undefined
+  txnPart?(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> | TxnPart | undefined
 }
 
 export interface Handled {

@@ -38,7 +38,8 @@ const byName = /(?:^|,)metadata\.name==?([^,=/%]+)(?:,|$)/
 
 /** Throws if it is not known who asks, or if he may not. */
 export function authorize(
-  authorization: Authorizing & { ctx: ServerContext },
+  authorization: Authorizing,
+  ctx: ServerContext,
   { user, method, inside, audited }: Incoming,
   target: RequestTarget
 ): void {
@@ -47,7 +48,7 @@ export function authorize(
     requireAllowed(authorization, user, attributesOf(method, target), audited)
   } catch (error) {
     // A component would try for ever, and nobody would see why nothing happens.
-    if (inside && error instanceof StatusError) authorization.ctx.log('component denied', { why: error.message })
+    if (inside && error instanceof StatusError) ctx.log('component denied', { why: error.message })
     throw error
   }
 }

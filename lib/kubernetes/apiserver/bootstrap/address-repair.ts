@@ -6,28 +6,27 @@ import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '..
 import { firstServiceRange } from '../../names/index.js'
 import { addressLabels, isAddressTaken, serviceReference } from '../admission/services/addresses.js'
 import type { Send } from '../context/loopback.js'
-import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
-import { firstRange } from './bootstrap.js'
+import { type BootstrapContext, firstRange } from './bootstrap.js'
 
 /** Where earlier releases kept a key for each address and port that was taken. */
 const formerPrefixes = ['/registry/ranges/serviceips/', '/registry/ranges/servicenodeports/']
 
-export function* repairAddresses(serving: Serving, send: Send): Flow<void> {
-  const { ctx, cache, store } = serving
+export function* repairAddresses(context: BootstrapContext, send: Send): Flow<void> {
+  const { ctx, cache, store } = context
   yield* ask(ctx.self, freshTimeoutMs, 'fresh')
-  for (const entry of entriesOf(serving, serviceKind)) {
+  for (const entry of entriesOf(context, serviceKind)) {
     const service = entry.object() as Service
     for (const address of service.spec.clusterIPs ?? []) {
-      if (address === 'None' || isAddressTaken(serving, address)) continue
+      if (address === 'None' || isAddressTaken(context, address)) continue
       const metadata = { name: address, labels: addressLabels(address) }
       const object = { apiVersion: 'networking.k8s.io/v1', kind: 'IPAddress', metadata, spec: serviceReference(service) }
       yield* send('POST', '/apis/networking.k8s.io/v1/ipaddresses', object)
     }
   }
-  yield* renewRange(serving, send)
+  yield* renewRange(context, send)
   if (![...cache.taken].some(key => formerPrefixes.some(prefix => key.startsWith(prefix)))) return
   const former = formerPrefixes.map(key => ({ type: 'delete', key, end: prefixEnd(key) }) as const)
   yield* store.txn({ compares: [], success: former, failure: [] }, ctx.nowMs + freshTimeoutMs, true)
@@ -36,13 +35,13 @@ export function* repairAddresses(serving: Serving, send: Send): Flow<void> {
 const rangesPath = '/apis/networking.k8s.io/v1/servicecidrs'
 
 /** Ranges cannot be changed: another takes its name. */
-function* renewRange(serving: Serving, send: Send): Flow<void> {
-  const { serviceCidrs } = serving.ranges
-  const known = entriesOf(serving, serviceCIDRKind).find(entry => entry.object().metadata.name === firstServiceRange)
+function* renewRange(context: BootstrapContext, send: Send): Flow<void> {
+  const { serviceCidrs } = context
+  const known = entriesOf(context, serviceCIDRKind).find(entry => entry.object().metadata.name === firstServiceRange)
   const range = known?.object() as ServiceCIDR | undefined
   if (range === undefined || range.spec.cidrs?.join() === serviceCidrs.join()) return
   const { finalizers: _, resourceVersion: __, ...metadata } = range.metadata
   yield* send('PUT', `${rangesPath}/${firstServiceRange}`, { ...range, metadata })
   yield* send('DELETE', `${rangesPath}/${firstServiceRange}`, {})
-  yield* send('POST', rangesPath, firstRange(serviceCidrs, serving.ctx.clusterMs, serving.settings.isPlain))
+  yield* send('POST', rangesPath, firstRange(serviceCidrs, context.ctx.clusterMs, context.isPlain))
 }

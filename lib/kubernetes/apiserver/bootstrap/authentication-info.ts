@@ -1,15 +1,21 @@
 // Authentication info: how servers of other API groups know their clients: the ConfigMap that each of them reads when it starts (apiserver,
 // pkg/controlplane/controller/clusterauthenticationtrust).
 
-import type { Serving } from '../serving.js'
+import type { ProxySettings } from '../authentication/request-header.js'
+import type { KubeletClient } from '../remote/call.js'
 
 const name = 'extension-apiserver-authentication'
 export const authenticationInfoPath = `/api/v1/namespaces/kube-system/configmaps/${name}`
 
-type Known = Pick<Serving, 'clientCaPem' | 'frontProxy' | 'settings'>
+/** The authorities and proxies that this server believes. */
+export interface ClientTrust {
+  readonly clientCaPem: string | undefined
+  readonly frontProxy: KubeletClient | undefined
+  readonly proxies: ProxySettings | undefined
+}
 
 /** What this server knows, to be applied. Others believe its own proxy, and those that it believes itself. */
-export function authenticationInfo({ clientCaPem, frontProxy, settings: { proxies } }: Known): object {
+export function authenticationInfo({ clientCaPem, frontProxy, proxies }: ClientTrust): object {
   const lists = {
     'requestheader-allowed-names': proxies?.allowedNames.length === 0 ? [] : ['front-proxy-client', ...(proxies?.allowedNames ?? [])],
     'requestheader-extra-headers-prefix': ['X-Remote-Extra-', ...(proxies?.extraPrefixes ?? [])],

@@ -8,6 +8,15 @@ import { clusterDnsIndex, firstServiceRange, serviceRangeFinalizer, serviceRange
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import type { Send } from '../context/loopback.js'
+import type { Storage } from '../storage/storage.js'
+import type { ClientTrust } from './authentication-info.js'
+
+export interface BootstrapContext extends Storage {
+  readonly serviceCidrs: readonly string[]
+  readonly trust: ClientTrust
+  /** The server runs alone: what it makes is as kube-apiserver leaves it, not as a controller would. */
+  readonly isPlain: boolean
+}
 
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
 

@@ -9,10 +9,10 @@ import { type ApiObject, formatTime } from '../../object/index.js'
 import { hasLocalService, localService, managed, whileServed } from '../aggregation/local-api-services.js'
 import type { Send } from '../context/loopback.js'
 import { flowSchemas, priorityLevels } from '../flowcontrol/default-configuration.js'
-import type { Serving } from '../serving.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { virtualResources } from '../virtual/virtual-resources.js'
 import { authenticationInfo, authenticationInfoPath } from './authentication-info.js'
+import type { BootstrapContext } from './bootstrap.js'
 import { createAll, type Default, defaultsOf } from './first-write.js'
 
 const servicesPath = '/apis/apiregistration.k8s.io/v1/apiservices'
@@ -20,29 +20,29 @@ const retryMs = 500
 const triesMax = 60
 
 export class DefaultObjects {
-  readonly #serving: Serving
+  readonly #context: BootstrapContext
   readonly #send: Send
   #isBegun = false
   #isBusy = false
   #isStale = false
 
-  constructor(serving: Serving, send: Send) {
-    this.#serving = serving
+  constructor(context: BootstrapContext, send: Send) {
+    this.#context = context
     this.#send = send
-    serving.catalogue.follow(() => this.#changed())
+    context.catalogue.follow(() => this.#changed())
   }
 
   *write(): Flow<void> {
-    const now = formatTime(this.#serving.ctx.clusterMs)
+    const now = formatTime(this.#context.ctx.clusterMs)
     const ofFlow = [
-      ...defaultsOf(this.#serving, priorityLevelConfigurationKind, priorityLevels),
-      ...defaultsOf(this.#serving, flowSchemaKind, flowSchemas(now))
+      ...defaultsOf(this.#context, priorityLevelConfigurationKind, priorityLevels),
+      ...defaultsOf(this.#context, flowSchemaKind, flowSchemas(now))
     ]
     const services = [...this.#served(false)].map(([, [group, version]]) => localService(group, version, false, now))
-    for (const all of [ofFlow, defaultsOf(this.#serving, apiServiceKind, services)]) {
-      if (all.length > 0 && !(yield* createAll(this.#serving, all))) yield* this.#createEach(all)
+    for (const all of [ofFlow, defaultsOf(this.#context, apiServiceKind, services)]) {
+      if (all.length > 0 && !(yield* createAll(this.#context, all))) yield* this.#createEach(all)
     }
-    if (this.#serving.clientCaPem) yield* this.#applyAuthentication()
+    if (this.#context.trust.clientCaPem) yield* this.#applyAuthentication()
     this.#isBegun = true
     yield* this.#follow()
   }
@@ -51,7 +51,7 @@ export class DefaultObjects {
   *#applyAuthentication(): Flow<void> {
     for (let tries = 1; tries <= triesMax; tries++) {
       const path = `${authenticationInfoPath}?fieldManager=kube-apiserver&force=true`
-      if ((yield* this.#send('PATCH', path, authenticationInfo(this.#serving))) < 500) return
+      if ((yield* this.#send('PATCH', path, authenticationInfo(this.#context.trust))) < 500) return
       yield* sleep('real', retryMs)
     }
   }
@@ -68,14 +68,14 @@ export class DefaultObjects {
 
   /** False: the store does not answer. */
   *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
-    const cacher = this.#serving.cache.cacherOf(stored)
+    const cacher = this.#context.cache.cacherOf(stored)
     if (cacher.get(`${cacher.prefix}${object.metadata.name}`) !== undefined) return true
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
 
   /** By the name of their APIService; `custom`: those that definitions make, or all others. */
   #served(custom: boolean): Map<string, readonly [group: string, version: string]> {
-    const kinds = this.#serving.catalogue.all.filter(({ kind }) => (kind.schema !== undefined) === custom).map(({ kind }) => kind)
+    const kinds = this.#context.catalogue.all.filter(({ kind }) => (kind.schema !== undefined) === custom).map(({ kind }) => kind)
     const all = custom ? kinds : [...kinds, ...virtualResources].filter(({ group }) => hasLocalService(group))
     const named = all.filter(({ group }) => group !== apiServiceKind.group)
     return new Map(named.map(({ group, version }) => [`${version}.${group}`, [group, version]]))
@@ -85,7 +85,7 @@ export class DefaultObjects {
 
   #changed(): void {
     this.#isStale = true
-    if (this.#isBegun && !this.#isBusy) this.#serving.ctx.run(this.#follow())
+    if (this.#isBegun && !this.#isBusy) this.#context.ctx.run(this.#follow())
   }
 
   *#follow(): Flow<void> {
@@ -104,7 +104,7 @@ export class DefaultObjects {
   }
 
   *#reconcile(): Flow<boolean> {
-    const { cache, ctx } = this.#serving
+    const { cache, ctx } = this.#context
     if (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) return false
     const wanted = this.#served(true)
     const cacher = cache.cacherOf(apiServiceKind)

@@ -6,22 +6,22 @@ import { familyOf } from '../../../runtime/std/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
 import { firstServiceRange } from '../../names/index.js'
 import { cachedEntry } from '../storage/lookup.js'
-import type { CacheReader } from '../storage/storage.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import type { BootstrapContext } from './bootstrap.js'
 
 const retryMs = 200
 const triesMax = 10 // A store that does not answer for so long is told of by itself.
 
 /** What is wrong with this server's ranges for the objects that it found, once it has read them. */
-export function* awaitFamilyFault(reader: CacheReader, serviceCidrs: readonly string[]): Flow<string | undefined> {
+export function* awaitFamilyFault(context: BootstrapContext): Flow<string | undefined> {
   for (let tries = 0; tries < triesMax; tries++) {
-    const loaded = yield* ask(reader.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+    const loaded = yield* ask(context.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     if (loaded.ok) break
     yield* sleep('real', retryMs)
   }
-  const service = cachedEntry(reader, serviceKind, 'kubernetes', 'default')?.object() as Service | undefined
-  const range = cachedEntry(reader, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
-  return familyFault(service?.spec.clusterIP, range?.spec.cidrs, serviceCidrs)
+  const service = cachedEntry(context, serviceKind, 'kubernetes', 'default')?.object() as Service | undefined
+  const range = cachedEntry(context, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
+  return familyFault(service?.spec.clusterIP, range?.spec.cidrs, context.serviceCidrs)
 }
 
 /** `address`: of the API's own Service; `before`: the ranges it was made with, if that is known; `now`: those that the server was given. */

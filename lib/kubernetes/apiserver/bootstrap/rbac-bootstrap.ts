@@ -9,8 +9,8 @@ import { defaultPolicy, isOfController, plainPolicy } from '../authorization/rba
 import { type Correction, correctedBinding, correctedRole } from '../authorization/rbac/reconciliation.js'
 import type { Send } from '../context/loopback.js'
 import { keyOf, type Resource } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import type { BootstrapContext } from './bootstrap.js'
 import { type Default as Created, createAll, defaultsOf } from './first-write.js'
 
 const retryMs = 200
@@ -27,8 +27,8 @@ const pausesMax = 300
 export class RoleBootstrap {
   #isDone = false;
 
-  *write(serving: Serving, send: Send): Flow<void> {
-    yield* bootstrapRoles(serving, send)
+  *write(context: BootstrapContext, send: Send): Flow<void> {
+    yield* bootstrapRoles(context, send)
     this.#isDone = true
   }
 
@@ -38,10 +38,10 @@ export class RoleBootstrap {
   }
 }
 
-function* bootstrapRoles(serving: Serving, send: Send): Flow<void> {
-  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = serving.settings.isPlain === true ? plainPolicy() : defaultPolicy()
+function* bootstrapRoles(context: BootstrapContext, send: Send): Flow<void> {
+  const { clusterRoles, clusterRoleBindings, roles, roleBindings } = context.isPlain ? plainPolicy() : defaultPolicy()
   const defaults = (kind: Kind, objects: readonly ApiObject[], correct: Default['correct']): Default[] =>
-    defaultsOf(serving, kind, objects).map(one => ({ ...one, correct }))
+    defaultsOf(context, kind, objects).map(one => ({ ...one, correct }))
   const ofCluster = [
     ...defaults(clusterRoleKind, clusterRoles, correctedRole),
     ...defaults(clusterRoleBindingKind, clusterRoleBindings, correctedBinding)
@@ -50,11 +50,11 @@ function* bootstrapRoles(serving: Serving, send: Send): Flow<void> {
   const ofControllers = ofCluster.filter(({ object }) => isOfController(object))
   // The role by which the index knows that all are there is among the last (role-index.ts).
   for (const all of [[...ofNamespaces, ...ofControllers], ofCluster.filter(one => !ofControllers.includes(one))]) {
-    if (all.length > 0 && !(yield* createAll(serving, all))) yield* reconcile(serving, send, all)
+    if (all.length > 0 && !(yield* createAll(context, all))) yield* reconcile(context, send, all)
   }
 }
 
-function* reconcile({ ctx, cache }: Serving, send: Send, all: readonly Default[]): Flow<void> {
+function* reconcile({ ctx, cache }: BootstrapContext, send: Send, all: readonly Default[]): Flow<void> {
   let left = all
   for (let tries = 1; left.length > 0 && tries <= triesMax; tries++) {
     if (tries > 1) yield* sleep('real', retryMs)

@@ -4,10 +4,14 @@
 
 import { Sha256 } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
+import type { Aggregating } from '../aggregation/forwarding.js'
 import { type MediaType, parseAccept } from '../request/negotiation.js'
-import type { Serving } from '../serving.js'
 import { handlerOf } from '../subresources/handlers.js'
-import { type VirtualResource, verbsOf, virtualsOf } from '../virtual/virtual-resources.js'
+import { type VirtualResource, verbsOf } from '../virtual/virtual-resources.js'
+
+export interface Discovery extends Aggregating {
+  readonly virtuals: readonly VirtualResource[]
+}
 
 const aggregated = { g: 'apidiscovery.k8s.io', v: 'v2', as: 'APIGroupDiscoveryList' }
 export const aggregatedType = `application/json;g=${aggregated.g};v=${aggregated.v};as=${aggregated.as}`
@@ -22,29 +26,29 @@ const isAggregated = ({ parameters }: MediaType): boolean =>
   parameters.as === aggregated.as && parameters.g === aggregated.g && parameters.v === aggregated.v
 
 /** `/api` (core) or `/apis`, aggregated. */
-export function aggregatedDiscovery(serving: Serving, core: boolean): object {
-  const groups = groupsOf(serving).filter(group => (group === '') === core)
+export function aggregatedDiscovery(discovery: Discovery, core: boolean): object {
+  const groups = groupsOf(discovery).filter(group => (group === '') === core)
   const items = groups.map(group => ({
     metadata: core ? { creationTimestamp: null } : { name: group, creationTimestamp: null },
-    versions: versionsOf(serving, group).map(version => discoveredVersion(serving, group, version))
+    versions: versionsOf(discovery, group).map(version => discoveredVersion(discovery, group, version))
   }))
   return { kind: 'APIGroupDiscoveryList', apiVersion: 'apidiscovery.k8s.io/v2', metadata: {}, items }
 }
 
-function discoveredVersion(serving: Serving, group: string, version: string): object {
-  const remote = serving.remotes.serving(`/apis/${group}/${version}`)
+function discoveredVersion(discovery: Discovery, group: string, version: string): object {
+  const remote = discovery.remotes.serving(`/apis/${group}/${version}`)
   if (remote !== undefined) {
-    const { resources, isCurrent } = serving.remotes.heard(remote)
+    const { resources, isCurrent } = discovery.remotes.heard(remote)
     return { version, freshness: isCurrent ? 'Current' : 'Stale', ...(resources !== undefined && { resources }) }
   }
-  const virtuals = virtualOf(serving, group, version).map(one => ({
+  const virtuals = virtualOf(discovery, group, version).map(one => ({
     resource: one.plural,
     responseKind: responseKindOf({ kind: one.kind }),
     scope: one.namespaced ? 'Namespaced' : 'Cluster',
     singularResource: one.singular,
     verbs: verbsOf(one)
   }))
-  const resources = [...virtuals, ...kindsOf(serving, group, version).map(discoveredKind)]
+  const resources = [...virtuals, ...kindsOf(discovery, group, version).map(discoveredKind)]
   return { version, freshness: 'Current', resources: resources.sort((a, b) => (a.resource < b.resource ? -1 : 1)) }
 }
 
@@ -83,35 +87,35 @@ export const coreVersions = (): object => ({
 })
 
 /** `/apis` */
-export const groupList = (serving: Serving): object => ({
+export const groupList = (discovery: Discovery): object => ({
   kind: 'APIGroupList',
   apiVersion: 'v1',
-  groups: groupsOf(serving)
+  groups: groupsOf(discovery)
     .filter(group => group !== '')
-    .map(group => groupOf(serving, group))
+    .map(group => groupOf(discovery, group))
 })
 
 /** `/apis/apps`, `/apis/apps/v1` and all others. */
-export const groupPaths = (serving: Serving): string[] =>
-  groupsOf(serving)
+export const groupPaths = (discovery: Discovery): string[] =>
+  groupsOf(discovery)
     .filter(group => group !== '')
-    .flatMap(group => [`/apis/${group}`, ...versionsOf(serving, group).map(version => `/apis/${group}/${version}`)])
+    .flatMap(group => [`/apis/${group}`, ...versionsOf(discovery, group).map(version => `/apis/${group}/${version}`)])
 
 /** `/apis/apps`; undefined without such a group. */
-export function groupDocument(serving: Serving, group: string): object | undefined {
-  if (group === '' || !groupsOf(serving).includes(group)) return undefined
-  return { kind: 'APIGroup', apiVersion: 'v1', ...groupOf(serving, group) }
+export function groupDocument(discovery: Discovery, group: string): object | undefined {
+  if (group === '' || !groupsOf(discovery).includes(group)) return undefined
+  return { kind: 'APIGroup', apiVersion: 'v1', ...groupOf(discovery, group) }
 }
 
-function groupOf(serving: Serving, name: string): object {
-  const versions = versionsOf(serving, name).map(version => ({ groupVersion: `${name}/${version}`, version }))
+function groupOf(discovery: Discovery, name: string): object {
+  const versions = versionsOf(discovery, name).map(version => ({ groupVersion: `${name}/${version}`, version }))
   return { name, versions, preferredVersion: versions[0] }
 }
 
 /** `/api/v1`, `/apis/apps/v1`; undefined without such a version. */
-export function resourceList(serving: Serving, group: string, version: string): object | undefined {
-  if (!versionsOf(serving, group).includes(version)) return undefined
-  const entries = kindsOf(serving, group, version).flatMap(kind => [
+export function resourceList(discovery: Discovery, group: string, version: string): object | undefined {
+  if (!versionsOf(discovery, group).includes(version)) return undefined
+  const entries = kindsOf(discovery, group, version).flatMap(kind => [
     {
       name: kind.plural,
       singularName: kind.singular,
@@ -121,7 +125,7 @@ export function resourceList(serving: Serving, group: string, version: string): 
       ...(kind.shortNames.length === 0 ? {} : { shortNames: kind.shortNames }),
       ...(kind.categories.length === 0 ? {} : { categories: kind.categories }),
       // What nobody can make is not stored, either.
-      ...(kind.verbs.includes('create') ? { storageVersionHash: storageVersionHash(serving.catalogue.of(kind).stored) } : {})
+      ...(kind.verbs.includes('create') ? { storageVersionHash: storageVersionHash(discovery.catalogue.of(kind).stored) } : {})
     },
     ...servedOf(kind).map(subresource => ({
       name: `${kind.plural}/${subresource.name}`,
@@ -132,7 +136,7 @@ export function resourceList(serving: Serving, group: string, version: string): 
       verbs: subresource.verbs
     }))
   ])
-  const virtuals = virtualOf(serving, group, version).map(one => ({
+  const virtuals = virtualOf(discovery, group, version).map(one => ({
     name: one.plural,
     singularName: one.singular,
     namespaced: one.namespaced,
@@ -160,27 +164,28 @@ function storageVersionHash({ group, version, kind }: Kind): string {
 const hashBytes = 8
 
 /** The groups that clients should look into first come first: by the priorities of their APIServices, as upstream. */
-function groupsOf({ catalogue, remotes, settings }: Serving): string[] {
-  const all = new Set([...catalogue.groups, ...virtualsOf(settings).map(one => one.group), ...[...remotes.all].map(one => one.group)])
+function groupsOf(discovery: Discovery): string[] {
+  const { catalogue, remotes, virtuals } = discovery
+  const all = new Set([...catalogue.groups, ...virtuals.map(one => one.group), ...[...remotes.all].map(one => one.group)])
   const ranked = [...all].map(group => ({
     group,
-    rank: Math.max(...servedVersions({ catalogue, remotes, settings }, group).map(version => remotes.order(group, version).group))
+    rank: Math.max(...servedVersions(discovery, group).map(version => remotes.order(group, version).group))
   }))
   return ranked.sort((a, b) => b.rank - a.rank || (a.group < b.group ? -1 : 1)).map(({ group }) => group)
 }
 
-function versionsOf(serving: Pick<Serving, 'catalogue' | 'remotes' | 'settings'>, group: string): string[] {
-  const rank = (version: string): number => serving.remotes.order(group, version).version
-  return servedVersions(serving, group).sort((a, b) => rank(b) - rank(a))
+function versionsOf(discovery: Discovery, group: string): string[] {
+  const rank = (version: string): number => discovery.remotes.order(group, version).version
+  return servedVersions(discovery, group).sort((a, b) => rank(b) - rank(a))
 }
 
-function servedVersions({ catalogue, remotes, settings }: Pick<Serving, 'catalogue' | 'remotes' | 'settings'>, group: string): string[] {
-  const others = [...virtualsOf(settings), ...remotes.all].filter(one => one.group === group).map(one => one.version)
+function servedVersions({ catalogue, remotes, virtuals }: Discovery, group: string): string[] {
+  const others = [...virtuals, ...remotes.all].filter(one => one.group === group).map(one => one.version)
   return [...new Set([...(catalogue.versions(group) ?? []), ...others])]
 }
 
-const kindsOf = ({ catalogue }: Serving, group: string, version: string): Kind[] =>
+const kindsOf = ({ catalogue }: Discovery, group: string, version: string): Kind[] =>
   catalogue.all.map(({ kind }) => kind).filter(kind => kind.group === group && kind.version === version)
 
-const virtualOf = ({ settings }: Serving, group: string, version: string): VirtualResource[] =>
-  virtualsOf(settings).filter(one => one.group === group && one.version === version)
+const virtualOf = ({ virtuals }: Discovery, group: string, version: string): VirtualResource[] =>
+  virtuals.filter(one => one.group === group && one.version === version)

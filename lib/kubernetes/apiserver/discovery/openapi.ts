@@ -19,13 +19,12 @@ import {
   partOfKind,
   partOfOther
 } from '../../openapi/index.js'
-import { documentOfRemote } from '../aggregation/forwarding.js'
+import { type Aggregating, documentOfRemote } from '../aggregation/forwarding.js'
 import type { Remote } from '../aggregation/remotes.js'
 import type { ServerContext } from '../context/context.js'
 import type { Reply } from '../request/call.js'
 import type { Pieces } from '../request/list-pieces.js'
 import { jsonType, type MediaType, parseAccept } from '../request/negotiation.js'
-import type { Serving } from '../serving.js'
 import { type CustomDocument, customDocumentsOf, hashOf } from './crd-openapi.js'
 import type { PathRequest } from './paths.js'
 import { type Swagger, swaggerJson, swaggerProtobuf } from './swagger.js'
@@ -50,8 +49,8 @@ const protobufOf = (version: string): Form => {
 const formsOf: Readonly<Record<string, readonly Form[]>> = { v2: [json, protobufOf('v2')], v3: [json, protobufOf('v3')] }
 
 /** `/openapi/v2`, `/openapi/v3`, `/openapi/v3/apis/apps/v1`: `parts` are those after `openapi`. */
-export function* answerOpenApi(serving: Serving, { accept, headers, query }: PathRequest, parts: readonly string[]): Flow<Reply> {
-  const { ctx, catalogue, remotes } = serving
+export function* answerOpenApi(aggregation: Aggregating, { accept, headers, query }: PathRequest, parts: readonly string[]): Flow<Reply> {
+  const { ctx, catalogue, remotes } = aggregation
   const name = parts.join('/')
   const hashes = yield* readJson<Record<string, string>>(ctx, 'hashes.json')
   const custom = customDocumentsOf(catalogue)
@@ -80,9 +79,9 @@ export function* answerOpenApi(serving: Serving, { accept, headers, query }: Pat
   }
   if (isKnown(headers['if-none-match'], hash)) return { ...reply, status: 304, body: none }
   if (isWritten && name === 'v2') {
-    return { ...reply, body: none, pieces: yield* writtenSwagger(serving, form, custom, others) }
+    return { ...reply, body: none, pieces: yield* writtenSwagger(aggregation, form, custom, others) }
   }
-  if (isWritten) return { ...reply, body: yield* written(serving, name, form, custom, others) }
+  if (isWritten) return { ...reply, body: yield* written(aggregation, name, form, custom, others) }
   // Large, and asked for seldom: read when needed, not kept.
   const file = name === 'v3' ? 'index.json' : `${name}.${form.extension}${compressed ? '.gz' : ''}`
   return { ...reply, body: yield* read(ctx, file) }
@@ -105,13 +104,13 @@ const writtenHash = (
   hashOf([built, ...[...custom.values()].map(({ hash }) => hash), ...others.map(({ remote, document }) => document ?? remote.name)].join())
 
 function* written(
-  serving: Serving,
+  aggregation: Aggregating,
   name: string,
   form: Form,
   custom: ReadonlyMap<string, CustomDocument>,
   others: readonly Other[]
 ): Flow<Uint8Array> {
-  const { ctx } = serving
+  const { ctx } = aggregation
   if (name === 'v3') {
     const index = yield* readJson<{ readonly paths: Json }>(ctx, 'index.json')
     const own = buildIndex(new Map([...custom].map(([document, { hash }]) => [document, hash]))) as typeof index
@@ -132,19 +131,19 @@ function* written(
 
 /** The one document of version 2 has all kinds, and so is written piece by piece. Whoever does not answer with a document is left out. */
 function* writtenSwagger(
-  serving: Serving,
+  aggregation: Aggregating,
   { extension }: Form,
   custom: ReadonlyMap<string, CustomDocument>,
   others: readonly Other[]
 ): Flow<Pieces> {
-  const { ctx } = serving
+  const { ctx } = aggregation
   const built = yield* readJson<Swagger>(ctx, 'v2.json')
   const machinery = yield* readJson<Machinery>(ctx, 'machinery.json')
   const resources = [...custom.values()].flatMap(document => document.resources)
   let definitions: Json = { ...built.definitions, ...Object.fromEntries(resources.map(({ kind }) => [kind.schemaName, {}])) }
   const theirs: Part[] = []
   for (const { remote } of others) {
-    const document = yield* documentOfRemote(serving, remote)
+    const document = yield* documentOfRemote(aggregation, remote)
     if (document === undefined) continue
     const part = partOfOther(definitions, document, `/apis/${remote.group}/${remote.version}/`)
     definitions = { ...definitions, ...part.definitions }

@@ -3,18 +3,19 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
+import type { Authenticating } from '../authentication/token-authenticator.js'
 import { answerHealth, answerSlis, checkPaths } from '../monitoring/health.js'
-import { answerMetrics } from '../monitoring/metrics.js'
+import { answerMetrics, type Monitoring } from '../monitoring/metrics.js'
 import { serverVersion } from '../monitoring/version.js'
 import type { Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
 import { hashOf } from './crd-openapi.js'
 import {
   aggregatedDiscovery,
   aggregatedType,
   coreVersions,
+  type Discovery,
   groupDocument,
   groupList,
   groupPaths,
@@ -26,6 +27,12 @@ import { answerIssuer, discoveryPath, keysPath } from './service-account-issuer.
 
 const encoder = new TextEncoder()
 
+export interface PathContext {
+  readonly discovery: Discovery
+  readonly monitoring: Monitoring
+  readonly authentication: Authenticating
+}
+
 export interface PathRequest {
   readonly method: string
   readonly path: string
@@ -34,31 +41,31 @@ export interface PathRequest {
   readonly headers: Readonly<Record<string, string>>
 }
 
-export function* answerPath(serving: Serving, request: PathRequest, hasBegun: boolean): Flow<Reply> {
+export function* answerPath({ discovery, monitoring, authentication }: PathContext, request: PathRequest, hasBegun: boolean): Flow<Reply> {
   const { path } = request
   const [, first = '', ...rest] = path.replace(/\/$/, '').split('/')
   if (request.method !== 'GET' && request.method !== 'HEAD') throw roots.has(first) ? errors.unknownMethod() : errors.unknownPath()
   switch (first) {
     case '':
-      return jsonReply({ paths: rootPaths(serving) })
+      return jsonReply({ paths: rootPaths(discovery, authentication) })
     case 'version':
       return jsonReply(serverVersion)
     case 'healthz':
     case 'livez':
     case 'readyz':
-      return yield* answerHealth(serving, first, rest.join('/'), request.query, hasBegun)
+      return yield* answerHealth(monitoring, first, rest.join('/'), request.query, hasBegun)
     case 'api':
     case 'apis':
-      return discovery(serving, request, first, rest)
+      return answerDiscovery(discovery, request, first, rest)
     case '.well-known':
     case 'openid':
       if (path !== discoveryPath && path !== keysPath) throw errors.unknownPath()
-      return yield* answerIssuer(serving, path, request.headers[':authority'] ?? request.headers.host ?? 'kubernetes.default.svc')
+      return yield* answerIssuer(authentication, path, request.headers[':authority'] ?? request.headers.host ?? 'kubernetes.default.svc')
     case 'metrics':
       if (rest.length > 0 && path !== '/metrics/slis') throw errors.unknownPath()
-      return yield* rest.length > 0 ? answerSlis(serving, hasBegun) : answerMetrics(serving)
+      return yield* rest.length > 0 ? answerSlis(monitoring, hasBegun) : answerMetrics(monitoring)
     case 'openapi':
-      return yield* answerOpenApi(serving, request, rest)
+      return yield* answerOpenApi(discovery, request, rest)
     default:
       throw errors.unknownPath()
   }
@@ -66,26 +73,26 @@ export function* answerPath(serving: Serving, request: PathRequest, hasBegun: bo
 
 const roots = new Set(['', 'version', 'healthz', 'livez', 'readyz', 'api', 'apis', '.well-known', 'openid', 'metrics', 'openapi'])
 
-function discovery(serving: Serving, { accept, headers }: PathRequest, root: string, rest: readonly string[]): Reply {
+function answerDiscovery(discovery: Discovery, { accept, headers }: PathRequest, root: string, rest: readonly string[]): Reply {
   const core = root === 'api'
   if (rest.length === 0) {
-    if (!wantsAggregated(accept)) return jsonReply(core ? coreVersions() : groupList(serving))
-    const body = encoder.encode(JSON.stringify(aggregatedDiscovery(serving, core)))
+    if (!wantsAggregated(accept)) return jsonReply(core ? coreVersions() : groupList(discovery))
+    const body = encoder.encode(JSON.stringify(aggregatedDiscovery(discovery, core)))
     // kubectl and client-go keep it, and ask whether it is still the same.
     const hash = hashOf(`${body.length} ${crc32c(body)}`)
     const reply = { contentType: aggregatedType, headers: { vary: 'Accept', etag: `"${hash}"`, 'cache-control': 'public' } }
     return isKnown(headers['if-none-match'], hash) ? { ...reply, status: 304, body: new Uint8Array(0) } : { ...reply, status: 200, body }
   }
   const [group = '', version] = core ? ['', ...rest] : rest
-  const document = version === undefined ? groupDocument(serving, group) : resourceList(serving, group, version)
+  const document = version === undefined ? groupDocument(discovery, group) : resourceList(discovery, group, version)
   if (document === undefined || rest.length > (core ? 1 : 2)) throw errors.unknownPath()
   return jsonReply(document)
 }
 
-const rootPaths = (serving: Serving): string[] =>
+const rootPaths = (discovery: Discovery, { signingKey }: Authenticating): string[] =>
   [
-    ...(serving.signingKey === undefined ? [] : [discoveryPath, keysPath]),
+    ...(signingKey === undefined ? [] : [discoveryPath, keysPath]),
     ...['/api', '/api/v1', '/apis', '/apis/', '/metrics', '/metrics/slis', '/openapi/v2', '/openapi/v3', '/openapi/v3/', '/version'],
-    ...groupPaths(serving),
+    ...groupPaths(discovery),
     ...checkPaths
   ].sort()

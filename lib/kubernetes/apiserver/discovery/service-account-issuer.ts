@@ -3,9 +3,9 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
+import type { Authenticating } from '../authentication/token-authenticator.js'
 import type { Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
-import type { Serving } from '../serving.js'
 
 export const discoveryPath = '/.well-known/openid-configuration'
 export const keysPath = '/openid/v1/jwks'
@@ -13,7 +13,7 @@ const keysType = 'application/jwk-set+json'
 const headers = { 'cache-control': 'public, max-age=3600' }
 
 /** `host`: where the client found this server, and will find the keys. Upstream names the one address it was told to. */
-export function* answerIssuer({ signingKey, issuers: [issuer] }: Serving, path: string, host: string): Flow<Reply> {
+export function* answerIssuer({ signingKey, issuers: [issuer] }: Authenticating, path: string, host: string): Flow<Reply> {
   const key = signingKey && (yield* signingKey.publicKey())
   if (key === undefined) throw errors.unknownPath()
   if (path === keysPath) {

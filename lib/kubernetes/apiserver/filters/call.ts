@@ -1,6 +1,7 @@
 // Admittance: who asks, whether it may, and what it asks for: from a request to the call of a stored resource.
 
 import { errors } from '../../object/index.js'
+import type { Parts } from '../assembly.js'
 import type { User } from '../authentication/user.js'
 import { authorize } from '../authorization/authorizer.js'
 import type { Call } from '../request/call.js'
@@ -9,7 +10,6 @@ import { checkStreamed, headsForm, insideForm, negotiate, tiedForm } from '../re
 import { checkQuery, timeoutOf } from '../request/options.js'
 import type { ProtobufForm } from '../request/protobuf/protobuf.js'
 import { parseTarget } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
 import { virtualOf } from '../virtual/virtual-resources.js'
 import { routed } from './routing.js'
 
@@ -17,16 +17,20 @@ import { routed } from './routing.js'
 const connections = ['attach', 'exec', 'proxy', 'log', 'portforward']
 
 /** Undefined: it asks for something else, and may. */
-export function callOf(serving: Serving, incoming: Incoming, protobuf: ProtobufForm | undefined): Call | undefined {
+export function callOf(parts: Parts, incoming: Incoming, protobuf: ProtobufForm | undefined): Call | undefined {
   const target = parseTarget(incoming.method, incoming.url)
-  authorize(serving, incoming, target)
+  authorize(parts.authorization, parts.ctx, incoming, target)
   if (incoming.tooLarge) throw errors.requestEntityTooLarge(`limit is ${bodyBytesMax}`)
   const wanted = target.resource
-  if (wanted === undefined || serving.remotes.serving(target.path) !== undefined || virtualOf(serving, target) !== undefined) {
+  if (
+    wanted === undefined ||
+    parts.aggregation.remotes.serving(target.path) !== undefined ||
+    virtualOf(parts.virtual, target) !== undefined
+  ) {
     if (wanted?.verb !== 'watch' && !connections.includes(wanted?.subresource ?? '')) timeoutOf(target.query) // Refused if it is none.
     return undefined
   }
-  const { resource, handler } = routed(serving.catalogue, wanted)
+  const { resource, handler } = routed(parts.storage.catalogue, wanted)
   const isForwarded = handler !== undefined && 'forward' in handler
   const isRelayed = handler !== undefined && 'way' in handler
   const isText = handler !== undefined && !('answer' in handler)
@@ -40,7 +44,7 @@ export function callOf(serving: Serving, incoming: Incoming, protobuf: ProtobufF
   return {
     user: incoming.user as User,
     resource,
-    cacher: serving.cache.cacherOf(resource.stored),
+    cacher: parts.storage.cache.cacherOf(resource.stored),
     handler,
     target: wanted,
     query,
@@ -49,7 +53,7 @@ export function callOf(serving: Serving, incoming: Incoming, protobuf: ProtobufF
     protobuf,
     contentType: incoming.contentType,
     body: incoming.body,
-    deadlineMs: serving.ctx.nowMs + Math.min(incoming.timeoutMs, askedMs),
+    deadlineMs: parts.ctx.nowMs + Math.min(incoming.timeoutMs, askedMs),
     agent: incoming.agent,
     inside: incoming.inside,
     warnings: resource.kind.deprecation === undefined ? [] : [resource.kind.deprecation]

@@ -5,15 +5,14 @@
 import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
 import { errors } from '../../object/index.js'
 import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from '../authentication/user.js'
-import { type Attributes, requireAllowed } from '../authorization/authorizer.js'
-import type { Serving } from '../serving.js'
+import { type Attributes, type Authorizing, requireAllowed } from '../authorization/authorizer.js'
 
 const prefix = 'impersonate-'
 const extraPrefix = 'impersonate-extra-'
 const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
 
 /** The user that a request is to be served as: `user` itself if it claims to be nobody else. */
-export function impersonated(serving: Serving, user: User, fields: HeaderFields): User {
+export function impersonated(authorization: Authorizing, user: User, fields: HeaderFields): User {
   const { headers } = fields
   let claims = false
   for (const name in headers) claims ||= name.startsWith(prefix)
@@ -26,7 +25,7 @@ export function impersonated(serving: Serving, user: User, fields: HeaderFields)
     if (uid === '' && groups.length === 0 && extra === undefined) return user
     throw errors.internalError('a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)')
   }
-  const check = (attributes: Attributes): void => requireAllowed(serving, user, attributes)
+  const check = (attributes: Attributes): void => requireAllowed(authorization, user, attributes)
   const account = accountName.exec(name)
   const [, namespace = '', accountOf = ''] = account ?? []
   check(account === null ? claim('users', name) : { ...claim('serviceaccounts', accountOf), namespace })

@@ -2,12 +2,12 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
+import type { Parts } from '../assembly.js'
 import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { type Answer, gathered } from '../request/replies.js'
-import type { Serving } from '../serving.js'
 
-export function* measured({ ctx, metrics, audit }: Serving, incoming: Incoming, answering: Flow<Answer>): Flow<Answer> {
+export function* measured({ ctx, metrics, audit }: Parts, incoming: Incoming, answering: Flow<Answer>): Flow<Answer> {
   const startMs = ctx.nowMs
   metrics.inflight(incoming, 1, startMs)
   try {
@@ -24,7 +24,7 @@ export function* measured({ ctx, metrics, audit }: Serving, incoming: Incoming, 
   }
 }
 
-export function* measuredStay({ ctx, metrics }: Serving, incoming: Incoming, { target }: Call, stay: Flow<void>): Flow<void> {
+export function* measuredStay({ ctx, metrics }: Parts, incoming: Incoming, { target }: Call, stay: Flow<void>): Flow<void> {
   const startMs = ctx.nowMs
   let code = 200
   metrics.long(incoming, target, 1)

@@ -3,11 +3,11 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Verb } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
+import type { Parts } from '../assembly.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import type { ResourceRequest } from '../request/request-info.js'
 import type { Catalogue, Resource } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { admitConnection } from '../subresources/connect-options.js'
 import { type Handler, handlerOf } from '../subresources/handlers.js'
 import { answer } from '../verbs/answer.js'
@@ -58,25 +58,25 @@ const largeBytes = 256 << 10
 const largeLines = 3
 
 /** Hundreds of large objects may come at once, and all of them would fill the thread: they are read a few at a time. */
-function* answerLarge(serving: Serving, call: Call): Flow<Reply> {
-  const ticket = yield* serving.keyedQueue.take(`large bodies ${call.body.length % largeLines}`)
+function* answerLarge(parts: Parts, call: Call): Flow<Reply> {
+  const ticket = yield* parts.keyedQueue.take(`large bodies ${call.body.length % largeLines}`)
   try {
-    return yield* answer(serving, call)
+    return yield* answer(parts.registry, call)
   } finally {
-    serving.keyedQueue.leave(ticket, 0)
+    parts.keyedQueue.leave(ticket, 0)
   }
 }
 
 /** Whoever answers the request. */
-export function served(serving: Serving, call: Call, incoming: Incoming): Flow<Reply> {
+export function served(parts: Parts, call: Call, incoming: Incoming): Flow<Reply> {
   const { handler } = call
-  if (handler === undefined) return call.body.length < largeBytes ? answer(serving, call) : answerLarge(serving, call)
-  if ('answer' in handler) return handler.answer(serving, call)
+  if (handler === undefined) return call.body.length < largeBytes ? answer(parts.registry, call) : answerLarge(parts, call)
+  if ('answer' in handler) return handler.answer(parts.registry, call)
   if ('stream' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a stream: ask for it as a watch`)
   if ('way' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a connection: ask for it over HTTPS`)
-  return forwarded(serving, call, incoming, handler)
+  return forwarded(parts, call, incoming, handler)
 }
 
-function* forwarded(serving: Serving, call: Call, incoming: Incoming, { forward }: Extract<Handler, { forward: unknown }>): Flow<Reply> {
-  return yield* forward(serving, ...(yield* admitConnection(serving, call, incoming)))
+function* forwarded(parts: Parts, call: Call, incoming: Incoming, { forward }: Extract<Handler, { forward: unknown }>): Flow<Reply> {
+  return yield* forward(parts.registry, ...(yield* admitConnection(parts.registry, call, incoming)))
 }

@@ -10,7 +10,7 @@ import { expositionType, type Family, formatFamilies, type Sample } from '../../
 import { errors } from '../../object/index.js'
 import type { Reply } from '../request/call.js'
 import type { Query } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { Monitoring } from './metrics.js'
 
 const hooks = [
   ...['start-apiserver-admission-initializer', 'generic-apiserver-start-informers', 'priority-and-fairness-config-consumer'],
@@ -44,8 +44,8 @@ export const checkPaths: readonly string[] = probes.flatMap(probe => [
 ])
 
 /** `name`: one of the checks, or '' for all. */
-export function* answerHealth(serving: Serving, probe: Probe, name: string, query: Query, hasBegun: boolean): Flow<Reply> {
-  const checks = yield* checksOf(serving, probe, hasBegun)
+export function* answerHealth(monitoring: Monitoring, probe: Probe, name: string, query: Query, hasBegun: boolean): Flow<Reply> {
+  const checks = yield* checksOf(monitoring, probe, hasBegun)
   if (name !== '') {
     const check = checks.find(one => one.name === name)
     if (check === undefined) throw errors.unknownPath()
@@ -62,27 +62,27 @@ export function* answerHealth(serving: Serving, probe: Probe, name: string, quer
 }
 
 /** `/metrics/slis`: what the checks say now, and how often each was made. */
-export function* answerSlis(serving: Serving, hasBegun: boolean): Flow<Reply> {
+export function* answerSlis(monitoring: Monitoring, hasBegun: boolean): Flow<Reply> {
   const now: Sample[] = []
   for (const type of probes)
-    for (const { name, whyNot } of yield* checksOf(serving, type, hasBegun))
+    for (const { name, whyNot } of yield* checksOf(monitoring, type, hasBegun))
       now.push({ labels: { name, type }, value: whyNot === '' ? 1 : 0 })
   const families: Family[] = [
     { name: 'kubernetes_healthcheck', type: 'gauge', help: 'Whether a check passes.', samples: now },
-    { name: 'kubernetes_healthchecks_total', type: 'counter', help: 'Checks by how they ended.', samples: serving.metrics.checks() }
+    { name: 'kubernetes_healthchecks_total', type: 'counter', help: 'Checks by how they ended.', samples: monitoring.metrics.checks() }
   ]
   return { status: 200, contentType: expositionType, body: encoder.encode(formatFamilies(families)) }
 }
 
-function* checksOf(serving: Serving, probe: Probe, hasBegun: boolean): Flow<readonly Check[]> {
-  const services = yield* serving.transformer.health()
+function* checksOf(monitoring: Monitoring, probe: Probe, hasBegun: boolean): Flow<readonly Check[]> {
+  const services = yield* monitoring.transformer.health()
   const isStarted = hasBegun || probe === 'livez'
   const whyNot = (name: string): string => {
     if (name === 'kms-providers') return services?.join(', ') ?? ''
     return isStarted || always.includes(name) ? '' : 'not finished'
   }
   const checks = namesOf(probe, services !== undefined).map(name => ({ name, whyNot: whyNot(name) }))
-  for (const check of checks) serving.metrics.checked(probe, check.name, check.whyNot === '')
+  for (const check of checks) monitoring.metrics.checked(probe, check.name, check.whyNot === '')
   return checks
 }
 

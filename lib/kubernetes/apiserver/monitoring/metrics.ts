@@ -6,16 +6,25 @@
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
+import type { AuditLog } from '../audit/audit-log.js'
+import type { FlowControl } from '../flowcontrol/flow-control.js'
 import type { Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import type { ResourceRequest } from '../request/request-info.js'
 import type { Resource } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
+import type { Storage } from '../storage/storage.js'
 import { serverVersion } from './version.js'
 
 const seriesMax = 4096
 const inflightWindowMs = 1000
 const usageTimeoutMs = 1000
+
+/** The parts whose state /metrics and the health checks report. */
+export interface Monitoring extends Storage {
+  readonly metrics: Metrics
+  readonly flowControl: FlowControl
+  readonly audit: AuditLog | undefined
+}
 
 /** Requests of one kind. */
 interface Series {
@@ -172,20 +181,20 @@ const counter = (name: string, help: string, samples: readonly Sample[]): Family
 const gauge = (name: string, help: string, samples: readonly Sample[]): Family => ({ name, type: 'gauge', help, samples })
 
 /** The document. */
-export function* answerMetrics(serving: Serving): Flow<Reply> {
-  const { ctx, flowControl, metrics } = serving
+export function* answerMetrics(monitoring: Monitoring): Flow<Reply> {
+  const { ctx, flowControl, metrics } = monitoring
   const families = [
     ...metrics.families(ctx.nowMs),
     ...flowControl.families(),
-    ...objectsOf(serving),
-    ...auditOf(serving),
+    ...objectsOf(monitoring),
+    ...auditOf(monitoring),
     buildInfo,
-    ...(yield* processOf(serving))
+    ...(yield* processOf(monitoring))
   ]
   return { status: 200, contentType: expositionType, body: new TextEncoder().encode(formatFamilies(families)) }
 }
 
-function auditOf({ audit }: Serving): Family[] {
+function auditOf({ audit }: Monitoring): Family[] {
   if (audit === undefined) return []
   const lost = audit.queues.flatMap(queue => (queue.lost === 0 ? [] : [{ labels: { plugin: queue.plugin }, value: queue.lost }]))
   const written = Math.max(...audit.queues.map(queue => queue.written))
@@ -195,7 +204,7 @@ function auditOf({ audit }: Serving): Family[] {
   ]
 }
 
-function objectsOf({ cache }: Serving): Family[] {
+function objectsOf({ cache }: Monitoring): Family[] {
   const cachers = [...cache.cachers].map(({ format: { kind }, size }) => ({ group: kind.group, resource: kind.plural, size }))
   const named = cachers.map(({ group, resource, size }) => ({
     labels: { resource: group === '' ? resource : `${resource}.${group}` },
@@ -226,7 +235,7 @@ const buildInfo = gauge('kubernetes_build_info', 'The version that is served; al
 ])
 
 /** Of the whole process: all machines of the cluster are in it. */
-function* processOf({ ctx }: Serving): Flow<Family[]> {
+function* processOf({ ctx }: Monitoring): Flow<Family[]> {
   const asked = yield* ask(ctx.port(processPort), usageTimeoutMs, 'usage')
   if (!asked.ok) return []
   const { cpuSeconds, residentBytes, startedSeconds, virtualBytes, openFiles, openFilesMax } = asked.value

@@ -117,7 +117,7 @@ export function answerOf(fetched: Outcome<FetchResponse>, place: Place): FetchRe
  * never does: it shows its kubelet's certificate, which is good enough then.
  */
 export function* trusting<T>(
-  { kubeletClient }: Egress,
+  { kubeletClient }: Pick<Egress, 'kubeletClient'>,
   { service }: ClientConfig,
   trust: Trust,
   send: (trust: Trust) => Flow<Outcome<T>>

@@ -5,8 +5,8 @@ import type { ApiRequest } from '../../client/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
 import type { AuditedRequest } from '../audit/audited-request.js'
 import { type User, userOfAddress } from '../authentication/user.js'
+import type { Authorizing } from '../authorization/authorizer.js'
 import { impersonated } from '../filters/impersonation.js'
-import type { Serving } from '../serving.js'
 
 /** As upstream's limit of a body. */
 export const bodyBytesMax = 3 << 20
@@ -38,14 +38,14 @@ const noHeaders: HttpRequest['headers'] = {}
 
 /** Throws a StatusError if its user may not be whom it claims to be. */
 export function incomingOfHttp(
-  serving: Serving,
+  authorization: Authorizing,
   request: HttpRequest,
   timeoutMs: number,
   user: User | undefined,
   audited: AuditedRequest | undefined
 ): Incoming {
   const { headers } = request
-  const asked = user && impersonated(serving, user, request)
+  const asked = user && impersonated(authorization, user, request)
   if (asked !== undefined && asked !== user) audited?.impersonates(asked)
   return {
     method: request.method,

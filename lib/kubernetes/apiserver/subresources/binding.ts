@@ -3,13 +3,12 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, field, formatTime } from '../../object/index.js'
-import { validate } from '../admission/admission.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
-import type { Serving } from '../serving.js'
 import { change } from '../verbs/change.js'
 import { receive } from '../verbs/create.js'
+import type { SubresourceRegistry } from './handlers.js'
 
 const expected: Expected = { apiVersion: 'v1', kind: 'Binding', schemaName: 'io.k8s.api.core.v1.Binding' }
 
@@ -17,17 +16,17 @@ interface Binding extends ApiObject {
   target?: { kind?: string; name?: string }
 }
 
-export function* bind(serving: Serving, call: Call): Flow<Reply> {
-  const admission = yield* receive(serving, call, expected, () => undefined) // Its uid is a precondition, and stays.
+export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
+  const admission = yield* receive(registry, call, expected, () => undefined) // Its uid is a precondition, and stays.
   const { dryRun } = admission
   const binding = admission.object as Binding
   const { target, resource } = call
   if (binding.metadata.name !== target.name) throw errors.badRequest('name in URL does not match name in Binding object')
   checkBinding(binding)
-  yield* validate(serving, admission)
+  yield* registry.admission.validate(admission)
   const bindingResource = { group: '', resource: 'pods/binding' }
   const node = binding.target?.name ?? ''
-  const changed = yield* change(serving, call, dryRun, function* ({ object, revision }) {
+  const changed = yield* change(registry, call, dryRun, function* ({ object, revision }) {
     const pod = object as Pod
     const conflict = (why: string) => errors.conflict(bindingResource, target.name, why)
     const { uid, resourceVersion, annotations, labels } = binding.metadata
@@ -44,9 +43,10 @@ export function* bind(serving: Serving, call: Call): Flow<Reply> {
     if ((pod.spec.schedulingGates ?? []).length > 0) throw conflict(`pod ${target.name} has non-empty .spec.schedulingGates`)
     pod.spec.nodeName = node
     if (annotations !== undefined) pod.metadata.annotations = { ...pod.metadata.annotations, ...annotations }
-    if (labels !== undefined && serving.gates.has('PodTopologyLabelsAdmission')) pod.metadata.labels = { ...pod.metadata.labels, ...labels }
+    if (labels !== undefined && registry.gates.has('PodTopologyLabelsAdmission'))
+      pod.metadata.labels = { ...pod.metadata.labels, ...labels }
     const status = pod.status ?? {}
-    const now = formatTime(serving.ctx.clusterMs)
+    const now = formatTime(registry.ctx.clusterMs)
     const conditions = (status.conditions ?? []).filter(one => one.type !== 'PodScheduled')
     pod.status = { ...status, conditions: [...conditions, { type: 'PodScheduled', status: 'True', lastTransitionTime: now }] }
     // As upstream, nobody comes to own what a binding sets.

@@ -3,23 +3,22 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, writeJson } from '../../object/index.js'
-import { admitWhole } from '../admission/admission.js'
 import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { flag, parseTarget } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { Registry } from '../verbs/registry.js'
 
 type Options = Record<string, unknown>
 
 const streams = ['stdin', 'stdout', 'stderr', 'tty']
 
 /** The request as it is after admission. */
-export function* admitConnection(serving: Serving, call: Call, incoming: Incoming): Flow<readonly [Call, Incoming]> {
+export function* admitConnection(registry: Registry, call: Call, incoming: Incoming): Flow<readonly [Call, Incoming]> {
   if (call.query.get('dryRun') !== undefined) throw errors.badRequest('dryRun is not supported')
   const { kind = '' } = call.resource.kind.subresources.find(({ name }) => name === call.target.subresource) ?? {}
   const object = { kind, apiVersion: 'v1', ...optionsOf(call, incoming) }
   const asked = writeJson(object)
-  yield* admitWhole(serving, { operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
+  yield* registry.admission.admitWhole({ operation: 'CONNECT', call, object: object as ApiObject, old: undefined, dryRun: false })
   if (writeJson(object) === asked) return [call, incoming]
   const url = urlOf(call, incoming, object)
   return [

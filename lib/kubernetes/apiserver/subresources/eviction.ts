@@ -18,18 +18,17 @@ import {
   selectorOf,
   setCondition
 } from '../../object/index.js'
-import { validate } from '../admission/admission.js'
 import { attribute } from '../apply/fields.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
 import { change, type Decision, readEntry } from '../verbs/change.js'
 import { receive } from '../verbs/create.js'
 import { checkedOptions } from '../verbs/delete-options.js'
 import { removeAdmitted } from '../verbs/deletion.js'
+import type { Registry } from '../verbs/registry.js'
 
 const expected: Expected = {
   apiVersion: 'policy/v1',
@@ -45,17 +44,17 @@ interface Eviction extends ApiObject {
 const triesMax = 5
 const disruptedMax = 2000 // As upstream: evictions that the controller has not seen yet.
 
-export function* evict(serving: Serving, call: Call): Flow<Reply> {
-  const admission = yield* receive(serving, call, expected, wipeSystemFields)
+export function* evict(registry: Registry, call: Call): Flow<Reply> {
+  const admission = yield* receive(registry, call, expected, wipeSystemFields)
   const { metadata, deleteOptions = {} } = admission.object as Eviction
   if (metadata.name !== call.target.name) throw errors.badRequest('name in URL does not match name in Eviction object')
   if (admission.dryRun && deleteOptions.dryRun === undefined) deleteOptions.dryRun = ['All']
-  yield* validate(serving, admission)
+  yield* registry.admission.validate(admission)
   const options = checkedOptions(deleteOptions)
   const isPinned = options.preconditions?.resourceVersion !== undefined
   for (let tries = 1; ; tries++) {
     try {
-      yield* attempt(serving, call, options, isPinned)
+      yield* attempt(registry, call, options, isPinned)
       return statusReply({ kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
     } catch (error) {
       // The pod changed while it was judged: it may be ready by now.
@@ -64,21 +63,21 @@ export function* evict(serving: Serving, call: Call): Flow<Reply> {
   }
 }
 
-function* attempt(serving: Serving, call: Call, options: DeleteOptions, isPinned: boolean): Flow<void> {
+function* attempt(registry: Registry, call: Call, options: DeleteOptions, isPinned: boolean): Flow<void> {
   const isDryRun = (options.dryRun ?? []).length > 0
-  const seen = yield* readEntry(serving, call, keyOf(call.resource, call.target.namespace, call.target.name))
+  const seen = yield* readEntry(registry, call, keyOf(call.resource, call.target.namespace, call.target.name))
   if (seen === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
   const pod = seen.object() as Pod
-  const isCharged = isGuarded(pod) && (yield* charge(serving, call, pod, isDryRun))
+  const isCharged = isGuarded(pod) && (yield* charge(registry, call, pod, isDryRun))
   // Nothing was charged for a pod that was not ready: it must be so still.
   const isSure = isCharged || isPinned || isOver(pod)
   const preconditions = isSure ? options.preconditions : { ...options.preconditions, resourceVersion: String(seen.revision) }
   const pinned: DeleteOptions = preconditions === undefined ? options : { ...options, preconditions }
-  const revision = isDryRun ? undefined : yield* tell(serving, call, pinned)
+  const revision = isDryRun ? undefined : yield* tell(registry, call, pinned)
   // It was we who changed it.
   const isMoved = revision !== undefined && pinned.preconditions?.resourceVersion !== undefined
   const last = isMoved ? { ...pinned, preconditions: { ...pinned.preconditions, resourceVersion: String(revision) } } : pinned
-  const removed = yield* removeAdmitted(serving, { ...call, target: { ...call.target, subresource: '' } }, last)
+  const removed = yield* removeAdmitted(registry, { ...call, target: { ...call.target, subresource: '' } }, last)
   if (removed === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
 }
 
@@ -88,9 +87,9 @@ const isOver = ({ metadata, status }: Pod): boolean =>
 const isGuarded = (pod: Pod): boolean => !isOver(pod) && pod.status?.phase !== 'Pending'
 
 /** Says on the pod why it goes. Answers its revision. */
-function* tell(serving: Serving, call: Call, { preconditions }: DeleteOptions): Flow<number | undefined> {
-  const { clusterMs } = serving.ctx
-  const changed = yield* change(serving, call, false, function* ({ object, revision }) {
+function* tell(registry: Registry, call: Call, { preconditions }: DeleteOptions): Flow<number | undefined> {
+  const { clusterMs } = registry.ctx
+  const changed = yield* change(registry, call, false, function* ({ object, revision }) {
     const pod = object as Pod
     const refuse = (what: string, wanted: string, is: string) =>
       errors.conflict(call.resource.groupResource, call.target.name, `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is}`) // biome-ignore format: one sentence
@@ -109,9 +108,9 @@ function* tell(serving: Serving, call: Call, { preconditions }: DeleteOptions): 
 // Budgets -----------------------------------------------------------------------------------------
 
 /** False: there is no budget, or the pod is none of those that it counts. Throws if it cannot spare the pod. */
-function* charge(serving: Serving, call: Call, pod: Pod, isDryRun: boolean): Flow<boolean> {
+function* charge(registry: Registry, call: Call, pod: Pod, isDryRun: boolean): Flow<boolean> {
   const { namespace, name } = call.target
-  const budgets = entriesOf(serving, podDisruptionBudgetKind, namespace)
+  const budgets = entriesOf(registry, podDisruptionBudgetKind, namespace)
     .map(entry => entry.object() as PodDisruptionBudget)
     .filter(({ spec }) => matchesLabels(selectorOf(spec.selector), pod.metadata.labels))
   const [budget] = budgets
@@ -123,18 +122,18 @@ function* charge(serving: Serving, call: Call, pod: Pod, isDryRun: boolean): Flo
   const isReady = isConditionTrue(pod.status?.conditions, 'Ready')
   const isMissed = budget.spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow' && (currentHealthy < desiredHealthy || desiredHealthy === 0)
   if (!isReady && !isMissed) return false
-  const resource = serving.catalogue.of(podDisruptionBudgetKind)
+  const resource = registry.catalogue.of(podDisruptionBudgetKind)
   const target = { ...call.target, group: resource.kind.group, resource: resource.kind.plural, subresource: 'status', name: budget.metadata.name ?? '' } // biome-ignore format: one thought
-  const at: Call = { ...call, resource, cacher: serving.cache.cacherOf(resource.stored), target, agent: 'kube-apiserver' }
-  yield* change(serving, at, isDryRun, ({ object }) => decideCharge(serving, at, object as PodDisruptionBudget, name))
+  const at: Call = { ...call, resource, cacher: registry.cache.cacherOf(resource.stored), target, agent: 'kube-apiserver' }
+  yield* change(registry, at, isDryRun, ({ object }) => decideCharge(registry, at, object as PodDisruptionBudget, name))
   return true
 }
 
-function* decideCharge(serving: Serving, call: Call, budget: PodDisruptionBudget, podName: string): Flow<Decision> {
+function* decideCharge(registry: Registry, call: Call, budget: PodDisruptionBudget, podName: string): Flow<Decision> {
   const fault = chargeFault(budget)
   if (fault !== undefined) throw fault
-  const object = charged(cloneJson(budget), podName, serving.ctx.clusterMs)
-  yield* attribute(serving, call, object, budget)
+  const object = charged(cloneJson(budget), podName, registry.ctx.clusterMs)
+  yield* attribute(registry, call, object, budget)
   return { kind: 'store', object }
 }
 

@@ -4,12 +4,14 @@
 // one that only changes a part of its object: the kind says which part, and that is all.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import type { Gates } from '../../gates/index.js'
 import type { Kind, Subresource } from '../../kinds/index.js'
+import type { Authenticating } from '../authentication/token-authenticator.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { isUpgrade } from '../request/negotiation.js'
-import type { Serving } from '../serving.js'
 import { answer } from '../verbs/answer.js'
+import type { Registry } from '../verbs/registry.js'
 import { bind } from './binding.js'
 import { admitConnection } from './connect-options.js'
 import { evict } from './eviction.js'
@@ -21,24 +23,30 @@ import { scale } from './scale.js'
 import { streamed } from './streaming.js'
 import { requestToken } from './token-request.js'
 
+export interface SubresourceRegistry extends Registry {
+  readonly gates: Gates
+  /** Issues the tokens of service accounts. */
+  readonly authentication: Authenticating
+}
+
 export type Handler =
-  | { readonly answer: (serving: Serving, call: Call) => Flow<Reply> }
+  | { readonly answer: (registry: SubresourceRegistry, call: Call) => Flow<Reply> }
   /** Text that comes bit by bit. */
-  | { readonly stream: (serving: Serving, call: Call, channel: LogChannel) => Flow<void> }
+  | { readonly stream: (registry: SubresourceRegistry, call: Call, channel: LogChannel) => Flow<void> }
   /** The method, the query, the headers and the body are for somebody else. */
-  | { readonly forward: (serving: Serving, call: Call, incoming: Incoming) => Flow<Reply>; readonly connect: FindWay }
+  | { readonly forward: (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Reply>; readonly connect: FindWay }
   /** The whole request, and all that follows it, is for another server. */
   | { readonly way: FindWay }
 
-export type FindWay = (serving: Serving, call: Call, incoming: Incoming) => Flow<Way>
+export type FindWay = (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Way>
 
 /** Where the connection goes that a request asks for; undefined: it asks for an answer. */
 export function wayOf({ handler }: Call, { headers }: Incoming): FindWay | undefined {
   if (handler === undefined) return undefined
   const find = 'way' in handler ? handler.way : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
   if (find === undefined) return undefined
-  return function* (serving, call, incoming) {
-    return yield* find(serving, ...(yield* admitConnection(serving, call, incoming)))
+  return function* (registry, call, incoming) {
+    return yield* find(registry, ...(yield* admitConnection(registry, call, incoming)))
   }
 }
 

@@ -6,7 +6,7 @@ import type { Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
+import type { Storage } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { containerOf, logOptionsOf } from './log-options.js'
@@ -21,10 +21,10 @@ export interface LogChannel {
 }
 
 /** Throws a StatusError only before `begin`. */
-export function* logs(serving: Serving, call: Call, channel: LogChannel): Flow<void> {
+export function* logs(storage: Storage, call: Call, channel: LogChannel): Flow<void> {
   const { resource, target } = call
   const options = logOptionsOf(call)
-  yield* awaitRevision(serving, '', call.deadlineMs)
+  yield* awaitRevision(storage, '', call.deadlineMs)
   const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod

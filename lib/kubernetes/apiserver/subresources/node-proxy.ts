@@ -4,7 +4,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
-import type { Serving } from '../serving.js'
+import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { kubeletOf, type Way } from './kubelets.js'
 
@@ -12,11 +12,11 @@ import { kubeletOf, type Way } from './kubelets.js'
 const named = /^(?:https:)?([^:]+)(?::(\d*))?$/
 const addressed = /^\/api\/v1\/nodes\/[^/]+\/proxy([^?]*)(\?.*)?$/s
 
-export function* proxyNode(serving: Serving, { target, deadlineMs }: Call, { url }: Incoming): Flow<Way> {
-  yield* awaitRevision(serving, '', deadlineMs)
+export function* proxyNode(registry: Registry, { target, deadlineMs }: Call, { url }: Incoming): Flow<Way> {
+  yield* awaitRevision(registry, '', deadlineMs)
   const [, name = '', port = ''] = named.exec(target.name) ?? []
   if (name === '') throw errors.badRequest(`invalid node request ${JSON.stringify(target.name)}`)
-  const kubelet = kubeletOf(serving, name)
+  const kubelet = kubeletOf(registry, name)
   if (port !== '' && Number(port) !== kubelet.port) throw errors.badRequest('address not allowed') // Only the kubelet is a node's own.
   const [, path = '', query = ''] = addressed.exec(url) ?? []
   return { ...kubelet, path: `${path || '/'}${query}` }

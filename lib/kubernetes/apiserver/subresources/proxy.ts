@@ -12,9 +12,9 @@ import { errors, type StatusError } from '../../object/index.js'
 import { coreObject, placeOfService, portNumber } from '../remote/service-place.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
-import type { Serving } from '../serving.js'
 import { entriesOf } from '../storage/lookup.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
+import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { onwardHeaders, type Way } from './kubelets.js'
 
@@ -27,14 +27,14 @@ interface Place {
   readonly port: number
 }
 
-export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<Reply> {
+export function* proxy(registry: Registry, call: Call, incoming: Incoming): Flow<Reply> {
   const { method, url, body } = incoming
   const [, prefix = '', path = '', query = ''] = addressed.exec(url) ?? []
-  yield* awaitRevision(serving, '', call.deadlineMs)
-  const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
+  yield* awaitRevision(registry, '', call.deadlineMs)
+  const place = call.resource.kind.plural === 'pods' ? podPlace(registry, call) : servicePlace(registry, call)
   // Links of a page without a final slash would lead elsewhere.
   if (path === '' && (method === 'GET' || method === 'HEAD')) return movedTo(`${prefix}/${query}`)
-  const timeoutMs = Math.max(1, call.deadlineMs - serving.ctx.nowMs)
+  const timeoutMs = Math.max(1, call.deadlineMs - registry.ctx.nowMs)
   const request = {
     ...place,
     method,
@@ -44,7 +44,7 @@ export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<R
     timeoutMs,
     bodyBytesMax: answerBytesMax
   }
-  const fetched = yield* ask(serving.ctx.port(socketsPort), timeoutMs + 1000, 'fetch', request)
+  const fetched = yield* ask(registry.ctx.port(socketsPort), timeoutMs + 1000, 'fetch', request)
   if (!fetched.ok) {
     const { code, detail } = fetched.error
     const why = code === 'ECONNREFUSED' ? 'connect: connection refused' : detail || code
@@ -56,10 +56,10 @@ export function* proxy(serving: Serving, call: Call, incoming: Incoming): Flow<R
 }
 
 /** Of a request that asks to go on in another protocol. */
-export function* connectProxy(serving: Serving, call: Call, { url }: Incoming): Flow<Way> {
+export function* connectProxy(registry: Registry, call: Call, { url }: Incoming): Flow<Way> {
   const [, , path = '', query = ''] = addressed.exec(url) ?? []
-  yield* awaitRevision(serving, '', call.deadlineMs)
-  const place = call.resource.kind.plural === 'pods' ? podPlace(serving, call) : servicePlace(serving, call)
+  yield* awaitRevision(registry, '', call.deadlineMs)
+  const place = call.resource.kind.plural === 'pods' ? podPlace(registry, call) : servicePlace(registry, call)
   return { ...place, path: `${path || '/'}${query}` }
 }
 
@@ -74,21 +74,21 @@ function addressOf({ target, resource }: Call): { readonly scheme: Place['scheme
   return { scheme: scheme === 'https' ? 'https' : 'http', name, port }
 }
 
-function podPlace(serving: Serving, call: Call): Place {
+function podPlace(registry: Registry, call: Call): Place {
   const { scheme, name, port } = addressOf(call)
-  const pod = coreObject<Pod>(serving, 'pods', call.target.namespace, name)
+  const pod = coreObject<Pod>(registry, 'pods', call.target.namespace, name)
   if (pod === undefined) throw errors.notFound(call.resource.groupResource, name)
   const own = pod.spec.containers.find(({ ports = [] }) => ports.length > 0)?.ports?.[0]?.containerPort
   const address = pod.status?.podIP
   if (address === undefined) throw notAllowed() // As upstream says of a pod without one.
-  checkInside(serving, address)
+  checkInside(registry, address)
   return { scheme, address, port: portNumber(port) ?? own ?? (scheme === 'https' ? 443 : 80) }
 }
 
-function servicePlace(serving: Serving, call: Call): Place {
+function servicePlace(registry: Registry, call: Call): Place {
   const { scheme, name, port } = addressOf(call)
-  const place = placeOfService(serving, { namespace: call.target.namespace, name, port }, call.target.name)
-  checkInside(serving, place.address)
+  const place = placeOfService(registry, { namespace: call.target.namespace, name, port }, call.target.name)
+  checkInside(registry, place.address)
   return { scheme, ...place }
 }
 
@@ -99,8 +99,8 @@ const networks = new WeakMap<Entry, readonly string[]>()
  * Whoever may write the status of a pod or the endpoints of a service could lead this server anywhere. It goes only where pods are: each node has the
  * addresses that begin as its own.
  */
-function checkInside(serving: Serving, address: string): void {
-  const isInside = entriesOf(serving, nodeKind).some(entry => {
+function checkInside(registry: Registry, address: string): void {
+  const isInside = entriesOf(registry, nodeKind).some(entry => {
     const known = networks.get(entry) ?? networksOf(entry.object() as Node)
     networks.set(entry, known)
     return known.includes(prefixOf(address))

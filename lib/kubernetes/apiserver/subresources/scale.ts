@@ -3,7 +3,6 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Scale, scaleTable, toScale } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, field } from '../../object/index.js'
-import { admit, validate } from '../admission/admission.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, setEntries } from '../apply/fields.js'
 import { entriesOfParent, entriesOfScale } from '../apply/scale-entries.js'
@@ -13,67 +12,67 @@ import { decodeObject, type Expected, fieldValidationOf, isDryRun } from '../req
 import { isApply } from '../request/negotiation.js'
 import { formatted, shaped } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { Applier } from '../verbs/apply.js'
 import { change } from '../verbs/change.js'
 import { patchOf } from '../verbs/patch.js'
+import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { checkNames, checkUid, decideAdmitted } from '../verbs/update.js'
 
 const expected: Expected = { apiVersion: 'autoscaling/v1', kind: 'Scale', schemaName: 'io.k8s.api.autoscaling.v1.Scale' }
 
-export function scale(serving: Serving, call: Call): Flow<Reply> {
-  if (call.target.verb === 'get') return getScale(serving, call)
-  return call.target.verb === 'update' ? updateScale(serving, call) : patchScale(serving, call)
+export function scale(registry: Registry, call: Call): Flow<Reply> {
+  if (call.target.verb === 'get') return getScale(registry, call)
+  return call.target.verb === 'update' ? updateScale(registry, call) : patchScale(registry, call)
 }
 
-function* getScale(serving: Serving, call: Call): Flow<Reply> {
-  yield* awaitRevision(serving, call.query.get('resourceVersion'), call.deadlineMs)
+function* getScale(registry: Registry, call: Call): Flow<Reply> {
+  yield* awaitRevision(registry, call.query.get('resourceVersion'), call.deadlineMs)
   const entry = call.cacher.get(keyOf(call.resource, call.target.namespace, call.target.name))
   if (entry === undefined) throw errors.notFound(call.resource.groupResource, call.target.name)
   const { scale: mapping } = call.resource.kind
-  yield* prepare(serving, call.resource, [entry])
+  yield* prepare(registry, call.resource, [entry])
   const object = entryAs(call.resource, entry)
   if (mapping?.path !== undefined && mapping.specReplicas(object) === undefined) {
     throw errors.internalError(`the spec replicas field ${field.quote(`.${mapping.path.join('.')}`)} does not exist`)
   }
-  return replyOf(serving, call, object)
+  return replyOf(registry, call, object)
 }
 
-function* updateScale(serving: Serving, call: Call): Flow<Reply> {
+function* updateScale(registry: Registry, call: Call): Flow<Reply> {
   const validation = fieldValidationOf(call.query, 'UpdateOptions')
-  const sent = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings)
+  const sent = decodeObject(call.body, call.contentType, expected, validation, registry.decoders, call.warnings)
   checkNames(call, sent)
   call.audited?.asksWith(sent)
-  return yield* changeScale(serving, call, 'UpdateOptions', function* (live) {
+  return yield* changeScale(registry, call, 'UpdateOptions', function* (live) {
     checkUid(call, sent, live)
     const wanted = cloneJson(sent)
-    yield* attribute(serving, call, wanted, live, expected)
+    yield* attribute(registry, call, wanted, live, expected)
     return wanted
   })
 }
 
-function* patchScale(serving: Serving, call: Call): Flow<Reply> {
+function* patchScale(registry: Registry, call: Call): Flow<Reply> {
   if (isApply(call)) {
-    const applier = new Applier(serving, call, expected)
-    return yield* changeScale(serving, call, 'PatchOptions', live => applier.on(live))
+    const applier = new Applier(registry, call, expected)
+    return yield* changeScale(registry, call, 'PatchOptions', live => applier.on(live))
   }
-  const patched = patchOf(serving, call, expected)
-  return yield* changeScale(serving, call, 'PatchOptions', function* (live) {
+  const patched = patchOf(registry, call, expected)
+  return yield* changeScale(registry, call, 'PatchOptions', function* (live) {
     const warnings = new Set<string>()
     const wanted = patched(live, warnings)
     warn(call, [...warnings])
-    yield* attribute(serving, call, wanted, live, expected)
+    yield* attribute(registry, call, wanted, live, expected)
     return wanted
   })
 }
 
 /** `wantedOf` is given the scale with the entries of those who own the number, and answers with the entries as they are to be. */
-function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (live: ApiObject) => Flow<ApiObject>): Flow<Reply> {
+function* changeScale(registry: Registry, call: Call, options: string, wantedOf: (live: ApiObject) => Flow<ApiObject>): Flow<Reply> {
   const { resource, target } = call
   const dryRun = isDryRun(call.query.all('dryRun'), options)
   const path = resource.kind.scale?.path
-  const changed = yield* change(serving, call, dryRun, function* (found) {
+  const changed = yield* change(registry, call, dryRun, function* (found) {
     const { object: current, revision } = found
     const { managedFields = [] } = current.metadata
     const live = scaleOf(call, current)
@@ -81,7 +80,7 @@ function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (
     const asked = (yield* wantedOf(live)) as Scale
     checkNames(call, asked)
     const ofScale: Admission = { operation: 'UPDATE', call, object: asked, old: live, dryRun }
-    yield* admit(serving, ofScale)
+    yield* registry.admission.admit(ofScale)
     const replicas = asked.spec?.replicas ?? 0
     // A custom object is checked by its own rules.
     if (replicas < 0 && resource.kind.schema === undefined) {
@@ -94,15 +93,15 @@ function* changeScale(serving: Serving, call: Call, options: string, wantedOf: (
     setEntries(object, entriesOfParent(managedFields, asked.metadata.managedFields ?? [], resource.apiVersion, path))
     // The parent changes as a whole, but admission sees only its scale.
     const whole = { ...ofScale, call: { ...call, target: { ...target, subresource: '' } }, object, old: cloneJson(current) }
-    const judge = (): Flow<void> => validate(serving, { ...ofScale, object: scaleOf(call, object), old: scaleOf(call, current) })
-    return yield* decideAdmitted(serving, whole, found, judge)
+    const judge = (): Flow<void> => registry.admission.validate({ ...ofScale, object: scaleOf(call, object), old: scaleOf(call, current) })
+    return yield* decideAdmitted(registry, whole, found, judge)
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
-  yield* prepare(serving, resource, [changed.entry])
-  return replyOf(serving, call, entryAs(resource, changed.entry))
+  yield* prepare(registry, resource, [changed.entry])
+  return replyOf(registry, call, entryAs(resource, changed.entry))
 }
 
-function replyOf({ ctx }: Serving, call: Call, object: ApiObject): Reply {
+function replyOf({ ctx }: Registry, call: Call, object: ApiObject): Reply {
   const { spec, status, ...head } = scaleOf(call, object)
   // Go leaves out a zero and an empty selector.
   const scale = { ...head, spec: spec?.replicas ? spec : {}, status: status?.selector ? status : { replicas: status?.replicas ?? 0 } }

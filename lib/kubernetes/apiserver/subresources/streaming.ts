@@ -9,7 +9,7 @@ import type { Incoming } from '../request/incoming.js'
 import { isUpgrade } from '../request/negotiation.js'
 import { flag } from '../request/request-info.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
+import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { kubeletOf, type Way } from './kubelets.js'
 import { containerOf } from './log-options.js'
@@ -17,16 +17,16 @@ import { containerOf } from './log-options.js'
 /** What a kubelet calls the streams of a command. */
 const streams = { stdin: 'input', stdout: 'output', stderr: 'error', tty: 'tty' }
 
-export function* streamed(serving: Serving, call: Call, incoming: Incoming): Flow<Way> {
+export function* streamed(registry: Registry, call: Call, incoming: Incoming): Flow<Way> {
   const { resource, target, query } = call
-  yield* awaitRevision(serving, '', call.deadlineMs)
+  yield* awaitRevision(registry, '', call.deadlineMs)
   const pod = call.cacher.get(keyOf(resource, target.namespace, target.name))?.object() as Pod | undefined
   if (pod === undefined) throw errors.notFound(resource.groupResource, target.name)
   const isForwarding = target.subresource === 'portforward'
   const container = isForwarding ? '' : `/${containerOf(pod, query.get('container') ?? '')}`
   const { nodeName = '' } = pod.spec
   if (nodeName === '') throw errors.badRequest(`pod ${target.name} does not have a host assigned`)
-  const kubelet = kubeletOf(serving, nodeName)
+  const kubelet = kubeletOf(registry, nodeName)
   if (!isUpgrade(incoming.headers)) throw errors.badRequest('Upgrade request required')
   const wanted = isForwarding
     ? query.all('ports').map(port => ['port', port])

@@ -4,12 +4,11 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime } from '../../object/index.js'
-import { validate } from '../admission/admission.js'
 import { type Bound, entryAnew, issueToken, mountedSeconds, nodeOf } from '../authentication/service-account/tokens.js'
 import type { Call, Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
-import type { Serving } from '../serving.js'
 import { receive } from '../verbs/create.js'
+import type { SubresourceRegistry } from './handlers.js'
 
 interface TokenRequest extends ApiObject {
   spec?: {
@@ -27,30 +26,30 @@ const secondsMin = 600
 const secondsMax = 2 ** 32
 const extendedSeconds = 365 * 24 * 3600
 
-export function* requestToken(serving: Serving, call: Call): Flow<Reply> {
+export function* requestToken(registry: SubresourceRegistry, call: Call): Flow<Reply> {
   const { namespace, name } = call.target
-  const admission = yield* receive(serving, call, expected, (sent: TokenRequest) => {
+  const admission = yield* receive(registry, call, expected, (sent: TokenRequest) => {
     sent.spec = { ...sent.spec, expirationSeconds: sent.spec?.expirationSeconds ?? secondsDefault }
   })
   const request = admission.object as TokenRequest
-  const account = (yield* entryAnew(serving, 'serviceaccounts', namespace, { name }))?.object()
+  const account = (yield* entryAnew(registry, 'serviceaccounts', namespace, { name }))?.object()
   if (account === undefined) throw errors.notFound(call.resource.groupResource, name)
   checkAccount(request, account)
-  const { issuers } = serving
+  const { issuers } = registry.authentication
   const seconds = request.spec?.expirationSeconds ?? secondsDefault
   const faults = faultsOf(seconds)
   if (faults.length > 0) throw errors.invalid({ group, kind: 'TokenRequest' }, '', faults)
   const aud = request.spec?.audiences?.length ? request.spec.audiences : [...issuers]
   const spec = { ...request.spec, audiences: aud, expirationSeconds: seconds }
-  const metadata = { ...request.metadata, name, uid: account.metadata.uid ?? '', creationTimestamp: formatTime(serving.ctx.clusterMs) }
+  const metadata = { ...request.metadata, name, uid: account.metadata.uid ?? '', creationTimestamp: formatTime(registry.ctx.clusterMs) }
   Object.assign(request, { metadata, spec, status: { token: '', expirationTimestamp: null } })
-  yield* validate(serving, admission)
-  const bound: Bound = { namespace, ...(yield* boundTo(serving, call, spec)), serviceaccount: { name, uid: account.metadata.uid ?? '' } }
+  yield* registry.admission.validate(admission)
+  const bound: Bound = { namespace, ...(yield* boundTo(registry, call, spec)), serviceaccount: { name, uid: account.metadata.uid ?? '' } }
   const isExtended = bound.pod !== undefined && seconds === mountedSeconds && aud.every(one => issuers.includes(one))
   const life = isExtended ? { seconds: extendedSeconds, warnSeconds: seconds } : { seconds }
-  const token = yield* issueToken(serving, { aud, bound, ...life })
+  const token = yield* issueToken(registry.authentication, { aud, bound, ...life })
   if (token === undefined) throw errors.serviceUnavailable('serviceaccounts/token is not served by this server: it has no key to sign with')
-  const status = { token, expirationTimestamp: formatTime(serving.ctx.clusterMs + seconds * 1000) }
+  const status = { token, expirationTimestamp: formatTime(registry.ctx.clusterMs + seconds * 1000) }
   return jsonReply({ ...request, spec: { boundObjectRef: null, ...spec }, status }, 201)
 }
 
@@ -72,13 +71,17 @@ function faultsOf(seconds: number): readonly FieldError[] {
   return []
 }
 
-function* boundTo(serving: Serving, { target }: Call, { boundObjectRef }: NonNullable<TokenRequest['spec']>): Flow<Partial<Bound>> {
+function* boundTo(
+  registry: SubresourceRegistry,
+  { target }: Call,
+  { boundObjectRef }: NonNullable<TokenRequest['spec']>
+): Flow<Partial<Bound>> {
   if (boundObjectRef === undefined) return {}
   const { kind = '', apiVersion = '', name = '', uid = '' } = boundObjectRef
   const plural = apiVersion === 'v1' ? { Pod: 'pods', Secret: 'secrets', Node: 'nodes' }[kind] : undefined
   if (plural === undefined)
     throw errors.badRequest(`cannot bind token to object of type ${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`)
-  const object = (yield* entryAnew(serving, plural, plural === 'nodes' ? '' : target.namespace, { name }))?.object()
+  const object = (yield* entryAnew(registry, plural, plural === 'nodes' ? '' : target.namespace, { name }))?.object()
   if (object === undefined) throw errors.notFound({ group: '', resource: plural }, name)
   const known = object.metadata.uid ?? ''
   if (uid !== '' && uid !== known) {
@@ -92,6 +95,6 @@ function* boundTo(serving: Serving, { target }: Call, { boundObjectRef }: NonNul
     const why = `cannot bind token for serviceaccount ${JSON.stringify(target.name)} to pod running with different serviceaccount name.`
     throw errors.badRequest(why)
   }
-  const node = nodeOf(serving, pod)
+  const node = nodeOf(registry, pod)
   return { pod: reference, ...(node !== undefined && { node }) }
 }

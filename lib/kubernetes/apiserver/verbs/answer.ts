@@ -5,32 +5,32 @@ import { componentStatusKind } from '../../kinds/index.js'
 import { errors } from '../../object/index.js'
 import type { Call, Reply } from '../request/call.js'
 import { isApply } from '../request/negotiation.js'
-import type { Serving } from '../serving.js'
 import { apply } from './apply.js'
 import { readComponents } from './components.js'
 import { create } from './create.js'
 import { remove, removeCollection } from './deletion.js'
 import { patch } from './patch.js'
 import { get, list } from './reading.js'
+import type { Registry } from './registry.js'
 import { update } from './update.js'
 
-export function answer(serving: Serving, call: Call): Flow<Reply> {
-  if (call.resource.kind.schemaName === componentStatusKind.schemaName) return readComponents(serving, call)
+export function answer(registry: Registry, call: Call): Flow<Reply> {
+  if (call.resource.kind.schemaName === componentStatusKind.schemaName) return readComponents(registry, call)
   switch (call.target.verb) {
     case 'create':
-      return create(serving, call)
+      return create(registry, call)
     case 'get':
-      return get(serving, call)
+      return get(registry, call)
     case 'list':
-      return list(serving, call)
+      return list(registry, call)
     case 'update':
-      return update(serving, call)
+      return update(registry, call)
     case 'patch':
-      return isApply(call) ? apply(serving, call) : patch(serving, call)
+      return isApply(call) ? apply(registry, call) : patch(registry, call)
     case 'delete':
-      return remove(serving, call)
+      return remove(registry, call)
     case 'deletecollection':
-      return removeCollection(serving, call)
+      return removeCollection(registry, call)
     case 'watch':
       throw errors.badRequest('a watch is not answered at once')
   }

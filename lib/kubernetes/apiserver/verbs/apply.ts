@@ -28,19 +28,19 @@ import { hasOtherVersions, Versions } from '../apply/versions.js'
 import type { Call, Reply } from '../request/call.js'
 import { checkObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { flag } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { Registry } from './registry.js'
 import { changeOrCreate, checkNames, decideUpdate } from './update.js'
 
-export function* apply(serving: Serving, call: Call): Flow<Reply> {
+export function* apply(registry: Registry, call: Call): Flow<Reply> {
   const { resource } = call
   const dryRun = isDryRun(call.query.all('dryRun'), 'PatchOptions')
-  const applier = new Applier(serving, call, expectedOf(resource.kind))
-  return yield* changeOrCreate(serving, call, dryRun, {
+  const applier = new Applier(registry, call, expectedOf(resource.kind))
+  return yield* changeOrCreate(registry, call, dryRun, {
     *change(found) {
       const object = yield* applier.on(found.object)
       checkNames(call, object)
       resource.kind.defaults(object)
-      return yield* decideUpdate(serving, call, object, found)
+      return yield* decideUpdate(registry, call, object, found)
     },
     *create() {
       const object = yield* applier.on(undefined)
@@ -58,22 +58,22 @@ export function* apply(serving: Serving, call: Call): Flow<Reply> {
 
 /** One configuration and whoever applies it, to whatever state its object is in. */
 export class Applier {
-  readonly #serving: Serving
+  readonly #registry: Registry
   readonly #call: Call
   readonly #expected: Expected
   readonly #typed: TypedBy
   readonly #stated: Configuration
   readonly #applier: FieldManager
 
-  constructor(serving: Serving, call: Call, expected: Expected) {
+  constructor(registry: Registry, call: Call, expected: Expected) {
     const validation = fieldValidationOf(call.query, 'PatchOptions')
-    this.#serving = serving
+    this.#registry = registry
     this.#call = call
     this.#expected = expected
-    this.#typed = { schemas: serving.schemas, schemaName: expected.schemaName }
+    this.#typed = { schemas: registry.schemas, schemaName: expected.schemaName }
     this.#stated = readConfiguration(call.body, expected, validation, call.warnings)
     call.audited?.patches(this.#stated)
-    this.#applier = managerOf(serving, call, expected.apiVersion)
+    this.#applier = managerOf(registry, call, expected.apiVersion)
     const fault = conformityFault(this.#stated, this.#typed)
     if (fault !== undefined) throw errors.unclassified(`failed to create typed patch object (${this.#subject}): ${fault}`)
   }
@@ -93,7 +93,7 @@ export class Applier {
 
   *#acrossVersions(live: ApiObject): Flow<Application> {
     const { manager, apiVersion, subresource } = this.#applier
-    const versions = new Versions(this.#serving, this.#call.resource)
+    const versions = new Versions(this.#registry, this.#call.resource)
     const reset = resetFields(this.#call)
     const entries = live.metadata.managedFields ?? []
     const last = entries.find(one => one.operation === 'Apply' && one.manager === manager && (one.subresource ?? '') === subresource)
@@ -112,7 +112,7 @@ export class Applier {
   }
 
   #decoded(merged: Record<string, unknown>): ApiObject {
-    const { decoders } = this.#serving
+    const { decoders } = this.#registry
     const { apiVersion, kind, schemaName, isCustom } = this.#expected
     try {
       const copy = cloneJson(merged)

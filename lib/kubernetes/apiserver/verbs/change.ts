@@ -10,9 +10,9 @@ import type { TxnPart } from '../admission/plugin.js'
 import type { Call } from '../request/call.js'
 import { entryAs, learn, prepare, storedAs } from '../request/conversion.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { failureText } from '../storage/store-client.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
+import type { Registry } from './registry.js'
 import { isTooLarge, tellRefused, write } from './writing.js'
 
 const roundsMax = 32
@@ -43,7 +43,7 @@ export interface Changed {
  * caller has just written, and that the cache may not have yet.
  */
 export function* change(
-  serving: Serving,
+  registry: Registry,
   call: Call,
   dryRun: boolean,
   decide: (found: Found) => Flow<Decision>,
@@ -56,17 +56,17 @@ export function* change(
   let isTight = false // The object fits the store only without its managedFields.
   for (let round = 1; round <= roundsMax; round++) {
     if (entry === undefined && !confirmed) {
-      entry = yield* readEntry(serving, call, key)
+      entry = yield* readEntry(registry, call, key)
       confirmed = true
     }
     if (entry === undefined) return undefined
-    yield* prepare(serving, resource, [entry])
+    yield* prepare(registry, resource, [entry])
     let decision: Decision
     try {
       decision = yield* decide({ object: entryAs(resource, entry), revision: entry.revision, dryRun })
     } catch (error) {
       if (confirmed || !(error instanceof StatusError)) throw error
-      const now: Entry | undefined = yield* readEntry(serving, call, key)
+      const now: Entry | undefined = yield* readEntry(registry, call, key)
       if (now?.revision === entry.revision) throw error
       entry = now
       confirmed = true
@@ -74,13 +74,13 @@ export function* change(
     }
     const object = decision.kind === 'keep' ? undefined : decision.kind === 'store' ? decision.object : decision.shown
     if (isTight) delete object?.metadata.managedFields
-    const next = object && cacher.format.encode(yield* storedAs(serving, resource, object))
+    const next = object && cacher.format.encode(yield* storedAs(registry, resource, object))
     const shown = next === undefined ? entry : cacher.format.decode(key, next, entry.revision)
     if (shown === undefined) throw errors.internalError('the object to be written is none of its kind')
     if (object !== undefined) learn(resource, shown, object)
-    if (decision.kind !== 'remove' && same(entry, shown) && !(next !== undefined && isStale(serving, entry))) {
+    if (decision.kind !== 'remove' && same(entry, shown) && !(next !== undefined && isStale(registry, entry))) {
       if (confirmed) return { entry, removed: false }
-      const now: Entry | undefined = yield* readEntry(serving, call, key)
+      const now: Entry | undefined = yield* readEntry(registry, call, key)
       if (now?.revision === entry.revision) return { entry, removed: false }
       entry = now
       confirmed = true
@@ -89,7 +89,7 @@ export function* change(
     const removed = decision.kind === 'remove'
     if (dryRun) return { entry: shown, removed }
     const txnParts = decision.kind === 'keep' ? undefined : decision.txnParts
-    const written = yield* write(serving, call, { key, expected: entry.revision, value: removed ? undefined : next, txnParts })
+    const written = yield* write(registry, call, { key, expected: entry.revision, value: removed ? undefined : next, txnParts })
     if (written.ok) return { entry: shown.at(written.revision), removed }
     if (isTooLarge(call, written, object)) {
       isTight = true
@@ -104,8 +104,8 @@ export function* change(
 }
 
 /** The state of one key as the store has it now. */
-export function* readEntry(serving: Serving, call: Call, key: string): Flow<Entry | undefined> {
-  const read = yield* serving.store.range({ key }, call.deadlineMs)
+export function* readEntry(registry: Registry, call: Call, key: string): Flow<Entry | undefined> {
+  const read = yield* registry.store.range({ key }, call.deadlineMs)
   if (!read.ok) throw errors.timeout(`the store does not answer: ${failureText(read.error)}`)
   return entryOf(call, key, read.value.kvs[0])
 }
@@ -114,7 +114,7 @@ const entryOf = ({ cacher }: Call, key: string, kv: StoreKeyValue | undefined): 
   kv === undefined ? undefined : cacher.format.decode(key, kv.value, kv.modRevision)
 
 /** It is to be written anew, though nothing of it changes: in another version of its kind, or by another key. */
-const isStale = ({ transformer }: Serving, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || transformer.isStale(key)
+const isStale = ({ transformer }: Registry, { key, writtenAs }: Entry): boolean => writtenAs !== undefined || transformer.isStale(key)
 
 /** The same but for the order of members, which clients choose. That moves bytes and changes none: where their sums differ, nobody needs to read them. */
 function same(a: Entry, b: Entry): boolean {

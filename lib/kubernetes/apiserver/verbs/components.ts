@@ -5,19 +5,19 @@ import { type ComponentStatus, type Lease, leaseKind } from '../../kinds/index.j
 import { type ApiObject, errors, parseTime } from '../../object/index.js'
 import type { Call, Reply } from '../request/call.js'
 import { Presentation } from '../request/presentation.js'
-import type { Serving } from '../serving.js'
 import { cachedEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { Entry } from '../storage/watch-cache/entry.js'
 import { listReply } from './reading.js'
+import type { Registry } from './registry.js'
 
-export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
-  const store = yield* serving.store.revision(call.deadlineMs)
+export function* readComponents(registry: Registry, call: Call): Flow<Reply> {
+  const store = yield* registry.store.revision(call.deadlineMs)
   const faults: Readonly<Record<string, string | undefined>> = {
-    'controller-manager': faultOf(serving, 'kube-controller-manager'),
+    'controller-manager': faultOf(registry, 'kube-controller-manager'),
     'etcd-0': store.ok ? undefined : failureText(store.error),
-    scheduler: faultOf(serving, serving.settings.schedulerLease ?? 'kube-scheduler')
+    scheduler: faultOf(registry, registry.schedulerLease)
   }
   const { resource, cacher, target } = call
   const entries = Object.entries(faults).map(([name, error]) => {
@@ -27,10 +27,10 @@ export function* readComponents(serving: Serving, call: Call): Flow<Reply> {
     return new Entry(cacher.format, key, cacher.format.encode(object as ApiObject), 0)
   })
   const shown = new Presentation(resource, call.accepted)
-  if (target.verb === 'list') return listReply(serving, shown, { entries, metadata: {} })
+  if (target.verb === 'list') return listReply(registry, shown, { entries, metadata: {} })
   const entry = entries.find(({ key }) => key === resource.prefix + target.name)
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
-  const body = shown.bytes(entry, serving.ctx.clusterMs)
+  const body = shown.bytes(entry, registry.ctx.clusterMs)
   return shown.reply(200, body)
 }
 

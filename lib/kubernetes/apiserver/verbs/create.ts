@@ -3,7 +3,6 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeCreate, customResourceDefinitionKind, warningsOf, wipeSystemFields } from '../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type StatusError } from '../../object/index.js'
-import { admit, allocate, collectTxnParts, validate } from '../admission/admission.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attributeNew } from '../apply/fields.js'
@@ -14,9 +13,9 @@ import { decodeObject, type Expected, expectedOf, fieldValidationOf, isDryRun } 
 import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
 import { makeUid } from '../resources/uid.js'
-import type { Serving } from '../serving.js'
 import { Entry } from '../storage/watch-cache/entry.js'
 import { readEntry } from './change.js'
+import type { Registry } from './registry.js'
 import { isTooLarge, tellRefused, write } from './writing.js'
 
 /** As upstream: how often a generated name that is taken is generated anew. */
@@ -24,32 +23,32 @@ const generatedNameTries = 8
 /** Rounds of picking something that others may pick at the same time. */
 const roundsMax = 16
 
-export function* create(serving: Serving, call: Call): Flow<Reply> {
+export function* create(registry: Registry, call: Call): Flow<Reply> {
   const { resource, target, query } = call
   const dryRun = isDryRun(query.all('dryRun'), 'CreateOptions')
   const validation = fieldValidationOf(query, 'CreateOptions')
   if (target.name !== '') throw errors.methodNotAllowed(resource.groupResource, 'create')
-  const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, serving.decoders, call.warnings)
+  const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, registry.decoders, call.warnings)
   wipeSystemFields(object)
   placeNew(call, object)
   resource.kind.defaults(object)
   call.audited?.asksWith(object)
   dropDoubleOwners(call, object)
-  attributeNew(serving, call, object)
-  return yield* createObject(serving, call, object, dryRun)
+  attributeNew(registry, call, object)
+  return yield* createObject(registry, call, object, dryRun)
 }
 
 /** What is posted to a subresource, such as an Eviction, after mutating admission. Its verb has it validated. */
-export function* receive(serving: Serving, call: Call, expected: Expected, prepare: (object: ApiObject) => void): Flow<Admission> {
+export function* receive(registry: Registry, call: Call, expected: Expected, prepare: (object: ApiObject) => void): Flow<Admission> {
   const dryRun = isDryRun(call.query.all('dryRun'), 'CreateOptions')
   const validation = fieldValidationOf(call.query, 'CreateOptions')
-  const object = decodeObject(call.body, call.contentType, expected, validation, serving.decoders, call.warnings)
+  const object = decodeObject(call.body, call.contentType, expected, validation, registry.decoders, call.warnings)
   placeNew(call, object)
   prepare(object)
   call.audited?.asksWith(object)
-  attributeNew(serving, call, object, expected)
+  attributeNew(registry, call, object, expected)
   const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
-  yield* admit(serving, admission)
+  yield* registry.admission.admit(admission)
   return admission
 }
 
@@ -61,15 +60,15 @@ function placeNew({ resource, target }: Call, { metadata }: ApiObject): void {
 }
 
 /** Of an object that has its namespace, defaults and entries: one that was posted, or that PUT or an application found missing. */
-export function* createObject(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
-  yield* admit(serving, { operation: 'CREATE', call, object, old: undefined, dryRun })
+export function* createObject(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Reply> {
+  yield* registry.admission.admit({ operation: 'CREATE', call, object, old: undefined, dryRun })
   placeNew(call, object) // A webhook may have changed it.
   const isGenerated = !object.metadata.name && !!object.metadata.generateName
   for (let tries = 1; ; tries++) {
     const candidate = isGenerated ? cloneJson(object) : object
-    const made = yield* tryCreate(serving, call, candidate, dryRun)
+    const made = yield* tryCreate(registry, call, candidate, dryRun)
     if ('reply' in made) {
-      if (call.resource.kind.schemaName === customResourceDefinitionKind.schemaName && !dryRun) yield* awaitJudged(serving)
+      if (call.resource.kind.schemaName === customResourceDefinitionKind.schemaName && !dryRun) yield* awaitJudged(registry)
       return made.reply
     }
     if (!isGenerated || tries >= generatedNameTries) throw nameTaken(call, candidate, made.taken)
@@ -79,9 +78,9 @@ export function* createObject(serving: Serving, call: Call, object: ApiObject, d
 /** `taken`: there is an object of that name. */
 type Made = { readonly reply: Reply } | { readonly taken: Entry | undefined }
 
-function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boolean): Flow<Made> {
+function* tryCreate(registry: Registry, call: Call, object: ApiObject, dryRun: boolean): Flow<Made> {
   const { resource, target, cacher } = call
-  const { ctx } = serving
+  const { ctx } = registry
   const version = versionOf(object)
   const admission: Admission = { operation: 'CREATE', call, object, old: undefined, dryRun }
   warn(call, resource.kind.sentWarnings?.(object) ?? [])
@@ -96,29 +95,29 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
   warn(call, warningsOf(resource.kind, object, undefined))
   const key = keyOf(resource, target.namespace, name)
   for (let round = 1; ; round++) {
-    const allocated = yield* allocate(serving, admission)
+    const allocated = yield* registry.admission.allocate(admission)
     // What is stored is what was validated: with the address of this very attempt.
-    if (round === 1 || allocated !== admission) yield* validate(serving, allocated)
+    if (round === 1 || allocated !== admission) yield* registry.admission.validate(allocated)
     if (version > 0 && target.verb === 'create' && !dryRun) throw versionSet()
-    if (serving.transformer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
-    const { object: attempt = object, txnParts } = yield* collectTxnParts(serving, allocated)
-    const stored = cacher.format.encode(yield* storedAs(serving, resource, attempt))
+    if (registry.transformer.faultOf(key) !== undefined) return { taken: undefined } // Nobody can read it, but it is there.
+    const { object: attempt = object, txnParts } = yield* registry.admission.collectTxnParts(allocated)
+    const stored = cacher.format.encode(yield* storedAs(registry, resource, attempt))
     if (dryRun) {
-      const taken = yield* readEntry(serving, call, key)
+      const taken = yield* readEntry(registry, call, key)
       if (taken !== undefined) return { taken }
       // As upstream, it shows the version it was given.
       return {
         reply: created(
-          serving,
+          registry,
           call,
           attempt,
           version > 0 ? cacher.format.decode(key, stored, version) : new Entry(cacher.format, key, stored, 0)
         )
       }
     }
-    const written = yield* write(serving, call, { key, expected: 0, value: stored, txnParts })
+    const written = yield* write(registry, call, { key, expected: 0, value: stored, txnParts })
     if (isTooLarge(call, written, object)) continue
-    if (written.ok) return { reply: created(serving, call, attempt, cacher.format.decode(key, stored, written.revision)) }
+    if (written.ok) return { reply: created(registry, call, attempt, cacher.format.decode(key, stored, written.revision)) }
     const { current } = written
     if (current !== undefined) return { taken: cacher.format.decode(key, current.value, current.modRevision) }
     tellRefused(txnParts, written.inspected, round >= roundsMax)
@@ -126,11 +125,11 @@ function* tryCreate(serving: Serving, call: Call, object: ApiObject, dryRun: boo
   }
 }
 
-function created(serving: Serving, { resource, accepted }: Call, object: ApiObject, entry: Entry | undefined): Reply {
+function created(registry: Registry, { resource, accepted }: Call, object: ApiObject, entry: Entry | undefined): Reply {
   if (entry === undefined) throw errors.internalError('an object just written cannot be read')
   learn(resource, entry, object)
   const shown = new Presentation(resource, accepted)
-  return shown.reply(201, shown.bytes(entry, serving.ctx.clusterMs))
+  return shown.reply(201, shown.bytes(entry, registry.ctx.clusterMs))
 }
 
 /** The resource version that a new object came with; 0 if it is none. */

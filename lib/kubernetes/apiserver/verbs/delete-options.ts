@@ -1,17 +1,17 @@
 // DeleteOptions: what a deletion asks for, in its body or else in its query (endpoints/handlers/delete.go, ValidateDeleteOptions).
 
 import { type DeleteOptions, decodeErrorText, errors, type FieldError, field } from '../../object/index.js'
+import type { Scheme } from '../apply/versions.js'
 import { type Call, warn } from '../request/call.js'
 import { parseBody } from '../request/decoding.js'
 import { flag, type Query } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
 import { integer } from './list-options.js'
 
 const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'
 const policies = ['Foreground', 'Background', 'Orphan']
 
-export function deleteOptionsOf(serving: Serving, call: Call): DeleteOptions {
-  const options = call.body.length > 0 ? bodyOptions(serving, call) : queryOptions(call.query, call.target.name !== '')
+export function deleteOptionsOf(scheme: Scheme, call: Call): DeleteOptions {
+  const options = call.body.length > 0 ? bodyOptions(scheme, call) : queryOptions(call.query, call.target.name !== '')
   if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' }) // As upstream's log has it.
   const { orphanWarning } = call.resource.kind
   const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
@@ -35,7 +35,7 @@ export function checkedOptions(options: DeleteOptions): DeleteOptions {
   return (options.gracePeriodSeconds ?? 0) < 0 ? { ...options, gracePeriodSeconds: 1 } : options
 }
 
-function bodyOptions({ decoders }: Serving, { body, contentType }: Call): DeleteOptions {
+function bodyOptions({ decoders }: Scheme, { body, contentType }: Call): DeleteOptions {
   const { value } = parseBody(body, contentType, 'DeleteOptions')
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw errors.badRequest('the body of a deletion must be DeleteOptions')

@@ -2,65 +2,64 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, type DeleteOptions, errors } from '../../object/index.js'
-import { admitWhole } from '../admission/admission.js'
 import type { Call, Reply } from '../request/call.js'
 import { Presentation, statusReply } from '../request/presentation.js'
 import { admittedOptions, decideDeletion, isDue } from '../resources/deletion-rules.js'
-import type { Serving } from '../serving.js'
 import { type Changed, change, type Decision, type Found } from './change.js'
 import { deleteOptionsOf } from './delete-options.js'
 import { listOptionsOf } from './list-options.js'
 import { readPage } from './page.js'
 import { listPresentation, listReply } from './reading.js'
+import type { Registry } from './registry.js'
 import { removal } from './update.js'
 
-export function* remove(serving: Serving, call: Call): Flow<Reply> {
+export function* remove(registry: Registry, call: Call): Flow<Reply> {
   const { resource, target } = call
-  const options = deleteOptionsOf(serving, call)
-  const changed = yield* removeOne(serving, call, options)
+  const options = deleteOptionsOf(registry, call)
+  const changed = yield* removeOne(registry, call, options)
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   if (changed.removed && resource.kind.answersDeleted !== true) {
     return statusReply(errors.success(resource.groupResource, target.name, changed.entry.object().metadata.uid), 200)
   }
   const shown = new Presentation(resource, call.accepted)
   const accepted = !changed.removed && options.orphanDependents === false
-  return shown.reply(accepted ? 202 : 200, shown.bytes(changed.entry, serving.ctx.clusterMs))
+  return shown.reply(accepted ? 202 : 200, shown.bytes(changed.entry, registry.ctx.clusterMs))
 }
 
 /**
  * Deletes what a list with the same query gives, and answers with that list: the objects as they were, and where to go on. Not atomic,
  * as upstream: it stops at the first error.
  */
-export function* removeCollection(serving: Serving, call: Call): Flow<Reply> {
+export function* removeCollection(registry: Registry, call: Call): Flow<Reply> {
   const { resource } = call
   const listOptions = listOptionsOf(call.query)
-  const options = deleteOptionsOf(serving, call)
+  const options = deleteOptionsOf(registry, call)
   const shown = listPresentation(call)
-  const page = yield* readPage(serving, call, shown, listOptions)
+  const page = yield* readPage(registry, call, shown, listOptions)
   for (const { key } of page.entries) {
     const name = key.slice(key.lastIndexOf('/') + 1)
     const namespace = resource.kind.namespaced ? (key.slice(resource.prefix.length).split('/')[0] as string) : ''
-    yield* removeOne(serving, { ...call, target: { ...call.target, name, namespace } }, options)
+    yield* removeOne(registry, { ...call, target: { ...call.target, name, namespace } }, options)
   }
-  return listReply(serving, shown, page)
+  return listReply(registry, shown, page)
 }
 
 /** Without asking admission, which has seen what this is done for: an eviction. Undefined: there is no such object. */
-export const removeAdmitted = (serving: Serving, call: Call, options: DeleteOptions): Flow<Changed | undefined> =>
-  removeOne(serving, call, options, true)
+export const removeAdmitted = (registry: Registry, call: Call, options: DeleteOptions): Flow<Changed | undefined> =>
+  removeOne(registry, call, options, true)
 
 /** Undefined: there is no such object. A pod without grace takes two writes, and admission is asked before each, as upstream. */
-function* removeOne(serving: Serving, call: Call, given: DeleteOptions, isAdmitted = false): Flow<Changed | undefined> {
+function* removeOne(registry: Registry, call: Call, given: DeleteOptions, isAdmitted = false): Flow<Changed | undefined> {
   function* admit({ object: old, revision, dryRun }: Found, asked: DeleteOptions): Flow<void> {
     const options = isAdmitted ? undefined : admittedOptions(call.resource, asked, old, revision)
-    if (options !== undefined) yield* admitWhole(serving, { operation: 'DELETE', call, object: undefined, old, dryRun, options })
+    if (options !== undefined) yield* registry.admission.admitWhole({ operation: 'DELETE', call, object: undefined, old, dryRun, options })
   }
   let due: ApiObject | undefined
-  const marked = yield* change(serving, call, isDryRun(given), function* (found) {
+  const marked = yield* change(registry, call, isDryRun(given), function* (found) {
     yield* admit(found, given)
-    const decision = decideDeletion(call.resource, given, found.object, found.revision, serving.ctx.clusterMs)
+    const decision = decideDeletion(call.resource, given, found.object, found.revision, registry.ctx.clusterMs)
     due = decision.kind === 'store' && isDue(decision.object) ? decision.object : undefined
-    return decision.kind === 'remove' ? yield* removal(serving, call, decision.shown, found) : decision
+    return decision.kind === 'remove' ? yield* removal(registry, call, decision.shown, found) : decision
   })
   if (marked === undefined || due === undefined) return marked
   const gone: Changed = { entry: marked.entry, removed: true }
@@ -73,9 +72,9 @@ function* removeOne(serving: Serving, call: Call, given: DeleteOptions, isAdmitt
       preconditions: { ...given.preconditions, resourceVersion: `${found.revision}` }
     }
     yield* admit(found, { ...given, ...moved, gracePeriodSeconds: 0 })
-    return yield* removal(serving, call, found.object, found)
+    return yield* removal(registry, call, found.object, found)
   }
-  const finished = yield* change(serving, call, false, finish, marked.entry)
+  const finished = yield* change(registry, call, false, finish, marked.entry)
   return finished?.removed === true ? finished : gone
 }
 

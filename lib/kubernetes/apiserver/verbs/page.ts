@@ -9,11 +9,11 @@ import { errors, type ListMeta } from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import { prepare, prepareCacher } from '../request/conversion.js'
 import type { Presentation } from '../request/presentation.js'
-import type { Serving } from '../serving.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
 import { continueToken, parseContinue } from './continuation.js'
 import type { ListOptions } from './list-options.js'
+import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
 import { isListed, readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
 
@@ -25,7 +25,7 @@ export interface Page {
 }
 
 interface Reading {
-  readonly serving: Serving
+  readonly registry: Registry
   readonly call: Call
   readonly shown: Presentation
   readonly selection: Selection
@@ -38,36 +38,36 @@ interface Rest {
   readonly remaining: number
 }
 
-export function* readPage(serving: Serving, call: Call, shown: Presentation, options: ListOptions): Flow<Page> {
+export function* readPage(registry: Registry, call: Call, shown: Presentation, options: ListOptions): Flow<Page> {
   const { limit, version, match, continued } = options
-  const reading: Reading = { serving, call, shown, selection: selectionOf(call), limit }
+  const reading: Reading = { registry, call, shown, selection: selectionOf(call), limit }
   const { prefix } = reading.selection
-  checkReadable(serving, prefix)
+  checkReadable(registry, prefix)
   if (continued !== '') {
     const { revision, start } = parseContinue(continued, prefix)
     if (version !== '' && version !== '0') throw errors.badRequest('specifying resource version is not allowed when using continue')
     // A token without a revision goes on with what there is now: what `Expired` offered.
     if (revision > 0) return yield* pageAt(reading, revision, start, true)
-    yield* awaitRevision(serving, '', call.deadlineMs)
+    yield* awaitRevision(registry, '', call.deadlineMs)
     yield* prepareAll(reading)
-    return fromCache(reading, start, serving.cache.revision)
+    return fromCache(reading, start, registry.cache.revision)
   }
   const exact = match === 'Exact' || (match === '' && limit > 0 && version !== '' && version !== '0')
   if (exact) return yield* pageAt(reading, parseRevision(version), prefix, false)
-  yield* awaitRevision(serving, version, call.deadlineMs)
+  yield* awaitRevision(registry, version, call.deadlineMs)
   yield* prepareAll(reading)
-  return fromCache(reading, prefix, serving.cache.revision)
+  return fromCache(reading, prefix, registry.cache.revision)
 }
 
 /** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */
-export function checkReadable({ transformer }: Serving, prefix: string): void {
+export function checkReadable({ transformer }: Registry, prefix: string): void {
   const fault = transformer.faultUnder(prefix)
   if (fault !== undefined) throw errors.internalError(fault)
 }
 
 function* pageAt(reading: Reading, revision: number, start: string, continued: boolean): Flow<Page> {
-  const { serving, call, shown, selection, limit } = reading
-  const { cache, store } = serving
+  const { registry, call, shown, selection, limit } = reading
+  const { cache, store } = registry
   const { cacher } = call
   if (revision <= cache.revision && revision >= cacher.lastRevision) {
     // A token expires with the store's history, even where the cache could still tell: clients are to find out.
@@ -87,9 +87,9 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
     wanted = Math.min(storePageMax, wanted * 2)
   ) {
     if (limit > 0 && entries.length === limit) break
-    const startMs = serving.ctx.nowMs
+    const startMs = registry.ctx.nowMs
     const page: Outcome<StoreRangeAnswer> = yield* store.range({ key: rest.next, end, revision, limit: wanted }, call.deadlineMs)
-    serving.metrics.stored('list', call.resource, serving.ctx.nowMs - startMs)
+    registry.metrics.stored('list', call.resource, registry.ctx.nowMs - startMs)
     if (!page.ok) throw historyError(reading, page.error.code, revision, continued ? start : undefined)
     let taken = 0
     let last = ''
@@ -99,7 +99,7 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
       last = key
       const entry = cacher.format.decode(key, value, modRevision)
       if (entry === undefined) continue
-      yield* prepare(serving, call.resource, [entry])
+      yield* prepare(registry, call.resource, [entry])
       if (isListed(selection, shown, entry)) entries.push(entry)
     }
     const remaining: number = page.value.count - taken
@@ -109,13 +109,13 @@ function* pageAt(reading: Reading, revision: number, start: string, continued: b
 }
 
 /** Selectors look at objects as they are shown. */
-function* prepareAll({ serving, call, selection, shown }: Reading): Flow<void> {
-  yield* prepareCacher(serving, call.resource, call.cacher, selection.prefix)
+function* prepareAll({ registry, call, selection, shown }: Reading): Flow<void> {
+  yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
   yield* readSelectables(call.cacher, selection, shown)
 }
 
-function historyError({ serving, selection }: Reading, code: string, revision: number, start: string | undefined) {
-  if (code === 'future revision') return errors.tooLargeResourceVersion(revision, serving.cache.revision)
+function historyError({ registry, selection }: Reading, code: string, revision: number, start: string | undefined) {
+  if (code === 'future revision') return errors.tooLargeResourceVersion(revision, registry.cache.revision)
   if (code !== 'compacted') return errors.timeout(`the store does not answer: ${code}`)
   return start === undefined ? errors.listTooOld() : errors.continueTooOld(continueToken({ revision: -1, start }, selection.prefix))
 }

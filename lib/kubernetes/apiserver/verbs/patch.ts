@@ -38,8 +38,8 @@ import {
 } from '../request/decoding.js'
 import { applyType, bodyType } from '../request/negotiation.js'
 import { Presentation } from '../request/presentation.js'
-import type { Serving } from '../serving.js'
 import { change } from './change.js'
+import type { Registry } from './registry.js'
 import { checkNames, decideUpdate } from './update.js'
 
 export const patchTypes = {
@@ -52,38 +52,38 @@ const acceptedPatches: readonly string[] = Object.values(patchTypes)
 // As upstream, a strategic merge needs a type that Go knows.
 const ofCustomKinds = acceptedPatches.filter(type => type !== patchTypes.strategic)
 
-export function* patch(serving: Serving, call: Call): Flow<Reply> {
+export function* patch(registry: Registry, call: Call): Flow<Reply> {
   const { resource, target, query } = call
   const dryRun = isDryRun(query.all('dryRun'), 'PatchOptions')
-  const patched = patchOf(serving, call, expectedOf(resource.kind))
+  const patched = patchOf(registry, call, expectedOf(resource.kind))
   const warnings = new Set<string>()
-  const changed = yield* change(serving, call, dryRun, function* (found) {
+  const changed = yield* change(registry, call, dryRun, function* (found) {
     const object = patched(found.object, warnings)
     warn(call, [...warnings]) // Whoever is refused is told, too.
     checkNames(call, object)
     resource.kind.defaults(object)
-    yield* attribute(serving, call, object, found.object)
-    return yield* decideUpdate(serving, call, object, found)
+    yield* attribute(registry, call, object, found.object)
+    return yield* decideUpdate(registry, call, object, found)
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
   const shown = new Presentation(resource, call.accepted)
-  return shown.reply(200, shown.bytes(changed.entry, serving.ctx.clusterMs))
+  return shown.reply(200, shown.bytes(changed.entry, registry.ctx.clusterMs))
 }
 
 /** An object of its own, made of the one given. Its unknown fields are warnings, or errors, as the request says. */
 type Patched = (current: ApiObject, warnings: Set<string>) => ApiObject
 
 /** The patch of a request, as a function of what it is applied to. */
-export function patchOf(serving: Serving, call: Call, expected: Expected): Patched {
+export function patchOf(registry: Registry, call: Call, expected: Expected): Patched {
   const type = bodyType(call.contentType, call.resource.kind.schema === undefined ? acceptedPatches : ofCustomKinds)
   const validation = fieldValidationOf(call.query, 'PatchOptions')
   const { value, faults } = readPatch(call.body, type, validation)
   call.audited?.patches(value)
   const apply = (current: Json): PatchResult => {
     // Its paths are those of what the client saw, nulls included.
-    if (type === patchTypes.json) return applyJsonPatch(withZeros(serving.schemas, expected.schemaName, current as object) as Json, value)
+    if (type === patchTypes.json) return applyJsonPatch(withZeros(registry.schemas, expected.schemaName, current as object) as Json, value)
     if (type === patchTypes.merge) return applyMergePatch(current, value)
-    return applyStrategicMergePatch(current, value, expected.schemaName, serving.schemas)
+    return applyStrategicMergePatch(current, value, expected.schemaName, registry.schemas)
   }
   const isStrategic = type === patchTypes.strategic
   return (current, warnings) => {
@@ -99,7 +99,7 @@ export function patchOf(serving: Serving, call: Call, expected: Expected): Patch
     if (apiVersion !== expected.apiVersion || kind !== expected.kind) {
       throw refusal(`no kind ${JSON.stringify(kind ?? '')} is registered for version ${JSON.stringify(apiVersion ?? '')} of this resource`)
     }
-    const checked = serving.decoders.get(expected.schemaName)?.(made)
+    const checked = registry.decoders.get(expected.schemaName)?.(made)
     if (checked?.failure !== undefined) {
       throw refusal(isStrategic ? conversionText(checked.failure) : checked.failure.message)
     }

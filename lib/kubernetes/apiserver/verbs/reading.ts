@@ -7,44 +7,44 @@ import { prepare } from '../request/conversion.js'
 import { jsonType } from '../request/negotiation.js'
 import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { listOptionsOf } from './list-options.js'
 import { type Page, readPage } from './page.js'
+import type { Registry } from './registry.js'
 import { awaitRevision } from './revision.js'
 
-export function* get(serving: Serving, call: Call): Flow<Reply> {
+export function* get(registry: Registry, call: Call): Flow<Reply> {
   const { resource, target, query } = call
-  yield* awaitRevision(serving, query.get('resourceVersion'), call.deadlineMs)
+  yield* awaitRevision(registry, query.get('resourceVersion'), call.deadlineMs)
   const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
-  if (entry === undefined) throw missing(serving, call)
-  yield* prepare(serving, resource, [entry])
+  if (entry === undefined) throw missing(registry, call)
+  yield* prepare(registry, resource, [entry])
   const shown = new Presentation(resource, call.accepted)
   if (shown.isRaw && call.accepted.form !== 'yaml') return { status: 200, contentType: jsonType, body: entry.bytes }
-  return shown.reply(200, shown.bytes(entry, serving.ctx.clusterMs))
+  return shown.reply(200, shown.bytes(entry, registry.ctx.clusterMs))
 }
 
 /** What cannot be decrypted is not missing. */
-function missing({ transformer }: Serving, { resource, target }: Call): StatusError {
+function missing({ transformer }: Registry, { resource, target }: Call): StatusError {
   const fault = transformer.faultOf(keyOf(resource, target.namespace, target.name))
   return fault === undefined ? errors.notFound(resource.groupResource, target.name) : errors.internalError(fault)
 }
 
-export function* list(serving: Serving, call: Call): Flow<Reply> {
+export function* list(registry: Registry, call: Call): Flow<Reply> {
   const options = listOptionsOf(call.query)
   if (call.accepted.isOfOne === true) throw errors.notAcceptableList(call.resource.kind.kind)
   const shown = listPresentation(call)
   // As upstream: "any version" is answered whole.
   const page = yield* readPage(
-    serving,
+    registry,
     call,
     shown,
     options.version === '0' && options.continued === '' ? { ...options, limit: 0 } : options
   )
-  return listReply(serving, shown, page)
+  return listReply(registry, shown, page)
 }
 
-export function listReply(serving: Serving, shown: Presentation, { entries, metadata }: Page): Reply {
-  return { status: 200, body: none, ...shown.list(entries, metadata, serving.ctx.clusterMs) }
+export function listReply(registry: Registry, shown: Presentation, { entries, metadata }: Page): Reply {
+  return { status: 200, body: none, ...shown.list(entries, metadata, registry.ctx.clusterMs) }
 }
 
 const none = new Uint8Array(0)

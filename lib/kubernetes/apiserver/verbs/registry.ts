@@ -1,5 +1,14 @@
-// Registry: what a verb needs.
+// Registry: what a verb needs to serve any stored resource (upstream's generic registry).
 
-import type { Serving } from '../serving.js'
+import type { AdmissionChain } from '../admission/admission.js'
+import type { Scheme } from '../apply/versions.js'
+import type { Authorizing } from '../authorization/authorizer.js'
+import type { Storage } from '../storage/storage.js'
 
-export type Registry = Serving
+export interface Registry extends Storage, Scheme {
+  readonly admission: AdmissionChain
+  /** An update that creates its object is authorized once more, as a creation. */
+  readonly authorization: Authorizing
+  /** The Lease by which the scheduler's ComponentStatus is judged. */
+  readonly schedulerLease: string
+}

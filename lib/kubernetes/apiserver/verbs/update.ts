@@ -3,7 +3,6 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { beforeStatusUpdate, beforeUpdate, type Part, warningsOf } from '../../kinds/index.js'
 import { type ApiObject, carryOverMetadata, cloneJson, errors, type FieldError, field, keepTimes, StatusError } from '../../object/index.js'
-import { admit, allocate, collectTxnParts, validate } from '../admission/admission.js'
 import { dropDoubleOwners } from '../admission/metadata.js'
 import type { Admission } from '../admission/plugin.js'
 import { attribute, attributeNew } from '../apply/fields.js'
@@ -12,15 +11,15 @@ import { type Call, type Reply, warn } from '../request/call.js'
 import { decodeObject, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Serving } from '../serving.js'
 import { change, type Decision, type Found } from './change.js'
 import { createObject } from './create.js'
+import type { Registry } from './registry.js'
 
-export function* update(serving: Serving, call: Call): Flow<Reply> {
+export function* update(registry: Registry, call: Call): Flow<Reply> {
   const { resource, query } = call
   const dryRun = isDryRun(query.all('dryRun'), 'UpdateOptions')
   const validation = fieldValidationOf(query, 'UpdateOptions')
-  const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, serving.decoders, call.warnings)
+  const object = decodeObject(call.body, call.contentType, expectedOf(resource.kind), validation, registry.decoders, call.warnings)
   checkNames(call, object)
   resource.kind.defaults(object)
   call.audited?.asksWith(object)
@@ -28,16 +27,16 @@ export function* update(serving: Serving, call: Call): Flow<Reply> {
   function* replace(found: Found): Flow<Decision> {
     checkUid(call, object, found.object)
     const made = cloneJson(object)
-    yield* attribute(serving, call, made, found.object)
-    return yield* decideUpdate(serving, call, made, found)
+    yield* attribute(registry, call, made, found.object)
+    return yield* decideUpdate(registry, call, made, found)
   }
   // biome-ignore lint/correctness/useYield: who makes an object may wait; this need not.
   function* create(): Flow<ApiObject> {
     const made = cloneJson(object)
-    attributeNew(serving, call, made)
+    attributeNew(registry, call, made)
     return made
   }
-  return yield* changeOrCreate(serving, call, dryRun, { change: replace, ...(resource.kind.allowCreateOnUpdate && { create }) })
+  return yield* changeOrCreate(registry, call, dryRun, { change: replace, ...(resource.kind.allowCreateOnUpdate && { create }) })
 }
 
 export interface Wish {
@@ -47,19 +46,19 @@ export interface Wish {
 }
 
 /** Of several that create one object at once, the first does, and the others change what it made. */
-export function* changeOrCreate(serving: Serving, call: Call, dryRun: boolean, wish: Wish): Flow<Reply> {
+export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean, wish: Wish): Flow<Reply> {
   const { resource, target } = call
   for (let round = 1; ; round++) {
-    const changed = yield* change(serving, call, dryRun, wish.change)
+    const changed = yield* change(registry, call, dryRun, wish.change)
     if (changed !== undefined) {
       const shown = new Presentation(resource, call.accepted)
-      return shown.reply(200, shown.bytes(changed.entry, serving.ctx.clusterMs))
+      return shown.reply(200, shown.bytes(changed.entry, registry.ctx.clusterMs))
     }
     if (wish.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
-    requireCreate(serving, call)
+    requireCreate(registry, call)
     const object = yield* wish.create()
     try {
-      return yield* createObject(serving, call, object, dryRun)
+      return yield* createObject(registry, call, object, dryRun)
     } catch (error) {
       if (!(error instanceof StatusError) || error.reason !== 'AlreadyExists' || round >= roundsMax) throw error
     }
@@ -67,24 +66,24 @@ export function* changeOrCreate(serving: Serving, call: Call, dryRun: boolean, w
 }
 
 /** Who may only change what there is cannot create by it. */
-function requireCreate(serving: Serving, { user, target }: Call): void {
+function requireCreate(registry: Registry, { user, target }: Call): void {
   const { group, resource, namespace, name } = target
-  requireAllowed(serving, user, { verb: 'create', group, resource, subresource: '', namespace, name })
+  requireAllowed(registry.authorization, user, { verb: 'create', group, resource, subresource: '', namespace, name })
 }
 
 /** Rounds in which an object may come while it is created, and be gone when it is to be changed. */
 const roundsMax = 8
 
 /** What an update that wants `object`, with its entries, makes of what was found. `object` is changed, what was found is not. */
-export function* decideUpdate(serving: Serving, call: Call, object: ApiObject, found: Found): Flow<Decision> {
+export function* decideUpdate(registry: Registry, call: Call, object: ApiObject, found: Found): Flow<Decision> {
   const admission: Admission = { operation: 'UPDATE', call, object, old: cloneJson(found.object), dryRun: found.dryRun }
-  yield* admit(serving, admission)
-  return yield* decideAdmitted(serving, admission, found, allocated => validate(serving, allocated))
+  yield* registry.admission.admit(admission)
+  return yield* decideAdmitted(registry, admission, found, allocated => registry.admission.validate(allocated))
 }
 
 /** The rest of it, after mutating admission. `judge` is validating admission, which may see it in another form: as its Scale. */
 export function* decideAdmitted(
-  serving: Serving,
+  registry: Registry,
   admission: Admission,
   found: Found,
   judge: (made: Admission) => Flow<void>
@@ -96,22 +95,22 @@ export function* decideAdmitted(
   for (const one of [object, old]) Object.assign(one, resource.withZeros(one, false))
   checkVersion(call, object, found)
   checkNamespace(call, object) // A webhook may have changed it.
-  const faults = prepare(call, object, old, serving.ctx.clusterMs)
+  const faults = prepare(call, object, old, registry.ctx.clusterMs)
   if (faults.length > 0) throw errors.invalid(resource.groupKind, target.name, faults)
   if (target.subresource === '') warn(call, warningsOf(resource.kind, object, old))
   else if (target.subresource === 'status') warn(call, resource.kind.statusWarnings?.(object) ?? [])
   keepTimes(object, found.object)
-  const allocated = yield* allocate(serving, admission)
+  const allocated = yield* registry.admission.allocate(admission)
   yield* judge(allocated)
-  if (isGoneAfter(call, object, found.object)) return yield* removal(serving, call, object, found)
-  const { object: written = object, txnParts } = yield* collectTxnParts(serving, allocated)
+  if (isGoneAfter(call, object, found.object)) return yield* removal(registry, call, object, found)
+  const { object: written = object, txnParts } = yield* registry.admission.collectTxnParts(allocated)
   return { kind: 'store', object: written, txnParts }
 }
 
 /** `shown`: its last state. */
-export function* removal(serving: Serving, call: Call, shown: ApiObject, { object: old, dryRun }: Found): Flow<Decision> {
+export function* removal(registry: Registry, call: Call, shown: ApiObject, { object: old, dryRun }: Found): Flow<Decision> {
   const whole = call.target.subresource === '' ? call : { ...call, target: { ...call.target, subresource: '' } }
-  const { txnParts } = yield* collectTxnParts(serving, { operation: 'DELETE', call: whole, object: undefined, old, dryRun })
+  const { txnParts } = yield* registry.admission.collectTxnParts({ operation: 'DELETE', call: whole, object: undefined, old, dryRun })
   return { kind: 'remove', shown, txnParts }
 }
 

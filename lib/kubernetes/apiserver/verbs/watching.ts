@@ -11,13 +11,13 @@ import { isAtHand, prepare, prepareCacher } from '../request/conversion.js'
 import { concat } from '../request/events.js'
 import { Presentation } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { Audience, type Broadcast, type Listener } from './broadcast.js'
 import { statesOf } from './converted-watches.js'
 import { listOptionsOf } from './list-options.js'
 import { checkReadable } from './page.js'
+import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
 import { readSelectables, type Selection, selectionOf, visitSelected } from './selection.js'
 
@@ -55,25 +55,25 @@ interface WatchOptions {
 }
 
 /** Throws a StatusError only before `begin`. */
-export function* watch(serving: Serving, broadcast: Broadcast, call: Call, channel: Channel): Flow<void> {
-  const { ctx } = serving
+export function* watch(registry: Registry, broadcast: Broadcast, call: Call, channel: Channel): Flow<void> {
+  const { ctx } = registry
   const options = optionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
   const presentation = new Presentation(call.resource, call.accepted, call.protobuf)
   const endsMs = ctx.nowMs + options.timeoutMs
   // Who goes on from a revision only waits for a cache that is filled. What is wrong with the state asked for is told in the stream.
   const needsState = options.initial || options.version === ''
-  if (!needsState) yield* awaitRevision(serving, '0', call.deadlineMs)
-  checkReadable(serving, selection.prefix)
+  if (!needsState) yield* awaitRevision(registry, '0', call.deadlineMs)
+  checkReadable(registry, selection.prefix)
   channel.begin()
   let audience: Audience | undefined
   try {
-    if (needsState) yield* awaitRevision(serving, options.version, call.deadlineMs)
+    if (needsState) yield* awaitRevision(registry, options.version, call.deadlineMs)
     // Told to send no state, a watch without a revision starts at the most recent.
-    const since = options.version === '' || options.version === '0' ? serving.cache.revision : parseRevision(options.version)
-    const position = options.initial ? yield* sendState(serving, call, selection, presentation, options, channel) : since
-    if (position === undefined || !(yield* awaitPosition(serving, position, endsMs))) return
-    audience = yield* join(serving, broadcast, call, selection, presentation, options, channel, position)
+    const since = options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
+    const position = options.initial ? yield* sendState(registry, call, selection, presentation, options, channel) : since
+    if (position === undefined || !(yield* awaitPosition(registry, position, endsMs))) return
+    audience = yield* join(registry, broadcast, call, selection, presentation, options, channel, position)
     if (audience === undefined) return
     broadcast.watches.set(channel.listener, channel.asked)
     channel.joined()
@@ -81,7 +81,7 @@ export function* watch(serving: Serving, broadcast: Broadcast, call: Call, chann
       yield* sleep('real', Math.min(leftMs, lookEveryMs))
       if (audience.isOver) return
     }
-    if (options.bookmarks) channel.tell(bookmark(presentation, serving.cache.revision))
+    if (options.bookmarks) channel.tell(bookmark(presentation, registry.cache.revision))
   } catch (error) {
     const status = error instanceof StatusError ? error : errors.internalError(String(error))
     channel.tell(presentation.eventOf('ERROR', status.status))
@@ -91,10 +91,10 @@ export function* watch(serving: Serving, broadcast: Broadcast, call: Call, chann
 }
 
 /** A watch from a revision the cache has not reached begins when it has. */
-function* awaitPosition(serving: Serving, revision: number, endsMs: number): Flow<boolean> {
-  while (revision > serving.cache.revision) {
-    if (serving.ctx.nowMs >= endsMs) return false
-    const reached = yield* ask(serving.ctx.self, freshTimeoutMs, 'reach', { revision })
+function* awaitPosition(registry: Registry, revision: number, endsMs: number): Flow<boolean> {
+  while (revision > registry.cache.revision) {
+    if (registry.ctx.nowMs >= endsMs) return false
+    const reached = yield* ask(registry.ctx.self, freshTimeoutMs, 'reach', { revision })
     if (!reached.ok && reached.error.code === 'restored') throw errors.serviceUnavailable(reached.error.detail)
   }
   return true
@@ -102,20 +102,20 @@ function* awaitPosition(serving: Serving, revision: number, endsMs: number): Flo
 
 /** Sends what there is. The revision it is as of; undefined: the client is gone. */
 function* sendState(
-  serving: Serving,
+  registry: Registry,
   call: Call,
   selection: Selection,
   presentation: Presentation,
   options: WatchOptions,
   channel: Channel
 ): Flow<number | undefined> {
-  yield* prepareCacher(serving, call.resource, call.cacher, selection.prefix)
+  yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
   yield* readSelectables(call.cacher, selection, presentation)
-  const { revision } = serving.cache
-  const nowMs = serving.ctx.clusterMs
+  const { revision } = registry.cache
+  const nowMs = registry.ctx.clusterMs
   const entries: Entry[] = []
   visitSelected(call.cacher, selection, presentation, '', entry => void entries.push(entry))
-  if (entries.length > 0) serving.metrics.watchEvents(call.resource, entries.length)
+  if (entries.length > 0) registry.metrics.watchEvents(call.resource, entries.length)
   // Each piece is written when the one before was taken: nobody else waits for all of them.
   let piece: Uint8Array[] = []
   let cost = 0
@@ -134,7 +134,7 @@ function* sendState(
 
 /** Sends the history since that position and joins in the same turn. Undefined: the client is gone, or the kind is. */
 function* join(
-  serving: Serving,
+  registry: Registry,
   broadcast: Broadcast,
   call: Call,
   selection: Selection,
@@ -143,18 +143,18 @@ function* join(
   channel: Channel,
   from: number
 ): Flow<Audience | undefined> {
-  const { cache } = serving
+  const { cache } = registry
   const alone = new Audience('', call.cacher, selection, presentation)
   for (let position = from; ; ) {
-    if (!serving.catalogue.has(call.resource)) return undefined // The kind went meanwhile.
+    if (!registry.catalogue.has(call.resource)) return undefined // The kind went meanwhile.
     const events = call.cacher.eventsSince(position)
     if (events === undefined) throw errors.tooOldForCache(String(position), String(call.cacher.since))
     if (statesOf(events).some(entry => !isAtHand(call.resource, entry))) {
-      yield* prepare(serving, call.resource, statesOf(events))
+      yield* prepare(registry, call.resource, statesOf(events))
       continue
     }
-    const seen = alone.written(events, serving.ctx.clusterMs)
-    if (seen !== undefined) serving.metrics.watchEvents(call.resource, seen.count)
+    const seen = alone.written(events, registry.ctx.clusterMs)
+    if (seen !== undefined) registry.metrics.watchEvents(call.resource, seen.count)
     position = cache.revision
     if (seen === undefined || (seen.bytes.length <= pieceBytesMax && channel.tell(seen.bytes))) {
       return broadcast.join(call.cacher, selection, presentation, channel.listener, options.bookmarks)

@@ -6,7 +6,7 @@ import { type ApiObject, errors, type FieldError, field, formatTime, labelValueF
 import { type User, userInfoOf } from '../authentication/user.js'
 import { rulesFor, verdictOf } from '../authorization/authorizer.js'
 import type { ResourceRequest } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { VirtualContext } from './virtual-resources.js'
 
 interface Selector {
   rawSelector?: string
@@ -50,18 +50,18 @@ interface TokenReview extends ApiObject {
 
 const group = 'authorization.k8s.io'
 
-export function reviewAccess(serving: Serving, user: User, review: AccessReview): object {
+export function reviewAccess(context: VirtualContext, user: User, review: AccessReview): object {
   refuse([...faultsOf(review), ...metadataFaults(review)])
-  return { ...review, status: mayThey(serving, user, review) }
+  return { ...review, status: mayThey(context, user, review) }
 }
 
-export function reviewSubject(serving: Serving, _user: User, review: SubjectReview): object {
+export function reviewSubject(context: VirtualContext, _user: User, review: SubjectReview): object {
   refuse([...faultsOf(review), ...subjectFaults(review), ...metadataFaults(review)])
-  return { ...review, status: mayThey(serving, subjectOf(review), review) }
+  return { ...review, status: mayThey(context, subjectOf(review), review) }
 }
 
 /** The same within one namespace, for who may ask only there. */
-export function reviewLocalSubject(serving: Serving, _user: User, review: SubjectReview, { namespace }: ResourceRequest): object {
+export function reviewLocalSubject(context: VirtualContext, _user: User, review: SubjectReview, { namespace }: ResourceRequest): object {
   const { resourceAttributes: asked, nonResourceAttributes: path } = review.spec ?? {}
   const { namespace: _, ...meta } = review.metadata
   const faults = [
@@ -73,25 +73,29 @@ export function reviewLocalSubject(serving: Serving, _user: User, review: Subjec
   if (asked !== undefined && (asked.namespace ?? '') !== namespace)
     faults.push(field.invalid('spec.resourceAttributes.namespace', asked.namespace ?? '', 'must match metadata.namespace'))
   refuse(faults)
-  return { ...review, metadata: { ...review.metadata, namespace }, status: mayThey(serving, subjectOf(review), review) }
+  return { ...review, metadata: { ...review.metadata, namespace }, status: mayThey(context, subjectOf(review), review) }
 }
 
-export function reviewRules(serving: Serving, user: User, review: RulesReview): object {
+export function reviewRules(context: VirtualContext, user: User, review: RulesReview): object {
   const namespace = review.spec?.namespace
   if (!namespace) throw errors.badRequest('no namespace on request')
-  return { ...review, spec: {}, status: rulesFor(serving, user, namespace) }
+  return { ...review, spec: {}, status: rulesFor(context.authorization, user, namespace) }
 }
 
-export const reviewSelf = ({ ctx }: Serving, user: User, review: ApiObject): object => ({
+export const reviewSelf = ({ ctx }: VirtualContext, user: User, review: ApiObject): object => ({
   ...review,
   metadata: { creationTimestamp: formatTime(ctx.clusterMs) },
   status: { userInfo: userInfoOf(user) }
 })
 
-export function* reviewToken(serving: Serving, _user: User, review: TokenReview): Flow<object> {
+export function* reviewToken(context: VirtualContext, _user: User, review: TokenReview): Flow<object> {
   const { token = '', audiences = [] } = review.spec ?? {}
   if (token === '') throw errors.badRequest('token is required for TokenReview in authentication')
-  const holder = yield* serving.authenticator.userOfToken(serving, token, audiences.length === 0 ? serving.issuers : audiences)
+  const holder = yield* context.authenticator.userOfToken(
+    context.authentication,
+    token,
+    audiences.length === 0 ? context.authentication.issuers : audiences
+  )
   if (holder === undefined) return { ...review, status: { user: {}, error: 'invalid bearer token' } }
   return { ...review, status: { authenticated: true, user: userInfoOf(holder), audiences: holder.audiences } }
 }
@@ -169,10 +173,10 @@ function labelText({ key = '', operator, values = [] }: Requirement): string | u
   return operator === 'Exists' ? key : operator === 'DoesNotExist' ? `!${key}` : undefined
 }
 
-function mayThey(serving: Serving, user: User, { spec }: AccessReview): object {
+function mayThey(context: VirtualContext, user: User, { spec }: AccessReview): object {
   const asked = spec?.resourceAttributes
   const path = spec?.nonResourceAttributes
-  const { decision, reason } = verdictOf(serving, user, {
+  const { decision, reason } = verdictOf(context.authorization, user, {
     verb: asked?.verb ?? path?.verb ?? '',
     group: asked?.group ?? '',
     version: asked?.version || '*', // As upstream: any.

@@ -2,17 +2,28 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { errors } from '../../object/index.js'
+import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
+import type { Authenticating } from '../authentication/token-authenticator.js'
 import type { User } from '../authentication/user.js'
-import type { ApiserverSettings } from '../options.js'
+import type { Authorizing } from '../authorization/authorizer.js'
 import type { Reply } from '../request/call.js'
 import { decodeObject, type Expected, fieldValidationOf } from '../request/decoding.js'
 import type { Incoming } from '../request/incoming.js'
 import { isShapedOnly, jsonType } from '../request/negotiation.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
-import type { Serving } from '../serving.js'
+import type { Decoder } from '../resources/schemas.js'
+import type { CacheReader } from '../storage/storage.js'
 import { nodeMetrics, podMetrics } from './resource-metrics.js'
 import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './reviews.js'
+
+export interface VirtualContext extends CacheReader {
+  readonly resources: readonly VirtualResource[]
+  readonly decoders: Decoder
+  readonly authorization: Authorizing
+  readonly authentication: Authenticating
+  readonly authenticator: RequestAuthenticator
+}
 
 export interface VirtualResource {
   readonly group: string
@@ -24,13 +35,13 @@ export interface VirtualResource {
   readonly serve:
     | { readonly answer: Answer }
     /** One, or a list of all that are selected. */
-    | { readonly read: (serving: Serving, target: ResourceRequest, query: Query) => Flow<object> }
+    | { readonly read: (context: VirtualContext, target: ResourceRequest, query: Query) => Flow<object> }
     /** The path that the request should have gone to. */
     | { readonly forward: (target: RequestTarget, incoming: Incoming) => string }
 }
 
 /** The object that answers, made of the one that was sent; it may wait. */
-export type Answer = (serving: Serving, user: User, object: never, target: ResourceRequest) => object | Flow<object>
+export type Answer = (context: VirtualContext, user: User, object: never, target: ResourceRequest) => object | Flow<object>
 
 const virtual = (group: string, kind: string, answer: Answer, namespaced = false): VirtualResource => ({
   group,
@@ -68,18 +79,18 @@ export const virtualResources: readonly VirtualResource[] = [
 const withUsage = [...virtualResources, usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
 
 /** Usage is an add-on's to tell upstream, so a plain server does not. */
-export const virtualsOf = ({ isPlain }: ApiserverSettings): readonly VirtualResource[] => (isPlain === true ? virtualResources : withUsage)
+export const virtualsOf = (isPlain: boolean): readonly VirtualResource[] => (isPlain ? virtualResources : withUsage)
 
-export function virtualOf({ settings }: Serving, { resource }: RequestTarget): VirtualResource | undefined {
+export function virtualOf({ resources }: VirtualContext, { resource }: RequestTarget): VirtualResource | undefined {
   if (resource === undefined) return undefined
   const { name, group, version, resource: plural } = resource
-  const found = virtualsOf(settings).find(one => one.plural === plural && one.group === group && one.version === version)
+  const found = resources.find(one => one.plural === plural && one.group === group && one.version === version)
   return found !== undefined && (name === '' || 'read' in found.serve) ? found : undefined
 }
 
 /** `again`: serves the same request at another path. */
 export function* answerVirtual(
-  serving: Serving,
+  context: VirtualContext,
   virtual: VirtualResource,
   target: RequestTarget,
   incoming: Incoming,
@@ -88,16 +99,16 @@ export function* answerVirtual(
 ): Flow<Reply> {
   const { group, version, kind, serve } = virtual
   if (target.resource === undefined || !verbsOf(virtual).includes(target.resource.verb)) throw errors.unknownMethod()
-  if ('read' in serve) return jsonReply(yield* serve.read(serving, target.resource, target.query))
+  if ('read' in serve) return jsonReply(yield* serve.read(context, target.resource, target.query))
   if (virtual.namespaced !== (target.resource.namespace !== '')) throw errors.unknownPath()
   if (isShapedOnly(incoming.accept)) throw errors.notAcceptable([jsonType])
   if ('forward' in serve) return yield* again(serve.forward(target, incoming))
   const apiVersion = `${group}/${version}`
   const expected: Expected = { apiVersion, kind, schemaName: `io.k8s.api.${group.split('.')[0]}.${version}.${kind}` }
   const validation = fieldValidationOf(target.query, 'CreateOptions')
-  const object = decodeObject(incoming.body, incoming.contentType, expected, validation, serving.decoders, warnings)
+  const object = decodeObject(incoming.body, incoming.contentType, expected, validation, context.decoders, warnings)
   incoming.audited?.asksWith(object)
-  const answer = serve.answer(serving, incoming.user as User, object as never, target.resource)
+  const answer = serve.answer(context, incoming.user as User, object as never, target.resource)
   return jsonReply('next' in answer ? yield* answer : answer, 201)
 }
 

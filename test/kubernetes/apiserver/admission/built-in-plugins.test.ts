@@ -177,7 +177,8 @@ t.test('who depends on an owner must be allowed to', async t => {
   const strict = await TestCluster.start()
   t.teardown(() => strict.close())
   const name = 'OwnerReferencesPermissionEnforcement'
-  Object.assign(strict.servers[0]?.serving as object, { admission: new AdmissionChain(plugins, { wanted: [name] }) })
+  const { registry, pluginContext } = strict.servers[0].parts
+  Object.assign(registry, { admission: new AdmissionChain(plugins, pluginContext, { wanted: [name] }) })
   const user = 'control-0/replicaset-controller' // It may delete pods and change them, but nothing of their owners.
   const pods = at('default', 'pods')
   await strict.admitPods()

@@ -13,7 +13,8 @@ const named = name => ({ metadata: { name } })
 async function clusterWith(t, ...added) {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  Object.assign(cluster.servers[0].serving, { admission: new AdmissionChain([...plugins, ...added]) })
+  const { registry, pluginContext } = cluster.servers[0].parts
+  Object.assign(registry, { admission: new AdmissionChain([...plugins, ...added], pluginContext) })
   return cluster
 }
 
@@ -22,12 +23,12 @@ t.test('a plugin may wait; it sees what is asked, and what it fills in is stored
   const cluster = await clusterWith(t, {
     name: 'Waiting',
     handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['configmaps'] }],
-    *admit(_serving, { operation, call, object, old, dryRun, options }) {
+    *admit(_context, { operation, call, object, old, dryRun, options }) {
       yield* sleep('real', 5)
       seen.push([operation, call.user.name, object?.data, old?.data, dryRun, options?.gracePeriodSeconds])
       if (object !== undefined) object.data = { ...object.data, by: 'plugin' }
     },
-    *validate(_serving, { operation, old }) {
+    *validate(_context, { operation, old }) {
       yield* sleep('real', 5)
       if (operation === 'DELETE' && old.data.keep === 'yes')
         throw errors.forbidden({ group: '', resource: 'configmaps' }, 'a', 'it is kept')
@@ -54,7 +55,7 @@ t.test('subresources and connections are admitted by their own names', async t =
   const cluster = await clusterWith(t, {
     name: 'Refusing',
     handles: [{ operations: ['CREATE', 'CONNECT'], group: '', resources }],
-    validate(_serving, { operation, call, object }) {
+    validate(_context, { operation, call, object }) {
       seen.push([operation, call.target.subresource, object?.kind])
       throw errors.forbidden({ group: '', resource: 'pods' }, 'a', 'not here')
     }
@@ -106,7 +107,7 @@ t.test('a part of the transaction is written with the object or not at all, and 
 
 t.test('the first authorizer with an opinion decides, and its reason is told', async t => {
   const cluster = await clusterWith(t)
-  const { serving } = cluster.servers[0]
+  const { authorization } = cluster.servers[0].parts
   const verdicts = { 'system:root': 'deny', 'system:kube-proxy': 'allow' }
   const judge = {
     name: 'Judge',
@@ -115,7 +116,7 @@ t.test('the first authorizer with an opinion decides, and its reason is told', a
       reason: 'because'
     })
   }
-  Object.assign(serving, { authorizers: [judge, ...serving.authorizers] })
+  Object.assign(authorization, { authorizers: [judge, ...authorization.authorizers] })
   const secrets = '/api/v1/namespaces/default/secrets'
   t.match((await cluster.get(secrets)).body, { code: 403, message: /in the namespace "default": because$/ })
   t.equal((await cluster.get(secrets, 'worker-1/kube-proxy')).status, 200)

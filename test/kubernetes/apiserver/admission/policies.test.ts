@@ -86,8 +86,8 @@ const cases: readonly [name: string, policy: object, binding: object, refusal?: 
 ]
 
 t.test('each policy', async t => {
-  const { serving } = cluster.servers[0] as (typeof cluster.servers)[0]
-  const known = () => cluster.until('it is known', () => serving.cache.revision >= cluster.store.mvcc.revision)
+  const { parts } = cluster.servers[0] as (typeof cluster.servers)[0]
+  const known = () => cluster.until('it is known', () => parts.storage.cache.revision >= cluster.store.mvcc.revision)
   await cluster.post('/api/v1/namespaces/default/secrets', { metadata: { name: 'limits', labels: { x: 'y' } } })
   for (const [name, policy, binding, refusal] of cases) {
     const made = await cluster.post(`${registration}/validatingadmissionpolicies`, {

@@ -29,7 +29,7 @@ t.teardown(() => cluster.close())
 await cluster.admitPods()
 
 const known = (): Promise<void> =>
-  cluster.until('the cache has it', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  cluster.until('the cache has it', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
 
 for (const phase of ['mutating', 'validating']) {
   const rules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*/*'], scope: 'Namespaced' }]

@@ -40,7 +40,7 @@ async function configure(clientConfig: object): Promise<void> {
   const path = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
   await cluster.remove(`${path}/a`)
   await cluster.post(path, { metadata: { name: 'a' }, webhooks: [webhook] })
-  await cluster.until('it is known', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  await cluster.until('it is known', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
 }
 
 /** Why the call failed, or ''. */

@@ -85,7 +85,7 @@ async function configured(hooks: readonly Hook[], work: () => Promise<void>): Pr
     if (made.status !== 201) throw new Error(made.body.message)
     paths.push(`${path}/${index}-${at}`)
   }
-  const shelves = () => cluster.servers[0]?.serving.cache.revision ?? 0
+  const shelves = () => cluster.servers[0]?.parts.storage.cache.revision ?? 0
   await cluster.until('the webhooks are known', () => shelves() >= cluster.store.mvcc.revision)
   asked = []
   try {

@@ -60,7 +60,7 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
   t.teardown(() => cluster.close())
   cluster.startServer(1)
   await cluster.until('two servers', () => cluster.facts('control-1/apiserver').ready === true)
-  const [first, second] = cluster.servers.map(({ serving }) => serving.catalogue)
+  const [first, second] = cluster.servers.map(({ parts }) => parts.storage.catalogue)
   t.equal((await cluster.get(path)).status, 404)
 
   first.add([widget, oldWidget])
@@ -131,7 +131,7 @@ t.test('a kind comes and goes while two watches run and a list pages', async t =
 t.test('controllers find a kind that came by discovery: its objects go with their namespace and with their owners', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  cluster.servers[0].serving.catalogue.add([widget])
+  cluster.servers[0].parts.storage.catalogue.add([widget])
   const apiservers = ['control-0/apiserver']
   for (const name of ['namespace-controller', 'garbage-collector'])
     cluster.host.start(`control-0/${name}`, controller, { name, apiservers })
@@ -158,7 +158,7 @@ t.test('what the server itself makes of objects follows them: when they change, 
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
   const seen = []
-  const { cache, catalogue } = cluster.servers[0].serving
+  const { cache, catalogue } = cluster.servers[0].parts.storage
   // Each config map names a kind to be served.
   const serve = shelf => {
     const wanted = new Set()
@@ -182,7 +182,7 @@ t.test('what the server itself makes of objects follows them: when they change, 
 t.test('a kind that changes: its watches begin anew, its objects are read by the new one', async t => {
   const cluster = await TestCluster.start()
   t.teardown(() => cluster.close())
-  const kinds = cluster.servers[0].serving.catalogue
+  const kinds = cluster.servers[0].parts.storage.catalogue
   kinds.add([widget])
   await cluster.post(path, named('a'))
   const watching = cluster.watch(`${path}?watch=1`)
@@ -197,7 +197,7 @@ t.test('OpenAPI documents of a kind that came are written here; kubectl explains
   const cluster = await TestCluster.start({ listen: true })
   t.teardown(() => cluster.close())
   const before = [(await cluster.get('/openapi/v3')).body, (await cluster.get('/openapi/v2')).body]
-  const kinds = cluster.servers[0].serving.catalogue
+  const kinds = cluster.servers[0].parts.storage.catalogue
   const openApi = () => ({ description: 'A thing.', properties: { size: { type: 'integer', description: 'How large it is.' } } })
   kinds.add([{ ...widget, openApi }])
   const kubectl = (input, ...args) => cluster.kubectl(args, { input })

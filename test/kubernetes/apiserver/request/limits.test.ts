@@ -115,7 +115,7 @@ t.test('a role is not taken apart into billions of permissions', async t => {
   await cluster.post(`${at}/roles`, { metadata: { name: 'maker' }, rules: [{ apiGroups: ['*'], resources: ['roles'], verbs: ['create'] }] })
   const subjects = [{ kind: 'User', name: 'system:kube-scheduler' }]
   await cluster.post(`${at}/rolebindings`, { metadata: { name: 'maker' }, roleRef, subjects })
-  await cluster.until('the role counts', () => (cluster.servers[0]?.serving.cache.revision ?? 0) >= cluster.store.mvcc.revision)
+  await cluster.until('the role counts', () => (cluster.servers[0]?.parts.storage.cache.revision ?? 0) >= cluster.store.mvcc.revision)
   t.match((await cluster.post(`${at}/roles`, { metadata: { name: 'a' }, rules }, 'control-0/scheduler')).body.message, /too many to check/)
 })
 

@@ -17,7 +17,6 @@ import { parseTarget } from '../../../../lib/kubernetes/apiserver/request/reques
 import { parseYaml } from '../../../../lib/kubernetes/apiserver/request/yaml.js'
 import { Catalogue } from '../../../../lib/kubernetes/apiserver/resources/catalogue.js'
 import { makeUid } from '../../../../lib/kubernetes/apiserver/resources/uid.js'
-import type { Serving } from '../../../../lib/kubernetes/apiserver/serving.js'
 import { type FindStores, StoreClient } from '../../../../lib/kubernetes/apiserver/storage/store-client.js'
 import { type Entry, EntryFormat } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/entry.js'
 import { WatchCache } from '../../../../lib/kubernetes/apiserver/storage/watch-cache/watch-cache.js'
@@ -416,7 +415,7 @@ t.test('who is who, and may what before the store has any role', async t => {
       const [verb = '', path = ''] = text.split(' ')
       const [resource = '', subresource = ''] = path.split('/')
       const asked = { verb, group: '', resource, subresource, namespace: 'a', name: '' }
-      return verdictOf({ authorizers: authorizersOf({}, {}), roles } as unknown as Serving, user, asked).decision === 'allow'
+      return verdictOf({ authorizers: authorizersOf({}, {}), roles } as never, user, asked).decision === 'allow'
     }
     if (may !== '') t.ok(asks(may), `${name} may ${may}`)
     if (mayNot !== '') t.notOk(asks(mayNot), `${name} may not ${mayNot}`)

@@ -151,7 +151,7 @@ t.test('keys change, and without its key an object is not lost', async t => {
   const cluster = await TestCluster.start({ settings: { encryption: { sealings: read(everyCipher(one)) } } })
   t.teardown(() => cluster.close())
   const { body } = await cluster.post(secrets, { metadata: { name: 'a' }, stringData: { word: 'hush' } })
-  const use = (resources: readonly object[]): void => cluster.servers[0]?.serving.transformer.use(read(resources))
+  const use = (resources: readonly object[]): void => cluster.servers[0]?.parts.storage.transformer.use(read(resources))
   delete body.metadata.resourceVersion
   const key = '/registry/secrets/default/a'
   const readAnew = async (): Promise<void> => {
@@ -169,7 +169,7 @@ t.test('keys change, and without its key an object is not lost', async t => {
   await readAnew()
   const reveal = (): Promise<readonly (Uint8Array | null)[]> =>
     new Promise(resolve => {
-      const { ctx, transformer: sealer } = (cluster.servers[0] as ApiServer).serving
+      const { ctx, transformer: sealer } = (cluster.servers[0] as ApiServer).parts.storage
       const value = Buffer.from(stored(cluster, key), 'latin1')
       ctx.run(
         (function* () {

@@ -4,8 +4,7 @@
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
 import { errors, semanticEqual } from '../../../object/index.js'
 import { verdictOf } from '../../authorization/authorizer.js'
-import type { Serving } from '../../serving.js'
-import type { Admission, Plugin } from '../plugin.js'
+import type { Admission, Plugin, PluginContext } from '../plugin.js'
 
 const group = 'certificates.k8s.io'
 const plural = 'certificatesigningrequests'
@@ -13,25 +12,25 @@ const plural = 'certificatesigningrequests'
 export const certificateApproval: Plugin = {
   name: 'CertificateApproval',
   handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/approval`] }],
-  validate: (serving, admission) => requireSigner(serving, admission, 'approve')
+  validate: (context, admission) => requireSigner(context, admission, 'approve')
 }
 
 export const certificateSigning: Plugin = {
   name: 'CertificateSigning',
   handles: [{ operations: ['UPDATE'], group, resources: [`${plural}/status`] }],
-  validate(serving, admission) {
+  validate(context, admission) {
     const [now, before] = [admission.object, admission.old].map(object => (object as CertificateSigningRequest).status)
     if (now?.certificate === before?.certificate && semanticEqual(now?.conditions, before?.conditions)) return
-    requireSigner(serving, admission, 'sign')
+    requireSigner(context, admission, 'sign')
   }
 }
 
 /** For the signer itself, or for all of its domain. */
-function requireSigner(serving: Serving, { call, old }: Admission, verb: 'approve' | 'sign'): void {
+function requireSigner(context: PluginContext, { call, old }: Admission, verb: 'approve' | 'sign'): void {
   const { signerName } = (old as CertificateSigningRequest).spec
   const names = [signerName, `${signerName.split('/')[0]}/*`]
   const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
-  if (names.some(name => verdictOf(serving, call.user, { ...attributes, name }).decision === 'allow')) return
+  if (names.some(name => verdictOf(context.authorization, call.user, { ...attributes, name }).decision === 'allow')) return
   const why = `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`
   throw errors.forbidden(call.resource.groupResource, call.target.name, why)
 }

@@ -11,7 +11,7 @@ const clientSigner = 'kubernetes.io/kube-apiserver-client'
 export const certificateSubjectRestriction: Plugin = {
   name: 'CertificateSubjectRestriction',
   handles: [{ operations: ['CREATE'], group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }],
-  validate(_serving, { call, object }) {
+  validate(_context, { call, object }) {
     const request = object as CertificateSigningRequest
     if (request.spec.signerName !== clientSigner) return
     const parsed = parseRequest(request.spec.request)

@@ -4,9 +4,9 @@
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { Node, Pod } from '../../../kinds/index.js'
 import { type ApiObject, errors, type StatusError, semanticEqual } from '../../../object/index.js'
-import { objectOf } from '../../authentication/service-account/tokens.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
-import type { Serving } from '../../serving.js'
+import { coreObject } from '../../remote/service-place.js'
+import type { CacheReader } from '../../storage/storage.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin } from '../plugin.js'
 import { refusedName } from '../refusal.js'
@@ -23,11 +23,11 @@ export const nodeRestriction: Plugin = {
     { operations: ['UPDATE'], group: '', resources: ['nodes/status'] },
     { operations: ['CREATE'], group: 'coordination.k8s.io', resources: ['leases'] }
   ],
-  validate(serving, admission) {
+  validate(reader, admission) {
     const node = nodeOfUser(admission.call.user)
     if (node === undefined) return
     const { resource, subresource } = admission.call.target
-    if (subresource === 'eviction' || subresource === 'token') return judgeByPod(serving, admission, node)
+    if (subresource === 'eviction' || subresource === 'token') return judgeByPod(reader, admission, node)
     const why = resource === 'pods' ? faultOfPod(admission, node) : faultOfOwn(admission, node)
     if (why !== undefined) throw refusal(admission, why)
   }
@@ -96,18 +96,18 @@ interface TokenRequest extends ApiObject {
   readonly spec?: { readonly boundObjectRef?: { readonly kind?: string; readonly name?: string; readonly uid?: string } }
 }
 
-function* judgeByPod(serving: Serving, admission: Admission, node: string): Flow<void> {
+function* judgeByPod(reader: CacheReader, admission: Admission, node: string): Flow<void> {
   const { namespace, name, subresource } = admission.call.target
   const isToken = subresource === 'token'
   const bound = (admission.object as TokenRequest).spec?.boundObjectRef
   if (isToken && (bound?.kind !== 'Pod' || !bound.name)) throw refusal(admission, 'node requested token not bound to a pod')
   if (isToken && !bound?.uid) throw refusal(admission, 'node requested token with a pod binding without a uid')
   const podName = isToken ? (bound?.name ?? '') : name
-  let pod = objectOf(serving, 'pods', namespace, podName) as Pod | undefined
+  let pod = coreObject<Pod>(reader, 'pods', namespace, podName)
   if (pod?.spec.nodeName === undefined) {
     // The cache may be a moment behind what the kubelet has seen.
-    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-    pod = objectOf(serving, 'pods', namespace, podName) as Pod | undefined
+    yield* ask(reader.ctx.self, freshTimeoutMs, 'fresh')
+    pod = coreObject<Pod>(reader, 'pods', namespace, podName)
   }
   if (pod === undefined) throw errors.notFound({ group: '', resource: 'pods' }, podName)
   if (pod.spec.nodeName === node) return

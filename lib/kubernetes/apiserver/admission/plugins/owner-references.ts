@@ -11,14 +11,14 @@ export const ownerReferences: Plugin = {
   name: 'OwnerReferencesPermissionEnforcement',
   isOptional: true,
   handles: [{ operations: ['CREATE', 'UPDATE'], resources: ['*'] }],
-  validate(serving, { call, operation, object, old }) {
+  validate(context, { call, operation, object, old }) {
     const refs = object?.metadata.ownerReferences ?? []
     const before = old?.metadata.ownerReferences ?? []
     if (object === undefined || semanticEqual(refs, before)) return
     const { group, resource, namespace } = call.target
     const refuse = (why: string): Error => errors.forbidden(call.resource.groupResource, admittedName(object), why)
     const need = (attributes: Attributes, what: string): void => {
-      const { decision, reason = '' } = verdictOf(serving, call.user, attributes)
+      const { decision, reason = '' } = verdictOf(context.authorization, call.user, attributes)
       if (decision !== 'allow') throw refuse(`cannot set ${what}: ${reason}, <nil>`)
     }
     if (operation === 'UPDATE') {
@@ -27,7 +27,7 @@ export const ownerReferences: Plugin = {
     }
     for (const ref of refs) {
       if (ref.blockOwnerDeletion !== true || before.some(one => one.uid === ref.uid && one.blockOwnerDeletion === true)) continue
-      const owner = serving.catalogue.ofKind(ref.apiVersion, ref.kind)?.kind
+      const owner = context.catalogue.ofKind(ref.apiVersion, ref.kind)?.kind
       if (owner === undefined) {
         const what = `APIVersion ${ref.apiVersion} Kind ${ref.kind}`
         throw refuse(

@@ -15,11 +15,10 @@ import {
   subtractQuantities
 } from '../../../object/index.js'
 import { countsFor, type Usage, unstated, usageOf } from '../../../usage/index.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin, TxnPart } from '../plugin.js'
+import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
 import { admittedName } from '../refusal.js'
 
 export const resourceQuota: Plugin = {
@@ -29,26 +28,26 @@ export const resourceQuota: Plugin = {
     { operations: ['UPDATE'], group: '', resources: ['persistentvolumeclaims', 'persistentvolumeclaims/status', 'services'] },
     { operations: ['UPDATE'], group: '', resources: ['pods', 'pods/resize', 'pods/status'] }
   ],
-  txnPart(serving, admission) {
+  txnPart(context, admission) {
     const { resource, target } = admission.call
     // What is given back is upstream's controller's to notice.
-    if (serving.settings.isPlain === true && !isDemand(admission)) return undefined
-    if (resource.kind.plural === 'events' || entriesOf(serving, resourceQuotaKind, target.namespace).length === 0) return undefined
-    return admission.dryRun ? tried(serving, admission) : counted(serving, admission)
+    if (context.isPlain && !isDemand(admission)) return undefined
+    if (resource.kind.plural === 'events' || entriesOf(context, resourceQuotaKind, target.namespace).length === 0) return undefined
+    return admission.dryRun ? tried(context, admission) : counted(context, admission)
   }
 }
 
-function* tried(serving: Serving, admission: Admission): Flow<undefined> {
-  yield* plan(serving, admission)
+function* tried(context: PluginContext, admission: Admission): Flow<undefined> {
+  yield* plan(context, admission)
 }
 
-function* counted(serving: Serving, admission: Admission): Flow<TxnPart | undefined> {
-  if (!takesAny(serving, admission)) return undefined
-  const { keyedQueue } = serving
+function* counted(context: PluginContext, admission: Admission): Flow<TxnPart | undefined> {
+  if (!takesAny(context, admission)) return undefined
+  const { keyedQueue } = context
   const ticket = yield* keyedQueue.take(`quotas of ${admission.call.target.namespace}`)
   let part: TxnPart | undefined
   try {
-    const changes = yield* plan(serving, admission)
+    const changes = yield* plan(context, admission)
     if (changes.length === 0) return undefined
     part = {
       keys: [],
@@ -70,28 +69,28 @@ interface Change {
 }
 
 /** Refuses only by what the store confirms. */
-function* plan(serving: Serving, admission: Admission): Flow<readonly Change[]> {
+function* plan(context: PluginContext, admission: Admission): Flow<readonly Change[]> {
   try {
-    return changesOf(serving, admission)
+    return changesOf(context, admission)
   } catch {
-    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-    return changesOf(serving, admission)
+    yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
+    return changesOf(context, admission)
   }
 }
 
-const quotasOf = (serving: Serving, { call }: Admission): readonly Entry[] => {
+const quotasOf = (context: PluginContext, { call }: Admission): readonly Entry[] => {
   const { namespace, name, resource } = call.target
   // A quota that is itself being written or deleted cannot be written by the way.
-  return entriesOf(serving, resourceQuotaKind, namespace).filter(({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`))
+  return entriesOf(context, resourceQuotaKind, namespace).filter(({ key }) => resource !== 'resourcequotas' || !key.endsWith(`/${name}`))
 }
 
 /** A new pod may have to say more than it does, even if it takes nothing. */
-const takesAny = (serving: Serving, admission: Admission): boolean =>
-  isNewPod(admission) || quotasOf(serving, admission).some(entry => deltaOf(entry.object() as ResourceQuota, admission).size > 0)
+const takesAny = (context: PluginContext, admission: Admission): boolean =>
+  isNewPod(admission) || quotasOf(context, admission).some(entry => deltaOf(entry.object() as ResourceQuota, admission).size > 0)
 
-function changesOf(serving: Serving, admission: Admission): readonly Change[] {
-  const { format } = serving.cache.cacherOf(resourceQuotaKind)
-  return quotasOf(serving, admission).flatMap(entry => {
+function changesOf(context: PluginContext, admission: Admission): readonly Change[] {
+  const { format } = context.cache.cacherOf(resourceQuotaKind)
+  return quotasOf(context, admission).flatMap(entry => {
     const quota = entry.object() as ResourceQuota
     const delta = deltaOf(quota, admission)
     if (isDemand(admission)) check(quota, delta, admission)

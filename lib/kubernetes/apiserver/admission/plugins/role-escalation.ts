@@ -7,9 +7,8 @@ import { type ApiObject, deepEqual, errors, type StatusError } from '../../../ob
 import { mastersGroup } from '../../authentication/user.js'
 import { verdictOf } from '../../authorization/authorizer.js'
 import { combinationsOf, describeRules, quotedList, uncovered } from '../../authorization/rbac/rule-match.js'
-import type { Serving } from '../../serving.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin } from '../plugin.js'
+import type { Admission, Plugin, PluginContext } from '../plugin.js'
 
 const group = 'rbac.authorization.k8s.io'
 
@@ -18,25 +17,25 @@ const combinationsMax = 100_000 // The largest roles of operators have a few tho
 export const roleEscalation: Plugin = {
   name: 'RoleEscalation',
   handles: [{ operations: ['CREATE', 'UPDATE'], group, resources: ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'] }],
-  admit(serving, admission) {
+  admit(context, admission) {
     const { call, object, old } = admission
     if (object === undefined || call.user.groups.includes(mastersGroup)) return
     // As upstream: the garbage collector can do its work on what it could not write itself.
     if (old !== undefined && deepEqual(withoutOwners(object), withoutOwners(old))) return
-    if (refusalOf(serving, admission, object) !== undefined) return judgeAgain(serving, admission, object)
+    if (refusalOf(context, admission, object) !== undefined) return judgeAgain(context, admission, object)
   }
 }
 
 /** The index may be a moment behind who has just been given a role, or made one. */
-function* judgeAgain(serving: Serving, admission: Admission, object: ApiObject): Flow<void> {
-  yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-  const refused = refusalOf(serving, admission, object)
+function* judgeAgain(context: PluginContext, admission: Admission, object: ApiObject): Flow<void> {
+  yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
+  const refused = refusalOf(context, admission, object)
   if (refused !== undefined) throw refused
 }
 
-function refusalOf(serving: Serving, admission: Admission, object: ApiObject): StatusError | undefined {
+function refusalOf(context: PluginContext, admission: Admission, object: ApiObject): StatusError | undefined {
   const isBinding = admission.call.target.resource.endsWith('bindings')
-  return isBinding ? refusalOfBinding(serving, admission, object as Binding) : refusalOfRole(serving, admission, object as ClusterRole)
+  return isBinding ? refusalOfBinding(context, admission, object as Binding) : refusalOfRole(context, admission, object as ClusterRole)
 }
 
 function withoutOwners({ metadata, ...rest }: ApiObject): object {
@@ -44,37 +43,37 @@ function withoutOwners({ metadata, ...rest }: ApiObject): object {
   return { ...rest, metadata: meta }
 }
 
-function refusalOfRole(serving: Serving, admission: Admission, role: ClusterRole): StatusError | undefined {
+function refusalOfRole(context: PluginContext, admission: Admission, role: ClusterRole): StatusError | undefined {
   const { user, target } = admission.call
   const { resource, namespace, name } = target
-  if (verdictOf(serving, user, { verb: 'escalate', group, resource, subresource: '', namespace, name }).decision === 'allow')
+  if (verdictOf(context.authorization, user, { verb: 'escalate', group, resource, subresource: '', namespace, name }).decision === 'allow')
     return undefined
-  const refused = refusalOfRules(serving, admission, role.rules ?? [])
+  const refused = refusalOfRules(context, admission, role.rules ?? [])
   if (refused !== undefined || (!gathers(role) && !gathers(admission.old as ClusterRole | undefined))) return refused
   // It can gather anything.
   const everything = [
     { apiGroups: ['*'], resources: ['*'], verbs: ['*'] },
     { nonResourceURLs: ['*'], verbs: ['*'] }
   ]
-  if (uncovered(serving.roles.rulesOf(user, namespace), everything).length === 0) return undefined
+  if (uncovered(context.authorization.roles.rulesOf(user, namespace), everything).length === 0) return undefined
   return refusal(admission, 'must have cluster-admin privileges to use the aggregationRule')
 }
 
 const gathers = (role: ClusterRole | undefined): boolean => (role?.aggregationRule?.clusterRoleSelectors ?? []).length > 0
 
-function refusalOfBinding(serving: Serving, admission: Admission, { roleRef }: Binding): StatusError | undefined {
+function refusalOfBinding(context: PluginContext, admission: Admission, { roleRef }: Binding): StatusError | undefined {
   const { user, target } = admission.call
   const { apiGroup = '', kind = '', name = '' } = roleRef ?? {}
   const { namespace } = target
   if (kind !== 'Role' && kind !== 'ClusterRole') return undefined // Validation says so.
   const role = { verb: 'bind', group: apiGroup, resource: `${kind.toLowerCase()}s`, subresource: '', namespace, name }
-  if (verdictOf(serving, user, role).decision === 'allow') return undefined
-  const rules = serving.roles.rulesBehind(roleRef, namespace)
+  if (verdictOf(context.authorization, user, role).decision === 'allow') return undefined
+  const rules = context.authorization.roles.rulesBehind(roleRef, namespace)
   if (rules === undefined) return errors.notFound(admission.call.resource.groupResource, name)
-  return refusalOfRules(serving, admission, rules)
+  return refusalOfRules(context, admission, rules)
 }
 
-function refusalOfRules(serving: Serving, admission: Admission, rules: readonly PolicyRule[]): StatusError | undefined {
+function refusalOfRules(context: PluginContext, admission: Admission, rules: readonly PolicyRule[]): StatusError | undefined {
   const { user, target } = admission.call
   if (combinationsOf(rules) > combinationsMax) {
     return refusal(
@@ -82,7 +81,7 @@ function refusalOfRules(serving: Serving, admission: Admission, rules: readonly 
       `its rules make more than ${combinationsMax} permissions, too many to check: use "*", or the verb escalate or bind`
     )
   }
-  const missing = uncovered(serving.roles.rulesOf(user, target.namespace), rules)
+  const missing = uncovered(context.authorization.roles.rulesOf(user, target.namespace), rules)
   if (missing.length === 0) return undefined
   const who = `user ${JSON.stringify(user.name)} (groups=${quotedList(user.groups)})`
   return refusal(admission, `${who} is attempting to grant RBAC permissions not currently held:\n${describeRules(missing)}`)

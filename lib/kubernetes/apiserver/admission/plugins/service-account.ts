@@ -6,10 +6,9 @@ import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type
 import { cloneJson, generateName } from '../../../object/index.js'
 import { mountedSeconds } from '../../authentication/service-account/tokens.js'
 import type { Call } from '../../request/call.js'
-import type { Serving } from '../../serving.js'
 import { cachedEntry, findEntry } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
-import type { Plugin } from '../plugin.js'
+import type { Plugin, PluginContext } from '../plugin.js'
 import { refusedPod } from '../refusal.js'
 
 const defaultName = 'default'
@@ -23,14 +22,14 @@ export const serviceAccount: Plugin = {
     { operations: ['CREATE'], group: '', resources: ['pods'] },
     { operations: ['UPDATE'], group: '', resources: ['pods/ephemeralcontainers'] }
   ],
-  admit: (serving, { operation, call, object }) => (operation === 'CREATE' ? fillIn(serving, call, object as Pod) : undefined),
+  admit: (context, { operation, call, object }) => (operation === 'CREATE' ? fillIn(context, call, object as Pod) : undefined),
   // Once more, since webhooks may have changed the account or added secrets.
-  *validate(serving, { operation, call, object }) {
+  *validate(context, { operation, call, object }) {
     const pod = object as Pod
     if (operation === 'CREATE' && isMirror(pod)) return checkMirror(pod)
     const { serviceAccountName: name = '' } = pod.spec
     if (name === '') throw refusedPod(pod, `no service account specified for pod ${call.target.namespace}/${pod.metadata.name}`)
-    const account = yield* accountOf(serving, call, pod)
+    const account = yield* accountOf(context, call, pod)
     if (limitsSecrets(account)) checkSecrets(operation === 'CREATE' ? pod : onlyEphemeral(pod), account)
   }
 }
@@ -40,9 +39,9 @@ const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephe
 /** Each is read once, not for each of its pods. */
 const accounts = new WeakMap<Entry, ServiceAccount>()
 
-function* accountOf(serving: Serving, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
+function* accountOf(context: PluginContext, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
   const { serviceAccountName: name = '' } = pod.spec
-  const entry = yield* find(serving, namespace, name)
+  const entry = yield* find(context, namespace, name)
   if (entry === undefined) {
     throw refusedPod(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
   }
@@ -50,24 +49,24 @@ function* accountOf(serving: Serving, { target: { namespace } }: Call, pod: Pod)
   return accounts.get(entry) as ServiceAccount
 }
 
-function* fillIn(serving: Serving, call: Call, pod: Pod): Flow<void> {
+function* fillIn(context: PluginContext, call: Call, pod: Pod): Flow<void> {
   const { spec } = pod
   if (isMirror(pod)) return checkMirror(pod)
   spec.serviceAccountName ||= defaultName
   spec.serviceAccount = spec.serviceAccountName
-  const account = yield* accountOf(serving, call, pod)
-  if (serving.signingKey !== undefined && (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true))
-    mountToken(spec, serving.ctx.random)
+  const account = yield* accountOf(context, call, pod)
+  if (context.mountsTokens && (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true))
+    mountToken(spec, context.ctx.random)
   const { imagePullSecrets = [] } = account
   if ((spec.imagePullSecrets ?? []).length === 0 && imagePullSecrets.length > 0) spec.imagePullSecrets = cloneJson(imagePullSecrets)
   if (limitsSecrets(account)) checkSecrets(pod, account)
 }
 
-function* find(serving: Serving, namespace: string, name: string): Flow<Entry | undefined> {
-  let entry = yield* findEntry(serving, serviceAccountKind, name, namespace)
+function* find(context: PluginContext, namespace: string, name: string): Flow<Entry | undefined> {
+  let entry = yield* findEntry(context, serviceAccountKind, name, namespace)
   for (let waitedMs = 0; entry === undefined && name === defaultName && waitedMs < defaultWaitMs; waitedMs += retryMs) {
     yield* sleep('real', retryMs)
-    entry = cachedEntry(serving, serviceAccountKind, name, namespace)
+    entry = cachedEntry(context, serviceAccountKind, name, namespace)
   }
   return entry
 }

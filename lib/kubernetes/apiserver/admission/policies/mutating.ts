@@ -8,10 +8,9 @@ import {
   mutatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
 import { type ApiObject, errors, type StatusError } from '../../../object/index.js'
-import type { Serving } from '../../serving.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { holds, subjectOf } from '../expressions.js'
-import type { Admission, Plugin } from '../plugin.js'
+import type { Admission, Plugin, PluginContext } from '../plugin.js'
 import { refusedName } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
 import { replaced } from '../webhooks/mutating.js'
@@ -29,21 +28,21 @@ export const mutatingPolicies: Plugin = {
   name: 'MutatingAdmissionPolicy',
   gate: 'MutatingAdmissionPolicy',
   handles: [{ operations: ['CREATE', 'UPDATE'], resources: ['**'] }],
-  admit(serving, admission) {
+  admit(context, admission) {
     const policies = boundPolicies<Mutations, Binding>(
-      serving,
+      context,
       mutatingAdmissionPolicyKind,
       mutatingAdmissionPolicyBindingKind,
       readMutations
     )
     if (policies.length === 0 || admission.object === undefined) return undefined
     const attributes = attributesOf(admission)
-    return isExempt(attributes) ? undefined : changeBy(serving, attributes, policies)
+    return isExempt(attributes) ? undefined : changeBy(context, attributes, policies)
   }
 }
 
 function* changeBy(
-  serving: Serving,
+  context: PluginContext,
   attributes: Attributes,
   policies: ReturnType<typeof boundPolicies<Mutations, Binding>>
 ): Flow<'again' | undefined> {
@@ -52,14 +51,14 @@ function* changeBy(
   const asked = new Set<string>()
   let isChanged = false
   for (const { policy, bindings } of policies) {
-    const named = yield* isFor(serving, attributes, policy.spec.matchConstraints)
+    const named = yield* isFor(context, attributes, policy.spec.matchConstraints)
     if (named === undefined || (before !== undefined && !before.has(policy.name))) continue
-    const fault = kindFault(serving, policy.spec.paramKind)
+    const fault = kindFault(context, policy.spec.paramKind)
     if (fault !== undefined) refuse(attributes.admission, policy, undefined, `failed to configure policy: ${fault}`)
     else
       for (const binding of bindings) {
-        if (binding.spec.matchResources !== undefined && !(yield* isFor(serving, attributes, binding.spec.matchResources))) continue
-        if (yield* changeOnce(serving, attributes, named, policy, binding)) isChanged = true
+        if (binding.spec.matchResources !== undefined && !(yield* isFor(context, attributes, binding.spec.matchResources))) continue
+        if (yield* changeOnce(context, attributes, named, policy, binding)) isChanged = true
       }
     if (policy.spec.reinvocationPolicy === 'IfNeeded') asked.add(policy.name)
   }
@@ -68,27 +67,27 @@ function* changeBy(
 }
 
 /** True: the object is another now. */
-function* changeOnce(serving: Serving, attributes: Attributes, named: Named, policy: Mutations, binding: Binding): Flow<boolean> {
+function* changeOnce(context: PluginContext, attributes: Attributes, named: Named, policy: Mutations, binding: Binding): Flow<boolean> {
   const { admission } = attributes
-  const parameters = yield* parametersOf(serving, policy.spec.paramKind, binding.spec.paramRef, attributes.namespace)
+  const parameters = yield* parametersOf(context, policy.spec.paramKind, binding.spec.paramRef, attributes.namespace)
   if (typeof parameters === 'string') {
     refuse(admission, policy, binding, `failed to configure binding: ${parameters}`)
     return false
   }
-  const namespaceObject = yield* namespaceOf(serving, attributes)
+  const namespaceObject = yield* namespaceOf(context, attributes)
   let isChanged = false
   for (const params of parameters) {
     const subjectNow = function* () {
-      return { ...subjectOf(serving, attributes, named, yield* shownTo(serving, attributes, named)), namespaceObject, params }
+      return { ...subjectOf(context, attributes, named, yield* shownTo(context, attributes, named)), namespaceObject, params }
     }
     const matched = holds(policy.conditions, policy.environment, yield* subjectNow())
     if (typeof matched === 'string') refuse(admission, policy, binding, matched)
     if (matched !== true) continue
     for (const step of policy.steps) {
       const subject = yield* subjectNow()
-      const result = mutated(serving, policy.environment, step, subject, named.view.kind.schemaName)
+      const result = mutated(context, policy.environment, step, subject, named.view.kind.schemaName)
       if ('fault' in result) refuse(admission, policy, binding, result.fault)
-      else if (yield* replaced(serving, attributes, named, result.value)) isChanged = true
+      else if (yield* replaced(context, attributes, named, result.value)) isChanged = true
     }
   }
   return isChanged

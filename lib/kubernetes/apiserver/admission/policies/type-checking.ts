@@ -3,8 +3,7 @@
 
 import { Environment, type RuleSchema, type Type, typeOfSchema, typeOfSchemas } from '../../../cel/index.js'
 import type { Kind, ValidatingAdmissionPolicy } from '../../../kinds/index.js'
-import type { Serving } from '../../serving.js'
-import type { Plugin } from '../plugin.js'
+import type { Plugin, PluginContext } from '../plugin.js'
 
 const kindsMax = 10 // As upstream.
 const none: readonly never[] = []
@@ -12,11 +11,11 @@ const none: readonly never[] = []
 export const policyTypes: Plugin = {
   name: 'PolicyTypes',
   handles: [{ operations: ['CREATE', 'UPDATE'], group: 'admissionregistration.k8s.io', resources: ['validatingadmissionpolicies'] }],
-  txnPart(serving, { object }) {
+  txnPart(context, { object }) {
     const policy = object as ValidatingAdmissionPolicy
     const { generation = 1 } = policy.metadata
-    if (policy.status?.observedGeneration === generation || serving.settings.isPlain === true) return undefined
-    const expressionWarnings = warningsOf(serving, policy)
+    if (policy.status?.observedGeneration === generation || context.isPlain) return undefined
+    const expressionWarnings = warningsOf(context, policy)
     const typeChecking = expressionWarnings.length === 0 ? {} : { expressionWarnings }
     const written = { ...policy, status: { ...policy.status, observedGeneration: generation, typeChecking } }
     return { compares: none, ops: none, keys: none, object: written }
@@ -28,12 +27,12 @@ interface Warning {
   readonly warning: string
 }
 
-function warningsOf(serving: Serving, { spec }: ValidatingAdmissionPolicy): Warning[] {
+function warningsOf(context: PluginContext, { spec }: ValidatingAdmissionPolicy): Warning[] {
   const { paramKind, variables = [], validations = [] } = spec
-  const ofParams = paramKind && serving.catalogue.ofKind(paramKind.apiVersion ?? '', paramKind.kind ?? '')?.kind
-  const params = ofParams && typeOf(serving, ofParams)
-  const environments = kindsOf(serving, spec).flatMap(kind => {
-    const object = typeOf(serving, kind)
+  const ofParams = paramKind && context.catalogue.ofKind(paramKind.apiVersion ?? '', paramKind.kind ?? '')?.kind
+  const params = ofParams && typeOf(context, ofParams)
+  const environments = kindsOf(context, spec).flatMap(kind => {
+    const object = typeOf(context, kind)
     if (object === undefined) return []
     const environment = new Environment({ hasParams: paramKind !== undefined, object, ...(params !== undefined && { params }) })
     for (const { name = '', expression = '' } of variables) environment.define(name, expression)
@@ -53,14 +52,14 @@ function warningsOf(serving: Serving, { spec }: ValidatingAdmissionPolicy): Warn
   ])
 }
 
-const typeOf = ({ schemas }: Serving, { schema, openApi, schemaName }: Kind): Type | undefined => {
+const typeOf = ({ schemas }: PluginContext, { schema, openApi, schemaName }: Kind): Type | undefined => {
   if (schema === undefined) return typeOfSchemas(schemas, schemaName)
   const stated = openApi?.()
   return stated && typeOfSchema(stated as RuleSchema)
 }
 
 /** Those that its rules name outright. */
-function kindsOf({ catalogue }: Serving, { matchConstraints }: ValidatingAdmissionPolicy['spec']): readonly Kind[] {
+function kindsOf({ catalogue }: PluginContext, { matchConstraints }: ValidatingAdmissionPolicy['spec']): readonly Kind[] {
   const found = new Set<Kind>()
   for (const { apiGroups = [], apiVersions = [], resources = [] } of matchConstraints?.resourceRules ?? []) {
     for (const group of apiGroups) {

@@ -5,10 +5,9 @@ import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
 import { warn } from '../../request/call.js'
-import type { Serving } from '../../serving.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { subjectOf } from '../expressions.js'
-import type { Admission, Plugin } from '../plugin.js'
+import type { Admission, Plugin, PluginContext } from '../plugin.js'
 import { refusedName } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
 import { type Objection, objectionsOf } from './judging.js'
@@ -21,20 +20,20 @@ type Binding = ValidatingAdmissionPolicyBinding
 export const validatingPolicies: Plugin = {
   name: 'ValidatingAdmissionPolicy',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
-  validate(serving, admission) {
-    const policies = policiesOf(serving)
+  validate(context, admission) {
+    const policies = policiesOf(context)
     if (policies.length === 0) return undefined
     const attributes = attributesOf(admission)
-    return isExempt(attributes) ? undefined : judge(serving, attributes, policies)
+    return isExempt(attributes) ? undefined : judge(context, attributes, policies)
   }
 }
 
-function* judge(serving: Serving, attributes: Attributes, policies: readonly BoundPolicy[]): Flow<void> {
+function* judge(context: PluginContext, attributes: Attributes, policies: readonly BoundPolicy[]): Flow<void> {
   let refusal: StatusError | undefined
   for (const { policy, bindings } of policies) {
-    const named = yield* isFor(serving, attributes, policy.spec.matchConstraints)
+    const named = yield* isFor(context, attributes, policy.spec.matchConstraints)
     if (named === undefined) continue
-    const fault = kindFault(serving, policy.spec.paramKind)
+    const fault = kindFault(context, policy.spec.paramKind)
     if (fault !== undefined) {
       const message = `failed to configure policy: ${fault}`
       if (policy.spec.failurePolicy !== 'Ignore') refusal ??= refusalOf(attributes.admission, policy, undefined, { message })
@@ -42,8 +41,8 @@ function* judge(serving: Serving, attributes: Attributes, policies: readonly Bou
     }
     const noted = new Map<string, Set<string>>() // Bindings may say different things.
     for (const binding of bindings) {
-      if (binding.spec.matchResources !== undefined && !(yield* isFor(serving, attributes, binding.spec.matchResources))) continue
-      const objections = yield* objectionsTo(serving, attributes, named, policy, binding, noted)
+      if (binding.spec.matchResources !== undefined && !(yield* isFor(context, attributes, binding.spec.matchResources))) continue
+      const objections = yield* objectionsTo(context, attributes, named, policy, binding, noted)
       const { validationActions: actions = [] } = binding.spec
       for (const objection of objections) {
         if (actions.includes('Audit')) noteFailure(attributes, binding, objection)
@@ -62,20 +61,20 @@ interface Found extends Objection {
 }
 
 function* objectionsTo(
-  serving: Serving,
+  context: PluginContext,
   attributes: Attributes,
   named: Named,
   policy: Policy,
   { spec: { paramRef } }: Binding,
   noted: Map<string, Set<string>>
 ): Flow<readonly Found[]> {
-  const parameters = yield* parametersOf(serving, policy.spec.paramKind, paramRef, attributes.namespace)
+  const parameters = yield* parametersOf(context, policy.spec.paramKind, paramRef, attributes.namespace)
   if (typeof parameters === 'string') {
     return policy.spec.failurePolicy === 'Ignore' ? [] : [{ message: `failed to configure binding: ${parameters}`, isOfBinding: true }]
   }
   if (parameters.length === 0) return []
-  const subject = subjectOf(serving, attributes, named, yield* shownTo(serving, attributes, named))
-  const namespaceObject = yield* namespaceOf(serving, attributes)
+  const subject = subjectOf(context, attributes, named, yield* shownTo(context, attributes, named))
+  const namespaceObject = yield* namespaceOf(context, attributes)
   const annotate = (key: string, value: string): void => void noted.set(key, (noted.get(key) ?? new Set()).add(value))
   return parameters.flatMap(params => objectionsOf(policy, { ...subject, namespaceObject, params }, annotate))
 }

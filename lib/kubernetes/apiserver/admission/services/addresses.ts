@@ -5,8 +5,9 @@ import { type IPAddress, ipAddressKind, type Service, type ServiceCIDR, serviceC
 import { firstServiceRange } from '../../../names/index.js'
 import { formatTime, isBeingDeleted, isConditionTrue } from '../../../object/index.js'
 import { makeUid } from '../../resources/uid.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
+import type { CacheReader } from '../../storage/storage.js'
+import type { PluginContext } from '../plugin.js'
 import { type Cidr, parseCidr } from './cidr.js'
 
 export interface ServiceRanges {
@@ -27,12 +28,12 @@ const sizeMin = 8 // Upstream takes no addresses of a smaller range.
 export const familyOf = (address: string): 'IPv4' | 'IPv6' => (address.includes(':') ? 'IPv6' : 'IPv4')
 
 /** The families that services can have; the first is what they have if they do not say. */
-export const familiesOf = ({ ranges }: Serving): readonly string[] => ranges.serviceCidrs.map(familyOf)
+export const familiesOf = ({ ranges }: PluginContext): readonly string[] => ranges.serviceCidrs.map(familyOf)
 
 /** The server's own ranges first: they count from the start, whatever is said of them, until they are deleted. */
-export function readyRanges(serving: Serving): readonly Cidr[] {
-  const ranges = entriesOf(serving, serviceCIDRKind).map(entry => entry.object() as ServiceCIDR)
-  const own = serving.ranges.serviceCidrs
+export function readyRanges(context: PluginContext): readonly Cidr[] {
+  const ranges = entriesOf(context, serviceCIDRKind).map(entry => entry.object() as ServiceCIDR)
+  const own = context.ranges.serviceCidrs
   const isGoing = ranges.some(
     range => range.metadata.name === firstServiceRange && isBeingDeleted(range) && range.spec.cidrs?.join() === own.join()
   )
@@ -41,11 +42,11 @@ export function readyRanges(serving: Serving): readonly Cidr[] {
       range => range.metadata.name !== firstServiceRange && !isBeingDeleted(range) && isConditionTrue(range.status?.conditions, 'Ready')
     )
     .flatMap(({ spec }) => spec.cidrs ?? [])
-    .filter(range => familiesOf(serving).includes(familyOf(range)))
+    .filter(range => familiesOf(context).includes(familyOf(range)))
   return [...(isGoing ? [] : own), ...others].map(parseCidr).filter(({ size }) => size >= sizeMin)
 }
 
-export const isAddressTaken = ({ cache }: Serving, address: string): boolean =>
+export const isAddressTaken = ({ cache }: CacheReader, address: string): boolean =>
   cache.cacherOf(ipAddressKind).get(addressPrefix + address) !== undefined
 
 export const serviceReference = ({ metadata: { namespace = '', name = '' } }: Service): IPAddress['spec'] => ({
@@ -53,7 +54,7 @@ export const serviceReference = ({ metadata: { namespace = '', name = '' } }: Se
 })
 
 /** As it is stored: the address is that Service's. */
-export function encodedAddress({ ctx, cache }: Serving, key: string, service: Service): Uint8Array {
+export function encodedAddress({ ctx, cache }: PluginContext, key: string, service: Service): Uint8Array {
   const address: IPAddress = {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'IPAddress',

@@ -9,9 +9,8 @@ import { formatIp, integerBelow, parseIp } from '../../../../runtime/std/index.j
 import type { StoreOp } from '../../../../store/storage/index.js'
 import { type Service, settleFamilies } from '../../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type FieldError, field } from '../../../object/index.js'
-import type { Serving } from '../../serving.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Admission, Plugin, TxnPart } from '../plugin.js'
+import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
 import { addressPrefix, encodedAddress, familiesOf, familyOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'
 import { portsOf, portsTxnPart, takenPorts } from './node-ports.js'
@@ -19,7 +18,7 @@ import { portsOf, portsTxnPart, takenPorts } from './node-ports.js'
 export const serviceAllocation: Plugin = {
   name: 'ServiceAllocation',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE'], group: '', resources: ['services'] }],
-  allocate: (serving, { object, old }) => allocated(serving, object as Service, old as Service | undefined),
+  allocate: (context, { object, old }) => allocated(context, object as Service, old as Service | undefined),
   txnPart: changes
 }
 
@@ -29,43 +28,43 @@ const staticAddressesMax = 256
 const staticPortsMax = 128
 
 /** Servers whose last transaction for a Service failed: their cache may not know yet what is taken. */
-const behind = new WeakSet<Serving>()
+const behind = new WeakSet<PluginContext>()
 
 /** A copy with what it needs. Throws if something demanded cannot be had. */
-function* allocated(serving: Serving, asked: Service, old: Service | undefined): Flow<Service> {
+function* allocated(context: PluginContext, asked: Service, old: Service | undefined): Flow<Service> {
   const service = cloneJson(asked) // What is picked in one attempt must not be demanded in the next.
   // Whoever had what it asks for may have been deleted a moment ago.
-  if (behind.delete(serving) || demandFault(serving, service, old) !== undefined) {
-    yield* ask(serving.ctx.self, freshTimeoutMs, 'fresh')
-    const fault = demandFault(serving, service, old)
+  if (behind.delete(context) || demandFault(context, service, old) !== undefined) {
+    yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
+    const fault = demandFault(context, service, old)
     if (fault !== undefined) throw invalid(service, fault)
   }
-  const unable = settleFamilies(service, old?.spec, familiesOf(serving))
+  const unable = settleFamilies(service, old?.spec, familiesOf(context))
   if (unable.length > 0) throw invalid(service, ...unable)
-  assignAddresses(serving, service)
-  assignPorts(serving, service)
+  assignAddresses(context, service)
+  assignPorts(context, service)
   return service
 }
 
 /** If the transaction finds something taken, the next attempt picks anew or refuses. */
-function* changes(serving: Serving, { object, old, dryRun }: Admission): Flow<TxnPart> {
+function* changes(context: PluginContext, { object, old, dryRun }: Admission): Flow<TxnPart> {
   const service = object as Service | undefined
   const [before, after] = [keysOf(old as Service | undefined), keysOf(service)]
   const keys = [...after].filter(key => !before.has(key))
   const had = portsOf(old as Service | undefined)
   const ports = [...portsOf(service)].filter(port => !had.has(port))
-  const ofPorts = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(serving, ports)
+  const ofPorts = ports.length === 0 || dryRun ? undefined : yield* portsTxnPart(context, ports)
   return {
     keys: [],
     compares: [...keys.map(key => ({ key, target: 'create', result: 'equal', operand: 0 }) as const), ...(ofPorts?.compares ?? [])],
     ops: [
-      ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodedAddress(serving, key, service as Service) })),
+      ...keys.map((key): StoreOp => ({ type: 'put', key, value: encodedAddress(context, key, service as Service) })),
       ...[...before].filter(key => !after.has(key)).map((key): StoreOp => ({ type: 'delete', key })),
       ...(ofPorts?.ops ?? [])
     ],
     settled(revision) {
       ofPorts?.settled?.(revision)
-      if (revision === undefined) behind.add(serving)
+      if (revision === undefined) behind.add(context)
     }
   }
 }
@@ -87,21 +86,21 @@ const addressesOf = (service: Service | undefined): readonly string[] =>
 const keysOf = (service: Service | undefined): ReadonlySet<string> => new Set(addressesOf(service).map(keyOfAddress))
 
 /** Why an address or a port that it asks for anew cannot be had, as far as the cache knows. */
-function demandFault(serving: Serving, service: Service, old: Service | undefined): FieldError | undefined {
+function demandFault(context: PluginContext, service: Service, old: Service | undefined): FieldError | undefined {
   const before = keysOf(old)
   for (const ip of addressesOf(service)) {
     const key = keyOfAddress(ip)
     if (before.has(key)) continue
     const refuse = (why: string): FieldError =>
       field.invalid('spec.clusterIPs', addressesOf(service), `failed to allocate IP ${ip}: ${why}`)
-    if (!readyRanges(serving).some(range => range.contains(ip))) return refuse('the provided network does not match the current range')
-    if (isAddressTaken(serving, key.slice(addressPrefix.length))) return refuse('provided IP is already allocated')
+    if (!readyRanges(context).some(range => range.contains(ip))) return refuse('the provided network does not match the current range')
+    if (isAddressTaken(context, key.slice(addressPrefix.length))) return refuse('provided IP is already allocated')
   }
   const had = portsOf(old)
   const wanted = [...portsOf(service)].filter(port => !had.has(port))
   if (wanted.length === 0) return undefined
-  const { nodePortFirst: first, nodePortLast: last } = serving.ranges
-  const taken = takenPorts(serving)
+  const { nodePortFirst: first, nodePortLast: last } = context.ranges
+  const taken = takenPorts(context)
   const port = wanted.find(one => one < first || one > last || taken.has(one))
   if (port === undefined) return undefined
   const why = taken.has(port) ? 'is already allocated' : `is not in the valid range. The range of valid ports is ${first}-${last}`
@@ -111,7 +110,7 @@ function demandFault(serving: Serving, service: Service, old: Service | undefine
 }
 
 /** One of each of its families, unless it brings one. */
-function assignAddresses(serving: Serving, service: Service): void {
+function assignAddresses(context: PluginContext, service: Service): void {
   const { spec } = service
   if (spec.type === 'ExternalName') return
   if (spec.clusterIP === 'None') {
@@ -119,35 +118,35 @@ function assignAddresses(serving: Serving, service: Service): void {
     return
   }
   const given = spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : [])
-  const families = spec.ipFamilies ?? (given.length > 0 ? given.map(familyOf) : familiesOf(serving).slice(0, 1))
-  const addresses = families.map((family, index) => given[index] || addressOf(serving, family))
+  const families = spec.ipFamilies ?? (given.length > 0 ? given.map(familyOf) : familiesOf(context).slice(0, 1))
+  const addresses = families.map((family, index) => given[index] || addressOf(context, family))
   spec.clusterIPs = addresses
   spec.clusterIP = addresses[0] ?? ''
 }
 
-function addressOf(serving: Serving, family: string): string {
-  for (const range of readyRanges(serving)) {
-    const address = range.family === family ? freeAddress(serving, range) : undefined
+function addressOf(context: PluginContext, family: string): string {
+  for (const range of readyRanges(context)) {
+    const address = range.family === family ? freeAddress(context, range) : undefined
     if (address !== undefined) return address
   }
   throw errors.internalError('failed to allocate a serviceIP: range is full')
 }
 
-function freeAddress(serving: Serving, range: Cidr): string | undefined {
+function freeAddress(context: PluginContext, range: Cidr): string | undefined {
   const last = range.size - 2
   const reserved = Math.min(staticAddressesMax, Math.max(16, range.size >>> 4))
-  const index = pick(serving, 1, Math.min(reserved, last), last, at => !isAddressTaken(serving, addressAt(range, at)))
+  const index = pick(context, 1, Math.min(reserved, last), last, at => !isAddressTaken(context, addressAt(range, at)))
   return index === undefined ? undefined : addressAt(range, index)
 }
 
-function assignPorts(serving: Serving, service: Service): void {
+function assignPorts(context: PluginContext, service: Service): void {
   const { spec } = service
-  const { nodePortFirst, nodePortLast } = serving.ranges
+  const { nodePortFirst, nodePortLast } = context.ranges
   let taken: Set<number> | undefined // Most Services need none.
   const next = (): number => {
-    taken ??= new Set([...takenPorts(serving), ...portsOf(service)])
+    taken ??= new Set([...takenPorts(context), ...portsOf(service)])
     const reserved = Math.min(staticPortsMax, Math.max(16, (nodePortLast - nodePortFirst) >>> 5))
-    const found = pick(serving, nodePortFirst, nodePortFirst + reserved, nodePortLast, port => !taken?.has(port))
+    const found = pick(context, nodePortFirst, nodePortFirst + reserved, nodePortLast, port => !taken?.has(port))
     if (found === undefined) throw errors.internalError('failed to allocate a nodePort: range is full')
     taken.add(found)
     return found
@@ -166,9 +165,9 @@ function assignPorts(serving: Serving, service: Service): void {
 }
 
 /** One that is free as far as we know: from the upper part by chance, else the first of all. */
-function pick(serving: Serving, first: number, upper: number, last: number, isFree: (index: number) => boolean): number | undefined {
+function pick(context: PluginContext, first: number, upper: number, last: number, isFree: (index: number) => boolean): number | undefined {
   for (let guess = 0; guess < guesses; guess++) {
-    const index = upper + integerBelow(() => serving.ctx.random(), last - upper + 1)
+    const index = upper + integerBelow(() => context.ctx.random(), last - upper + 1)
     if (isFree(index)) return index
   }
   for (let index = last; index >= first; index--) if (isFree(index)) return index

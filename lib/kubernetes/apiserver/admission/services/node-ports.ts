@@ -5,10 +5,9 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Service, serviceKind } from '../../../kinds/index.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
-import type { TxnPart } from '../plugin.js'
+import type { PluginContext, TxnPart } from '../plugin.js'
 
 /** Not `servicenodeports`, which a kube-apiserver on the same etcd reads as its own. */
 const key = '/registry/ranges/nodeports-taken'
@@ -22,9 +21,9 @@ export function portsOf(service: Service | undefined): ReadonlySet<number> {
 const known = new WeakMap<Entry, readonly number[]>()
 
 /** As far as the cache knows. */
-export function takenPorts(serving: Serving): ReadonlySet<number> {
+export function takenPorts(context: PluginContext): ReadonlySet<number> {
   const taken = new Set<number>()
-  for (const entry of entriesOf(serving, serviceKind)) {
+  for (const entry of entriesOf(context, serviceKind)) {
     const ports = known.get(entry) ?? [...portsOf(entry.object() as Service)]
     known.set(entry, ports)
     for (const port of ports) taken.add(port)
@@ -33,10 +32,10 @@ export function takenPorts(serving: Serving): ReadonlySet<number> {
 }
 
 /** Those who take ports wait in one line, since of several at once only one could succeed. */
-export function* portsTxnPart(serving: Serving, ports: readonly number[]): Flow<TxnPart> {
-  const { keyedQueue, cache } = serving
+export function* portsTxnPart(context: PluginContext, ports: readonly number[]): Flow<TxnPart> {
+  const { keyedQueue, cache } = context
   const ticket = yield* keyedQueue.take('node ports')
-  const taken = takenPorts(serving)
+  const taken = takenPorts(context)
   // If one was taken since it was picked, no revision will do, and the next attempt picks anew.
   const operand = ports.some(port => taken.has(port)) ? 0 : cache.revision + 1
   return {

@@ -12,12 +12,12 @@ import { statusFault } from '../../remote/following.js'
 import { warn } from '../../request/call.js'
 import { shownAs } from '../../request/conversion.js'
 import { makeUid } from '../../resources/uid.js'
-import type { Serving } from '../../serving.js'
 import { entriesOf } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { type Attributes, isExempt, type Named } from '../attributes.js'
 import { type Condition, conditionsOf, holds, type Shown, subjectOf } from '../expressions.js'
 import { matched } from '../matching.js'
+import type { PluginContext } from '../plugin.js'
 import { type Judgement, judgementOf, reviewOf, reviewVersion } from './review.js'
 
 export interface Hook<T extends Webhook = Webhook> {
@@ -38,8 +38,8 @@ const known = new WeakMap<Entry, readonly Hook[]>()
 const environment = new Environment({})
 
 /** In the order of their configurations' names. */
-export const hooksOf = <T extends Webhook>(serving: Serving, kind: Kind): readonly Hook<T>[] =>
-  entriesOf(serving, kind).flatMap(entry => {
+export const hooksOf = <T extends Webhook>(context: PluginContext, kind: Kind): readonly Hook<T>[] =>
+  entriesOf(context, kind).flatMap(entry => {
     const hooks = known.get(entry) ?? read(entry)
     known.set(entry, hooks)
     return hooks as readonly Hook<T>[]
@@ -67,25 +67,29 @@ export function mayBeAsked(attributes: Attributes): boolean {
   return !isExempt(attributes) && !isOwn && call.user.name !== ownUser
 }
 
-export function* invocationOf<T extends Webhook>(serving: Serving, attributes: Attributes, hook: Hook<T>): Flow<Invocation<T> | undefined> {
+export function* invocationOf<T extends Webhook>(
+  context: PluginContext,
+  attributes: Attributes,
+  hook: Hook<T>
+): Flow<Invocation<T> | undefined> {
   const { webhook, conditions } = hook
   const { rules = [], matchPolicy, namespaceSelector, objectSelector, failurePolicy } = webhook
-  const named = yield* matched(serving, attributes, { rules, matchPolicy, namespaceSelector, objectSelector })
+  const named = yield* matched(context, attributes, { rules, matchPolicy, namespaceSelector, objectSelector })
   if (named === undefined) return undefined
   if (conditions.length === 0) return { hook, named }
-  const result = holds(conditions, environment, subjectOf(serving, attributes, named, yield* shownTo(serving, attributes, named)))
+  const result = holds(conditions, environment, subjectOf(context, attributes, named, yield* shownTo(context, attributes, named)))
   if (result === true) return { hook, named }
   if (result === false || failurePolicy === 'Ignore') return undefined
   throw errors.forbidden(attributes.admission.call.resource.groupResource, attributes.name, result)
 }
 
 /** The objects of a request in the version in which a webhook or policy wants to see them. */
-export function* shownTo(serving: Serving, { admission, asked, subresource }: Attributes, { view }: Named): Flow<Shown> {
+export function* shownTo(context: PluginContext, { admission, asked, subresource }: Attributes, { view }: Named): Flow<Shown> {
   const { object, old } = admission
   if (view === asked.view || (subresource !== '' && (object ?? old)?.kind !== asked.view.kind.kind)) return { object, old }
   return {
-    object: object && (yield* shownAs(serving, object, asked.view, view)),
-    old: old && (yield* shownAs(serving, old, asked.view, view))
+    object: object && (yield* shownAs(context, object, asked.view, view)),
+    old: old && (yield* shownAs(context, old, asked.view, view))
   }
 }
 
@@ -98,7 +102,7 @@ const decoder = new TextDecoder()
 
 /** Throws what the client is to be told if it says no. Undefined: it could not be asked, and that does not matter. */
 export function* ask(
-  serving: Serving,
+  context: PluginContext,
   attributes: Attributes,
   { hook: { webhook }, named }: Invocation,
   shown: Shown,
@@ -108,12 +112,12 @@ export function* ask(
   const { name = '', sideEffects } = webhook
   if (admission.dryRun && sideEffects !== 'None' && sideEffects !== 'NoneOnDryRun')
     throw errors.badRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`)
-  const said = yield* judgementFor(serving, attributes, webhook, named, shown, mutates)
+  const said = yield* judgementFor(context, attributes, webhook, named, shown, mutates)
   if (typeof said === 'string') {
     const why = `failed calling webhook ${JSON.stringify(name)}: ${said}`
-    if (serving.ctx.nowMs >= admission.call.deadlineMs) throw errors.timeout('request did not complete within requested timeout')
+    if (context.ctx.nowMs >= admission.call.deadlineMs) throw errors.timeout('request did not complete within requested timeout')
     if (webhook.failurePolicy !== 'Ignore') throw errors.internalError(why)
-    serving.ctx.log('webhook ignored', { why })
+    context.ctx.log('webhook ignored', { why })
     return undefined
   }
   warn(admission.call, said.warnings)
@@ -124,21 +128,21 @@ export function* ask(
 
 /** A text says why it could not be asked. */
 function* judgementFor(
-  serving: Serving,
+  context: PluginContext,
   attributes: Attributes,
   webhook: Webhook,
   named: Named,
   { object, old }: Shown,
   mutates: boolean
 ): Flow<Judgement | string> {
-  const { ctx } = serving
+  const { ctx } = context
   const version = reviewVersion(webhook.admissionReviewVersions)
   if (version === undefined)
     return 'could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)'
   const uid = makeUid(ctx)
   const { timeoutSeconds = timeoutSecondsDefault } = webhook
   const timeoutMs = Math.max(1, Math.min(timeoutSeconds * secondMs, attributes.admission.call.deadlineMs - ctx.nowMs))
-  const called = yield* callWebhook(serving, webhook.clientConfig ?? {}, {
+  const called = yield* callWebhook(context, webhook.clientConfig ?? {}, {
     method: 'POST',
     query: `?timeout=${Math.ceil(timeoutMs / secondMs)}s`,
     headers: { 'content-type': 'application/json', accept: 'application/json, */*', 'user-agent': 'kube-apiserver-admission' },

@@ -8,9 +8,8 @@ import { apiVersionOf, type MutatingWebhook, mutatingWebhookConfigurationKind } 
 import { type ApiObject, applyJsonPatch, cloneJson, deepEqual, errors, type Json, StatusError, writeJson } from '../../../object/index.js'
 import { shownAs } from '../../request/conversion.js'
 import { checkObject, type Expected, expectedOf } from '../../request/decoding.js'
-import type { Serving } from '../../serving.js'
 import { type Attributes, attributesOf, type Named } from '../attributes.js'
-import type { Plugin } from '../plugin.js'
+import type { Plugin, PluginContext } from '../plugin.js'
 import { ask, type Hook, hooksOf, invocationOf, mayBeAsked, shownTo } from './calling.js'
 import type { Judgement } from './review.js'
 
@@ -27,15 +26,15 @@ const rounds = new WeakMap<ApiObject, Round>()
 export const mutatingWebhooks: Plugin = {
   name: 'MutatingAdmissionWebhook',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
-  admit(serving, admission) {
-    const hooks = hooksOf<MutatingWebhook>(serving, mutatingWebhookConfigurationKind)
+  admit(context, admission) {
+    const hooks = hooksOf<MutatingWebhook>(context, mutatingWebhookConfigurationKind)
     if (hooks.length === 0) return undefined
     const attributes = attributesOf(admission)
-    return mayBeAsked(attributes) ? askEach(serving, attributes, hooks) : undefined
+    return mayBeAsked(attributes) ? askEach(context, attributes, hooks) : undefined
   }
 }
 
-function* askEach(serving: Serving, attributes: Attributes, hooks: readonly Hook<MutatingWebhook>[]): Flow<'again' | undefined> {
+function* askEach(context: PluginContext, attributes: Attributes, hooks: readonly Hook<MutatingWebhook>[]): Flow<'again' | undefined> {
   const { object } = attributes.admission
   const before = object === undefined ? undefined : rounds.get(object)
   const round = before ?? { asked: new Set(), wanted: new Set(), output: '' }
@@ -46,12 +45,12 @@ function* askEach(serving: Serving, attributes: Attributes, hooks: readonly Hook
   if (before !== undefined && writeJson(object) !== before.output) needAll()
   let isChanged = false
   for (const [index, hook] of hooks.entries()) {
-    const invocation = yield* invocationOf(serving, attributes, hook)
+    const invocation = yield* invocationOf(context, attributes, hook)
     if (invocation === undefined || (before !== undefined && !round.wanted.has(hook.id))) continue
-    const shown = yield* shownTo(serving, attributes, invocation.named)
-    const said = yield* ask(serving, attributes, invocation, shown, true)
+    const shown = yield* shownTo(context, attributes, invocation.named)
+    const said = yield* ask(context, attributes, invocation, shown, true)
     const place = `round_${before === undefined ? 0 : 1}_index_${index}`
-    const isOther = said?.patch !== undefined && (yield* patched(serving, attributes, invocation.named, shown.object, said.patch, hook))
+    const isOther = said?.patch !== undefined && (yield* patched(context, attributes, invocation.named, shown.object, said.patch, hook))
     note(attributes, hook, place, said, isOther)
     if (isOther) {
       isChanged = true
@@ -83,7 +82,7 @@ function note(
 
 /** True: it is another now. */
 function* patched(
-  serving: Serving,
+  context: PluginContext,
   attributes: Attributes,
   named: Named,
   shown: ApiObject | undefined,
@@ -97,21 +96,21 @@ function* patched(
   }
   const result = applyJsonPatch(shown as unknown as Json, patch)
   if (!result.ok) throw errors.internalError(result.why ?? result.error.message)
-  return yield* replaced(serving, attributes, named, result.value)
+  return yield* replaced(context, attributes, named, result.value)
 }
 
 /** Puts what was made of an object, in the version of `named`, in its place. True: it is another now. */
 export function* replaced(
-  serving: Serving,
+  context: PluginContext,
   { admission, asked, subresource }: Attributes,
   { view, kind }: Named,
   value: Json
 ): Flow<boolean> {
   const object = admission.object as ApiObject
   const isWhole = subresource === '' || object.kind === asked.view.kind.kind
-  const made = isWhole ? decoded(serving, expectedOf(view.kind), value) : decodedPart(serving, kind, value, object)
+  const made = isWhole ? decoded(context, expectedOf(view.kind), value) : decodedPart(context, kind, value, object)
   if (isWhole) view.kind.defaults(made)
-  const next = isWhole ? yield* shownAs(serving, made, view, asked.view) : made
+  const next = isWhole ? yield* shownAs(context, made, view, asked.view) : made
   if (deepEqual(next, object)) return false
   for (const field of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[field]
   Object.assign(object, next)
@@ -119,17 +118,17 @@ export function* replaced(
 }
 
 /** Read as if a client had sent it: what its kind does not know is dropped. */
-function decoded(serving: Serving, expected: Expected, value: Json): ApiObject {
+function decoded(context: PluginContext, expected: Expected, value: Json): ApiObject {
   try {
-    return checkObject(cloneJson(value), expected, 'Ignore', serving.decoders, [])
+    return checkObject(cloneJson(value), expected, 'Ignore', context.decoders, [])
   } catch (error) {
     throw error instanceof StatusError ? errors.internalError(error.message) : error
   }
 }
 
 /** The same of what a subresource takes. The options of a connection have no metadata, and get none. */
-function decodedPart(serving: Serving, { group, version, kind }: Named['kind'], value: Json, before: Partial<ApiObject>): ApiObject {
+function decodedPart(context: PluginContext, { group, version, kind }: Named['kind'], value: Json, before: Partial<ApiObject>): ApiObject {
   const schemaName = `io.k8s.api.${group.split('.', 1)[0] || 'core'}.${version}.${kind}`
-  const { metadata, ...rest } = decoded(serving, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
+  const { metadata, ...rest } = decoded(context, { apiVersion: apiVersionOf({ group, version }), kind, schemaName }, value)
   return (before.metadata === undefined ? rest : { ...rest, metadata }) as ApiObject
 }

@@ -2,26 +2,25 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { validatingWebhookConfigurationKind } from '../../../kinds/index.js'
-import type { Serving } from '../../serving.js'
 import { type Attributes, attributesOf } from '../attributes.js'
-import type { Plugin } from '../plugin.js'
+import type { Plugin, PluginContext } from '../plugin.js'
 import { ask, hooksOf, type Invocation, invocationOf, mayBeAsked, shownTo } from './calling.js'
 
 export const validatingWebhooks: Plugin = {
   name: 'ValidatingAdmissionWebhook',
   handles: [{ operations: ['CREATE', 'UPDATE', 'DELETE', 'CONNECT'], resources: ['**'] }],
-  validate(serving, admission) {
-    const hooks = hooksOf(serving, validatingWebhookConfigurationKind)
+  validate(context, admission) {
+    const hooks = hooksOf(context, validatingWebhookConfigurationKind)
     if (hooks.length === 0) return undefined
     const attributes = attributesOf(admission)
-    return mayBeAsked(attributes) ? askAll(serving, attributes, hooks) : undefined
+    return mayBeAsked(attributes) ? askAll(context, attributes, hooks) : undefined
   }
 }
 
-function* askAll(serving: Serving, attributes: Attributes, hooks: ReturnType<typeof hooksOf>): Flow<void> {
+function* askAll(context: PluginContext, attributes: Attributes, hooks: ReturnType<typeof hooksOf>): Flow<void> {
   const invocations: Invocation[] = []
   for (const hook of hooks) {
-    const invocation = yield* invocationOf(serving, attributes, hook)
+    const invocation = yield* invocationOf(context, attributes, hook)
     if (invocation !== undefined) invocations.push(invocation)
   }
   const { audited } = attributes.admission.call
@@ -29,13 +28,13 @@ function* askAll(serving: Serving, attributes: Attributes, hooks: ReturnType<typ
   const refusals: unknown[] = []
   const asking = function* (invocation: Invocation): Flow<void> {
     try {
-      const said = yield* ask(serving, attributes, invocation, yield* shownTo(serving, attributes, invocation.named), false)
+      const said = yield* ask(context, attributes, invocation, yield* shownTo(context, attributes, invocation.named), false)
       const key = `failed-open.validating.webhook.admission.k8s.io/round_0_index_${hooks.indexOf(invocation.hook)}`
       if (said === undefined) audited?.annotate(key, invocation.hook.webhook.name ?? '')
     } catch (error) {
       refusals.push(error)
     }
   }
-  yield* serving.joins.all(invocations.map(asking))
+  yield* context.joins.all(invocations.map(asking))
   if (refusals.length > 0) throw refusals[0]
 }

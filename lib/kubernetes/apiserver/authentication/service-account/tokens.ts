@@ -142,9 +142,6 @@ function entryOf({ catalogue, cache }: CacheReader, plural: string, namespace: s
   return resource && cache.cacherOf(resource.stored).get(keyOf(resource, namespace, name))
 }
 
-export const objectOf = (reader: CacheReader, plural: string, namespace: string, name: string): ApiObject | undefined =>
-  entryOf(reader, plural, namespace, name)?.object()
-
 /** The node of a pod, as a token of it names it. */
 export function nodeOf(reader: CacheReader, { spec }: Pod): Reference | undefined {
   const entry = spec.nodeName === undefined ? undefined : entryOf(reader, 'nodes', '', spec.nodeName)
