@@ -113,7 +113,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/names': { imports: [] },
   'lib/kubernetes/object': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
-  'lib/kubernetes/cel': { imports: ['lib/kubernetes/object'], packages: ['ipaddr.js', 're2js'] },
+  'lib/kubernetes/cel': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['ipaddr.js', 're2js'] },
   'lib/kubernetes/openapi': { imports: ['lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {

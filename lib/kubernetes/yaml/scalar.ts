@@ -1,6 +1,6 @@
 // YAML scalars: what go-yaml v2 takes a scalar for (its resolve.go), and how it reads as a key.
 
-import { utf8Text } from '../../runtime/std/index.js'
+import { decodeBase64, utf8Text } from '../../runtime/std/index.js'
 import { wholeNumber } from '../object/index.js'
 
 export interface ScalarValue {
@@ -99,11 +99,9 @@ const isTimestamp = (text: string): boolean =>
   /^\d{4}-\d{1,2}-\d{1,2}(?:[Tt]\d{1,2}:\d{1,2}:\d{1,2}(?:\.\d+)?(?:Z|[-+]\d\d:\d\d)| \d{1,2}:\d{1,2}:\d{1,2}(?:\.\d+)?)?$/.test(text)
 
 function decodedBase64(text: string): string {
-  let binary: string
   try {
-    binary = atob(text)
+    return utf8Text(decodeBase64(text))
   } catch {
     throw new Error('!!binary value contains invalid base64 data')
   }
-  return utf8Text(Uint8Array.from(binary, character => character.charCodeAt(0)))
 }

@@ -58,7 +58,6 @@ export { shrinkHistory, shrinkLeases, shrinkRegisters } from './shrink.js'
 export { checkFacts } from './store/facts.js'
 export {
   comparesOf,
-  equalBytes,
   type History,
   hasWritten,
   type Operation,

@@ -4,7 +4,7 @@
 // was not synced, whole sectors lost in between and zeros in their place.
 
 import { type Mark, type Segment, sectorBytes } from '../actor/index.js'
-import { integerBelow, type Random } from '../std/index.js'
+import { concatBytes, integerBelow, type Random } from '../std/index.js'
 
 export interface DiskOptions {
   /** A sync takes from half to one and a half of this, now and then twenty times. */
@@ -293,15 +293,9 @@ export class Volume {
 
   /** Durable once the function returned is called. */
   commit(name: string): () => void {
-    const { parts = [], length = 0 } = this.#begun.get(name) ?? {}
+    const { parts = [] } = this.#begun.get(name) ?? {}
     this.abandon(name)
-    const bytes = new Uint8Array(length)
-    let at = 0
-    for (const part of parts) {
-      bytes.set(part, at)
-      at += part.length
-    }
-    return this.write(name, bytes)
+    return this.write(name, concatBytes(parts))
   }
 
   /** Replaces or (undefined) removes a file. Durable once the function returned is called. */

@@ -1,6 +1,8 @@
 // std: what the language lacks. Imports nothing of ours.
 
 export { AssertionError, assert, unreachable } from './assert.js'
+export { binaryOfBase64, decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url } from './base64.js'
+export { binaryText, compareBytes, concatBytes, equalBytes, hexOf } from './bytes.js'
 export { Chain, type ChainMember, unlink } from './chain.js'
 export { compacted, expanded, expandedLength } from './compact.js'
 export { crc32c } from './crc32c.js'

@@ -4,6 +4,7 @@
 // it was packed is made compact, too, whatever that takes.
 // Text of definitions of custom kinds takes a tenth to a thirtieth, and each megabyte some 5 ms to pack and 2 ms to unpack.
 
+import { concatBytes } from './bytes.js'
 import { compacted, expanded, expandedLength } from './compact.js'
 
 /** Shorter ones are not worth their time. */
@@ -18,10 +19,7 @@ export function packed(value: Uint8Array): Uint8Array {
   if (value.length < packedFromBytes && !isMarked) return value
   const compact = compacted(value)
   if (!isMarked && compact.length > value.length * shareMax) return value
-  const made = new Uint8Array(mark.length + compact.length)
-  made.set(mark)
-  made.set(compact, mark.length)
-  return made
+  return concatBytes([Uint8Array.from(mark), compact])
 }
 
 export function isPacked(value: Uint8Array): boolean {

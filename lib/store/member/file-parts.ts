@@ -2,8 +2,9 @@
 
 import { disk } from '../../io/disk/index.js'
 import { ask, type Context, type Failure, type Flow, type Outcome, sleep } from '../../runtime/actor/index.js'
+import { concatBytes } from '../../runtime/std/index.js'
 import type { StoreMemberProtocol } from './protocol.js'
-import { joined, type SnapshotContent, type SnapshotFault, SnapshotReader } from './snapshot-file.js'
+import { type SnapshotContent, type SnapshotFault, SnapshotReader } from './snapshot-file.js'
 
 export const fileTimeoutMs = 60_000 // Of one message to the disk.
 export const partBytesMax = 1 << 20
@@ -81,7 +82,7 @@ function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, und
   for (const piece of pieces) {
     const isLarge = piece.length >= partBytesMax / 2
     if (keptBytes > 0 && (isLarge || keptBytes + piece.length > partBytesMax)) {
-      yield joined(kept)
+      yield concatBytes(kept)
       kept = []
       keptBytes = 0
     }
@@ -91,7 +92,7 @@ function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, und
       keptBytes += piece.length
     }
   }
-  if (keptBytes > 0) yield joined(kept)
+  if (keptBytes > 0) yield concatBytes(kept)
 }
 
 const failureOf = (outcome: Outcome<unknown>): Failure | undefined => (outcome.ok ? undefined : outcome.error)

@@ -13,7 +13,7 @@
 //           as a database of etcd, whose client wants to tell a file from the SHA-256 that follows it.
 // Integers in frames are little-endian; numbers and texts in bodies are those of lib/store/mvcc.
 
-import { assert, crc32c, utf8Text } from '../../runtime/std/index.js'
+import { assert, concatBytes, crc32c, utf8Text } from '../../runtime/std/index.js'
 import { ByteReader, ByteWriter, type Mvcc, Restoration, snapshot } from '../mvcc/index.js'
 import type { Membership } from '../raft/index.js'
 
@@ -132,7 +132,7 @@ export class SnapshotReader {
     this.#rest.push(part)
     this.#restBytes += part.length
     if (this.#restBytes < this.#neededBytes) return undefined
-    const bytes = this.#rest.length === 1 ? part : joined(this.#rest)
+    const bytes = concatBytes(this.#rest)
     try {
       const read = this.#read(bytes)
       this.#rest = [bytes.slice(read)] // A copy: what was read need not be kept alive.
@@ -232,16 +232,6 @@ function readHeader(reader: ByteReader, version: number): SnapshotHeader {
     ...(learnersNext.length === 0 ? {} : { learnersNext })
   }
   return { clusterId, index, term, membership }
-}
-
-export function joined(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-  let at = 0
-  for (const part of parts) {
-    bytes.set(part, at)
-    at += part.length
-  }
-  return bytes
 }
 
 /** A file that is in memory whole. */

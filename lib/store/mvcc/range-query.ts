@@ -1,6 +1,6 @@
 // RangeQuery: what of a range is wanted, in which order. Every bound, sort and cut is etcd's (server/etcdserver/apply.go, Range).
 
-import { unpacked, unreachable } from '../../runtime/std/index.js'
+import { compareBytes, unpacked, unreachable } from '../../runtime/std/index.js'
 import { type KeyValue, noValue } from './key-value.js'
 
 export const sortTargets = ['key', 'version', 'create', 'mod', 'value'] as const
@@ -101,13 +101,4 @@ function orderOf(target: Exclude<SortTarget, 'key'>, a: KeyValue, b: KeyValue): 
     default:
       return unreachable(target)
   }
-}
-
-export function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const shared = Math.min(a.length, b.length)
-  for (let at = 0; at < shared; at++) {
-    const order = (a[at] as number) - (b[at] as number)
-    if (order !== 0) return Math.sign(order)
-  }
-  return Math.sign(a.length - b.length)
 }

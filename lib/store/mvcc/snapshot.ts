@@ -13,7 +13,7 @@
 //   changes   all changes from the compacted revision on, in their order; values are packed from format version 4 on
 //   end       number of versions; from format version 3 on, of parts of auth: itself, users, roles
 
-import { assert, crc32c } from '../../runtime/std/index.js'
+import { assert, concatBytes, crc32c } from '../../runtime/std/index.js'
 import type { Auth } from '../auth/index.js'
 import { type Alarm, alarmTypes } from './alarm.js'
 import { type AuthCapture, captureOf, readRole, readUser, writeRole, writeUser } from './auth-codec.js'
@@ -93,7 +93,7 @@ export function* hashing(store: Mvcc, revision = 0): Generator<void, StoreHash, 
 
 /** `chunks`: what `snapshot` gave, cut anywhere. */
 export function restore(chunks: readonly Uint8Array[], options: MvccOptions = {}): Mvcc {
-  const bytes = joined(chunks)
+  const bytes = concatBytes(chunks)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const restoration = new Restoration(options)
   for (let at = 0; at < bytes.length; ) {
@@ -289,15 +289,4 @@ function restoreAuth(auth: Auth, what: typeof kind.auth | typeof kind.users | ty
 function restoreVersion(store: Mvcc, kv: KeyValue, inLog: boolean): void {
   store.leases.moveKey(kv.key, store.keyspace.current(kv.key)?.lease ?? 0, kv.lease)
   store.keyspace.restore(kv, inLog)
-}
-
-function joined(chunks: readonly Uint8Array[]): Uint8Array {
-  if (chunks.length === 1) return chunks[0] as Uint8Array
-  const bytes = new Uint8Array(chunks.reduce((sum, piece) => sum + piece.length, 0))
-  let at = 0
-  for (const piece of chunks) {
-    bytes.set(piece, at)
-    at += piece.length
-  }
-  return bytes
 }

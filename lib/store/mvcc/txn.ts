@@ -1,11 +1,10 @@
 // What a transaction may hold, and whether its compares hold.
 
-import { unpacked, unreachable } from '../../runtime/std/index.js'
+import { compareBytes, unpacked, unreachable } from '../../runtime/std/index.js'
 import type { Compare, Op, Txn } from './command.js'
 import { contains, type KeyRange } from './key.js'
 import { type Failure, failed, type KeyValue } from './key-value.js'
 import type { Keyspace } from './keyspace.js'
-import { compareBytes } from './range-query.js'
 
 /** As etcd's --max-txn-ops. */
 export const txnOpsMaxDefault = 128

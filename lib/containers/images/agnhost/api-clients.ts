@@ -1,7 +1,7 @@
 // Clients of the API in agnhost: they go by what a pod finds in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { Sha256 } from '../../../runtime/std/index.js'
+import { decodeBase64Url, encodeBase64, Sha256 } from '../../../runtime/std/index.js'
 import { Arguments } from '../arguments.js'
 import type { Process, Running } from '../program.js'
 import { ending } from '../web/answers.js'
@@ -18,7 +18,7 @@ function* tokenIn(process: Process, file: string): Flow<string | undefined> {
   return entry?.kind === 'file' ? decoder.decode(entry.bytes) : undefined
 }
 
-const digest = (token: string): string => btoa(String.fromCharCode(...new Sha256().add(encoder.encode(`salt|Bearer ${token}`)).digest()))
+const digest = (token: string): string => encodeBase64(new Sha256().add(encoder.encode(`salt|Bearer ${token}`)).digest())
 
 /** Undefined: it was not answered with 200. */
 function* ask(process: Process, path: string, token: string | undefined): Flow<string | undefined> {
@@ -91,14 +91,12 @@ function* faultOf(process: Process, raw: string): Flow<string | undefined> {
   return undefined
 }
 
-const bytesOf = (text: string): Uint8Array =>
-  Uint8Array.from(atob(text.replaceAll('-', '+').replaceAll('_', '/')), char => char.charCodeAt(0))
-const parsed = <T>(part: string): T => JSON.parse(decoder.decode(bytesOf(part))) as T
+const parsed = <T>(part: string): T => JSON.parse(decoder.decode(decodeBase64Url(part))) as T
 
 /** What stands before the two coordinates of a point on P-256 (RFC 5480). */
 const before = [48, 89, 48, 19, 6, 7, 42, 134, 72, 206, 61, 2, 1, 6, 8, 42, 134, 72, 206, 61, 3, 1, 7, 3, 66, 0, 4]
 
 function pemOf({ x = '', y = '' }: Key): string {
-  const der = String.fromCharCode(...before, ...bytesOf(x), ...bytesOf(y))
+  const der = String.fromCharCode(...before, ...decodeBase64Url(x), ...decodeBase64Url(y))
   return `-----BEGIN PUBLIC KEY-----\n${btoa(der).replace(/.{64}/g, '$&\n')}\n-----END PUBLIC KEY-----\n`
 }

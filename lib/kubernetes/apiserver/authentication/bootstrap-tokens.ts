@@ -1,6 +1,7 @@
 // BootstrapTokens: short tokens by which a machine that is to join asks for its certificate: `abcdef.0123456789abcdef`. Each is a Secret of
 // kube-system that runs out (plugin/pkg/auth/authenticator/token/bootstrap). They count with --enable-bootstrap-token-auth.
 
+import { binaryOfBase64 } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
@@ -28,21 +29,13 @@ const secretTokens: TokenAuthenticator = {
 }
 
 export function bootstrapperOf({ metadata, type, data = {} }: Secret, id: string, secret: string, nowMs: number): User | undefined {
-  const of = (key: string): string => textOf(data[key] ?? '')
+  const of = (key: string): string => binaryOfBase64(data[key] ?? '') ?? ''
   const isOver = of('expiration') !== '' && (parseTime(of('expiration')) ?? 0) <= nowMs
   if (metadata.deletionTimestamp !== undefined || type !== 'bootstrap.kubernetes.io/token' || isOver) return undefined
   if (!isSame(of('token-secret'), secret) || of('token-id') !== id || of('usage-bootstrap-authentication') !== 'true') return undefined
   const more = of('auth-extra-groups') === '' ? [] : of('auth-extra-groups').split(',')
   if (more.some(name => !groupForm.test(name))) return undefined
   return { name: `system:bootstrap:${id}`, groups: [...new Set([group, ...more])].sort() }
-}
-
-function textOf(base64: string): string {
-  try {
-    return atob(base64)
-  } catch {
-    return ''
-  }
 }
 
 /** How long it takes says nothing of where they differ. */

@@ -1,6 +1,6 @@
 // Decoding: from the bytes of a request to an object of the kind the path names, pruned, checked against its schema, with defaults.
 
-import { savedText, textIn } from '../../../runtime/std/index.js'
+import { hexOf, savedText, textIn } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind } from '../../kinds/index.js'
 import {
   type ApiObject,
@@ -110,7 +110,7 @@ function summary(body: Uint8Array): string {
   if (body.length === 0) return '<empty>'
   const first = body.subarray(0, shownBytesMax)
   const isObject = first[0] === 0x7b
-  const text = isObject ? new TextDecoder().decode(first) : [...first].map(byte => byte.toString(16).padStart(2, '0')).join('')
+  const text = isObject ? new TextDecoder().decode(first) : hexOf(first)
   return body.length > shownBytesMax ? `${text} ...` : text
 }
 

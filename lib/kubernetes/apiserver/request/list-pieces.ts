@@ -4,11 +4,10 @@
 // Guarantee: the pieces joined are the list. An empty piece brings nothing yet: in protobuf lengths stand before what they are the length of, so all
 // objects are written before the first byte.
 
-import { unpackedBytes } from '../../../runtime/std/index.js'
+import { concatBytes, unpackedBytes } from '../../../runtime/std/index.js'
 import { writeJson } from '../../object/index.js'
 import { formatYaml } from '../../yaml/index.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
-import { concat } from './events.js'
 import type { ListHead, ProtobufForm } from './protobuf/protobuf.js'
 
 /** What a piece may cost, by the bytes of its objects: about 10 ms. */
@@ -81,7 +80,7 @@ export function fewer(parts: Piece): Piece {
   for (let from = 0, to = 0; from < parts.length; from = to) {
     while (to < parts.length && to - from < joinedMax && (parts[to] as Uint8Array).length <= joinedBytesMax) to++
     if (to === from) made.push(parts[to++] as Uint8Array)
-    else made.push(concat(parts.slice(from, to)))
+    else made.push(concatBytes(parts.slice(from, to)))
   }
   return made
 }

@@ -2,10 +2,10 @@
 
 import { type HttpRequest, type HttpResponse, httpPort } from '../../../io/http/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
 import type { ServerContext } from '../context/context.js'
 import type { Reply } from './call.js'
-import { concat } from './events.js'
 import { headersOf, type Marks } from './heads.js'
 import { eachOf, type Piece, type Pieces } from './list-pieces.js'
 import { type Form, isForPeople, isUpgrade, prefersProtobuf } from './negotiation.js'
@@ -89,7 +89,7 @@ function* deliverPieces(
 }
 
 function* delivered(stream: StreamedAnswer, piece: Piece): Flow<boolean> {
-  if (bytesIn(piece) > 0) return yield* stream.send(concat(piece))
+  if (bytesIn(piece) > 0) return yield* stream.send(concatBytes(piece))
   yield* sleep('real', 0)
   return true
 }
@@ -112,7 +112,7 @@ export function* gathered(reply: Reply): Flow<Reply> {
       yield* sleep('real', 0)
     }
   }
-  return { ...whole, body: concat(parts) }
+  return { ...whole, body: concatBytes(parts) }
 }
 
 /** A socket takes less at once, and upstream compresses what is more. */

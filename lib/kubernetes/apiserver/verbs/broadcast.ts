@@ -2,9 +2,10 @@
 // once for all of them, and what one turn brought goes to them as one buffer, in one write.
 
 import { refuse, type Sink } from '../../../runtime/actor/index.js'
+import { concatBytes } from '../../../runtime/std/index.js'
 import { exactField } from '../../object/index.js'
 import type { AskedWatch } from '../context/context.js'
-import { concat, type EventType } from '../request/events.js'
+import type { EventType } from '../request/events.js'
 import type { Presentation } from '../request/presentation.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
@@ -83,7 +84,7 @@ export class Audience {
       const one = this.#event(event, nowMs, written)
       if (one !== undefined) seen.push(one)
     }
-    return seen.length === 0 ? undefined : { bytes: concat(seen), count: seen.length }
+    return seen.length === 0 ? undefined : { bytes: concatBytes(seen), count: seen.length }
   }
 
   #event(event: CacheEvent, nowMs: number, written: Written): Uint8Array | undefined {

@@ -1,5 +1,6 @@
 // Continuation: where the next page of a list begins, as an opaque token of upstream's form.
 
+import { binaryText, decodeBase64Url, encodeBase64Url } from '../../../runtime/std/index.js'
 import { errors, parseJson } from '../../object/index.js'
 
 export interface Continuation {
@@ -20,7 +21,7 @@ const version = 'meta.k8s.io/v1'
 /** Keys in tokens are without the prefix that all of the list's keys have, so that a token can lead to no other namespace. */
 export function continueToken({ revision, start }: Continuation, prefix: string): string {
   const token: Token = { v: version, rv: revision, start: start.slice(prefix.length) }
-  return btoa(JSON.stringify(token)).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
+  return encodeBase64Url(JSON.stringify(token))
 }
 
 export function parseContinue(text: string, prefix: string): Continuation {
@@ -42,7 +43,7 @@ function decode(text: string): Token | undefined {
   const at = illegal >= 0 ? illegal : text.length % 4 === 1 ? text.length - 1 : -1
   if (at >= 0) throw invalid(`: illegal base64 data at input byte ${at}`)
   try {
-    return parseJson(atob(text.replaceAll('-', '+').replaceAll('_', '/'))) as Token
+    return parseJson(binaryText(decodeBase64Url(text))) as Token
   } catch (error) {
     throw invalid(`: ${error instanceof Error ? error.message : String(error)}`)
   }

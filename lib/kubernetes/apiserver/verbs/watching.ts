@@ -4,11 +4,11 @@
 // in which it has sent everything there is; so nothing is lost or told twice between the two.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
 import type { AskedWatch } from '../context/context.js'
 import type { Call } from '../request/call.js'
 import { isAtHand, prepare, prepareCacher } from '../request/conversion.js'
-import { concat } from '../request/events.js'
 import { Presentation } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
@@ -124,12 +124,12 @@ function* sendState(
     piece.push(event)
     cost += presentation.isRaw ? event.length : Math.max(event.length, entry.keptBytes)
     if (cost < pieceBytesMax) continue
-    if (!(yield* channel.send(concat(piece)))) return undefined
+    if (!(yield* channel.send(concatBytes(piece)))) return undefined
     piece = []
     cost = 0
   }
   if (options.marksEnd) piece.push(bookmark(presentation, revision, true))
-  return piece.length === 0 || (yield* channel.send(concat(piece))) ? revision : undefined
+  return piece.length === 0 || (yield* channel.send(concatBytes(piece))) ? revision : undefined
 }
 
 /** Sends the history since that position and joins in the same turn. Undefined: the client is gone, or the kind is. */

@@ -5,6 +5,7 @@
 // object holds again after a deletion; when its answer is lost, what there is may show that it was made.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { equalBytes } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
 import { type ApiObject, errors, type StatusError } from '../../object/index.js'
 import type { TxnPart } from '../admission/plugin.js'
@@ -81,7 +82,7 @@ function* attempt(storage: Storage, call: Call, request: Write): Flow<Written> {
   const [current, ...inspected] = found
   if (uncertain) {
     // An earlier attempt of ours may be what the comparison met.
-    if (value === undefined ? current === undefined : current !== undefined && sameBytes(current.value, value)) {
+    if (value === undefined ? current === undefined : current !== undefined && equalBytes(current.value, value)) {
       return { ok: true, revision: current?.modRevision ?? outcome.value.revision }
     }
     throw errors.timeout('it is not known whether the write took effect')
@@ -110,9 +111,3 @@ export function tellRefused(txnParts: readonly TxnPart[], inspected: readonly (S
 }
 
 const uidOf = (stored: Uint8Array): string | undefined => (JSON.parse(decoder.decode(stored)) as ApiObject).metadata.uid
-
-function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false
-  return true
-}

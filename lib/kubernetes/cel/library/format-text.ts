@@ -1,5 +1,6 @@
 // Format text: `'%d of %s'.format([1, 'x'])`, as cel-go's string library does it for English readers (ext/formatting.go).
 
+import { hexOf } from '../../../runtime/std/index.js'
 import { formatType } from '../checking/typing.js'
 import { typeOf } from '../values/kind.js'
 import type { Meter } from '../values/meter.js'
@@ -47,7 +48,7 @@ function formatItem(item: Value, letter: string, precision: string | undefined, 
       return wholeOf(item)?.toString(8) ?? wrong('octal clause can only be used on integers', item)
     case 'x':
     case 'X': {
-      const text = hexOf(item)
+      const text = hexDigitsOf(item)
       if (text === undefined) return wrong('only integers, byte buffers, and strings can be formatted as hex', item)
       return letter === 'x' ? text : text.toUpperCase()
     }
@@ -84,9 +85,9 @@ function scientific(value: number, digits: number): string {
   return `${number}×10${exponent.startsWith('-') ? '⁻' : ''}${power}`
 }
 
-function hexOf(item: Value): string | undefined {
+function hexDigitsOf(item: Value): string | undefined {
   const bytes = typeof item === 'string' ? new TextEncoder().encode(item) : item
-  if (bytes instanceof Uint8Array) return [...bytes].map(byte => byte.toString(16).padStart(2, '0')).join('')
+  if (bytes instanceof Uint8Array) return hexOf(bytes)
   return wholeOf(item)?.toString(16)
 }
 

@@ -1,5 +1,6 @@
 // Operators, and what every value has: equality, order, arithmetic that overflows with an error (cel-go, common/stdlib and common/types).
 
+import { concatBytes } from '../../../runtime/std/index.js'
 import { compare, equals } from '../values/comparison.js'
 import type { Meter } from '../values/meter.js'
 import { Dictionary, Duration, Failure, keyOf, List, noOverload, nothing, Optional, Timestamp, Uint, type Value } from '../values/value.js'
@@ -57,13 +58,6 @@ export function addLists(a: List, b: List, meter: Meter): Value {
   return new List([...items.values()], identity)
 }
 
-function addBytes(a: Uint8Array, b: Uint8Array): Value {
-  const joined = new Uint8Array(a.length + b.length)
-  joined.set(a)
-  joined.set(b, a.length)
-  return joined
-}
-
 export function contains(list: List, wanted: Value, meter: Meter): boolean {
   return list.items.some(item => equals(item, wanted, meter) === true)
 }
@@ -99,7 +93,7 @@ export const operators: Library = {
       (a, b) => a + b
     ),
     '(string, string) -> string': (a: string, b: string) => a + b,
-    '(bytes, bytes) -> bytes': addBytes,
+    '(bytes, bytes) -> bytes': (a: Uint8Array, b: Uint8Array) => concatBytes([a, b]),
     '(list(A), list(A)) -> list(A)': addLists,
     '(duration, duration) -> duration': (a: Duration, b: Duration) => duration(a.nanos + b.nanos),
     '(duration, timestamp) -> timestamp': (a: Duration, b: Timestamp) => timestamp(a.nanos + b.nanos, b.offsetMinutes),

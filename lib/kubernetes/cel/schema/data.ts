@@ -1,5 +1,6 @@
 // Data: JSON as the values that its schema says (apiserver, pkg/cel/common/values.go). A part is converted when it is looked at.
 
+import { decodeBase64 } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
 import { type Type, types } from '../checking/typing.js'
 import { parseDuration, parseTimestamp } from '../library/time-text.js'
@@ -66,7 +67,7 @@ function textOf(text: string, format: string): Value {
       return parseTimestamp(text.toUpperCase()) ?? new Failure(`Invalid date-time formatted string ${text}`)
     case 'byte':
       try {
-        return Uint8Array.from(atob(text), character => character.charCodeAt(0))
+        return decodeBase64(text)
       } catch {
         return new Failure(`Invalid byte formatted string ${text}`)
       }

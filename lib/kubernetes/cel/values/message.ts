@@ -1,5 +1,6 @@
 // Message: an object that an expression writes down itself: `Object.spec{replicas: 3}`; and any value as JSON, to put it into another object.
 
+import { encodeBase64 } from '../../../runtime/std/index.js'
 import { wholeNumber } from '../../object/index.js'
 import type { Type } from '../checking/typing.js'
 import { formatDuration, formatTimestamp } from '../library/time-text.js'
@@ -41,7 +42,7 @@ export function jsonOf(value: Value): unknown {
   if (typeof value === 'bigint') return wholeNumber(value)
   if (value instanceof Uint) return Number(value.value)
   if (value === null || typeof value !== 'object') return value
-  if (value instanceof Uint8Array) return btoa(String.fromCharCode(...value))
+  if (value instanceof Uint8Array) return encodeBase64(value)
   if (value instanceof List) return all(value.items.map(jsonOf))
   if (value instanceof Duration) return formatDuration(value)
   if (value instanceof Timestamp) return formatTimestamp(value)

@@ -1,6 +1,6 @@
 // Bootstrap token: what a Secret of type `bootstrap.kubernetes.io/token` says, and a signature by it. Pure. Upstream's k8s.io/cluster-bootstrap.
 
-import { Sha256 } from '../../../runtime/std/index.js'
+import { encodeBase64Url, Sha256 } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
 
@@ -36,9 +36,9 @@ export function signingToken(secret: Secret, nowMs: number): BootstrapToken | un
 
 /** A JSON Web Signature without its content (RFC 7515, appendix F), by HMAC-SHA256. */
 export function detachedSignature(content: string, { id, secret }: BootstrapToken): string {
-  const header = base64url(encoder.encode(JSON.stringify({ alg: 'HS256', kid: id })))
-  const text = `${header}.${base64url(encoder.encode(content))}`
-  return `${header}..${base64url(hmac(encoder.encode(secret), encoder.encode(text)))}`
+  const header = encodeBase64Url(encoder.encode(JSON.stringify({ alg: 'HS256', kid: id })))
+  const text = `${header}.${encodeBase64Url(encoder.encode(content))}`
+  return `${header}..${encodeBase64Url(hmac(encoder.encode(secret), encoder.encode(text)))}`
 }
 
 const blockBytes = 64
@@ -62,9 +62,3 @@ function digest(...parts: readonly Uint8Array[]): Uint8Array {
   for (const part of parts) hash.add(part)
   return hash.digest()
 }
-
-const base64url = (bytes: Uint8Array): string =>
-  btoa(String.fromCharCode(...bytes))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '')

@@ -1,5 +1,6 @@
 // Secret: data for few to read. Kept as base64, which hides nothing.
 
+import { decodeBase64, encodeBase64 } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -115,17 +116,10 @@ function tlsWarnings({ type, data = {} }: Secret): readonly string[] {
 /** '' for what is no base64: the schema has refused it before. */
 function fromBase64(text: string): string {
   try {
-    return new TextDecoder().decode(Uint8Array.from(atob(text), character => character.charCodeAt(0)))
+    return new TextDecoder().decode(decodeBase64(text))
   } catch {
     return ''
   }
 }
 
-const chunkBytes = 8192 // Arguments of one call are limited by the engine's stack.
-
-function toBase64(text: string): string {
-  const bytes = new TextEncoder().encode(text)
-  let binary = ''
-  for (let start = 0; start < bytes.length; start += chunkBytes) binary += String.fromCharCode(...bytes.subarray(start, start + chunkBytes))
-  return btoa(binary)
-}
+const toBase64 = (text: string): string => encodeBase64(new TextEncoder().encode(text))

@@ -1,7 +1,7 @@
 // Environment: the variables of a container, and `$(NAME)` in its command, as upstream's makeEnvironmentVariables. Pure: the
 // ConfigMaps and Secrets it needs are fetched before and handed in.
 
-import { joinHostPort, utf8Text } from '../../../runtime/std/index.js'
+import { decodeBase64, joinHostPort, utf8Text } from '../../../runtime/std/index.js'
 import type { ConfigMap, Container, Pod, Secret, Service } from '../../kinds/index.js'
 import { setOwn } from '../../object/index.js'
 import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from './downward-api.js'
@@ -152,8 +152,4 @@ export function serviceVariables(services: Iterable<Service>, links: boolean, na
   return env
 }
 
-export function base64Bytes(text: string): Uint8Array {
-  return Uint8Array.from(atob(text), char => char.charCodeAt(0))
-}
-
-const utf8 = (base64: string): string => utf8Text(base64Bytes(base64))
+const utf8 = (base64: string): string => utf8Text(decodeBase64(base64))

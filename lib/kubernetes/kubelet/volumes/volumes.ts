@@ -3,11 +3,12 @@
 // An emptyDir lives as long as the pod; a hostPath is a directory of the node, empty at first, and so is the volume of a claim that no driver has. Other
 // kinds of volume are refused by name: nothing claims to be mounted that is not.
 
+import { decodeBase64 } from '../../../runtime/std/index.js'
 import type { DownwardFile, KeyToPath, Pod, ProjectedSource, Volume } from '../../kinds/index.js'
 import { quantity, setOwn, unitValue } from '../../object/index.js'
 import { claimNameOf, localVolumesPath } from '../../volumes/index.js'
 import { type DownwardFacts, fieldValue, outerLimits, resourceValue } from '../containers/downward-api.js'
-import { base64Bytes, type Sources } from '../containers/environment.js'
+import type { Sources } from '../containers/environment.js'
 import { usualHandlers } from '../node/runtime-handlers.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
 import type { VolumeFiles } from '../runtime.js'
@@ -263,14 +264,14 @@ interface KeyedSource {
 function addConfigMap(draft: Draft, source: KeyedSource, sources: Sources): void {
   const found = sources.configMap(source.name ?? '')
   if (found === undefined && source.optional !== true) throw new Unmountable(`configmap "${source.name}" not found`)
-  const binary = Object.entries(found?.binaryData ?? {}).map(([key, value]) => [key, base64Bytes(value)] as const)
+  const binary = Object.entries(found?.binaryData ?? {}).map(([key, value]) => [key, decodeBase64(value)] as const)
   addKeys(draft, source, { ...found?.data, ...Object.fromEntries(binary) }, 'configmap references non-existent config key')
 }
 
 function addSecret(draft: Draft, source: KeyedSource, sources: Sources): void {
   const found = sources.secret(source.name ?? '')
   if (found === undefined && source.optional !== true) throw new Unmountable(`secret "${source.name}" not found`)
-  const data = Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, base64Bytes(value)]))
+  const data = Object.fromEntries(Object.entries(found?.data ?? {}).map(([key, value]) => [key, decodeBase64(value)]))
   addKeys(draft, source, data, 'references non-existent secret key')
 }
 

@@ -2,6 +2,7 @@
 
 import type { Destination } from '../../../io/sockets/index.js'
 import { contains } from '../../../io/sockets/index.js'
+import { binaryOfBase64 } from '../../../runtime/std/index.js'
 
 export interface RouteOptions {
   /** Sent elsewhere, all of them. */
@@ -87,16 +88,8 @@ function isKnown(
 ): boolean {
   const [, encoded] = /^Basic +([\w+/=]+)$/i.exec(authorization) ?? []
   if (encoded === undefined) return false
-  const [, name = '', password = ''] = /^([^:]*):(.*)$/s.exec(decoded(encoded)) ?? []
+  const [, name = '', password = ''] = /^([^:]*):(.*)$/s.exec(binaryOfBase64(encoded) ?? '') ?? []
   return Object.hasOwn(hashes, name) && knows(password, hashes[name] as string)
-}
-
-function decoded(base64: string): string {
-  try {
-    return atob(base64)
-  } catch {
-    return ''
-  }
 }
 
 /** Undefined: not for that origin. */

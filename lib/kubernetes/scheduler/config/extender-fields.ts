@@ -1,6 +1,7 @@
 // ExtenderFields: one of the `extenders` of a KubeSchedulerConfiguration.
 
 import type { Trust } from '../../../io/sockets/index.js'
+import { binaryOfBase64 } from '../../../runtime/std/index.js'
 import type { Fields } from '../../object/index.js'
 import { qualifiedNameFaults } from '../../object/index.js'
 
@@ -79,11 +80,7 @@ function trustOf(fields: Fields, isHttps: boolean): ExtenderSettings['trust'] {
 }
 
 function pemOf(fields: Fields, name: string): string {
-  const text = fields.text(name)
-  try {
-    return atob(text)
-  } catch {
-    fields.fault(name, 'must be PEM in base64')
-    return ''
-  }
+  const pem = binaryOfBase64(fields.text(name))
+  if (pem === undefined) fields.fault(name, 'must be PEM in base64')
+  return pem ?? ''
 }

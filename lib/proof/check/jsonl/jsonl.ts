@@ -4,6 +4,7 @@
 // microseconds of one clock. A value that is UTF-8 is a string; any other is `{"base64": "..."}`. The whole of it is in docs/checking.md.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
+import { encodeBase64 } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreOp, StoreOpResult, StoreTxn, StoreTxnAnswer } from '../../../store/storage/index.js'
 import type { RegisterHistory, RegisterOperation } from '../register/register.js'
 import type { History, Operation, WatchRecord } from '../store/history.js'
@@ -118,9 +119,7 @@ function bytesData(bytes: Uint8Array): string | { base64: string } {
   } catch {
     // Not UTF-8.
   }
-  let binary = ''
-  for (const byte of bytes) binary += String.fromCharCode(byte)
-  return { base64: btoa(binary) }
+  return { base64: encodeBase64(bytes) }
 }
 
 function* watchLines({ client, to, request, openedUs, batches, ended }: WatchRecord, id: number): Generator<string> {

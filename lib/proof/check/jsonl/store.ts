@@ -1,5 +1,6 @@
 // JSON lines, the part of a store: what was asked of it and what it answered, from JSON.
 
+import { decodeBase64 } from '../../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -149,7 +150,7 @@ function bytesOf(of: Fields, name: string): Uint8Array {
   if (typeof value !== 'object' || value === null) return of.refuse(name, 'a string, or {"base64": "..."}')
   const base64 = of.fields(name).string('base64')
   try {
-    return Uint8Array.from(atob(base64), character => character.charCodeAt(0))
+    return decodeBase64(base64)
   } catch {
     return of.refuse(name, 'base64')
   }

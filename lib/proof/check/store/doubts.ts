@@ -4,8 +4,9 @@
 // most likely comes first: the write that some answer needs soonest, then the one that rules out least of what may come, then the
 // one asked for last.
 
+import { binaryText } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreEvent, StoreKeyValue, StoreOp, StorePut, StoreTxn } from '../../../store/storage/index.js'
-import { bytesText, comparesOf, type Operation, opsOf, type TxnOperation } from './history.js'
+import { comparesOf, type Operation, opsOf, type TxnOperation } from './history.js'
 import { countBetween, isOfOne, type KeyFacts, KeyFactsTable } from './key-facts.js'
 import { firstPlace, isIn, type Model } from './model.js'
 import type { Floors } from './order.js'
@@ -233,7 +234,7 @@ function isUntouched(facts: KeyFacts, revision: number): boolean {
 }
 
 const anyValue = (key: string): string => key // No name of a put has no NUL in it.
-const putName = (key: string, value: Uint8Array): string => `${key}\0${bytesText(value)}`
+const putName = (key: string, value: Uint8Array): string => `${key}\0${binaryText(value)}`
 
 function append(map: Map<string, Doubt[]>, name: string, doubt: Doubt): void {
   const there = map.get(name)
@@ -251,9 +252,13 @@ function effectOf(txn: StoreTxn, matters: (put: StorePut) => boolean): unknown {
       .filter(({ type }) => type !== 'range')
       .map(op => {
         if (op.type === 'txn') return effectOf(op, matters)
-        return op.type === 'put' ? { ...op, prevKv: false, value: matters(op) ? bytesText(op.value) : undefined } : { ...op, prevKv: false }
+        return op.type === 'put'
+          ? { ...op, prevKv: false, value: matters(op) ? binaryText(op.value) : undefined }
+          : { ...op, prevKv: false }
       })
-  const compares = txn.compares.map(compare => (compare.target === 'value' ? { ...compare, operand: bytesText(compare.operand) } : compare))
+  const compares = txn.compares.map(compare =>
+    compare.target === 'value' ? { ...compare, operand: binaryText(compare.operand) } : compare
+  )
   return [compares, effects(txn.success), effects(txn.failure)]
 }
 
@@ -264,7 +269,7 @@ function byEffect(revision: number, suspects: readonly Doubt[], model: Model): O
   const offers = new Map<string, Doubt[]>()
   for (const doubt of suspects) {
     model.apply(doubt.operation.txn)
-    const effect = model.events(revision).map(({ type, kv }) => [type, kv.key, kv.lease, bytesText(kv.value)])
+    const effect = model.events(revision).map(({ type, kv }) => [type, kv.key, kv.lease, binaryText(kv.value)])
     model.undoTo(revision - 1)
     if (effect.length > 0) append(offers, JSON.stringify(effect), doubt)
   }

@@ -1,6 +1,7 @@
 // History: what clients asked of a store, when, and what came of it. Times are of one clock that no client has, in microseconds.
 
 import type { Failure, Outcome } from '../../../runtime/actor/index.js'
+import { equalBytes } from '../../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -95,20 +96,6 @@ export function comparesOf({ compares, success, failure }: StoreTxn): StoreCompa
 export function revisionOf(operation: Operation): number | undefined {
   if (operation.kind === 'compact' || operation.outcome?.ok !== true) return undefined
   return operation.outcome.value.revision
-}
-
-export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  if (a === b) return true
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
-  return true
-}
-
-/** The same text only of the same bytes. */
-export function bytesText(bytes: Uint8Array): string {
-  let text = ''
-  for (const byte of bytes) text += String.fromCharCode(byte)
-  return text
 }
 
 export const equalKeyValues = (a: StoreKeyValue, b: StoreKeyValue): boolean =>

@@ -1,6 +1,7 @@
 // Model: the store as its documentation has it, one map and one number, so plain that it is right by inspection. Every
 // change can be undone, for a search that tries one order after the other. Nothing is ever compacted.
 
+import { compareBytes } from '../../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -178,12 +179,6 @@ function orderOf({ sortTarget = 'key', sortOrder }: StoreRange, a: StoreKeyValue
     value: () => compareBytes(a.value, b.value)
   }[sortTarget]()
   return sortOrder === 'descend' ? -order : order
-}
-
-function compareBytes(a: Uint8Array, b: Uint8Array): number {
-  const shared = Math.min(a.length, b.length)
-  for (let at = 0; at < shared; at++) if (a[at] !== b[at]) return (a[at] as number) - (b[at] as number)
-  return a.length - b.length
 }
 
 /** The first place of `length` from which on it holds. */

@@ -1,10 +1,11 @@
 // Watch: what watches told, put together, and compared with the history: reliable, resumable, bookmarkable, atomic, true, prevKV and
 // whether an event created its key. What a stream shows by itself is in watch-stream.ts.
 
+import { equalBytes } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
 import { describeEvents, describeWatch, timeOf } from '../excerpt.js'
 import { type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
-import { equalBytes, equalEvents, equalKeyValues, equalLists, type WatchedBatch, type WatchRecord } from './history.js'
+import { equalEvents, equalKeyValues, equalLists, type WatchedBatch, type WatchRecord } from './history.js'
 import { isIn, type Model } from './model.js'
 import type { Sight } from './order.js'
 import { firstRevision } from './watch-stream.js'

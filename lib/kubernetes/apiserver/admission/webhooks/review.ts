@@ -1,5 +1,6 @@
 // Review: what a webhook is asked, and what its answer may be (apiserver, pkg/admission/plugin/webhook/request).
 
+import { decodeBase64 } from '../../../../runtime/std/index.js'
 import { type ApiObject, type DeleteOptions, type Json, parseJson, type Status } from '../../../object/index.js'
 import { userInfoOf } from '../../authentication/user.js'
 import type { Attributes, Named } from '../attributes.js'
@@ -112,7 +113,7 @@ export function judgementOf(body: unknown, version: string, uid: string, mutates
 /** Of a JSON Patch in base64. A text says why it is none. */
 function operationsOf(patch: string): Json[] | string {
   try {
-    const operations = parseJson(new TextDecoder().decode(Uint8Array.from(atob(patch), character => character.charCodeAt(0)))) ?? []
+    const operations = parseJson(new TextDecoder().decode(decodeBase64(patch))) ?? []
     if (Array.isArray(operations) && operations.every(isRecord)) return operations as Json[]
     return `json: cannot unmarshal ${Array.isArray(operations) ? 'an item' : typeof operations} into Go value of type jsonpatch.Patch`
   } catch (error) {

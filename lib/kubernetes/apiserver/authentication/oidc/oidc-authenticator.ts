@@ -3,6 +3,7 @@
 // Guarantee: nothing that a token says counts before its signature is known to be its issuer's.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import { decodeBase64Url } from '../../../../runtime/std/index.js'
 import type { ServerContext } from '../../context/context.js'
 import type { IssuerSettings } from '../configuration.js'
 import type { Authenticating, AuthenticatorSettings } from '../token-authenticator.js'
@@ -54,8 +55,7 @@ export class OidcAuthenticator implements TokenAuthenticator {
 
 function decoded(text: string): Claims | undefined {
   try {
-    const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
-    const value: unknown = JSON.parse(new TextDecoder().decode(Uint8Array.from(binary, char => char.charCodeAt(0))))
+    const value: unknown = JSON.parse(new TextDecoder().decode(decodeBase64Url(text)))
     return typeof value === 'object' && value !== null ? (value as Claims) : undefined
   } catch {
     return undefined

@@ -4,6 +4,7 @@
 // A token is as good as what it is bound to: when its account, pod, secret or node is gone, it is nobody's.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
+import { decodeBase64Url, encodeBase64Url } from '../../../../runtime/std/index.js'
 import { clusterDomain, type Pod } from '../../../kinds/index.js'
 import { type ApiObject, parseTime } from '../../../object/index.js'
 import { keyOf } from '../../resources/catalogue.js'
@@ -149,16 +150,11 @@ export function nodeOf(reader: CacheReader, { spec }: Pod): Reference | undefine
   return uid === undefined ? undefined : { name: spec.nodeName as string, uid }
 }
 
-const encoded = (value: object): string => {
-  let binary = ''
-  for (const byte of new TextEncoder().encode(JSON.stringify(value))) binary += String.fromCharCode(byte)
-  return btoa(binary).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
-}
+const encoded = (value: object): string => encodeBase64Url(new TextEncoder().encode(JSON.stringify(value)))
 
 function decoded(text: string): Claims | undefined {
   try {
-    const binary = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
-    return JSON.parse(new TextDecoder().decode(Uint8Array.from(binary, char => char.charCodeAt(0)))) as Claims
+    return JSON.parse(new TextDecoder().decode(decodeBase64Url(text))) as Claims
   } catch {
     return undefined
   }

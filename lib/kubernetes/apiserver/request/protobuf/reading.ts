@@ -3,6 +3,7 @@
 // Unknown fields are passed over, as protobuf wants it; what is damaged throws a WireFault.
 
 import { type Reader, WireFault } from '../../../../runtime/protobuf/index.js'
+import { encodeBase64 } from '../../../../runtime/std/index.js'
 import { formatMicroTime, formatTime, type Json, parseJson, setOwn } from '../../../object/index.js'
 import type { Field, Message } from './messages.js'
 
@@ -95,7 +96,7 @@ function readValue(reader: Reader, { type, message }: Field, depth: number): Jso
     case 'm':
       return readMessage(reader, message as Message, reader.delimited(), depth + 1)
     case 'y':
-      return base64(readBytes(reader))
+      return encodeBase64(readBytes(reader))
     case 'q':
       return readTexts(reader)[0] ?? ''
     case 'l':
@@ -187,10 +188,4 @@ function readEither(reader: Reader, type: string, message: Message, depth: numbe
     else list.push(type === 'P' ? readText(reader) : readMessage(reader, message, reader.delimited(), depth))
   })
   return schema ?? (type === 'B' ? allows : list)
-}
-
-function base64(bytes: Uint8Array): string {
-  let binary = ''
-  for (const byte of bytes) binary += String.fromCharCode(byte)
-  return btoa(binary)
 }

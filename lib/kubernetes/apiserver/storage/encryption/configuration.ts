@@ -5,6 +5,7 @@
 // every server know it, put it first, write all objects anew, take the old one out.
 
 import type { Cipher } from '../../../../io/crypto/index.js'
+import { binaryOfBase64 } from '../../../../runtime/std/index.js'
 import { Fields } from '../../../object/index.js'
 import type { KmsSettings } from './kms.js'
 
@@ -115,21 +116,13 @@ function keysOf(fields: Fields, cipher: KeyedCipher): Provider[] {
     const name = key.text('name')
     const secret = key.text('secret')
     if (name === '') key.fault('name', 'is missing')
-    const bytes = lengthOf(secret)
+    const bytes = binaryOfBase64(secret)?.length
     if (secret === '') key.fault('secret', 'is missing')
     else if (bytes === undefined) key.fault('secret', 'must be in base64')
     else if (!lengths.includes(bytes)) key.fault('secret', `has ${bytes} bytes, and must have ${lengths.join(', ')}`)
     key.end()
     return { prefix: `${encryptedHead}${cipher}:v1:${name}:`, cipher, secret }
   })
-}
-
-function lengthOf(secret: string): number | undefined {
-  try {
-    return atob(secret).length
-  } catch {
-    return undefined
-  }
 }
 
 // Resources ----------------------------------------------------------------------------------------

@@ -5,6 +5,7 @@
 
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
+import { concatBytes } from '../../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../../store/storage/index.js'
 import type { ServerContext } from '../../context/context.js'
 import { type Catalogue, registryRoot } from '../../resources/catalogue.js'
@@ -120,7 +121,7 @@ export class EncryptionTransformer {
       }
       const value = yield* this.#encrypt(provider, op.key, op.value)
       if (typeof value === 'string') return value
-      made.push({ ...op, value: joined(encoder.encode(provider.prefix), value) })
+      made.push({ ...op, value: concatBytes([encoder.encode(provider.prefix), value]) })
     }
     return made
   }
@@ -291,10 +292,3 @@ const brace = 123
 
 /** JSON, as it is stored here, or upstream's protobuf. */
 const isObject = (bytes: Uint8Array): boolean => bytes[0] === brace || decoder.decode(bytes.subarray(0, 4)) === 'k8s\0'
-
-function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(a.length + b.length)
-  bytes.set(a)
-  bytes.set(b, a.length)
-  return bytes
-}

@@ -7,7 +7,7 @@
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { localGrpcPort } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import { Sha256 } from '../../../../runtime/std/index.js'
+import { decodeBase64, encodeBase64, Sha256 } from '../../../../runtime/std/index.js'
 import { formatTime } from '../../../object/index.js'
 import type { ServerContext } from '../../context/context.js'
 import { makeUid } from '../../resources/uid.js'
@@ -144,7 +144,7 @@ export class KmsPlugin {
   *#made(): Flow<WritingKey | string> {
     const key = yield* ask(this.#ctx.port(cryptoPort), this.settings.timeoutMs, 'key')
     if (!key.ok) return key.error.detail
-    const plaintext = Uint8Array.from(atob(key.value), one => one.charCodeAt(0))
+    const plaintext = decodeBase64(key.value)
     const encrypted = yield* this.#call<EncryptedKey>('Encrypt', { plaintext, uid: makeUid(this.#ctx) })
     if (typeof encrypted === 'string') return `failed to encrypt DEK, error: ${encrypted}`
     return encryptedKeyFault(encrypted) || { ...encrypted, secret: key.value }
@@ -172,7 +172,7 @@ export class KmsPlugin {
       this.#isMissed ||= isAway.test(answer)
       return `failed to decrypt DEK, error: ${answer}`
     }
-    const secret = btoa(String.fromCharCode(...answer.plaintext))
+    const secret = encodeBase64(answer.plaintext)
     this.#remember(name, secret)
     return { cipher, secret }
   }
@@ -200,8 +200,7 @@ export class KmsPlugin {
 export const dataKeyOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, keyID }: Envelope): string =>
   nameOf(type, encryptedDEKSource, keyID)
 
-const nameOf = (type: number, ciphertext: Uint8Array, keyId: string): string =>
-  `${type} ${btoa(String.fromCharCode(...ciphertext))} ${keyId}`
+const nameOf = (type: number, ciphertext: Uint8Array, keyId: string): string => `${type} ${encodeBase64(ciphertext)} ${keyId}`
 
 function hashOf(text: string): string {
   const digest = new Sha256().add(new TextEncoder().encode(text)).digest()

@@ -6,7 +6,7 @@
 //
 // A large object comes from the store packed (lib/runtime/std/packed.ts), and is kept so: as it is stored, without a resource version.
 
-import { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from '../../../../runtime/std/index.js'
+import { concatBytes, isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from '../../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, selectableFields } from '../../../kinds/index.js'
 import type { ApiObject } from '../../../object/index.js'
 import { readJson, withoutNulls, writeJson } from '../../../object/index.js'
@@ -74,7 +74,7 @@ export class EntryFormat {
   /** Without its resource version. */
   unspliced({ bytes, revision }: Entry): Uint8Array {
     const at = this.#head.length
-    return concatenated(bytes.subarray(0, at), bytes.subarray(at + revisionText(revision).length))
+    return concatBytes([bytes.subarray(0, at), bytes.subarray(at + revisionText(revision).length)])
   }
 
   /** What was stored, with its resource version. */
@@ -277,13 +277,6 @@ function endOfText(bytes: Uint8Array, start: number): number {
   let at = start + 1
   while (at < bytes.length && bytes[at] !== quoteMark) at += bytes[at] === backslash ? 2 : 1
   return at
-}
-
-function concatenated(a: Uint8Array, b: Uint8Array): Uint8Array {
-  const bytes = new Uint8Array(a.length + b.length)
-  bytes.set(a)
-  bytes.set(b, a.length)
-  return bytes
 }
 
 const revisionText = (revision: number): string => `"resourceVersion":"${revision}",`

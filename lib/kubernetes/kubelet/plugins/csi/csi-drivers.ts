@@ -7,10 +7,10 @@
 import type { FoldersProtocol } from '../../../../io/folders/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, type Ref, sleep } from '../../../../runtime/actor/index.js'
+import { decodeBase64 } from '../../../../runtime/std/index.js'
 import { type ApiClient, type ClientContext, isNotFound, resources } from '../../../client/index.js'
 import type { CSIDriver, SecretReference } from '../../../kinds/index.js'
 import { attachmentName, hexHash, isAttached, uniqueVolumeName } from '../../../volumes/index.js'
-import { base64Bytes } from '../../containers/environment.js'
 import { requestToken } from '../../pods/inputs.js'
 import { PluginCalls, type PluginMethod } from '../calls.js'
 import type { Plugin, PluginHandler } from '../registry.js'
@@ -289,7 +289,7 @@ export class CsiDrivers implements PluginHandler {
       const why = `failed to find the secret ${name} in the namespace ${namespace} with error: ${found.error.message}`
       throw new Fault(`fetching ${field} ${namespace}/${name} failed: ${plugin}: ${why}`)
     }
-    return Object.entries(found.value.data ?? {}).map(([key, value]) => ({ key, value: decoder.decode(base64Bytes(value)) }))
+    return Object.entries(found.value.data ?? {}).map(([key, value]) => ({ key, value: decoder.decode(decodeBase64(value)) }))
   }
 
   *#ask<T>(driver: string, method: PluginMethod, request: object): Flow<T> {

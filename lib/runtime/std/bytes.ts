@@ -1,0 +1,35 @@
+// Bytes: what a Uint8Array lacks in pure code, which has no Buffer.
+
+/** A single part is returned as it is, not copied. */
+export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
+  if (parts.length === 1) return parts[0] as Uint8Array
+  let length = 0
+  for (const part of parts) length += part.length
+  const bytes = new Uint8Array(length)
+  let at = 0
+  for (const part of parts) {
+    bytes.set(part, at)
+    at += part.length
+  }
+  return bytes
+}
+
+/** -1, 0 or 1, as Go's bytes.Compare. */
+export function compareBytes(a: Uint8Array, b: Uint8Array): number {
+  const shared = Math.min(a.length, b.length)
+  for (let at = 0; at < shared; at++) if (a[at] !== b[at]) return Math.sign((a[at] as number) - (b[at] as number))
+  return Math.sign(a.length - b.length)
+}
+
+export const equalBytes = (a: Uint8Array, b: Uint8Array): boolean => a === b || (a.length === b.length && compareBytes(a, b) === 0)
+
+export const hexOf = (bytes: Uint8Array): string => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('')
+
+const chunkBytes = 8192 // The engine's stack limits the arguments of one call.
+
+/** One character for each byte, as `atob` gives and `btoa` takes. */
+export function binaryText(bytes: Uint8Array): string {
+  let text = ''
+  for (let at = 0; at < bytes.length; at += chunkBytes) text += String.fromCharCode(...bytes.subarray(at, at + chunkBytes))
+  return text
+}

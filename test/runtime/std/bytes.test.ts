@@ -1,0 +1,28 @@
+// Bytes and base64 against Buffer.
+
+import t from 'tap'
+import * as std from '../../../lib/runtime/std/index.js'
+
+const samples = [0, 1, 2, 3, 4, 255, 8192, 200_000].map(length => Uint8Array.from({ length }, (_, at) => (at * 67 + length) % 256))
+
+t.test('bytes as text, and back', async t => {
+  for (const bytes of samples) {
+    const [plain, ofUrls, hex] = (['base64', 'base64url', 'hex'] as const).map(form => Buffer.from(bytes).toString(form))
+    t.strictSame([std.encodeBase64(bytes), std.encodeBase64Url(bytes), std.hexOf(bytes)], [plain, ofUrls, hex])
+    t.ok(Buffer.from(bytes).equals(std.decodeBase64(plain as string)))
+    t.ok(Buffer.from(bytes).equals(std.decodeBase64Url(ofUrls as string)))
+  }
+  t.throws(() => std.decodeBase64('a-b_'))
+  t.strictSame(['aGk=', 'a', '*'].map(std.binaryOfBase64), ['hi', undefined, undefined])
+})
+
+t.test('joined and compared', async t => {
+  t.ok(Buffer.concat(samples).equals(std.concatBytes(samples)))
+  const all = [[], [0], [0, 0], [0, 9], [1], [1]].map(bytes => Uint8Array.from(bytes))
+  const table = <T>(of: (a: Uint8Array, b: Uint8Array) => T): T[][] => all.map(a => all.map(b => of(a, b)))
+  t.strictSame(table(std.compareBytes), table(Buffer.compare))
+  t.strictSame(
+    table(std.equalBytes),
+    table((a, b) => Buffer.from(a).equals(b))
+  )
+})
