@@ -6,6 +6,7 @@ export { binaryText, compareBytes, concatBytes, equalBytes, hexOf } from './byte
 export { Chain, type ChainMember, unlink } from './chain.js'
 export { compacted, expanded, expandedLength } from './compact.js'
 export { crc32c } from './crc32c.js'
+export { type Der, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
 export { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from './exposition.js'
 export { Heap, type HeapMember } from './heap.js'

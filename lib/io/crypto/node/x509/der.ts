@@ -1,30 +1,13 @@
 // DER: the bytes that certificates are written in (ITU-T X.690): a tag, a length, a content. As much of it as certificates take.
 
-/** One value, and where it was read, the values in it. */
-export interface Der {
-  readonly tag: number
-  readonly content: Buffer
-  /** With its tag and length. */
-  readonly bytes: Buffer
-}
+import { type Der as DerOf, derTags, readDer } from '../../../../runtime/std/index.js'
+
+export type Der = DerOf<Buffer>
 
 const shortMax = 127 // Longer contents say first how many bytes their length takes.
 const yearOfLongTimes = 2050 // RFC 5280 §4.1.2.5: from then on a year has four digits.
 
-const lengthBytesMax = 4
-
-export const tags = {
-  boolean: 1,
-  integer: 2,
-  bits: 3,
-  octets: 4,
-  none: 5,
-  oid: 6,
-  text: 12,
-  printable: 19,
-  sequence: 0x30,
-  set: 0x31
-} as const
+export const tags = derTags
 
 export function der(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts)
@@ -69,17 +52,8 @@ export function time(date: Date): Buffer {
 
 /** The values that stand one after the other. Throws if the last is cut off. */
 export function read(bytes: Buffer): readonly Der[] {
-  const values: Der[] = []
-  for (let at = 0; at < bytes.length; ) {
-    const short = bytes[at + 1] ?? 0
-    const digits = short > shortMax ? short & 0x7f : 0
-    if (short === 0x80 || digits > lengthBytesMax || at + 2 + digits > bytes.length) throw new Error('it is no DER')
-    const from = at + 2 + digits
-    const to = from + (digits === 0 ? short : bytes.readUIntBE(at + 2, digits))
-    if (to > bytes.length) throw new Error('it is no DER')
-    values.push({ tag: bytes[at] as number, content: bytes.subarray(from, to), bytes: bytes.subarray(at, to) })
-    at = to
-  }
+  const values = readDer(bytes)
+  if (values === undefined) throw new Error('it is no DER')
   return values
 }
 

@@ -1,0 +1,40 @@
+// DER: reads the bytes that certificates and their requests are written in (ITU-T X.690): a tag, a length, a content.
+
+export interface Der<Bytes extends Uint8Array = Uint8Array> {
+  readonly tag: number
+  readonly content: Bytes
+  /** With its tag and length. */
+  readonly bytes: Bytes
+}
+
+export const derTags = {
+  boolean: 1,
+  integer: 2,
+  bits: 3,
+  octets: 4,
+  none: 5,
+  oid: 6,
+  text: 12,
+  printable: 19,
+  sequence: 0x30,
+  set: 0x31
+} as const
+
+const longForm = 0x80 // From here on, the byte says how many bytes the length takes.
+const lengthBytesMax = 4
+
+/** The values that stand one after the other; undefined if they do not fill the bytes exactly. */
+export function readDer<Bytes extends Uint8Array>(bytes: Bytes): Der<Bytes>[] | undefined {
+  const values: Der<Bytes>[] = []
+  for (let at = 0; at < bytes.length; ) {
+    const first = bytes[at + 1] ?? longForm
+    const digits = Math.max(0, first - longForm)
+    if (first === longForm || digits > lengthBytesMax) return undefined
+    const from = at + 2 + digits
+    const to = from + (digits === 0 ? first : bytes.subarray(at + 2, from).reduce((length, digit) => length * 256 + digit, 0))
+    if (to > bytes.length) return undefined
+    values.push({ tag: bytes[at] as number, content: bytes.subarray(from, to) as Bytes, bytes: bytes.subarray(at, to) as Bytes })
+    at = to
+  }
+  return values
+}
