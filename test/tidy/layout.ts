@@ -89,7 +89,7 @@ const state = of('store', 'storage mvcc member')
 
 /** From the bottom up: a folder imports only folders that stand before it in this table. */
 export const layout: Readonly<Record<string, Folder>> = {
-  'lib/runtime/std': { imports: [] },
+  'lib/runtime/std': { imports: [], packages: ['@noble/hashes'] },
   'lib/runtime/actor': { imports: ['lib/runtime/std'] },
   'lib/runtime/trace': { imports: [] },
   'lib/runtime/protobuf': { imports: ['lib/runtime/std'] },

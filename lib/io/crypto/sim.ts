@@ -2,7 +2,7 @@
 // no processor, and say nothing of how hard a password is to guess.
 
 import { type Actor, type Flow, refuse, sleep } from '../../runtime/actor/index.js'
-import { Sha256 } from '../../runtime/std/index.js'
+import { hexOf, sha256 } from '../../runtime/std/index.js'
 import { type CryptoProtocol, tokenLength, tokenLetters } from './protocol.js'
 
 const hashMs = 5
@@ -45,8 +45,4 @@ export function secretsPortOf(): Actor<CryptoProtocol, void, null> {
 
 const signatureOf = (keyPem: string, text: string): string => hashOf(keyPem, text).replace(/^.*\$/s, '')
 
-function hashOf(salt: string, password: string): string {
-  const hash = new Sha256()
-  hash.add(new TextEncoder().encode(`${salt} ${password}`))
-  return `sha256$${salt}$${[...hash.digest()].map(byte => byte.toString(16).padStart(2, '0')).join('')}`
-}
+const hashOf = (salt: string, password: string): string => `sha256$${salt}$${hexOf(sha256(`${salt} ${password}`))}`

@@ -1,17 +1,14 @@
 // Attaching: what the controller that attaches volumes, kubelets and drivers must call the same (pkg/volume/csi).
 
-import { Sha256 } from '../../runtime/std/index.js'
+import { hexOf, sha256 } from '../../runtime/std/index.js'
 import type { CSIDriver, PersistentVolume } from '../kinds/index.js'
-
-const encoder = new TextEncoder()
 
 /** `csi-…`: what a hash of these texts is called. */
 export function hashName(...texts: readonly string[]): string {
   return `csi-${hexHash(...texts)}`
 }
 
-export const hexHash = (...texts: readonly string[]): string =>
-  [...new Sha256().add(encoder.encode(texts.join(''))).digest()].map(byte => byte.toString(16).padStart(2, '0')).join('')
+export const hexHash = (...texts: readonly string[]): string => hexOf(sha256(texts.join('')))
 
 /** Of the VolumeAttachment. */
 export const attachmentName = ({ spec: { csi } }: PersistentVolume, node: string): string =>

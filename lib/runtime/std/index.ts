@@ -29,5 +29,5 @@ export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHea
 export { printable, printableLine } from './printable.js'
 export { forkSeed, integerBelow, type Random, seededRandom } from './random.js'
 export { encodingOf, savedText, textIn } from './saved-text.js'
-export { Sha256 } from './sha256.js'
+export { newSha256, sha256 } from './sha256.js'
 export { utf8Text } from './utf8.js'

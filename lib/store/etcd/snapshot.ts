@@ -4,7 +4,7 @@
 
 import { type GrpcCall, grpcCodes } from '../../io/grpc/index.js'
 import { type Failure, type Flow, sleep } from '../../runtime/actor/index.js'
-import { Sha256 } from '../../runtime/std/index.js'
+import { newSha256 } from '../../runtime/std/index.js'
 import { statusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
 import type { OpenStream, Streaming } from './method.js'
@@ -32,7 +32,7 @@ function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isSt
   const failed = (error: Failure): void => gateway.finish(call.id, statusOf(error))
   const fresh = yield* gateway.ask(call, 'read', 'freshSnapshot')
   if (!fresh.ok) return failed(fresh.error)
-  const hash = new Sha256()
+  const hash = newSha256()
   const send = (blob: Uint8Array, remainingBytes: number): void =>
     gateway.send(
       [call.id],
@@ -47,7 +47,7 @@ function* sendSnapshot(gateway: Gateway, call: GrpcCall, reader: { readonly isSt
     index = part.value.index // At offset 0 a newer one may be given.
     fileBytes = part.value.fileBytes
     if (bytes.length === 0) return gateway.finish(call.id, { code: grpcCodes.dataLoss, text: `the snapshot at ${index} ends early` })
-    hash.add(bytes)
+    hash.update(bytes)
     for (let at = 0; at < bytes.length; at += blobBytesMax) {
       const blob = bytes.subarray(at, at + blobBytesMax)
       offset += blob.length

@@ -1,7 +1,7 @@
 // Clients of the API in agnhost: they go by what a pod finds in /var/run/secrets/kubernetes.io/serviceaccount.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
-import { decodeBase64Url, encodeBase64, Sha256 } from '../../../runtime/std/index.js'
+import { decodeBase64Url, encodeBase64, sha256 } from '../../../runtime/std/index.js'
 import { Arguments } from '../arguments.js'
 import type { Process, Running } from '../program.js'
 import { ending } from '../web/answers.js'
@@ -11,14 +11,13 @@ const oidcTokenFile = '/var/run/secrets/tokens/sa-token'
 const audience = 'oidc-discovery-test'
 const timeoutMs = 10_000
 const decoder = new TextDecoder()
-const encoder = new TextEncoder()
 
 function* tokenIn(process: Process, file: string): Flow<string | undefined> {
   const entry = yield* process.look(file)
   return entry?.kind === 'file' ? decoder.decode(entry.bytes) : undefined
 }
 
-const digest = (token: string): string => encodeBase64(new Sha256().add(encoder.encode(`salt|Bearer ${token}`)).digest())
+const digest = (token: string): string => encodeBase64(sha256(`salt|Bearer ${token}`))
 
 /** Undefined: it was not answered with 200. */
 function* ask(process: Process, path: string, token: string | undefined): Flow<string | undefined> {

@@ -2,7 +2,7 @@
 //
 // They are written when they are asked for, and not kept: what is kept is a hash of what each kind says, by which clients know a document.
 
-import { crc32c, Sha256 } from '../../../runtime/std/index.js'
+import { crc32c, hexOf, sha256 } from '../../../runtime/std/index.js'
 import type { Kind } from '../../kinds/index.js'
 import { documentOf } from '../../openapi/index.js'
 import type { Catalogue, Resource } from '../resources/catalogue.js'
@@ -54,8 +54,4 @@ function checksum({ schema, openApi }: Kind): string {
   return `${said.length} ${crc32c(said)}`
 }
 
-export function hashOf(text: string): string {
-  let hex = ''
-  for (const byte of new Sha256().add(encoder.encode(text)).digest()) hex += byte.toString(16).padStart(2, '0')
-  return hex.toUpperCase()
-}
+export const hashOf = (text: string): string => hexOf(sha256(text)).toUpperCase()

@@ -2,7 +2,7 @@
 //
 // Only what is really served is named: subresources of a kind that are not built are left out.
 
-import { encodeBase64, Sha256 } from '../../../runtime/std/index.js'
+import { encodeBase64, sha256 } from '../../../runtime/std/index.js'
 import { apiVersionOf, type Kind, type Subresource } from '../../kinds/index.js'
 import type { Aggregating } from '../aggregation/forwarding.js'
 import { type MediaType, parseAccept } from '../request/negotiation.js'
@@ -157,7 +157,7 @@ const byName = (a: { readonly name: string }, b: { readonly name: string }): num
 
 /** As upstream (endpoints/discovery/storageversionhash.go): of the group, version and kind that are stored. */
 function storageVersionHash({ group, version, kind }: Kind): string {
-  const digest = new Sha256().add(new TextEncoder().encode(`${group}/${version}/${kind}`)).digest()
+  const digest = sha256(`${group}/${version}/${kind}`)
   return encodeBase64(digest.subarray(0, hashBytes))
 }
 

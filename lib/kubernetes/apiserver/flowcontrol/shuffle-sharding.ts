@@ -1,14 +1,13 @@
 // Shuffle sharding: which queues a flow may use, so that two flows seldom share all of theirs (apiserver, pkg/util/shufflesharding).
 
-import { Sha256 } from '../../../runtime/std/index.js'
+import { sha256 } from '../../../runtime/std/index.js'
 
-const encoder = new TextEncoder()
 const hashBytes = 8
 
 /** `size` different ones of that many queues, always the same for a flow. */
 export function shuffleShard(flow: string, queues: number, size: number): readonly number[] {
   let entropy = 0n
-  for (const byte of new Sha256().add(encoder.encode(flow)).digest().subarray(0, hashBytes)) entropy = (entropy << 8n) | BigInt(byte)
+  for (const byte of sha256(flow).subarray(0, hashBytes)) entropy = (entropy << 8n) | BigInt(byte)
   const left = Array.from({ length: queues }, (_, index) => index)
   const hand: number[] = []
   for (let count = Math.min(size, queues); count > 0; count--) {

@@ -1,6 +1,6 @@
 // Bootstrap token: what a Secret of type `bootstrap.kubernetes.io/token` says, and a signature by it. Pure. Upstream's k8s.io/cluster-bootstrap.
 
-import { encodeBase64Url, Sha256 } from '../../../runtime/std/index.js'
+import { concatBytes, encodeBase64Url, sha256 } from '../../../runtime/std/index.js'
 import type { Secret } from '../../kinds/index.js'
 import { type ApiObject, parseTime } from '../../object/index.js'
 
@@ -46,19 +46,7 @@ const blockBytes = 64
 /** RFC 2104. Tokens are shorter than a block. */
 function hmac(key: Uint8Array, text: Uint8Array): Uint8Array {
   const padded = new Uint8Array(blockBytes)
-  padded.set(key.length > blockBytes ? digest(key) : key)
-  const inner = digest(
-    padded.map(byte => byte ^ 0x36),
-    text
-  )
-  return digest(
-    padded.map(byte => byte ^ 0x5c),
-    inner
-  )
-}
-
-function digest(...parts: readonly Uint8Array[]): Uint8Array {
-  const hash = new Sha256()
-  for (const part of parts) hash.add(part)
-  return hash.digest()
+  padded.set(key.length > blockBytes ? sha256(key) : key)
+  const inner = sha256(concatBytes([padded.map(byte => byte ^ 0x36), text]))
+  return sha256(concatBytes([padded.map(byte => byte ^ 0x5c), inner]))
 }

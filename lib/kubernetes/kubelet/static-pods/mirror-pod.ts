@@ -1,7 +1,7 @@
 // MirrorPod: the pod by which the API shows a static pod (pkg/kubelet/config/common.go). Its hash says whether it is still what its manifest says.
 
 import type { TextFile } from '../../../io/text-files/index.js'
-import { Sha256 } from '../../../runtime/std/index.js'
+import { hexOf, sha256 } from '../../../runtime/std/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { formatMicroTime, writeJson } from '../../object/index.js'
 import { objectsIn } from './manifests.js'
@@ -73,10 +73,4 @@ function mirrorOf({ metadata, spec }: Mirror, source: PodSource, hash: string, n
   }
 }
 
-function digestOf(text: string): string {
-  const digest = new Sha256().add(new TextEncoder().encode(text)).digest()
-  return [...digest]
-    .map(byte => byte.toString(16).padStart(2, '0'))
-    .join('')
-    .slice(0, hashLetters)
-}
+const digestOf = (text: string): string => hexOf(sha256(text)).slice(0, hashLetters)

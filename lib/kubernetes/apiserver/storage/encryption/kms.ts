@@ -7,7 +7,7 @@
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { localGrpcPort } from '../../../../io/local-grpc/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import { decodeBase64, encodeBase64, Sha256 } from '../../../../runtime/std/index.js'
+import { decodeBase64, encodeBase64, hexOf, sha256 } from '../../../../runtime/std/index.js'
 import { formatTime } from '../../../object/index.js'
 import type { ServerContext } from '../../context/context.js'
 import { makeUid } from '../../resources/uid.js'
@@ -202,7 +202,4 @@ export const dataKeyOf = ({ encryptedDEKSourceType: type, encryptedDEKSource, ke
 
 const nameOf = (type: number, ciphertext: Uint8Array, keyId: string): string => `${type} ${encodeBase64(ciphertext)} ${keyId}`
 
-function hashOf(text: string): string {
-  const digest = new Sha256().add(new TextEncoder().encode(text)).digest()
-  return text === '' ? '' : `sha256:${[...digest].map(byte => byte.toString(16).padStart(2, '0')).join('')}`
-}
+const hashOf = (text: string): string => (text === '' ? '' : `sha256:${hexOf(sha256(text))}`)
