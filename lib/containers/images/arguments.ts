@@ -1,5 +1,7 @@
 // Arguments: the flags of a command line as Go's programs take them: `--name value`, `--name=value`, `-name=value`. Pure.
 
+import { goDurationMs } from '../../runtime/std/index.js'
+
 export class Arguments {
   readonly #values = new Map<string, string>()
   readonly rest: readonly string[]
@@ -40,14 +42,5 @@ export class Arguments {
   }
 }
 
-const units: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-
-/** `1m30s` in milliseconds, as Go reads durations; undefined: it is none. */
-export function durationMs(text: string): number | undefined {
-  if (text === '0') return 0
-  if (!/^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$/.test(text)) return undefined
-  let sum = 0
-  for (const [, number, unit] of text.matchAll(/(\d+(?:\.\d+)?)(ns|us|µs|ms|s|m|h)/g))
-    sum += Number(number) * (units[unit as string] as number)
-  return sum
-}
+/** `1m30s` in milliseconds; undefined if it is no duration, or a negative one, for which no program here has a use. */
+export const durationMs = (text: string): number | undefined => (text.startsWith('-') ? undefined : goDurationMs(text))

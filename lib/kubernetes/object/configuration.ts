@@ -3,6 +3,7 @@
 // Who reads it asks for each field by name, and gets a value that is right or the default. What is wrong, and what nobody asked for, is told
 // with its path: nothing is accepted and ignored.
 
+import { goDurationMs } from '../../runtime/std/index.js'
 import { isMap } from './meta.js'
 
 export interface WholeRange {
@@ -11,7 +12,6 @@ export interface WholeRange {
 }
 
 const int32Max = 2 ** 31 - 1
-const unitsMs: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 1000, ms: 1 }
 
 export class Fields {
   readonly path: string
@@ -74,13 +74,9 @@ export class Fields {
   duration(name: string): number | undefined {
     const text = this.text(name)
     if (text === '') return undefined
-    if (!/^(\d+(\.\d+)?(h|ms|m|s))+$/.test(text)) {
-      this.fault(name, 'must be a duration, such as 15s')
-      return undefined
-    }
-    let sumMs = 0
-    for (const [, amount, unit = ''] of text.matchAll(/(\d+(?:\.\d+)?)(h|ms|m|s)/g)) sumMs += Number(amount) * (unitsMs[unit] as number)
-    return sumMs
+    const ms = text.startsWith('-') ? undefined : goDurationMs(text)
+    if (ms === undefined) this.fault(name, 'must be a duration, such as 15s')
+    return ms
   }
 
   texts(name: string): string[] {

@@ -1,16 +1,10 @@
 // Duration: lengths of time as people write them: `30s`, `5m`, `1h30m`, `250ms`.
 
-const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-const whole = /^(\d+(\.\d+)?(ms|s|m|h|d))+$/
-const part = /(\d+(?:\.\d+)?)(ms|s|m|h|d)/g
+import { goDurationMs, goUnits } from './go-duration.js'
 
-/** Milliseconds, or undefined if it is not a duration. */
-export function parseDuration(text: string): number | undefined {
-  if (!whole.test(text)) return undefined
-  let ms = 0
-  for (const [, amount, unit] of text.matchAll(part)) ms += Number(amount) * (unitMs[unit as string] as number)
-  return ms
-}
+/** Milliseconds of a duration as Go reads it, or of days; undefined if it is none, or negative. */
+export const parseDuration = (text: string): number | undefined =>
+  text.startsWith('-') ? undefined : goDurationMs(text, { ...goUnits, d: 86_400e9 })
 
 /** Short and rounded down: `1.2s`, `3m20s`, `2h5m`, `4d3h`. */
 export function formatDuration(ms: number): string {

@@ -4,6 +4,7 @@
 // here is what no verb looks at, or would misread; what a verb reads itself it checks itself. Parameters that no verb of upstream's has are
 // passed over, as there.
 
+import { goDurationMs } from '../../../runtime/std/index.js'
 import { errors, type FieldError, field, validateFieldManager } from '../../object/index.js'
 import { isApply } from './negotiation.js'
 import { flag, type Query, type ResourceRequest, type ResourceVerb } from './request-info.js'
@@ -30,19 +31,14 @@ function writeFaults(verb: ResourceVerb, query: Query, contentType: string | und
   return query.get('force') === undefined ? faults : [field.forbidden('force', 'may not be specified for non-apply patch'), ...faults]
 }
 
-const unitMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
-const quantity = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
-const duration = new RegExp(`^[-+]?(${quantity.source})+$`)
-
 /** How long the client still waits, by `timeout=1m30s`; without a limit if it says nothing, or nothing above 0. */
 export function timeoutOf(query: Query): number {
   const text = query.get('timeout')
   if (text === undefined || text === '') return Number.POSITIVE_INFINITY
-  if (!duration.test(text) && !/^[-+]?0$/.test(text)) {
+  const ms = goDurationMs(text)
+  if (ms === undefined) {
     const why = /\d$/.test(text) ? 'missing unit in' : 'invalid'
     throw errors.badRequest(`invalid timeout specified in the request URL - time: ${why} duration ${JSON.stringify(text)}`)
   }
-  let ms = 0
-  for (const [, amount, unit] of text.matchAll(quantity)) ms += Number(amount) * (unitMs[unit as string] as number)
-  return ms > 0 && !text.startsWith('-') ? ms : Number.POSITIVE_INFINITY
+  return ms > 0 ? ms : Number.POSITIVE_INFINITY
 }

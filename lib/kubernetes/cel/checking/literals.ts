@@ -1,8 +1,9 @@
 // Literals: what can be told of them before anything is evaluated, and upstream refuses: items of different types, and texts that are no
 // duration, timestamp or regular expression (cel-go, cel/validator.go).
 
+import { parseGoDuration } from '../../../runtime/std/index.js'
 import { compilePattern } from '../library/patterns.js'
-import { parseDuration, parseTimestamp } from '../library/time-text.js'
+import { parseTimestamp } from '../library/time-text.js'
 import type { Call, Expression } from '../syntax/expression.js'
 import type { SourceFault } from '../syntax/source.js'
 import type { Checked } from './checker.js'
@@ -12,7 +13,7 @@ const secondsMax = 253_402_300_799n
 const secondsMin = -62_135_596_800n
 
 const checks: Readonly<Record<string, (value: unknown) => boolean>> = {
-  duration: value => typeof value !== 'string' || parseDuration(value) !== undefined,
+  duration: value => typeof value !== 'string' || parseGoDuration(value) !== undefined,
   timestamp: value => {
     if (typeof value === 'bigint') return value >= secondsMin && value <= secondsMax
     return typeof value !== 'string' || parseTimestamp(value) !== undefined

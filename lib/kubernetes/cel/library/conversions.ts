@@ -1,11 +1,12 @@
 // Conversions between the types of CEL. What can't be converted is an error of the value, not of the rule.
 
+import { parseGoDuration } from '../../../runtime/std/index.js'
 import { typeOf } from '../values/kind.js'
 import { type Duration, Failure, type Timestamp, TypeValue, Uint, type Value } from '../values/value.js'
 import { formatDouble, parseDouble, parseInteger } from './numbers.js'
 import { duration, int, timestamp, uint } from './operators.js'
 import type { Library } from './signature.js'
-import { formatDuration, formatTimestamp, nanosPerSecond, parseDuration, parseTimestamp } from './time-text.js'
+import { formatDuration, formatTimestamp, nanosPerSecond, parseTimestamp } from './time-text.js'
 
 const same = <T extends Value>(value: T): T => value
 const fault = (from: string, to: string): Failure => new Failure(`type conversion error from '${from}' to '${to}'`)
@@ -75,7 +76,7 @@ export const conversions: Library = {
   duration: {
     '(duration) -> duration': same,
     '(string) -> duration': (value: string) => {
-      const nanos = parseDuration(value)
+      const nanos = parseGoDuration(value)
       return nanos === undefined ? fault('string', 'google.protobuf.Duration') : duration(nanos)
     }
   },

@@ -6,26 +6,6 @@ import { plain } from './numbers.js'
 
 export const nanosPerSecond = 1_000_000_000n
 const nanosPerMs = 1_000_000n
-/** No honest duration is longer. */
-const durationCharactersMax = 200
-
-const goUnits: Readonly<Record<string, number>> = { ns: 0, us: 3, µs: 3, μs: 3, ms: 6, s: 9 }
-const factors: Readonly<Record<string, bigint>> = { m: 60n, h: 3600n }
-
-/** Nanoseconds of `1h2m3.5s`; undefined if it is none. */
-export function parseDuration(text: string): bigint | undefined {
-  if (text.length > durationCharactersMax) return undefined
-  const [, sign, rest = ''] = /^([+-]?)(.*)$/s.exec(text) ?? []
-  if (rest === '0') return 0n
-  if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) return undefined
-  let nanos = 0n
-  for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(/(\d*)\.?(\d*)(ns|us|µs|μs|ms|s|m|h)/g)) {
-    const power = BigInt(goUnits[unit] ?? 9)
-    const unitNanos = 10n ** power * (factors[unit] ?? 1n)
-    nanos += BigInt(whole || 0) * unitNanos + (BigInt(fraction || 0) * unitNanos) / 10n ** BigInt(fraction.length)
-  }
-  return sign === '-' ? -nanos : nanos
-}
 
 /** In seconds: `3723.004s`. */
 export const formatDuration = ({ nanos }: Duration): string => `${plain(Number(nanos) / 1e9)}s`

@@ -1,9 +1,9 @@
 // Data: JSON as the values that its schema says (apiserver, pkg/cel/common/values.go). A part is converted when it is looked at.
 
-import { decodeBase64 } from '../../../runtime/std/index.js'
+import { decodeBase64, parseGoDuration } from '../../../runtime/std/index.js'
 import { deepEqual, isMap, parseTime, writeJson } from '../../object/index.js'
 import { type Type, types } from '../checking/typing.js'
-import { parseDuration, parseTimestamp } from '../library/time-text.js'
+import { parseTimestamp } from '../library/time-text.js'
 import { equals } from '../values/comparison.js'
 import type { Meter } from '../values/meter.js'
 import { Dictionary, Duration, type Entry, Failure, type Key, List, Structure, Timestamp, type Value } from '../values/value.js'
@@ -56,7 +56,7 @@ function integerOf(data: unknown): bigint | undefined {
 function textOf(text: string, format: string): Value {
   switch (format) {
     case 'duration': {
-      const nanos = parseDuration(text) ?? parseSpokenDuration(text)
+      const nanos = parseGoDuration(text) ?? parseSpokenDuration(text)
       return nanos === undefined ? new Failure(`Invalid duration ${text}`) : new Duration(nanos)
     }
     case 'date': {

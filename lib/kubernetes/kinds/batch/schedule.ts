@@ -1,6 +1,8 @@
 // Schedule: when a CronJob runs, in five fields (`*/5 8-17 * * mon-fri`) or by name (`@hourly`); faults in the words of the library that
 // upstream reads it with (github.com/robfig/cron).
 
+import { goDurationMs } from '../../../runtime/std/index.js'
+
 /** A time matches if each set has its part. Days: both have to match, unless both are said; then one is enough. */
 export interface Schedule {
   readonly minutes: ReadonlySet<number>
@@ -39,8 +41,6 @@ const descriptors: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *'
 }
 const everyPrefix = '@every '
-const duration = /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/
-const unitsMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, μs: 1e-3, ms: 1, s: 1000, m: 60_000, h: 3_600_000 }
 const zonePrefix = /^(?:CRON_)?TZ=(\S*)/
 
 /** Undefined: it is a schedule. */
@@ -77,10 +77,9 @@ export function parseSchedule(text: string): Schedule | { readonly everyMs: numb
 
 function parseEvery(schedule: string): { readonly everyMs: number } | string {
   const time = schedule.slice(everyPrefix.length)
-  if (!duration.test(time)) return `failed to parse duration ${schedule}: time: invalid duration ${JSON.stringify(time)}`
-  let ms = 0
-  for (const [, amount, unit = ''] of time.matchAll(/([\d.]+)([a-zµμ]+)/g)) ms += Number(amount) * (unitsMs[unit] ?? 0)
-  return { everyMs: time.startsWith('-') ? 1000 : Math.max(1000, Math.floor(ms / 1000) * 1000) }
+  const ms = goDurationMs(time)
+  if (ms === undefined) return `failed to parse duration ${schedule}: time: invalid duration ${JSON.stringify(time)}`
+  return { everyMs: Math.max(1000, Math.floor(ms / 1000) * 1000) }
 }
 
 /** Of `5`, `1-5`, `*` or `mon-fri`, each with `/2` behind it or without. */

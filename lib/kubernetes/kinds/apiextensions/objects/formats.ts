@@ -1,6 +1,7 @@
 // Formats: those of strings that upstream checks (apiextensions-apiserver, pkg/apiserver/validation/formats.go). Any other is ignored.
 
 import ipaddr from 'ipaddr.js'
+import { parseGoDuration } from '../../../../runtime/std/index.js'
 import { byteLength, dns1123LabelFaults, dns1123SubdomainFaults, parseTime } from '../../../object/index.js'
 import { isIPv4, isIPv6 } from '../../validation.js'
 
@@ -17,7 +18,6 @@ const uuid = (version = '[0-9a-f]', variant = '[0-9a-f]'): Check =>
 
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const time = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d+)?(?:[Zz]|[+-]\d\d:?\d\d)$/
-const goDuration = /^[+-]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/
 // Upstream looks for one anywhere in the text.
 const wordyDuration = /\d\s*(?:(?:ns|us|µs|ms|s|m|h|hr|d|w|wk)(?![A-Za-zµ])|nano|micro|milli|sec|min|hour|day|week)/i
 // A label alone has a dash at its second place or none: upstream's expression says so.
@@ -52,7 +52,7 @@ const checks: Readonly<Record<string, Check>> = {
   creditcard: text => creditCard.test(text.replace(/\D/g, '')),
   date: isDate,
   datetime: text => time.test(text) && parseTime(text) !== undefined,
-  duration: text => text === '0' || goDuration.test(text) || wordyDuration.test(text),
+  duration: text => parseGoDuration(text) !== undefined || wordyDuration.test(text),
   email: matching(/^(?:[^<>@]*<)?[^\s<>@]+@[^\s<>@]+>?$/),
   hexcolor: matching(/^#?(?:[0-9a-f]{3}|[0-9a-f]{6})$/i),
   hostname: text => byteLength(text) <= 255 && hostName.test(text) && text.split('.').every(label => byteLength(label) <= 63),
