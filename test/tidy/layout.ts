@@ -113,12 +113,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/names': { imports: [] },
   'lib/kubernetes/object': { imports: ['lib/runtime/std'] },
   'lib/kubernetes/yaml': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['yaml'] },
-  'lib/kubernetes/cel': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['ipaddr.js', 're2js'] },
+  'lib/kubernetes/cel': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], packages: ['re2js'] },
   'lib/kubernetes/openapi': { imports: ['lib/runtime/protobuf', ...of('kubernetes', 'names object')] },
   'lib/kubernetes/usage': { imports: ['lib/kubernetes/object'] },
   'lib/kubernetes/kinds': {
     imports: ['lib/runtime/std', ...of('kubernetes', 'gates names object usage cel')],
-    packages: ['ipaddr.js', 're2js']
+    packages: ['re2js']
   },
   'lib/kubernetes/health': { imports: [...base, 'lib/kubernetes/object'], types: ['lib/runtime/trace'] },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
@@ -136,10 +136,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     parts: ['framework', 'dra', 'volumes', 'cache', 'plugins', 'queue', 'config', 'schedule', 'extenders'],
     partsShareTypes: true // A plugin is handed the cache, whose parts answer in the framework's types.
   },
-  'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'], packages: ['ipaddr.js'] }, // Which nodes a pod fits.
+  'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] }, // Which nodes a pod fits.
   // It admits pods by the scheduler's measures.
   'lib/kubernetes/kubelet': { imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')] },
-  'lib/kubernetes/proxy': { imports: component, packages: ['ipaddr.js'] },
+  'lib/kubernetes/proxy': { imports: component },
 
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },

@@ -2,7 +2,7 @@
 //
 // Addresses are checked as upstream does with its gate StrictIPCIDRValidation: a leading zero means octal to some and nothing to others.
 
-import ipaddr from 'ipaddr.js'
+import { familyOf, formatIp, type Ip, isFour, isSame, parseCidr, parseIp, scopeOf } from '../../runtime/std/index.js'
 import {
   dns1123SubdomainFaults,
   type IntOrString,
@@ -74,9 +74,15 @@ export function checkDomainPath(faults: Faults, name: string, text = ''): void {
 const fourParts = /^\d{1,3}(?:\.\d{1,3}){3}$/
 const mappedForm = /^(?:0*:)*:?(?:ffff|FFFF):/
 
-export const isIPv4 = (text: string): boolean => fourParts.test(text) && ipaddr.IPv4.isValidFourPartDecimal(text)
-export const isCidr = (text: string): boolean => ipaddr.isValidCIDR(text)
-export const isIPv6 = (text: string): boolean => text.includes(':') && !text.includes('%') && ipaddr.IPv6.isValid(text)
+export const isIPv4 = (text: string): boolean => !text.includes(':') && parseIp(text) !== undefined
+export const isCidr = (text: string): boolean => parseCidr(text) !== undefined
+export const isIPv6 = (text: string): boolean => text.includes(':') && ipOf(text) !== undefined
+
+/** Leading zeros pass only where an IPv6 address ends in one of IPv4. */
+const ipOf = (text: string): Ip | undefined => (text.includes(':') ? parseCidr(`${text}/0`)?.address : parseIp(text))
+
+/** The text must be an address. */
+export const canonicalIP = (text: string): string => formatIp(ipOf(text) as Ip, familyOf(text))
 
 export function checkIP(faults: Faults, name: string, address = ''): void {
   if (isIPv4(address)) return
@@ -91,7 +97,7 @@ export function checkIP(faults: Faults, name: string, address = ''): void {
 
 /** Newer fields take an address in one form only. */
 export function checkCanonicalIP(faults: Faults, name: string, address: string): void {
-  const canonical = ipaddr.parse(address).toString()
+  const canonical = canonicalIP(address)
   if (canonical !== address) faults.invalid(name, address, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
@@ -103,43 +109,34 @@ const specialRanges: Readonly<Record<string, string>> = {
 
 /** An address that traffic of a service can go to (ValidateNonSpecialIP). */
 export function checkOrdinaryIP(faults: Faults, name: string, address = ''): void {
-  if (!isIPv4(address) && !isIPv6(address)) {
-    faults.invalid(name, address, 'must be a valid IP address')
-    return
-  }
-  const parsed = ipaddr.parse(address)
-  const range = parsed.range()
-  if (range === 'unspecified' || address === '0.0.0.0') faults.invalid(name, address, `may not be unspecified (${address})`)
-  const multicast = range === 'multicast' && (address.startsWith('224.0.0.') || /^ff.2:/i.test(address))
-  const detail = specialRanges[multicast ? 'linkLocalMulticast' : range]
+  const ip = ipOf(address)
+  if (ip === undefined) return faults.invalid(name, address, 'must be a valid IP address')
+  const scope = isFour(ip) && address.includes(':') ? undefined : scopeOf(ip)
+  if (scope === 'unspecified') faults.invalid(name, address, `may not be unspecified (${address})`)
+  const detail = specialRanges[scope ?? '']
   if (detail !== undefined) faults.invalid(name, address, detail)
 }
 
 export function checkCidr(faults: Faults, name: string, range: string): void {
-  if (!ipaddr.isValidCIDR(range)) faults.invalid(name, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')
+  if (!isCidr(range)) faults.invalid(name, range, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)')
 }
 
 /** The same of a newer field, which takes a range in one form only. */
 export function checkStrictCidr(faults: Faults, name: string, range: string): void {
-  if (!ipaddr.isValidCIDR(range)) return checkCidr(faults, name, range)
-  const [address, bits] = ipaddr.parseCIDR(range)
-  const isFour = address.kind() === 'ipv4'
-  const network = (isFour ? ipaddr.IPv4 : ipaddr.IPv6).networkAddressFromCIDR(range).toString()
-  const canonical = `${network}/${bits}`
-  if (isFour && !isIPv4(range.slice(0, range.indexOf('/')))) faults.invalid(name, range, 'must not have leading 0s in IP or prefix length')
-  else if (network !== address.toString()) faults.invalid(name, range, 'must not have bits set beyond the prefix length')
+  const cidr = parseCidr(range)
+  if (cidr === undefined) return checkCidr(faults, name, range)
+  const canonical = `${formatIp(cidr.first, cidr.family)}/${cidr.size}`
+  if (cidr.family === 'IPv4' && !isIPv4(range.slice(0, range.indexOf('/'))))
+    faults.invalid(name, range, 'must not have leading 0s in IP or prefix length')
+  else if (!isSame(cidr.first, cidr.address)) faults.invalid(name, range, 'must not have bits set beyond the prefix length')
   else if (canonical !== range) faults.invalid(name, range, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 
 /** An address with the size of its network, in its one canonical form (IsValidInterfaceAddress). */
 export function checkInterfaceAddress(faults: Faults, text: string): void {
-  const slash = text.lastIndexOf('/')
-  const address = text.slice(0, slash)
-  const plain = address.split('.').map(Number).join('.') // Leading zeros are read as if they were not there.
-  if (!ipaddr.isValidCIDR(`${address.includes(':') ? address : plain}${text.slice(slash)}`)) {
-    return faults.invalid('', text, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')
-  }
-  const canonical = `${address.includes(':') ? ipaddr.parse(address) : plain}/${Number(text.slice(slash + 1))}`
+  const cidr = parseCidr(text)
+  if (cidr === undefined) return faults.invalid('', text, 'must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)')
+  const canonical = `${formatIp(cidr.address, cidr.family)}/${cidr.size}`
   if (canonical !== text) faults.invalid('', text, `must be in canonical form (${JSON.stringify(canonical)})`)
 }
 

@@ -1,9 +1,9 @@
 // Warnings: what is accepted of an object and will not do what its author thinks, gathered on a walk through it, in upstream's words
 // (pkg/api/*/warnings.go).
 
-import ipaddr from 'ipaddr.js'
+import { formatIp, isFour, isSame, parseCidr } from '../../runtime/std/index.js'
 import { field } from '../object/index.js'
-import { isIPv4, isIPv6 } from './validation.js'
+import { canonicalIP, isIPv6 } from './validation.js'
 import { Walk } from './walk.js'
 
 const { quote } = field
@@ -25,8 +25,8 @@ export class Warnings extends Walk {
 
   /** An address that is right but not written as it should be (k8s.io/apimachinery, util/validation/ip.go). */
   address(name: string, address: string | undefined): void {
-    if (address === undefined || isIPv4(address) || !isIPv6(address)) return
-    const canonical = ipaddr.parse(address).toString()
+    if (address === undefined || !isIPv6(address)) return
+    const canonical = canonicalIP(address)
     if (canonical !== address)
       this.tell(name, `IPv6 address ${quote(address)} should be in RFC 5952 canonical format (${quote(canonical)})`)
   }
@@ -41,13 +41,14 @@ export class Warnings extends Walk {
 
   /** The same of a range. One whose address has bits beyond its prefix may be meant as the range or as the address. */
   range(name: string, text: string): void {
-    if (!ipaddr.isValidCIDR(text)) return
-    const { address, bits, isStandard } = legacyRange(text)
-    const isFour = address.kind() === 'ipv4'
-    const network = (isFour ? ipaddr.IPv4 : ipaddr.IPv6).networkAddressFromCIDR(`${address}/${bits}`).toString()
-    const range = `${network}/${bits}`
-    if (network !== address.toString()) {
-      const single = `${address}/${text.includes(':') ? 128 : 32}`
+    const cidr = parseCidr(text)
+    if (cidr === undefined) return
+    // As upstream reads it, an IPv4 range in the form of IPv6 is one of IPv4.
+    const family = isFour(cidr.first) ? 'IPv4' : 'IPv6'
+    const isStandard = family === cidr.family && (family === 'IPv6' || !/\b0\d/.test(text))
+    const range = `${formatIp(cidr.first)}/${family === 'IPv4' ? cidr.bits - 96 : cidr.bits}`
+    if (!isSame(cidr.first, cidr.address)) {
+      const single = `${formatIp(cidr.address, family)}/${text.includes(':') ? 128 : 32}`
       this.tell(name, `CIDR value ${quote(text)} is ambiguous in this context (should be ${quote(range)} or ${quote(single)}?)`)
     } else if (isStandard && range !== text) {
       this.tell(name, `IPv6 CIDR value ${quote(text)} should be in RFC 5952 canonical format (${quote(range)})`)
@@ -59,16 +60,6 @@ export class Warnings extends Walk {
 
 const warnOfAddress = (warnings: Warnings, address: string): void => warnings.address('', address)
 const warnOfRange = (warnings: Warnings, range: string): void => warnings.range('', range)
-
-/** As upstream reads it: leading zeros are not there, and an IPv4 range in the form of IPv6 is one of IPv4. */
-function legacyRange(text: string): { address: ipaddr.IPv4 | ipaddr.IPv6; bits: number; isStandard: boolean } {
-  const decimal = text.includes(':') ? text : text.replace(/\b0+(?=\d)/g, '')
-  const [address, bits] = ipaddr.parseCIDR(ipaddr.isValidCIDR(decimal) ? decimal : text)
-  if (address instanceof ipaddr.IPv6 && address.isIPv4MappedAddress() && bits >= 96) {
-    return { address: address.toIPv4Address(), bits: bits - 96, isStandard: false }
-  }
-  return { address, bits, isStandard: decimal === text }
-}
 
 /** Of the status of a Service or an Ingress. */
 export function balancerWarnings({ status }: { status?: { loadBalancer?: { ingress?: readonly { ip?: string }[] } } }): readonly string[] {

@@ -5,7 +5,7 @@
 // another node: what starts on the node itself never needs the detour that policy avoids. Hints count, if all ready endpoints have some and one is for this node, or for its zone.
 
 import type { Destination, Listener } from '../../io/sockets/index.js'
-import { joinHostPort } from '../../runtime/std/index.js'
+import { familyOf, joinHostPort } from '../../runtime/std/index.js'
 import type { EndpointSlice, Service, ServicePort } from '../kinds/index.js'
 import { endpointAt } from '../network/index.js'
 
@@ -111,8 +111,6 @@ interface Candidate extends Destination {
   readonly ready: boolean
   readonly servesWhileTerminating: boolean
 }
-
-const familyOf = (address: string): string => (address.includes(':') ? 'IPv6' : 'IPv4')
 
 function candidatesOf(port: ServicePort, slices: readonly EndpointSlice[], family: string): Candidate[] {
   const candidates = new Map<string, Candidate>() // While an endpoint moves between slices it is in both.

@@ -12,6 +12,7 @@ export { Durations, expositionType, type Family, formatFamilies, type Labels, ty
 export { goDurationMs, parseGoDuration } from './go-duration.js'
 export { Heap, type HeapMember } from './heap.js'
 export {
+  type Cidr,
   familyOf,
   formatIp,
   type Ip,
@@ -22,8 +23,10 @@ export {
   isInRange,
   isSame,
   joinHostPort,
+  parseCidr,
   parseIp,
   parseIpRange,
+  scopeOf,
   splitHostPort
 } from './ip.js'
 export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from './packed.js'

@@ -37,8 +37,9 @@ export function parseIp(text: string): Ip | undefined {
 
 export const isFour = ([first, second, third]: Ip): boolean => first === 0 && second === 0 && third === mapped
 
-export function formatIp(ip: Ip): string {
-  if (isFour(ip)) return [24, 16, 8, 0].map(shift => (ip[3] >>> shift) & 255).join('.')
+/** With `family`, an IPv4 address that was written as one of IPv6 stays so. */
+export function formatIp(ip: Ip, family?: IpFamily): string {
+  if (family !== 'IPv6' && isFour(ip)) return [24, 16, 8, 0].map(shift => (ip[3] >>> shift) & 255).join('.')
   const groups = ip.flatMap(word => [word >>> 16, word & 0xffff])
   const [from, count] = longestZeros(groups)
   const text = (part: readonly number[]): string => part.map(group => group.toString(16)).join(':')
@@ -57,10 +58,38 @@ export function parseIpRange(text: string): IpRange | undefined {
 
 export const isInRange = ({ first, bits }: IpRange, ip: Ip): boolean => isSame(masked(ip, bits), first)
 
+/** An address with the size of its network, as a field of Kubernetes has it. */
+export interface Cidr extends IpRange {
+  readonly address: Ip
+  readonly family: IpFamily
+  /** The number behind the slash. */
+  readonly size: number
+}
+
+/** Unlike all else here, it reads leading zeros, as decimal: older fields take them (k8s.io/utils, ParseCIDRSloppy). */
+export function parseCidr(text: string): Cidr | undefined {
+  const plain = text.replace(/(?<=^|[./])0+(?=\d+(?:[./]|$))|(?<=:)0+(?=\d+\.)/g, '')
+  const [host = '', size] = plain.split('/')
+  const [address, range] = [parseIp(host), parseIpRange(plain)]
+  return address && range && size !== undefined ? { ...range, address, family: familyOf(text), size: Number(size) } : undefined
+}
+
 /** `index`: below 2^32, and below the size of the range. */
 export const ipAt = ({ first }: IpRange, index: number): Ip => [first[0], first[1], first[2], (first[3] + index) >>> 0]
 
 export const isSame = (one: Ip, other: Ip): boolean => one.every((word, index) => word === other[index])
+
+/** What an address is set aside for, if anything: RFC 6890. */
+export function scopeOf(ip: Ip): 'unspecified' | 'loopback' | 'linkLocal' | 'linkLocalMulticast' | 'multicast' | undefined {
+  const [first, , , last] = ip
+  if (isFour(ip)) {
+    if (last >>> 28 === 0xe) return last >>> 8 === 0xe00000 ? 'linkLocalMulticast' : 'multicast'
+    return last >>> 24 === 0 ? 'unspecified' : last >>> 24 === 127 ? 'loopback' : last >>> 16 === 0xa9fe ? 'linkLocal' : undefined
+  }
+  if (first >>> 24 === 0xff) return ((first >>> 16) & 0xf) === 2 ? 'linkLocalMulticast' : 'multicast'
+  if (first >>> 22 === 0xfe80 >>> 6) return 'linkLocal'
+  return isSame(ip, [0, 0, 0, 0]) ? 'unspecified' : isSame(ip, [0, 0, 0, 1]) ? 'loopback' : undefined
+}
 
 function masked(ip: Ip, bits: number): Ip {
   const mask = (word: number, index: number): number => {

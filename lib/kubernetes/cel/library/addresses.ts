@@ -1,17 +1,15 @@
 // Addresses and networks (apiserver, pkg/cel/library/ip.go and cidr.go), read as strictly as Go's net/netip: no leading zeros, no zones, and no
 // IPv4 in IPv6.
 
-import ipaddr from 'ipaddr.js'
+import { formatIp, type Ip, type IpRange, isFour, isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
 import { Failure, Special, type Value } from '../values/value.js'
 import { type Library, typeNames } from './signature.js'
 
-type Parsed = ipaddr.IPv4 | ipaddr.IPv6
-
 export class Address extends Special {
   readonly type = typeNames.IP as (typeof typeNames)[string]
-  readonly address: Parsed
+  readonly address: Ip
 
-  constructor(address: Parsed) {
+  constructor(address: Ip) {
     super()
     this.address = address
   }
@@ -21,11 +19,11 @@ export class Address extends Special {
   }
 
   get text(): string {
-    return this.address.toString()
+    return formatIp(this.address)
   }
 
   override get size(): number {
-    return this.address.toByteArray().length
+    return isFour(this.address) ? 4 : 16
   }
 }
 
@@ -53,29 +51,25 @@ export class Network extends Special {
   }
 
   contains({ address }: Address): boolean {
-    return address.kind() === this.address.address.kind() && address.match(this.address.address as never, this.bits)
+    return isFour(address) === isFour(this.address.address) && isInRange(this.#range, address)
   }
 
   masked(): Network {
-    const bytes = this.address.address.toByteArray().map((byte, at) => {
-      const kept = Math.min(8, Math.max(0, this.bits - at * 8))
-      return byte & (0xff << (8 - kept)) & 0xff
-    })
-    return new Network(new Address(ipaddr.fromByteArray(bytes)), this.bits)
+    return new Network(new Address(this.#range.first), this.bits)
+  }
+
+  get #range(): IpRange {
+    return parseIpRange(this.text) as IpRange
   }
 }
 
-const fourParts = /^(?:(?:0|[1-9]\d{0,2})\.){3}(?:0|[1-9]\d{0,2})$/
-
 function parseAddress(text: string): Address | Failure {
-  const isFour = fourParts.test(text) && ipaddr.IPv4.isValid(text)
-  if (!isFour && !(text.includes(':') && ipaddr.IPv6.isValid(text))) {
+  const address = parseIp(text.includes(':') ? text.replace(/%[\da-z]+$/i, '') : text)
+  if (address === undefined) {
     return new Failure(`IP Address "${text}" parse error during conversion from string: ParseAddr("${text}"): unable to parse IP`)
   }
   if (text.includes('%')) return new Failure(`IP address "${text}" with zone value is not allowed`)
-  const address = ipaddr.parse(text)
-  const isMapped = address instanceof ipaddr.IPv6 && address.isIPv4MappedAddress()
-  return isMapped ? new Failure(`IPv4-mapped IPv6 address "${text}" is not allowed`) : new Address(address)
+  return isFour(address) && text.includes(':') ? new Failure(`IPv4-mapped IPv6 address "${text}" is not allowed`) : new Address(address)
 }
 
 function parseNetwork(text: string): Network | Failure {
@@ -86,18 +80,6 @@ function parseNetwork(text: string): Network | Failure {
   return new Failure(`network address parse error during conversion from string: netip.ParsePrefix("${text}"): unable to parse`)
 }
 
-const rangeOf = ({ address }: Address): string => address.range()
-
-function isGlobal(address: Address): boolean {
-  const range = rangeOf(address)
-  return !['unspecified', 'broadcast', 'loopback', 'multicast', 'linkLocal'].includes(range) && address.text !== '255.255.255.255'
-}
-
-function isLinkLocalMulticast({ address }: Address): boolean {
-  const [first, second, third] = address.toByteArray()
-  return address.kind() === 'ipv4' ? first === 224 && second === 0 && third === 0 : first === 0xff && ((second as number) & 0x0f) === 2
-}
-
 const when = <T extends Special>(parsed: T | Failure, then: (parsed: T) => Value): Value =>
   parsed instanceof Failure ? parsed : then(parsed)
 const containsNetwork = (outer: Network, inner: Network): boolean => outer.bits <= inner.bits && outer.contains(inner.address)
@@ -106,12 +88,12 @@ export const addresses: Library = {
   ip: { '(string) -> IP': parseAddress, 'CIDR.() -> IP': ({ address }: Network) => address },
   isIP: { '(string) -> bool': (text: string) => parseAddress(text) instanceof Address },
   'ip.isCanonical': { '(string) -> bool': (text: string) => when(parseAddress(text), address => address.text === text) },
-  family: { 'IP.() -> int': ({ address }: Address) => (address.kind() === 'ipv4' ? 4n : 6n) },
+  family: { 'IP.() -> int': ({ address }: Address) => (isFour(address) ? 4n : 6n) },
   isUnspecified: { 'IP.() -> bool': (address: Address) => address.text === '0.0.0.0' || address.text === '::' },
-  isLoopback: { 'IP.() -> bool': (address: Address) => rangeOf(address) === 'loopback' },
-  isLinkLocalMulticast: { 'IP.() -> bool': isLinkLocalMulticast },
-  isLinkLocalUnicast: { 'IP.() -> bool': (address: Address) => rangeOf(address) === 'linkLocal' },
-  isGlobalUnicast: { 'IP.() -> bool': isGlobal },
+  isLoopback: { 'IP.() -> bool': ({ address }: Address) => scopeOf(address) === 'loopback' },
+  isLinkLocalMulticast: { 'IP.() -> bool': ({ address }: Address) => scopeOf(address) === 'linkLocalMulticast' },
+  isLinkLocalUnicast: { 'IP.() -> bool': ({ address }: Address) => scopeOf(address) === 'linkLocal' },
+  isGlobalUnicast: { 'IP.() -> bool': ({ address, text }: Address) => scopeOf(address) === undefined && text !== '255.255.255.255' },
   string: { '(IP) -> string': ({ text }: Address) => text, '(CIDR) -> string': ({ text }: Network) => text },
   cidr: { '(string) -> CIDR': parseNetwork },
   isCIDR: { '(string) -> bool': (text: string) => parseNetwork(text) instanceof Network },

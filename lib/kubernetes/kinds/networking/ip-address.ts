@@ -1,12 +1,11 @@
 // IPAddress: an address that somebody has taken. It is the object's name.
 
-import ipaddr from 'ipaddr.js'
 import { names } from '../../names/index.js'
 import { type ApiObject, column, dns1123SubdomainFaults, type FieldError, nameColumn, pathSegmentFaults } from '../../object/index.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable, isIPv4, isIPv6 } from '../validation.js'
+import { canonicalIP, checkImmutable, isIPv4, isIPv6 } from '../validation.js'
 
 export interface IPAddress extends ApiObject {
   spec: { parentRef?: ParentReference }
@@ -44,7 +43,7 @@ export const ipAddressKind: Kind<IPAddress> = defineKind<IPAddress>({
 function addressFaults(name: string): readonly string[] {
   if (isIPv4(name)) return []
   if (!isIPv6(name)) return ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)']
-  const canonical = ipaddr.parse(name).toString()
+  const canonical = canonicalIP(name)
   return canonical === name ? [] : [`must be in canonical form (${JSON.stringify(canonical)})`]
 }
 

@@ -1,6 +1,6 @@
 // NetworkPolicy: who may talk to which pods.
 
-import ipaddr from 'ipaddr.js'
+import { isInRange, parseCidr } from '../../../runtime/std/index.js'
 import { names } from '../../names/index.js'
 import {
   type ApiObject,
@@ -122,13 +122,13 @@ function checkPeer(faults: Faults, { podSelector, namespaceSelector, ipBlock }: 
 function checkBlock(faults: Faults, { cidr = '', except }: NonNullable<NetworkPolicyPeer['ipBlock']>): void {
   if (cidr === '') return faults.required('cidr')
   checkCidr(faults, 'cidr', cidr)
-  if (!ipaddr.isValidCIDR(cidr)) return
-  const [network, bits] = ipaddr.parseCIDR(cidr)
+  const network = parseCidr(cidr)
+  if (network === undefined) return
   faults.each('except', except, (_faults, range) => {
     checkCidr(faults, '', range)
-    if (!ipaddr.isValidCIDR(range)) return
-    const [part, partBits] = ipaddr.parseCIDR(range)
-    const isWithin = part.kind() === network.kind() && part.match(network, bits) && partBits > bits
+    const part = parseCidr(range)
+    if (part === undefined) return
+    const isWithin = part.family === network.family && isInRange(network, part.address) && part.bits > network.bits
     if (!isWithin) faults.invalid('', range, 'must be a strict subset of `cidr`')
   })
 }

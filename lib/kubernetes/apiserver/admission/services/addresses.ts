@@ -1,6 +1,7 @@
 // Addresses of services: where they may be from, which are taken, and by whom. A ServiceCIDR that is ready is a range of them; an IPAddress says
 // who has one.
 
+import { familyOf } from '../../../../runtime/std/index.js'
 import { type IPAddress, ipAddressKind, type Service, type ServiceCIDR, serviceCIDRKind } from '../../../kinds/index.js'
 import { firstServiceRange } from '../../../names/index.js'
 import { formatTime, isBeingDeleted, isConditionTrue } from '../../../object/index.js'
@@ -24,8 +25,6 @@ export const addressLabels = (address: string): Record<string, string> => ({
 })
 
 const sizeMin = 8 // Upstream takes no addresses of a smaller range.
-
-export const familyOf = (address: string): 'IPv4' | 'IPv6' => (address.includes(':') ? 'IPv6' : 'IPv4')
 
 /** The families that services can have; the first is what they have if they do not say. */
 export const familiesOf = ({ ranges }: PluginContext): readonly string[] => ranges.serviceCidrs.map(familyOf)

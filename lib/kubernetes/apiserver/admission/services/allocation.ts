@@ -5,13 +5,13 @@
 // before validating admission, which sees it, and decided by the transaction.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { formatIp, integerBelow, parseIp } from '../../../../runtime/std/index.js'
+import { familyOf, formatIp, integerBelow, parseIp } from '../../../../runtime/std/index.js'
 import type { StoreOp } from '../../../../store/storage/index.js'
 import { type Service, settleFamilies } from '../../../kinds/index.js'
 import { type ApiObject, cloneJson, errors, type FieldError, field } from '../../../object/index.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
-import { addressPrefix, encodedAddress, familiesOf, familyOf, isAddressTaken, readyRanges } from './addresses.js'
+import { addressPrefix, encodedAddress, familiesOf, isAddressTaken, readyRanges } from './addresses.js'
 import { addressAt, type Cidr } from './cidr.js'
 import { portsOf, portsTxnPart, takenPorts } from './node-ports.js'
 

@@ -1,9 +1,8 @@
 // Formats: those of strings that upstream checks (apiextensions-apiserver, pkg/apiserver/validation/formats.go). Any other is ignored.
 
-import ipaddr from 'ipaddr.js'
 import { parseGoDuration } from '../../../../runtime/std/index.js'
 import { byteLength, dns1123LabelFaults, dns1123SubdomainFaults, parseTime } from '../../../object/index.js'
-import { isIPv4, isIPv6 } from '../../validation.js'
+import { isCidr, isIPv4, isIPv6 } from '../../validation.js'
 
 type Check = (text: string) => boolean
 
@@ -48,7 +47,7 @@ const isUri = (text: string): boolean =>
 const checks: Readonly<Record<string, Check>> = {
   bsonobjectid: matching(/^[0-9a-f]{24}$/i),
   byte: text => text !== '' && base64.test(text),
-  cidr: text => ipaddr.isValidCIDR(text),
+  cidr: isCidr,
   creditcard: text => creditCard.test(text.replace(/\D/g, '')),
   date: isDate,
   datetime: text => time.test(text) && parseTime(text) !== undefined,
