@@ -172,7 +172,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
   'lib/page/actions': { imports: [] },
   'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'client yaml')] },
-  'lib/page/stream': { imports: ['lib/runtime/trace'] },
+  'lib/page/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
   'lib/page/live': {
     imports: [
       ...ports,
@@ -191,7 +191,9 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('page', 'chronicle actions manifests')
     ]
   },
-  'lib/page/views': { imports: [...of('runtime', 'std trace'), ...api, ...of('kubernetes', 'health scheduler'), 'lib/page/chronicle'] },
+  'lib/page/views': {
+    imports: ['lib/runtime/std', ...of('runtime', 'std trace'), ...api, ...of('kubernetes', 'health scheduler'), 'lib/page/chronicle']
+  },
   // Runs in browsers, which have promises and clocks, and nothing of Node.
   'lib/page/web': {
     imports: [...of('runtime', 'std trace'), 'lib/proof/chaos', ...of('page', 'chronicle actions stream playground views')],

@@ -1,6 +1,7 @@
 // Discovery: the kinds an API serves now, each in the most preferred version that has it; and which of them a reference means.
 
 import type { Flow } from '../../runtime/actor/index.js'
+import { addTo } from '../../runtime/std/index.js'
 import { type ApiClient, groupResource, type Resource, type Result } from '../client/index.js'
 import { apiVersionOf } from '../object/index.js'
 
@@ -119,9 +120,7 @@ export class KindMap {
     const served = new Map<string, Discovered[]>()
     for (const resource of discovery.resources) {
       const apiVersion = apiVersionOf(resource)
-      const known = served.get(apiVersion)
-      if (known === undefined) served.set(apiVersion, [resource])
-      else known.push(resource)
+      addTo(served, apiVersion, resource)
     }
     const kept = [...this.#served].filter(([, [first]]) => first !== undefined && isInDoubt(discovery, first.group))
     this.#served = new Map([...kept, ...served])

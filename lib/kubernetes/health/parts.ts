@@ -1,6 +1,7 @@
 // Parts: what is wrong with the actors of a cluster, as they are and by what they show of themselves.
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
+import { addTo } from '../../runtime/std/index.js'
 import type { ActorLine, Problem } from './status.js'
 
 export interface Part {
@@ -27,9 +28,7 @@ export function partProblems(parts: readonly Part[]): Problem[] {
   const machines = new Map<string, Part[]>()
   for (const part of parts) {
     const name = machineOf(part.address)
-    const others = machines.get(name)
-    if (others === undefined) machines.set(name, [part])
-    else others.push(part)
+    addTo(machines, name, part)
   }
   return [...machines].flatMap(([name, own]): Problem[] => {
     if (name === 'root' || own.some(({ state }) => state === 'running')) return own.flatMap(part => problemsWith(part, own))

@@ -3,6 +3,7 @@
 // Guarantee: a whole number of 64 bits comes out as it went in. One beyond 2^53 is a bigint in between, whatever the types say; all others, and
 // so nearly all objects, are read and written by JSON.parse and JSON.stringify alone.
 
+import { endOfJsonString } from '../../runtime/std/index.js'
 import { setOwn } from './meta.js'
 import { wholeNumber } from './whole-number.js'
 
@@ -55,7 +56,7 @@ function readExactly(text: string): unknown {
       put(inner)
       open.push(inner)
     } else if (word === '"') {
-      const end = endOfText(text, found.index)
+      const end = endOfJsonString(text, found.index) + 1
       const value = JSON.parse(text.slice(found.index, end)) as string
       sign.lastIndex = end
       if (name === undefined && !Array.isArray(open[open.length - 1])) name = value
@@ -63,14 +64,6 @@ function readExactly(text: string): unknown {
     } else put(wholeForm.test(word) ? wholeNumber(BigInt(word)) : JSON.parse(word))
   }
   return root[0]
-}
-
-function endOfText(text: string, start: number): number {
-  for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
-    let escapes = 0
-    while (text[end - 1 - escapes] === '\\') escapes++
-    if (escapes % 2 === 0) return end + 1
-  }
 }
 
 // Writing ------------------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 // The text must be valid JSON (parse it first). One pass, no recursion; what is found is the path upstream's strict decoder names:
 // `spec.containers[0].image`. As upstream, it does not look into the unknown fields of a built-in kind.
 
+import { endOfJsonString } from '../../runtime/std/index.js'
 import { pathText } from './field.js'
 
 const duplicatesMax = 100
@@ -11,7 +12,6 @@ const stepsMax = 1_000_000
 /** The characters of a name that cost as much as a step. */
 const stepCharacters = 32
 const quoteMark = 0x22
-const backslash = 0x5c
 
 /** Paths of the names that occur again, each once, in the order of their second occurrence. */
 export const findDuplicateFields = (text: string): string[] => {
@@ -67,7 +67,7 @@ function visitNames(text: string, visit: (path: () => string, isAgain: boolean) 
         else if (level) level.index++
         break
       case quoteMark: {
-        const end = endOfString(text, at)
+        const end = endOfJsonString(text, at)
         if (expectsName && level?.names) {
           level.name = readName(text, at, end)
           visit(path, level.names.has(level.name))
@@ -85,19 +85,6 @@ interface Level {
   readonly names: Set<string> | undefined
   name: string
   index: number
-}
-
-function endOfString(text: string, start: number): number {
-  let at = text.indexOf('"', start + 1)
-  while (at >= 0 && isEscaped(text, at)) at = text.indexOf('"', at + 1)
-  return at < 0 ? text.length : at
-}
-
-/** An odd number of backslashes stands before it. */
-function isEscaped(text: string, at: number): boolean {
-  let backslashes = 0
-  while (text.charCodeAt(at - 1 - backslashes) === backslash) backslashes++
-  return backslashes % 2 === 1
 }
 
 function readName(text: string, start: number, end: number): string {

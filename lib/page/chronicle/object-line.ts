@@ -1,7 +1,7 @@
 // Object line: what a trace says of an object that was written, cut out of what is stored: to read the object and to write it again would be half of what
 // a page costs whose cluster is busy.
 
-import { unpacked } from '../../runtime/std/index.js'
+import { endOfJsonString, unpacked } from '../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../store/storage/index.js'
 
 const decoder = new TextDecoder()
@@ -9,7 +9,6 @@ const decoder = new TextDecoder()
 const beginning = /^\{"kind":"([^"\\]+)","apiVersion":"[^"\\]+","metadata":\{(?=")/
 const managedFields = '"managedFields":['
 const quoteMark = 0x22
-const backslash = 0x5c
 const isOpening = (code: number): boolean => code === 0x7b || code === 0x5b
 const isClosing = (code: number): boolean => code === 0x7d || code === 0x5d
 
@@ -30,7 +29,7 @@ function managedIn(text: string, start: number): { readonly from: number; readon
     const code = text.charCodeAt(at)
     if (code === quoteMark) {
       if (depth === 0 && text.startsWith(managedFields, at)) return withComma(text, at, endOfList(text, at + managedFields.length))
-      at = endOfText(text, at)
+      at = endOfJsonString(text, at)
     } else if (isOpening(code)) depth++
     else if (isClosing(code) && --depth < 0) return undefined
   }
@@ -45,18 +44,9 @@ function endOfList(text: string, start: number): number {
   let at = start
   for (let depth = 1; at < text.length && depth > 0; at++) {
     const code = text.charCodeAt(at)
-    if (code === quoteMark) at = endOfText(text, at)
+    if (code === quoteMark) at = endOfJsonString(text, at)
     else if (isOpening(code)) depth++
     else if (isClosing(code)) depth--
   }
   return at
-}
-
-function endOfText(text: string, start: number): number {
-  for (let at = text.indexOf('"', start + 1); at > 0; at = text.indexOf('"', at + 1)) {
-    let before = at - 1
-    while (text.charCodeAt(before) === backslash) before--
-    if ((at - before) % 2 === 1) return at // Its quotation mark is not escaped.
-  }
-  return text.length
 }

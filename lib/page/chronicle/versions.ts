@@ -1,5 +1,7 @@
 // Versions: what things were, and when: for each of them its states in the order of time, each true until the next.
 
+import { firstPlace } from '../../runtime/std/index.js'
+
 interface Timed {
   readonly atUs: number
 }
@@ -100,13 +102,6 @@ const groupIn = (key: string): string => key.slice(0, key.indexOf('/') + 1)
 
 /** How many of them were by that time. */
 export function after(sorted: readonly Timed[], us: number): number {
-  let low = 0
-  let high = sorted.length
-  if (high === 0 || (sorted[high - 1] as Timed).atUs <= us) return high
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((sorted[middle] as Timed).atUs <= us) low = middle + 1
-    else high = middle
-  }
-  return low
+  const { length } = sorted
+  return length === 0 || (sorted[length - 1] as Timed).atUs <= us ? length : firstPlace(length, at => (sorted[at] as Timed).atUs > us)
 }

@@ -5,6 +5,7 @@
 //
 // Times are milliseconds of virtual time, or words of what happens then (`at=status+409`, see `cue.ts`): what the page writes are times. Whoever opens it sees the same; a damaged link, or one of a later kabuki, is refused with a sentence.
 
+import { percentDecoded } from '../../runtime/std/index.js'
 import { type Action, readAction } from '../actions/index.js'
 import type { Cue } from './cue.js'
 import type { PlannedAction } from './playground.js'
@@ -98,13 +99,8 @@ const escaped = (text: string): string =>
     code => ({ '%2F': '/', '%20': '+', '%0A': '~' })[code] ?? '%7E'
   )
 
-function unescaped(text: string): string {
-  try {
-    return decodeURIComponent(text.replaceAll('+', '%20').replaceAll('~', '%0A'))
-  } catch {
-    return damaged('it holds signs that stand for nothing')
-  }
-}
+const unescaped = (text: string): string =>
+  percentDecoded(text.replaceAll('+', '%20').replaceAll('~', '%0A')) ?? damaged('it holds signs that stand for nothing')
 
 // Reading --------------------------------------------------------------------------------------------
 

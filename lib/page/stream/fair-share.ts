@@ -3,6 +3,7 @@
 // Messages belong together that came of each other: a request, what it caused, its answers. Such a family is kept whole or not at all, but for
 // the last one that has room. Each sort of family has its turn, so that a thousand heartbeats hide no election.
 
+import { addTo } from '../../runtime/std/index.js'
 import type { MessageRecord } from '../../runtime/trace/index.js'
 
 type Family = MessageRecord[]
@@ -38,9 +39,7 @@ function sortsOf(messages: readonly MessageRecord[]): Iterable<Family[]> {
     if (family === undefined || family.length === familyMax) {
       family = []
       const sort = `${from} ${to} ${type}`
-      const alike = sorts.get(sort)
-      if (alike === undefined) sorts.set(sort, [family])
-      else alike.push(family)
+      addTo(sorts, sort, family)
     }
     family.push(message)
     families.set(id, family)

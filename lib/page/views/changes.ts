@@ -1,6 +1,7 @@
 // Changes: what has changed by a moment, by kind: of which of them a watcher has not heard yet.
 
 import { matchesLabels, type Selector } from '../../kubernetes/object/index.js'
+import { addTo } from '../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 
@@ -47,8 +48,8 @@ export class Changes {
       const { revision, atUs } = record
       const change = { revision, atUs, object, isDeletion: record.object === null }
       this.revision = Math.max(this.revision, revision)
-      put(this.#byResource, resourceOf(object.kind), change)
-      if (object.kind === 'Pod') put(this.#byNode, object.spec?.nodeName ?? '', change)
+      addTo(this.#byResource, resourceOf(object.kind), change)
+      if (object.kind === 'Pod') addTo(this.#byNode, object.spec?.nodeName ?? '', change)
     }
     for (const changes of [...this.#byResource.values(), ...this.#byNode.values()]) changes.sort((a, b) => b.revision - a.revision)
   }
@@ -75,12 +76,6 @@ export class Changes {
 
 const lastOf = (versions: readonly ObjectRecord[], until: ObjectRecord): TracedObject | undefined =>
   versions.slice(0, versions.indexOf(until)).findLast(({ object }) => object !== null)?.object ?? undefined
-
-function put(map: Map<string, Change[]>, key: string, change: Change): void {
-  const changes = map.get(key)
-  if (changes === undefined) map.set(key, [change])
-  else changes.push(change)
-}
 
 function isAsked({ namespace, labels, name, node, fields = [] }: Question, object: TracedObject): boolean {
   const { metadata, spec } = object

@@ -1,6 +1,7 @@
 // Diagram: what is to be drawn of a span of time: an arrow for each message, or, where there are too many, how many went from line to line in each
 // column; how each actor was; where the hours stand.
 
+import { firstPlace } from '../../runtime/std/index.js'
 import { type ActorRecord, type GapRecord, hasWords, type MessageRecord, wordsOf } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { type Lane, othersKey, pairOf, type Talk } from './lanes.js'
@@ -135,12 +136,7 @@ const lookOf = (record: ActorRecord): Phase['look'] =>
 /** How an actor was from one moment to the next, from its states in the order of time. Before the first it was not there. */
 export function phasesOf(states: readonly ActorRecord[], { fromUs, toUs }: Span): Phase[] {
   const phases: Phase[] = []
-  let first = 0
-  for (let high = states.length; first < high; ) {
-    const middle = (first + high) >>> 1
-    if ((states[middle] as ActorRecord).atUs <= fromUs) first = middle + 1
-    else high = middle
-  }
+  const first = firstPlace(states.length, at => (states[at] as ActorRecord).atUs > fromUs)
   for (let at = Math.max(0, first - 1); at < states.length; at++) {
     const state = states[at] as ActorRecord
     if (state.atUs > toUs) break

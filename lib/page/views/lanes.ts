@@ -4,6 +4,7 @@
 // machine share a line, and if that is not enough, the quietest lines of all share one. So do those of whom there are more than lines, such as a
 // thousand kubelets, but for who says much more than they: a few of them would stand for nothing. An order that stands is kept: who comes later is fitted in.
 
+import { addTo } from '../../runtime/std/index.js'
 import { actorIn, machineOf } from './naming.js'
 
 export interface Lane {
@@ -42,11 +43,7 @@ const loudMin = 8 // Times as much as those of its kind on average.
 /** Of whom there are more than lines, without those few that say much more than the others: many of these come and go. */
 function crowdIn(spoken: Counts, kept: ReadonlySet<string>, lanesMax: number): Set<string> {
   const kinds = new Map<string, string[]>()
-  for (const actor of spoken.keys()) {
-    const alike = kinds.get(actorIn(actor))
-    if (alike === undefined) kinds.set(actorIn(actor), [actor])
-    else alike.push(actor)
-  }
+  for (const actor of spoken.keys()) addTo(kinds, actorIn(actor), actor)
   const said = (actor: string): number => spoken.get(actor) ?? 0
   const crowd = new Set<string>()
   for (const alike of kinds.values()) {
@@ -93,11 +90,7 @@ function folded(spoken: Counts, kept: ReadonlySet<string>, lanesMax: number, sta
 
 function byMachine(lanes: readonly Lane[]): Lane[][] {
   const blocks = new Map<string, Lane[]>()
-  for (const lane of lanes) {
-    const own = blocks.get(lane.machine)
-    if (own === undefined) blocks.set(lane.machine, [lane])
-    else own.push(lane)
-  }
+  for (const lane of lanes) addTo(blocks, lane.machine, lane)
   return [...blocks.values()]
 }
 

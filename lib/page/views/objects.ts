@@ -5,6 +5,7 @@
 
 import { type Item, isWorkload, itemOf, itemsOf } from '../../kubernetes/health/index.js'
 import { matchesLabels, selectorOfMap } from '../../kubernetes/object/index.js'
+import { addTo } from '../../runtime/std/index.js'
 import type { ObjectRecord, TracedObject } from '../../runtime/trace/index.js'
 import { counted } from './naming.js'
 
@@ -44,9 +45,9 @@ export class Objects {
   #put(item: Item): void {
     const { key, object } = item
     this.#byKey.set(key, item)
-    put(this.#byKind, object.kind, item)
-    if (object.kind === 'Pod' && object.spec?.nodeName) put(this.#byNode, object.spec.nodeName, item)
-    if (object.kind === 'EndpointSlice') put(this.#slices, serviceOf(object), item)
+    addTo(this.#byKind, object.kind, item)
+    if (object.kind === 'Pod' && object.spec?.nodeName) addTo(this.#byNode, object.spec.nodeName, item)
+    if (object.kind === 'EndpointSlice') addTo(this.#slices, serviceOf(object), item)
   }
 
   /** Events, which own nothing and have no owner. */
@@ -54,7 +55,7 @@ export class Objects {
     this.#toldItems ??= this.#told.flatMap(({ key, object, atUs }) => {
       if (object === null) return []
       const item = itemOf(key, object, atUs)
-      put(this.#events, (object.involvedObject ?? object.regarding)?.uid ?? '', item)
+      addTo(this.#events, (object.involvedObject ?? object.regarding)?.uid ?? '', item)
       return [item]
     })
     return this.#toldItems
@@ -164,9 +165,3 @@ const selects = ({ object: { spec } }: Item): boolean => Object.keys(spec?.selec
 export const nameOf = ({ object: { metadata } }: Item): string => `${metadata.namespace ?? ''}/${metadata.name}`
 const serviceOf = ({ metadata }: TracedObject): string =>
   `${metadata.namespace ?? ''}/${(metadata.labels as any)?.['kubernetes.io/service-name'] ?? ''}`
-
-function put(map: Map<string, Item[]>, key: string, item: Item): void {
-  const items = map.get(key)
-  if (items === undefined) map.set(key, [item])
-  else items.push(item)
-}

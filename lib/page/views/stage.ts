@@ -1,6 +1,7 @@
 // Stage: the machines of a cluster at one moment: who runs there and who leads, what is down, cut off, paused or slow, and the pods on each node.
 
 import { healthOf } from '../../kubernetes/health/index.js'
+import { addTo } from '../../runtime/std/index.js'
 import type { ActorRecord, TracedObject } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { isNodeReady } from './happenings.js'
@@ -58,9 +59,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
   for (const actor of actors) {
     const machine = machineOf(actor.address)
     if (isOutside(machine) || hasLeft(actor.reason)) continue
-    const others = byMachine.get(machine)
-    if (others === undefined) byMachine.set(machine, [actor])
-    else others.push(actor)
+    addTo(byMachine, machine, actor)
   }
   const pods = podsAt(chronicle, us)
   const troubles = networkTroubles(chronicle, us, byMachine.size)
@@ -123,9 +122,7 @@ function podsAt(chronicle: Chronicle, us: number): Map<string, Pod[]> {
     const state = object === null ? undefined : podState(object)
     if (object === null || state === undefined) continue
     const node = String(object.spec?.nodeName ?? '')
-    const others = pods.get(node)
-    if (others === undefined) pods.set(node, [{ key, state }])
-    else others.push({ key, state })
+    addTo(pods, node, { key, state })
   }
   return pods
 }

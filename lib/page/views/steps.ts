@@ -1,5 +1,6 @@
 // Steps: a chain told step by step: who did what, and when. Of a long one only what was written to the API; what is alike is one step.
 
+import { addTo } from '../../runtime/std/index.js'
 import type { MessageRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { type ApiCall, apiCallOf, keyOfCall } from './api-call.js'
@@ -114,9 +115,7 @@ function alike(writes: readonly Write[]): [Write, ...Write[]][] {
   for (const write of writes) {
     const { verb, resource, part } = write.call
     const kind = `${write.message.from} ${verb} ${resource} ${part}`
-    const group = groups.get(kind)
-    if (group === undefined) groups.set(kind, [write])
-    else group.push(write)
+    addTo(groups, kind, write)
   }
   return [...groups.values()]
 }

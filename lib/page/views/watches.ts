@@ -4,6 +4,7 @@
 // of both ends closes it or is down. Where messages are missing that may be one of them: so who hears no bookmarks either does not count.
 
 import { everyField, exactField, parseFieldSelector, parseLabelSelector } from '../../kubernetes/object/index.js'
+import { percentDecoded } from '../../runtime/std/index.js'
 import { type MessageRecord, readEventText, type ToldEvents, tiedMark, type WatchRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { Changes, type FieldTerm, type Question, resourceOf } from './changes.js'
@@ -339,9 +340,5 @@ const termsOf = (selector: string): FieldTerm[] =>
 
 function parameterOf(query: string, name: string): string {
   const text = query.split('&').find(part => part.startsWith(`${name}=`))
-  try {
-    return decodeURIComponent(text?.slice(name.length + 1) ?? '')
-  } catch {
-    return '' // It was cut off in the middle of a letter.
-  }
+  return percentDecoded(text?.slice(name.length + 1) ?? '') ?? '' // It may be cut off in the middle of a letter.
 }

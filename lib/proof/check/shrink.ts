@@ -4,6 +4,7 @@
 // cannot explain anything is. What follows an instant: an order that explains a history explains its beginning. Reads and
 // watches: they ask for explanations and give none. A write stays, since without it what it explained would look invented.
 
+import { addTo } from '../../runtime/std/index.js'
 import { describeOperation, describeWatch } from './excerpt.js'
 import { guarantees, type Violation } from './guarantee.js'
 import { checkLeases, describeLeaseOperation, type LeaseHistory, type LeaseOperation } from './lease/lease.js'
@@ -201,9 +202,7 @@ function groupsOf(operations: readonly RegisterOperation[]): RegisterOperation[]
   const groups = new Map<string, RegisterOperation[]>()
   for (const operation of operations) {
     const name = root(nameOf(operation.value))
-    const group = groups.get(name)
-    if (group === undefined) groups.set(name, [operation])
-    else group.push(operation)
+    addTo(groups, name, operation)
   }
   return [...groups.values()]
 }

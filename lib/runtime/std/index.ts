@@ -29,9 +29,11 @@ export {
   scopeOf,
   splitHostPort
 } from './ip.js'
+export { addTo, firstPlace } from './lists.js'
 export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from './packed.js'
 export { printable, printableLine } from './printable.js'
 export { forkSeed, integerBelow, type Random, seededRandom } from './random.js'
 export { encodingOf, savedText, textIn } from './saved-text.js'
 export { newSha256, sha256 } from './sha256.js'
+export { endOfJsonString, percentDecoded, percentEncoded } from './texts.js'
 export { utf8Text } from './utf8.js'

@@ -1,5 +1,7 @@
 // Permission: to read or to write a key, or the keys of a range; and the keys that many of them permit together.
 
+import { firstPlace } from '../../runtime/std/index.js'
+
 export const accesses = ['read', 'write', 'readwrite'] as const // In the order of etcd's numbers for them.
 export type Access = (typeof accesses)[number]
 
@@ -45,14 +47,7 @@ export class PermittedKeys {
   }
 
   #around(key: string): Interval | undefined {
-    let low = 0
-    let high = this.#intervals.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if ((this.#intervals[middle] as Interval).begin <= key) low = middle + 1
-      else high = middle
-    }
-    const before = this.#intervals[low - 1]
+    const before = this.#intervals[firstPlace(this.#intervals.length, at => (this.#intervals[at] as Interval).begin > key) - 1]
     return before === undefined || (before.end !== undefined && before.end <= key) ? undefined : before
   }
 }

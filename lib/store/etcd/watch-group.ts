@@ -5,6 +5,7 @@
 // group goes on from where it was.
 
 import { type Failure, type Flow, type Running, type Source, sleep } from '../../runtime/actor/index.js'
+import { addTo } from '../../runtime/std/index.js'
 import type { StoreEvent, StoreWatch, StoreWatchBatch } from '../storage/index.js'
 import { statusOf } from './errors.js'
 import type { Gateway } from './gateway.js'
@@ -105,9 +106,7 @@ export class WatchGroup {
       for (const member of this.members) {
         if (member.from > first || member.fragment) this.#sendOne(member, revision, events)
         else {
-          const calls = shared.get(member.watchId)
-          if (calls === undefined) shared.set(member.watchId, [member.call])
-          else calls.push(member.call)
+          addTo(shared, member.watchId, member.call)
         }
       }
       const messages = shared.size > 0 ? events.map(messageOf) : []

@@ -1,5 +1,6 @@
 // Answering: what small HTTP servers have in common: text, a query, an end when they are told to.
 
+import { percentDecoded } from '../../../runtime/std/index.js'
 import type { Answer, Process, Running } from '../program.js'
 import { escapeHtml } from './welcome.js'
 
@@ -43,10 +44,5 @@ export function parametersOf(path: string): Readonly<Record<string, string>> {
   return found
 }
 
-function plain(encoded: string): string {
-  try {
-    return decodeURIComponent(encoded.replaceAll('+', ' '))
-  } catch {
-    return encoded // What is no valid encoding is taken as it is.
-  }
-}
+/** What is no valid encoding is taken as it is. */
+const plain = (encoded: string): string => percentDecoded(encoded.replaceAll('+', ' ')) ?? encoded

@@ -3,6 +3,7 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import { fieldValues } from '../../../io/sockets/index.js'
+import { percentDecoded } from '../../../runtime/std/index.js'
 import type { User } from './user.js'
 
 export interface ProxySettings {
@@ -32,10 +33,5 @@ export function proxiedUser(settings: ProxySettings, request: HttpRequest): User
   return { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) }
 }
 
-function unescaped(key: string): string {
-  try {
-    return decodeURIComponent(key)
-  } catch {
-    return key // As upstream: a name that is not well escaped is kept as it is.
-  }
-}
+/** As upstream, a name that is not well escaped is kept as it is. */
+const unescaped = (key: string): string => percentDecoded(key) ?? key

@@ -1,11 +1,11 @@
 // Outline: a definition without its schemas, read from its text without making them: a fifth of the time that all of a megabyte takes.
 
+import { endOfJsonString } from '../../../runtime/std/index.js'
 import type { CustomResourceDefinition } from '../../kinds/index.js'
 import { withoutNulls } from '../../object/index.js'
 
 const schemaName = '"openAPIV3Schema":'
 const quoteMark = 0x22
-const backslash = 0x5c
 const [opening, closing] = [0x7b, 0x7d]
 
 /** `text`: JSON as the server writes it, without spaces. */
@@ -36,10 +36,7 @@ function endOfObject(text: string, start: number): number {
 }
 
 function endOfString(text: string, start: number): number {
-  for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {
-    let backslashes = 0
-    while (text.charCodeAt(at - 1 - backslashes) === backslash) backslashes++
-    if (backslashes % 2 === 0) return at
-  }
-  throw new SyntaxError('a string ends too early')
+  const end = endOfJsonString(text, start)
+  if (end === text.length) throw new SyntaxError('a string ends too early')
+  return end
 }

@@ -3,6 +3,7 @@
 // Whoever asks must be allowed to `impersonate` each thing it claims: the user, its groups, uid and extra fields. From there on it is that user.
 
 import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
+import { percentDecoded } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from '../authentication/user.js'
 import { type Attributes, type Authorizing, requireAllowed } from '../authorization/authorizer.js'
@@ -66,10 +67,5 @@ function extraOf(fields: HeaderFields): Record<string, readonly string[]> | unde
 
 const valuesOf = (fields: HeaderFields, name: string): readonly string[] => fieldValues(fields, name).filter(value => value !== '')
 
-function unescaped(key: string): string {
-  try {
-    return decodeURIComponent(key)
-  } catch {
-    return key // As upstream: a name that is not well escaped is kept as it is.
-  }
-}
+/** As upstream, a name that is not well escaped is kept as it is. */
+const unescaped = (key: string): string => percentDecoded(key) ?? key

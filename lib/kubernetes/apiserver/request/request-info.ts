@@ -1,5 +1,6 @@
 // RequestInfo: what a path and a method ask for, as upstream's RequestInfo reads them.
 
+import { addTo } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 
 export interface Query {
@@ -110,9 +111,7 @@ function parseQuery(text: string): Query {
     const equals = pair.indexOf('=')
     const name = decode(plus(equals < 0 ? pair : pair.slice(0, equals)))
     const value = equals < 0 ? '' : decode(plus(pair.slice(equals + 1)))
-    const known = values.get(name)
-    if (known === undefined) values.set(name, [value])
-    else known.push(value)
+    addTo(values, name, value)
   }
   return { get: name => values.get(name)?.[0], all: name => values.get(name) ?? none }
 }

@@ -1,5 +1,6 @@
 // URLs, read as Go reads them (net/url, ParseRequestURI): absolute, or a path from the root.
 
+import { addTo, percentDecoded, percentEncoded } from '../../../runtime/std/index.js'
 import { Dictionary, type Entry, Failure, type Key, List, Special, type Value } from '../values/value.js'
 import { type Library, typeNames } from './signature.js'
 
@@ -76,18 +77,9 @@ function hostnameOf(parts: Parts): string {
   return bare.startsWith('[') && bare.endsWith(']') ? bare.slice(1, -1) : bare
 }
 
-const escapePath = (path: string): string =>
-  path.replace(/[^\w.~!$&'()*+,;=:@[\]/%-]+/g, part =>
-    [...new TextEncoder().encode(part)].map(byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')
-  )
+const escapePath = (path: string): string => path.replace(/[^\w.~!$&'()*+,;=:@[\]/%-]+/g, percentEncoded)
 
-function decodePart(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text.replaceAll('+', ' '))
-  } catch {
-    return undefined
-  }
-}
+const decodePart = (text: string): string | undefined => percentDecoded(text.replaceAll('+', ' '))
 
 function queryOf({ query }: Parts): Value {
   const values = new Map<string, string[]>()
@@ -97,9 +89,7 @@ function queryOf({ query }: Parts): Value {
     const key = decodePart(name)
     const value = decodePart(rest.join('='))
     if (key === undefined || value === undefined) continue
-    const known = values.get(key)
-    if (known === undefined) values.set(key, [value])
-    else known.push(value)
+    addTo(values, key, value)
   }
   return new Dictionary(new Map<Key, Entry>([...values].map(([key, list]) => [key, { key, value: new List(list) }])))
 }

@@ -1,5 +1,6 @@
 // Daemon plan: which nodes get a pod of a DaemonSet, which pods go, and what the status says. Pure. Upstream's daemon_controller.go and update.go.
 
+import { addTo } from '../../../runtime/std/index.js'
 import type { DaemonSet, DaemonSetStatus, Node, Pod } from '../../kinds/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { scaled } from '../deployment/rollout-bounds.js'
@@ -174,9 +175,7 @@ function podsByNode({ pods }: DaemonView): Map<string, Pod[]> {
     const name = nodeOf(pod)
     // What is over and about to go concerns nobody.
     if (name === undefined || (isPodTerminal(pod) && isBeingDeleted(pod))) continue
-    const there = byNode.get(name)
-    if (there === undefined) byNode.set(name, [pod])
-    else there.push(pod)
+    addTo(byNode, name, pod)
   }
   return byNode
 }

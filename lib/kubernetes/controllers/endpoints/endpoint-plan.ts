@@ -4,6 +4,7 @@
 // are corrected in place, filled up before new ones are made, and dropped when empty; a service without any keeps one empty slice.
 // Hints here are those of spec.trafficDistribution (upstream's endpointslice/trafficdist); those of zones are made of all endpoints (zone-hints).
 
+import { addTo } from '../../../runtime/std/index.js'
 import type { Endpoint, EndpointPort, EndpointSlice, Node, Pod, Service } from '../../kinds/index.js'
 import { isBeingDeleted, semanticEqual } from '../../object/index.js'
 import { compareText, isPodReady, isPodTerminal } from '../pods/pod-state.js'
@@ -140,9 +141,7 @@ export function planSlices(groups: readonly DesiredGroup[], existing: readonly E
   const byPorts = new Map<string, EndpointSlice[]>()
   for (const slice of existing) {
     const key = portKey(slice.ports ?? [])
-    const same = byPorts.get(key)
-    if (same === undefined) byPorts.set(key, [slice])
-    else same.push(slice)
+    addTo(byPorts, key, slice)
   }
   for (const group of wanted) {
     const key = portKey(group.ports)

@@ -5,7 +5,7 @@
 
 import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import { utf8Text } from '../../../runtime/std/index.js'
+import { percentEncoded, utf8Text } from '../../../runtime/std/index.js'
 import type { Handler } from '../../kinds/index.js'
 import type { PodHost } from '../pods/host.js'
 import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
@@ -21,7 +21,6 @@ const bodyBytesMax = 10 << 10 // As upstream's maxRespBodyLength.
 export const redirectsMax = 10
 export const redirects = new Set([301, 302, 303, 307, 308])
 const portsDefault: Readonly<Record<string, number>> = { http: 80, https: 443 }
-const encoder = new TextEncoder()
 
 export function* probeHttp(
   host: PodHost,
@@ -128,11 +127,7 @@ function resolved(base: string, reference: string): string {
 /** What may stand in a request line: the rest is percent-encoded. */
 function plainPath(path: string): string {
   const rooted = path.startsWith('/') ? path : `/${path}`
-  return rooted
-    .replace(/#.*$/s, '')
-    .replace(/[^\x21-\x7e]+/g, text =>
-      [...encoder.encode(text)].map(byte => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join('')
-    )
+  return rooted.replace(/#.*$/s, '').replace(/[^\x21-\x7e]+/g, percentEncoded)
 }
 
 export const urlText = ({ scheme, host, port, path }: ProbeUrl): string =>

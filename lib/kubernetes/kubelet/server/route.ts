@@ -2,6 +2,7 @@
 
 import type { HttpProtocol, HttpRequest } from '../../../io/http/index.js'
 import type { Context, Flow, Ref } from '../../../runtime/actor/index.js'
+import { percentDecoded } from '../../../runtime/std/index.js'
 import type { NodeUsage } from '../../client/index.js'
 import type { NodeFacts } from '../node/status.js'
 import type { CsiDrivers } from '../plugins/csi/csi-drivers.js'
@@ -53,10 +54,4 @@ export function queryOf(path: string): ReadonlyMap<string, readonly string[]> {
   return values
 }
 
-export function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text.replaceAll('+', ' '))
-  } catch {
-    return text
-  }
-}
+export const decoded = (text: string): string => percentDecoded(text.replaceAll('+', ' ')) ?? text

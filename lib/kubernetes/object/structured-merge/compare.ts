@@ -3,6 +3,7 @@
 // Absent and empty are one where Go has a struct: an object that says nothing of its strategy has an empty one. Every write comes through
 // here, so what is equal must cost little.
 
+import { addTo } from '../../../runtime/std/index.js'
 import { deepEqual, isMap } from '../meta.js'
 import type { Schema, Schemas } from '../schema.js'
 import { type FieldSet, memberNode } from './field-set.js'
@@ -145,9 +146,7 @@ class Comparer {
     for (const item of list) {
       const step = stepOf(item, schema, this.#schemas)
       if (step === undefined) continue
-      const same = found.get(step)
-      if (same === undefined) found.set(step, [item])
-      else same.push(item)
+      addTo(found, step, item)
     }
     return found
   }

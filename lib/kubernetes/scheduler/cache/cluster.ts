@@ -4,6 +4,7 @@
 // of it goes before what was assumed. A pod counts once, wherever it was last said to be.
 // Upstream's cache and snapshot in one: scheduling is synchronous, so there is nothing to take a snapshot of.
 
+import { addTo } from '../../../runtime/std/index.js'
 import type { Node } from '../../kinds/index.js'
 import { Devices } from '../dra/devices.js'
 import { factsOf, type NodeFacts, NodeInfo, unknownFacts } from '../framework/node-info.js'
@@ -206,9 +207,7 @@ export class Cluster {
     for (const node of this.#nodes.values()) {
       if (node.node === undefined) continue
       const zone = zoneOf(node.facts.labels)
-      const members = zones.get(zone)
-      if (members === undefined) zones.set(zone, [node])
-      else members.push(node)
+      addTo(zones, zone, node)
     }
     this.#ordered = []
     const longest = Math.max(0, ...[...zones.values()].map(members => members.length))

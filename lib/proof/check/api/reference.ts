@@ -4,6 +4,7 @@
 // Where the store was not read, versions may be missing that nobody saw, so absence proves something only where these clients are the
 // only ones who could have deleted.
 
+import { addTo, firstPlace } from '../../../runtime/std/index.js'
 import { describeVersion } from './excerpt.js'
 import { type ApiViolations, apiGuarantees } from './guarantee.js'
 import { type ApiHistory, type ApiOperation, type ApiState, isRefused, resourceOf } from './history.js'
@@ -34,7 +35,7 @@ export class Reference {
       if (outcome?.kind === 'object') this.#see(known, outcome.state, client, wrong, false, verb !== 'get')
       else if (outcome?.kind === 'list') for (const state of outcome.states) this.#see(known, state, client, wrong)
       if (mark !== undefined && mark !== '') this.#writers.set(mark, operation)
-      if (verb === 'delete' && !isRefused(operation)) put(this.#deletes, key, operation)
+      if (verb === 'delete' && !isRefused(operation)) addTo(this.#deletes, key, operation)
     }
     for (const { client, selector, watches } of history.sessions) {
       for (const event of watches.flatMap(watch => watch.events)) {
@@ -47,7 +48,7 @@ export class Reference {
     for (const [key, versions] of known) {
       const sorted = [...versions.values()].sort(byRevision)
       this.#byKey.set(key, sorted)
-      for (const version of sorted) put(this.#byResource, resourceOf(key), version)
+      for (const version of sorted) addTo(this.#byResource, resourceOf(key), version)
     }
     for (const versions of this.#byResource.values()) versions.sort(byRevision)
   }
@@ -133,16 +134,8 @@ export class Reference {
 }
 
 /** The index of the first version after that revision. */
-export function indexAfter(versions: readonly Version[], revision: number): number {
-  let low = 0
-  let high = versions.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((versions[middle] as Version).revision <= revision) low = middle + 1
-    else high = middle
-  }
-  return low
-}
+export const indexAfter = (versions: readonly Version[], revision: number): number =>
+  firstPlace(versions.length, at => (versions[at] as Version).revision > revision)
 
 function note(known: Map<string, Map<number, Version>>, version: Version, wrong: ApiViolations): void {
   const { key, revision, state } = version
@@ -158,9 +151,3 @@ function note(known: Map<string, Map<number, Version>>, version: Version, wrong:
 const byRevision = (a: Version, b: Version): number => a.revision - b.revision
 
 const startsWithOne = (key: string, prefixes: readonly string[]): boolean => prefixes.some(prefix => key.startsWith(prefix))
-
-function put<V>(lists: Map<string, V[]>, key: string, value: V): void {
-  const list = lists.get(key)
-  if (list === undefined) lists.set(key, [value])
-  else list.push(value)
-}

@@ -1,6 +1,7 @@
 // Auth places: where in the order of changes of users and roles an operation may have taken effect: not before what was told before it
 // was asked, not after what was asked once it had returned, and by the store's revision beside changes that tell theirs.
 
+import { firstPlace } from '../../../runtime/std/index.js'
 import type { AuthOperation } from './history.js'
 import { type AuthNode, type AuthOrder, type AuthPlace, isAlwaysEffective, type KnownOperation, placeOf } from './order.js'
 
@@ -81,16 +82,7 @@ function highest(placed: readonly Placed[], sign: 1 | -1 = 1): Placed[] {
 }
 
 /** Of those in order of time, the number of those before that. */
-function firstAt(placed: readonly Placed[], us: number): number {
-  let low = 0
-  let high = placed.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((placed[middle] as Placed).us < us) low = middle + 1
-    else high = middle
-  }
-  return low
-}
+const firstAt = (placed: readonly Placed[], us: number): number => firstPlace(placed.length, at => (placed[at] as Placed).us >= us)
 
 /** The first that was asked after that. */
 function firstFrom(placed: readonly Placed[], us: number): Placed | undefined {

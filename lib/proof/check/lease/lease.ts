@@ -6,6 +6,7 @@
 // The store measures time by its leader's clock: `clocks` says by how much that may have gone faster than the history's.
 
 import type { Outcome } from '../../../runtime/actor/index.js'
+import { addTo } from '../../../runtime/std/index.js'
 import { cameOf, timeOf } from '../excerpt.js'
 import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
 
@@ -88,11 +89,7 @@ interface Told {
 
 export function checkLeases({ operations, clocks, steadyUs }: LeaseHistory): Violation[] {
   const byId = new Map<number, LeaseOperation[]>()
-  for (const operation of operations) {
-    const own = byId.get(operation.id)
-    if (own === undefined) byId.set(operation.id, [operation])
-    else own.push(operation)
-  }
+  for (const operation of operations) addTo(byId, operation.id, operation)
   const wrong: Violation[] = []
   for (const own of byId.values()) {
     const told = toldBy(own)

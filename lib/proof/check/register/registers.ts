@@ -1,6 +1,7 @@
 // Registers: the verdict on a history of registers. Keys do not know of each other, so each is searched alone: a history is
 // linearizable if that of each of its keys is (Herlihy and Wing 1990, locality).
 
+import { addTo } from '../../../runtime/std/index.js'
 import { describeRegister } from '../excerpt.js'
 import { guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
 import type { RegisterHistory, RegisterOperation } from './register.js'
@@ -28,11 +29,7 @@ export function checkRegisters({ operations, initial }: RegisterHistory, stepsMa
 
 export function byKey(operations: readonly RegisterOperation[]): Map<string, RegisterOperation[]> {
   const keys = new Map<string, RegisterOperation[]>()
-  for (const operation of operations) {
-    const own = keys.get(operation.key)
-    if (own === undefined) keys.set(operation.key, [operation])
-    else own.push(operation)
-  }
+  for (const operation of operations) addTo(keys, operation.key, operation)
   return keys
 }
 

@@ -5,10 +5,11 @@
 // A choice is an offer: writes that do the same. Which one of them it was does not matter to what follows but for those that are left, so
 // that is not searched but matched (matching.ts), together with the revisions to come that are known to need a write.
 
+import { firstPlace } from '../../../runtime/std/index.js'
 import type { Doubt, Doubts, Evidence, Offer } from './doubts.js'
 import { comparesOf, type TxnOperation } from './history.js'
 import { Matching } from './matching.js'
-import { firstPlace, type Model } from './model.js'
+import type { Model } from './model.js'
 import { Needs } from './needs.js'
 
 /** What a contradiction depends on. */

@@ -4,11 +4,11 @@
 // most likely comes first: the write that some answer needs soonest, then the one that rules out least of what may come, then the
 // one asked for last.
 
-import { binaryText } from '../../../runtime/std/index.js'
+import { addTo, binaryText, firstPlace } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreEvent, StoreKeyValue, StoreOp, StorePut, StoreTxn } from '../../../store/storage/index.js'
 import { comparesOf, type Operation, opsOf, type TxnOperation } from './history.js'
 import { countBetween, isOfOne, type KeyFacts, KeyFactsTable } from './key-facts.js'
-import { firstPlace, isIn, type Model } from './model.js'
+import { isIn, type Model } from './model.js'
 import type { Floors } from './order.js'
 
 /** A write in doubt. */
@@ -112,9 +112,9 @@ export class Doubts {
     const { txn } = doubt.operation
     const puts = new Set<string>()
     for (const op of opsOf(txn)) if (op.type === 'put') puts.add(op.ignoreValue === true ? anyValue(op.key) : putName(op.key, op.value))
-    for (const name of puts) append(this.#byPut, name, doubt)
-    for (const key of doubt.keys) append(this.#byKey, key, doubt)
-    append(this.#byName, JSON.stringify(effectOf(txn, matters)), doubt)
+    for (const name of puts) addTo(this.#byPut, name, doubt)
+    for (const key of doubt.keys) addTo(this.#byKey, key, doubt)
+    addTo(this.#byName, JSON.stringify(effectOf(txn, matters)), doubt)
   }
 
   /** What it costs to ask who may have taken a revision, in steps. */
@@ -236,12 +236,6 @@ function isUntouched(facts: KeyFacts, revision: number): boolean {
 const anyValue = (key: string): string => key // No name of a put has no NUL in it.
 const putName = (key: string, value: Uint8Array): string => `${key}\0${binaryText(value)}`
 
-function append(map: Map<string, Doubt[]>, name: string, doubt: Doubt): void {
-  const there = map.get(name)
-  if (there === undefined) map.set(name, [doubt])
-  else there.push(doubt)
-}
-
 const isPlain = ({ txn: { compares, success } }: TxnOperation): boolean =>
   compares.length === 0 && success.every(op => op.type === 'range' || (op.type === 'put' && !op.ignoreValue && !op.ignoreLease))
 
@@ -271,7 +265,7 @@ function byEffect(revision: number, suspects: readonly Doubt[], model: Model): O
     model.apply(doubt.operation.txn)
     const effect = model.events(revision).map(({ type, kv }) => [type, kv.key, kv.lease, binaryText(kv.value)])
     model.undoTo(revision - 1)
-    if (effect.length > 0) append(offers, JSON.stringify(effect), doubt)
+    if (effect.length > 0) addTo(offers, JSON.stringify(effect), doubt)
   }
   return [...offers.values()].map(doubts => ({ doubts })).reverse()
 }

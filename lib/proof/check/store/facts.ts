@@ -4,12 +4,12 @@
 // was broken even of a history with holes, and the smallest history that shows it is found by leaving out what can be left out. That
 // nothing is found proves nothing: that every answer can be explained is for linearizability.ts to say.
 
-import { equalBytes } from '../../../runtime/std/index.js'
+import { equalBytes, firstPlace } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange } from '../../../store/storage/index.js'
 import { describeOperation, describeWatch, timeOf } from '../excerpt.js'
 import { type Guarantee, guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
 import { type History, hasWritten, type Operation, performed, type RangeOperation, revisionOf, type WatchRecord } from './history.js'
-import { firstPlace, isIn } from './model.js'
+import { isIn } from './model.js'
 import { checkOrder, checkSerializable, Floors, isWrite, sightsOf } from './order.js'
 import { missingOf, observe } from './watch.js'
 import { checkStream, firstRevision } from './watch-stream.js'

@@ -1,9 +1,10 @@
 // Key facts: what answers and events say of the keys that writes in doubt may have changed, revision by revision. Every explanation
 // of the history has to agree with them, for they are what its replay is compared with.
 
+import { firstPlace } from '../../../runtime/std/index.js'
 import type { StoreCompare, StoreKeyValue, StoreRange } from '../../../store/storage/index.js'
 import { type Operation, opsOf, performed, type TxnOperation } from './history.js'
-import { firstPlace, isIn } from './model.js'
+import { isIn } from './model.js'
 import { isWrite } from './order.js'
 
 /** What a key was at a revision, as far as that is known. */

@@ -6,7 +6,7 @@
 // the replay it goes back to the latest choice that had to do with that (choices.ts). It is bounded; if it gives up, the verdict is
 // `unknown`, which is not a pass.
 
-import { assert } from '../../../runtime/std/index.js'
+import { addTo, assert } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue, StoreRange, StoreTxnAnswer } from '../../../store/storage/index.js'
 import { brief, describeEvents, describeOperation } from '../excerpt.js'
 import { guarantees, type Violation, violation, violationsMax } from '../guarantee.js'
@@ -153,9 +153,7 @@ class Replay {
     // A read of the past says what was true then.
     const asked = operation.kind === 'range' ? operation.query.revision || revision : revision
     const at = Math.min(asked, revision)
-    const there = this.#reads.get(at)
-    if (there === undefined) this.#reads.set(at, [operation])
-    else there.push(operation)
+    addTo(this.#reads, at, operation)
   }
 
   /** What it answers is what went wrong in the try that came furthest. */

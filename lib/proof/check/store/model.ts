@@ -1,7 +1,7 @@
 // Model: the store as its documentation has it, one map and one number, so plain that it is right by inspection. Every
 // change can be undone, for a search that tries one order after the other. Nothing is ever compacted.
 
-import { compareBytes } from '../../../runtime/std/index.js'
+import { compareBytes, firstPlace } from '../../../runtime/std/index.js'
 import type {
   StoreCompare,
   StoreEvent,
@@ -179,16 +179,4 @@ function orderOf({ sortTarget = 'key', sortOrder }: StoreRange, a: StoreKeyValue
     value: () => compareBytes(a.value, b.value)
   }[sortTarget]()
   return sortOrder === 'descend' ? -order : order
-}
-
-/** The first place of `length` from which on it holds. */
-export function firstPlace(length: number, holds: (place: number) => boolean): number {
-  let low = 0
-  let high = length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (holds(middle)) high = middle
-    else low = middle + 1
-  }
-  return low
 }

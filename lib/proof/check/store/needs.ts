@@ -3,10 +3,11 @@
 //
 // Only keys are counted that no write in doubt changes together with another: then each need is a revision of its own.
 
+import { firstPlace } from '../../../runtime/std/index.js'
 import type { StoreKeyValue } from '../../../store/storage/index.js'
 import type { Doubts } from './doubts.js'
 import { countBetween, type KeyFact, type KeyFacts, placeOf } from './key-facts.js'
-import { firstPlace, type Model } from './model.js'
+import type { Model } from './model.js'
 
 interface Step {
   readonly revision: number

@@ -1,6 +1,7 @@
 // Order: revisions against real time. An answer's revision says where in the store's order its operation took effect, so
 // that order needs no search: it must only never run against real time.
 
+import { addTo } from '../../../runtime/std/index.js'
 import { describeOperation, describeWatch, timeOf } from '../excerpt.js'
 import { guarantees, type Violation, violation } from '../guarantee.js'
 import { hasWritten, type Operation, revisionOf, type WatchRecord } from './history.js'
@@ -105,9 +106,7 @@ export function checkSerializable(operations: readonly Operation[]): Violation[]
   for (const operation of operations) {
     if (operation.to === '' || !mayBeOld(operation) || revisionOf(operation) === undefined) continue
     const name = `${operation.client} > ${operation.to}`
-    const own = pairs.get(name)
-    if (own === undefined) pairs.set(name, [operation])
-    else own.push(operation)
+    addTo(pairs, name, operation)
   }
   for (const own of pairs.values()) {
     const floors = new Floors(sightsOf(own))

@@ -1,7 +1,7 @@
 // Watch: what watches told, put together, and compared with the history: reliable, resumable, bookmarkable, atomic, true, prevKV and
 // whether an event created its key. What a stream shows by itself is in watch-stream.ts.
 
-import { equalBytes } from '../../../runtime/std/index.js'
+import { addTo, equalBytes } from '../../../runtime/std/index.js'
 import type { StoreEvent, StoreKeyValue } from '../../../store/storage/index.js'
 import { describeEvents, describeWatch, timeOf } from '../excerpt.js'
 import { type Guarantee, guarantees, type Violation, violation } from '../guarantee.js'
@@ -61,11 +61,7 @@ function byRevision(events: readonly StoreEvent[]): readonly (readonly [number, 
   if (first === undefined) return []
   if (events.every(({ kv }) => kv.modRevision === first)) return [[first, events]]
   const groups = new Map<number, StoreEvent[]>()
-  for (const event of events) {
-    const group = groups.get(event.kv.modRevision)
-    if (group === undefined) groups.set(event.kv.modRevision, [event])
-    else group.push(event)
-  }
+  for (const event of events) addTo(groups, event.kv.modRevision, event)
   return [...groups]
 }
 

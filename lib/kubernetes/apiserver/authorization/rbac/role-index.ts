@@ -5,6 +5,7 @@
 //
 // Until the store has the default roles they count as this program has them, so that no component waits for them at the start of a cluster.
 
+import { addTo } from '../../../../runtime/std/index.js'
 import {
   type Binding,
   type ClusterRole,
@@ -226,11 +227,7 @@ export class RoleIndex {
       for (const rule of rules ?? []) {
         const grant = { rule, verdict }
         all.push(grant)
-        for (const resource of new Set(rule.resources)) {
-          const known = byResource.get(resource)
-          if (known === undefined) byResource.set(resource, [grant])
-          else known.push(grant)
-        }
+        for (const resource of new Set(rule.resources)) addTo(byResource, resource, grant)
       }
     }
     return { all, byResource, onPaths: all.filter(({ rule }) => (rule.nonResourceURLs ?? []).length > 0), missing }

@@ -5,7 +5,7 @@
 
 import { type Cipher, cryptoPort } from '../../../../io/crypto/index.js'
 import { ask, type Flow, sleep } from '../../../../runtime/actor/index.js'
-import { concatBytes } from '../../../../runtime/std/index.js'
+import { addTo, concatBytes } from '../../../../runtime/std/index.js'
 import type { StoreKeyValue, StoreOp } from '../../../../store/storage/index.js'
 import type { ServerContext } from '../../context/context.js'
 import { type Catalogue, registryRoot } from '../../resources/catalogue.js'
@@ -197,9 +197,7 @@ export class EncryptionTransformer {
     const byKey = new Map<string, Locked<T>[]>()
     for (const one of locked) {
       const name = `${one.cipher} ${one.secret}`
-      const its = byKey.get(name)
-      if (its === undefined) byKey.set(name, [one])
-      else its.push(one)
+      addTo(byKey, name, one)
     }
     for (const its of byKey.values()) yield* this.#decrypt(its, values)
   }

@@ -8,6 +8,7 @@
 // from another apiserver, or from this one's previous life, find the history they need.
 
 import { type Failure, type Flow, type Later, open, refuse, sleep } from '../../../../runtime/actor/index.js'
+import { addTo } from '../../../../runtime/std/index.js'
 import { restoredText } from '../../../../store/storage/index.js'
 import type { Reached } from '../../context/context.js'
 import { registryRoot } from '../../resources/catalogue.js'
@@ -199,9 +200,7 @@ export class Feed {
     const changes = new Map<Cacher, CacheEvent[]>()
     for (const batch of batches) {
       this.#cache.apply(batch, (cacher, event) => {
-        const events = changes.get(cacher)
-        if (events === undefined) changes.set(cacher, [event])
-        else events.push(event)
+        addTo(changes, cacher, event)
       })
     }
     if (changes.size > 0) this.#events.changed(changes)
