@@ -5,6 +5,7 @@
 import { familyOf, formatIp, type Ip, isFour, isSame, parseCidr, parseIp, scopeOf } from '../../runtime/std/index.js'
 import {
   dns1123SubdomainFaults,
+  type FieldError,
   type IntOrString,
   immutableFault,
   type ObjectMeta,
@@ -15,7 +16,7 @@ import {
   semanticEqual,
   validateAnnotations
 } from '../object/index.js'
-import type { Faults } from './faults.js'
+import { Faults } from './faults.js'
 
 export const int32Max = 2 ** 31 - 1
 
@@ -33,6 +34,13 @@ export function checkPort(faults: Faults, name: string, port = 0): void {
 export function checkPortOrName(faults: Faults, name: string, port: IntOrString = 0): void {
   if (typeof port === 'number') checkPort(faults, name, port)
   else faults.match(name, port, portNameFaults)
+}
+
+/** The whole check of an update, where one field may not change. */
+export function immutable(path: string, value: unknown, old: unknown): readonly FieldError[] {
+  const faults = new Faults()
+  checkImmutable(faults, path, value, old)
+  return faults.errors
 }
 
 export function checkImmutable(faults: Faults, name: string, value: unknown, old: unknown): void {

@@ -5,7 +5,7 @@ import { type ApiObject, age, ageColumn, column, controllerOf, type Json, nameCo
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable } from '../validation.js'
+import { immutable } from '../validation.js'
 
 export interface ControllerRevision extends ApiObject {
   data?: { [name: string]: Json }
@@ -28,11 +28,7 @@ export const controllerRevisionKind: Kind<ControllerRevision> = defineKind<Contr
     else if (typeof data !== 'object' || Array.isArray(data)) faults.required('data', 'data must be a valid JSON object')
     return faults.errors
   },
-  validateUpdate: (revision, old) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'data', revision.data, old.data)
-    return faults.errors
-  },
+  validateUpdate: (revision, old) => immutable('data', revision.data, old.data),
   columns: [nameColumn, column('Controller', 'Whose state it is.'), column('Revision', 'The number of the state.', 'string'), ageColumn],
   cells: (revision, nowMs) => [
     revision.metadata.name ?? '',

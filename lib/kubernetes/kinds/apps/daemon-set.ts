@@ -24,7 +24,7 @@ import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepStatus, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { amountOf, checkAtMostWhole, checkCountOrPercent, checkImmutable, checkNotDecremented } from '../validation.js'
+import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
 import { checkSelectorAndTemplate, containerCells, containerColumns, shownStrategy } from './workload-validation.js'
 
 export interface DaemonSet extends ApiObject {
@@ -79,11 +79,7 @@ export const daemonSetKind: Kind<DaemonSet> = defineKind<DaemonSet>({
   },
   generationChanged: specChanged,
   validate: validateDaemonSet,
-  validateUpdate: (set, old) => {
-    const faults = new Faults('spec')
-    checkImmutable(faults, 'selector', set.spec.selector, old.spec.selector)
-    return faults.errors
-  },
+  validateUpdate: (set, old) => immutable('spec.selector', set.spec.selector, old.spec.selector),
   validateStatusUpdate: validateDaemonSetStatus,
   warnings: (set, old) =>
     old !== undefined && semanticEqual(set.spec.template, old.spec.template) ? [] : workloadWarnings(undefined, set.spec.template, false),

@@ -23,7 +23,7 @@ import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, keepAllButStatus, keepMetadata, scaleSubresource, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { amountOf, checkAtMostWhole, checkCountOrPercent, checkImmutable, checkNotDecremented } from '../validation.js'
+import { amountOf, checkAtMostWhole, checkCountOrPercent, checkNotDecremented, immutable } from '../validation.js'
 import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale, shownStrategy } from './workload-validation.js'
 
 export interface Deployment extends ApiObject {
@@ -72,11 +72,7 @@ export const deploymentKind: Kind<Deployment> = defineKind<Deployment>({
   generationChanged: (deployment, old) =>
     !semanticEqual(deployment.spec, old.spec) || !semanticEqual(deployment.metadata.annotations, old.metadata.annotations),
   validate: validateDeployment,
-  validateUpdate: (deployment, old) => {
-    const faults = new Faults('spec')
-    checkImmutable(faults, 'selector', deployment.spec.selector, old.spec.selector)
-    return faults.errors
-  },
+  validateUpdate: (deployment, old) => immutable('spec.selector', deployment.spec.selector, old.spec.selector),
   validateStatusUpdate: validateDeploymentStatus,
   warnings: ({ metadata, spec }, old) =>
     old !== undefined && semanticEqual(spec, old.spec) ? [] : workloadWarnings(metadata.name, spec.template, old === undefined),

@@ -2,26 +2,15 @@
 
 import type { Gates } from '../../gates/index.js'
 import { names } from '../../names/index.js'
-import {
-  type ApiObject,
-  age,
-  ageColumn,
-  type Condition,
-  column,
-  type FieldError,
-  formatLabelSelector,
-  type LabelSelector,
-  nameColumn,
-  wideColumn
-} from '../../object/index.js'
+import { type ApiObject, age, type Condition, type FieldError, formatLabelSelector, type LabelSelector } from '../../object/index.js'
 import { defaultPodTemplate } from '../core/pod-defaults.js'
 import type { PodTemplateSpec } from '../core/pod-spec.js'
 import { workloadWarnings } from '../core/pod-warnings.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable } from '../validation.js'
-import { checkSelectorAndTemplate, containerCells, containerColumns, replicaScale, validateReplicaStatus } from './workload-validation.js'
+import { immutable } from '../validation.js'
+import { checkSelectorAndTemplate, containerCells, replicaColumns, replicaScale, validateReplicaStatus } from './workload-validation.js'
 
 export interface ReplicaSet extends ApiObject {
   spec: ReplicaSetSpec
@@ -60,23 +49,11 @@ export const replicaSetKind: Kind<ReplicaSet> = defineKind<ReplicaSet>({
   },
   generationChanged: specChanged,
   validate: validateReplicaSet,
-  validateUpdate: (set, old) => {
-    const faults = new Faults('spec')
-    checkImmutable(faults, 'selector', set.spec.selector, old.spec.selector)
-    return faults.errors
-  },
+  validateUpdate: (set, old) => immutable('spec.selector', set.spec.selector, old.spec.selector),
   validateStatusUpdate: validateReplicaStatus,
   warnings: (set, old) =>
     old !== undefined && !specChanged(set, old) ? [] : workloadWarnings(set.metadata.name, set.spec.template, old === undefined),
-  columns: [
-    nameColumn,
-    column('Desired', 'How many pods there should be.', 'integer'),
-    column('Current', 'How many there are.', 'integer'),
-    column('Ready', 'How many are ready.', 'integer'),
-    ageColumn,
-    ...containerColumns,
-    wideColumn('Selector', 'The labels of the pods it keeps.')
-  ],
+  columns: replicaColumns,
   cells: (set, nowMs) => [
     set.metadata.name ?? '',
     set.spec.replicas ?? 0,

@@ -2,11 +2,14 @@
 
 import {
   type ApiObject,
+  ageColumn,
+  column,
   type FieldError,
   formatSelector,
   type IntOrString,
   type LabelSelector,
   matchesLabels,
+  nameColumn,
   selectorOf,
   wideColumn
 } from '../../object/index.js'
@@ -97,6 +100,17 @@ export function validateReplicaStatus({ status = { replicas: 0 } }: Replicated):
 export const containerColumns = [
   wideColumn('Containers', 'Names of each container in the template.'),
   wideColumn('Images', 'Images referenced by each container in the template.')
+]
+
+/** ReplicaSets and ReplicationControllers have the same. */
+export const replicaColumns = [
+  nameColumn,
+  column('Desired', 'How many pods there should be.', 'integer'),
+  column('Current', 'How many there are.', 'integer'),
+  column('Ready', 'How many are ready.', 'integer'),
+  ageColumn,
+  ...containerColumns,
+  wideColumn('Selector', 'The labels of the pods it keeps.')
 ]
 
 export const containerCells = (template: PodTemplateSpec): [string, string] => [

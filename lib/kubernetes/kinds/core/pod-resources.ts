@@ -2,6 +2,7 @@
 
 import { formatQuantity, type Quantity } from '../../object/index.js'
 import { podLimits, podRequests } from '../../usage/index.js'
+import { isHugePages } from './pod-rules/resources.js'
 import type { PodSpec, ResourceList } from './pod-spec.js'
 
 /**
@@ -24,7 +25,6 @@ export function defaultPodResources(spec: PodSpec): void {
 }
 
 const isCompute = (name: string): boolean => name === 'cpu' || name === 'memory'
-const isHugePages = (name: string): boolean => name.startsWith('hugepages-')
 
 function hasAny(list: ResourceList | undefined): boolean {
   for (const _ in list) return true

@@ -5,18 +5,14 @@ import { names } from '../../names/index.js'
 import {
   type ApiObject,
   age,
-  ageColumn,
   type Condition,
-  column,
   type FieldError,
   formatLabelSelector,
   formatSelector,
   matchesLabels,
-  nameColumn,
-  selectorOfMap,
-  wideColumn
+  selectorOfMap
 } from '../../object/index.js'
-import { containerCells, containerColumns, validateReplicaStatus } from '../apps/workload-validation.js'
+import { containerCells, replicaColumns, validateReplicaStatus } from '../apps/workload-validation.js'
 import { defineKind, scaleSubresource, specChanged, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
@@ -64,15 +60,7 @@ export const replicationControllerKind: Kind<ReplicationController> = defineKind
   },
   selectableFields: ['status.replicas'],
   fields: ({ status }) => ({ 'status.replicas': String(status?.replicas ?? 0) }),
-  columns: [
-    nameColumn,
-    column('Desired', 'How many pods there should be.', 'integer'),
-    column('Current', 'How many there are.', 'integer'),
-    column('Ready', 'How many are ready.', 'integer'),
-    ageColumn,
-    ...containerColumns,
-    wideColumn('Selector', 'The labels of the pods it keeps.')
-  ],
+  columns: replicaColumns,
   cells: ({ metadata, spec, status }, nowMs) => [
     metadata.name ?? '',
     spec.replicas ?? 0,

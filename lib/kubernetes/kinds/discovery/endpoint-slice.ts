@@ -19,7 +19,7 @@ import {
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkCanonicalIP, checkImmutable, checkIP, checkOrdinaryIP, isIPv4, isIPv6, protocols } from '../validation.js'
+import { checkCanonicalIP, checkIP, checkOrdinaryIP, immutable, isIPv4, isIPv6, protocols } from '../validation.js'
 import { Warnings } from '../warnings.js'
 
 export interface EndpointSlice extends ApiObject {
@@ -71,11 +71,7 @@ export const endpointSliceKind: Kind<EndpointSlice> = defineKind<EndpointSlice>(
       semanticEqual(slice.metadata.labels, old.metadata.labels)
     ),
   validate: validateSlice,
-  validateUpdate: (slice, old) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'addressType', slice.addressType, old.addressType)
-    return faults.errors
-  },
+  validateUpdate: (slice, old) => immutable('addressType', slice.addressType, old.addressType),
   warnings: sliceWarnings,
   columns: [
     nameColumn,

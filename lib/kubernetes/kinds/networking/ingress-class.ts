@@ -5,7 +5,7 @@ import { type ApiObject, age, ageColumn, byteLength, column, type FieldError, la
 import { defineKind, specChanged } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkDomainPath, checkImmutable } from '../validation.js'
+import { checkDomainPath, immutable } from '../validation.js'
 import { checkReference } from './ingress-rules.js'
 
 export interface IngressClass extends ApiObject {
@@ -28,11 +28,7 @@ export const ingressClassKind: Kind<IngressClass> = defineKind<IngressClass>({
   },
   generationChanged: specChanged,
   validate: validateClass,
-  validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults('spec')
-    checkImmutable(faults, 'controller', spec.controller, old.controller)
-    return faults.errors
-  },
+  validateUpdate: ({ spec }, { spec: old }) => immutable('spec.controller', spec.controller, old.controller),
   columns: [
     nameColumn,
     column('Controller', 'Controller that is responsible for handling this class'),

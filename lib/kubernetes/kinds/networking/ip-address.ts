@@ -5,7 +5,7 @@ import { type ApiObject, column, dns1123SubdomainFaults, type FieldError, nameCo
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { canonicalIP, checkImmutable, isIPv4, isIPv6 } from '../validation.js'
+import { canonicalIP, immutable, isIPv4, isIPv6 } from '../validation.js'
 
 export interface IPAddress extends ApiObject {
   spec: { parentRef?: ParentReference }
@@ -30,11 +30,7 @@ export const ipAddressKind: Kind<IPAddress> = defineKind<IPAddress>({
     faults.within('parentRef', spec.parentRef, checkParent)
     return faults.errors
   },
-  validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults('spec')
-    checkImmutable(faults, 'parentRef', spec.parentRef, old.parentRef)
-    return faults.errors
-  },
+  validateUpdate: ({ spec }, { spec: old }) => immutable('spec.parentRef', spec.parentRef, old.parentRef),
   columns: [nameColumn, column('ParentRef', 'Who has taken it.')],
   cells: ({ metadata, spec }) => [metadata.name ?? '', formatParent(spec.parentRef)]
 })

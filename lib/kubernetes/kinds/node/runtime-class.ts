@@ -9,7 +9,7 @@ import type { ResourceList, Toleration } from '../core/pod-spec.js'
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable } from '../validation.js'
+import { immutable } from '../validation.js'
 
 export interface RuntimeClass extends ApiObject {
   handler: string
@@ -26,11 +26,7 @@ export const runtimeClassKind: Kind<RuntimeClass> = defineKind<RuntimeClass>({
     if (overhead?.podFixed !== undefined) roundResources(overhead.podFixed)
   },
   validate: validateClass,
-  validateUpdate: ({ handler }, old) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'handler', handler, old.handler)
-    return faults.errors
-  },
+  validateUpdate: ({ handler }, old) => immutable('handler', handler, old.handler),
   columns: [nameColumn, column('Handler', 'What a node calls the runtime.'), ageColumn],
   cells: ({ metadata, handler }, nowMs) => [metadata.name ?? '', handler ?? '', age(metadata.creationTimestamp, nowMs)]
 })

@@ -5,7 +5,7 @@ import { type ApiObject, age, ageColumn, nameColumn, type ObjectMeta } from '../
 import { defineKind } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable, checkTemplateMetadata } from '../validation.js'
+import { checkTemplateMetadata, immutable } from '../validation.js'
 import { checkDeviceClaim, defaultDeviceClaim } from './device-claim.js'
 import type { ResourceClaimSpec } from './resource-claim.js'
 
@@ -28,11 +28,7 @@ export const resourceClaimTemplateKind: Kind<ResourceClaimTemplate> = defineKind
     faults.within('spec.devices', spec.spec?.devices, checkDeviceClaim)
     return faults.errors
   },
-  validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'spec', spec, old)
-    return faults.errors
-  },
+  validateUpdate: ({ spec }, { spec: old }) => immutable('spec', spec, old),
   columns: [nameColumn, ageColumn],
   cells: ({ metadata }, nowMs) => [metadata.name ?? '', age(metadata.creationTimestamp, nowMs)]
 })

@@ -20,7 +20,7 @@ import { checkDriverName } from '../core/pod-rules/volume-sources.js'
 import { defineKind, keepAllBeside, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable, checkInterfaceAddress } from '../validation.js'
+import { checkImmutable, checkInterfaceAddress, immutable } from '../validation.js'
 import {
   checkConfiguration,
   checkDeviceClaim,
@@ -97,11 +97,7 @@ export const resourceClaimKind: Kind<ResourceClaim> = defineKind<ResourceClaim>(
     faults.within('devices', spec.devices, checkDeviceClaim)
     return faults.errors
   },
-  validateUpdate: ({ spec }, { spec: old }) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'spec', spec, old)
-    return faults.errors
-  },
+  validateUpdate: ({ spec }, { spec: old }) => immutable('spec', spec, old),
   // What was said of devices goes with them.
   prepareForStatusUpdate: (claim, old) => {
     keepAllBeside(claim, old)

@@ -18,7 +18,7 @@ import { checkDriverName } from '../core/pod-rules/volume-sources.js'
 import { defineKind, keepAllBeside, nothingButStatus, statusSubresource } from '../definition.js'
 import { Faults } from '../faults.js'
 import type { Kind } from '../kind.js'
-import { checkImmutable, int32Max } from '../validation.js'
+import { immutable, int32Max } from '../validation.js'
 
 export interface VolumeAttachment extends ApiObject {
   spec: VolumeAttachmentSpec
@@ -71,11 +71,7 @@ export const volumeAttachmentKind: Kind<VolumeAttachment> = defineKind<VolumeAtt
     if (volume !== undefined) faults.match('source.persistentVolumeName', volume, dns1123SubdomainFaults)
     return faults.errors
   },
-  validateUpdate: (attachment, old) => {
-    const faults = new Faults()
-    checkImmutable(faults, 'spec', attachment.spec, old.spec)
-    return faults.errors
-  },
+  validateUpdate: (attachment, old) => immutable('spec', attachment.spec, old.spec),
   validateStatusUpdate: validateAttachment,
   columns: [
     nameColumn,
