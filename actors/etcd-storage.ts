@@ -6,9 +6,9 @@
 import { grpcClientPort } from '../lib/io/grpc-client/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
 import { type Actor, ask, type Flow, Refusal, refuse } from '../lib/runtime/actor/index.js'
+import { descriptorOf } from '../lib/runtime/protobuf/index.js'
 import {
   compactionLoop,
-  descriptorOf,
   EtcdConnection,
   type EtcdContext,
   type EtcdHeader,

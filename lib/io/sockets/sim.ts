@@ -64,10 +64,6 @@ export class SimulatedSockets {
     this.#servers.set(`TCP ${address}:${port}`, actor)
   }
 
-  unserve({ address, port }: SocketAddress): void {
-    this.#servers.delete(`TCP ${address}:${port}`)
-  }
-
   /** For `WorldOptions.ports`. */
   readonly port = (owner: string): AnyActor => this.#actor(owner as Ref<SocketsOwner>) as unknown as AnyActor
 

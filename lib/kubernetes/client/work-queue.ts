@@ -50,10 +50,6 @@ export class WorkQueue<K extends string = string> {
     return this.#queued.size
   }
 
-  get processing(): number {
-    return this.#processing.size
-  }
-
   add(key: K): void {
     if (this.#processing.has(key)) this.#again.add(key)
     else this.#queued.add(key)

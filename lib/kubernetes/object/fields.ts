@@ -57,9 +57,6 @@ export function exactField(selector: FieldSelector, field: string): string | und
   return selector.requirements.find(requirement => requirement.field === field && requirement.operator === '=')?.value
 }
 
-export const formatFieldSelector = (selector: FieldSelector): string =>
-  selector.requirements.map(({ field, operator, value }) => `${field}${operator}${value}`).join(',')
-
 function parseRequirement(part: string): FieldRequirement | undefined {
   for (const operator of ['!=', '==', '='] as const) {
     const pieces = part.split(operator)

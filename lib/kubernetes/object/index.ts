@@ -26,7 +26,6 @@ export {
   type FieldRequirement,
   type FieldSelector,
   type FieldSelectorResult,
-  formatFieldSelector,
   matchesFields,
   parseFieldSelector
 } from './fields.js'
@@ -79,7 +78,8 @@ export {
   setOwn,
   validateAnnotations,
   validateMetadata,
-  validateMetadataUpdate
+  validateMetadataUpdate,
+  withSortedNames
 } from './meta.js'
 export * from './names.js'
 export { controllerOf, controllerReference, isControlledBy, isTied } from './owner-references.js'

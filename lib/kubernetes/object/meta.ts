@@ -200,3 +200,11 @@ function sameTime(a: string | number | undefined, b: string | number | undefined
   if (a === b) return true
   return typeof a === 'string' && typeof b === 'string' && parseTime(a) !== undefined && parseTime(a) === parseTime(b)
 }
+
+/** A value of JSON with the names of its maps in order, as Go writes them. */
+export function withSortedNames(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(withSortedNames)
+  if (!isMap(value)) return value
+  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  return Object.fromEntries(entries.map(([name, part]) => [name, withSortedNames(part)]))
+}

@@ -19,6 +19,7 @@ export { addResources, noResources, podRequests, type Resources } from './framew
 export { tolerates, toleratesTaint } from './framework/tolerations.js'
 export { SchedulerInformers } from './informers.js'
 export { defaultPlugins } from './plugins/index.js'
+export { amountOf } from './plugins/resource-allocation.js'
 export { preBind } from './pre-bind.js'
 export { SchedulingQueue } from './queue.js'
 export { feasibleNodesToFind, nodeRejects, schedule } from './schedule.js'

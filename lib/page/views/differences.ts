@@ -2,6 +2,8 @@
 //
 // Entries of lists are told apart by what names them, as Kubernetes merges them; what changes with every beat of a heart is left out.
 
+import { isMap } from '../../kubernetes/object/index.js'
+
 export interface Difference {
   readonly path: string
   /** Empty: it was not there. */
@@ -12,7 +14,6 @@ export interface Difference {
 
 type Fields = Readonly<Record<string, unknown>>
 
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
 const namesOfEntries = ['type', 'name', 'uid', 'ip', 'key', 'containerPort', 'port']
 const beats = new Set(['resourceVersion', 'managedFields', 'lastHeartbeatTime', 'lastProbeTime', 'lastTransitionTime', 'lastUpdateTime'])
 const valueLengthMax = 80
@@ -27,12 +28,12 @@ export function differences(before: unknown, after: unknown): Difference[] {
 function compare(path: string, before: unknown, after: unknown, found: Difference[], depth: number): void {
   if (before === after) return
   if (depth < depthMax) {
-    if (isFields(before) && isFields(after)) return compareFields(path, before, after, found, depth)
+    if (isMap(before) && isMap(after)) return compareFields(path, before, after, found, depth)
     if (Array.isArray(before) && Array.isArray(after)) {
       const name = nameOfEntries([...before, ...after])
       if (name !== undefined) return compareEntries(path, name, before, after, found, depth)
       // Endpoints and the like have no name, and keep their places.
-      if (before.length === after.length && [...before, ...after].every(isFields))
+      if (before.length === after.length && [...before, ...after].every(isMap))
         return before.forEach((entry, at) => {
           compare(`${path}[${at}]`, entry, after[at], found, depth + 1)
         })
@@ -53,7 +54,7 @@ function compareFields(path: string, before: Fields, after: Fields, found: Diffe
 
 /** What all entries have and no two of them share. */
 function nameOfEntries(entries: readonly unknown[]): string | undefined {
-  if (entries.length === 0 || !entries.every(isFields)) return undefined
+  if (entries.length === 0 || !entries.every(isMap)) return undefined
   return namesOfEntries.find(name =>
     entries.every(entry => typeof (entry as Fields)[name] === 'string' || typeof (entry as Fields)[name] === 'number')
   )
@@ -77,7 +78,7 @@ function compareEntries(
 /** A value in a few words: of an entry with a status that. */
 function textOf(value: unknown): string {
   if (value === undefined || value === null) return ''
-  if (isFields(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')
+  if (isMap(value) && typeof value.status === 'string') return [value.status, value.reason].filter(Boolean).join(', ')
   const text = typeof value === 'string' ? value : JSON.stringify(value, (name, part) => (beats.has(name) ? undefined : part))
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax - 1)}…` : text
 }

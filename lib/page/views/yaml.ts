@@ -1,6 +1,6 @@
 // YAML: an object as people write it. What it says is read back as the same values.
 
-type Fields = Readonly<Record<string, unknown>>
+import { isMap } from '../../kubernetes/object/index.js'
 
 /** Texts that mean themselves without quotes: no number, no truth value, nothing that YAML gives a meaning. */
 const plain = /^[A-Za-z_/][A-Za-z0-9_./@%+()=-]*(?:[ :][A-Za-z0-9_./@%+()=-]+)*$/
@@ -16,7 +16,7 @@ function lines(value: unknown, indent: string): string[] {
       const [first = '', ...rest] = lines(entry, `${indent}  `)
       return [`${indent}- ${first.trimStart()}`, ...rest]
     })
-  if (isFields(value) && Object.keys(value).length > 0)
+  if (isMap(value) && Object.keys(value).length > 0)
     return Object.entries(value).flatMap(([name, part]) => (part === undefined ? [] : field(name, part, indent)))
   return [`${indent}${scalar(value)}`]
 }
@@ -32,8 +32,6 @@ function field(name: string, value: unknown, indent: string): string[] {
   if (!isNested) return [`${head} ${scalar(value)}`]
   return [head, ...lines(value, Array.isArray(value) ? indent : `${indent}  `)]
 }
-
-const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Several lines that a block scalar keeps as they are. */
 const isBlock = (text: string): boolean =>

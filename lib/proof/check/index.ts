@@ -40,14 +40,7 @@ export { type Broken, brokenNow, type Law, type Laws, Past } from './laws/laws.j
 export { Moment, type Named, type StoredChange } from './laws/moment.js'
 export { standing } from './laws/standing.js'
 export { type Shown, StoredHistory } from './laws/stored-history.js'
-export {
-  checkLeases,
-  type LeaseClocks,
-  type LeaseHistory,
-  type LeaseKind,
-  type LeaseOperation,
-  leaseEndsWithinUs
-} from './lease/lease.js'
+export { checkLeases, type LeaseClocks, type LeaseHistory, type LeaseOperation, leaseEndsWithinUs } from './lease/lease.js'
 export { type ViolationPage, violationPage } from './page/page.js'
 export type { AnyHistory } from './page/timeline.js'
 export { historyRecords } from './page/trace.js'

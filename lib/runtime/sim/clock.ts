@@ -3,13 +3,13 @@
 //
 // Guarantee: neither clock of a machine runs backwards, whatever is done to it.
 
-/** Monotonic: an origin of its own and a rate; a jump only leads forward. */
-export class RealClock {
+/** A machine's real clock, or the cluster's: an origin of its own and a rate. A jump only leads forward. */
+export class Clock {
   #originMs: number
   #originUs = 0
-  #rate = 1
+  #rate: number
 
-  constructor(originMs: number, rate: number) {
+  constructor(originMs: number, rate = 1) {
     this.#originMs = originMs
     this.#rate = rate
   }
@@ -41,49 +41,13 @@ export class RealClock {
   }
 }
 
-/** The cluster's wall clock: can be scaled and advanced. Machines may be off by a skew. */
-export class ClusterClock {
-  #originMs: number
-  #originUs = 0
-  #scale = 1
-
-  constructor(originMs: number) {
-    this.#originMs = originMs
-  }
-
-  get factor(): number {
-    return this.#scale
-  }
-
-  at(us: number): number {
-    return this.#originMs + ((us - this.#originUs) * this.#scale) / 1000
-  }
-
-  when(ms: number): number {
-    if (ms === Number.POSITIVE_INFINITY) return ms
-    let us = Math.ceil(this.#originUs + ((ms - this.#originMs) * 1000) / this.#scale)
-    while (this.at(us) < ms) us++
-    return us
-  }
-
-  scale(factor: number, nowUs: number): void {
-    this.#originMs = this.at(nowUs)
-    this.#originUs = nowUs
-    this.#scale = factor
-  }
-
-  advance(byMs: number): void {
-    this.#originMs += Math.max(0, byMs)
-  }
-}
-
 /** A machine's view of the cluster clock. Set back, it stands still until time has caught up. */
 export class WallClock {
-  readonly #cluster: ClusterClock
+  readonly #cluster: Clock
   #skewMs = 0
   #shownMs = 0
 
-  constructor(cluster: ClusterClock) {
+  constructor(cluster: Clock) {
     this.#cluster = cluster
   }
 

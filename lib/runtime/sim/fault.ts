@@ -40,8 +40,6 @@ export type Fault =
   /** Of a machine that is down, one volume loses files: any, or the actor's. */
   | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: Loss; readonly actor?: string }
 
-export type FaultName = Fault['fault']
-
 /** Does that to the world, now. Machine `root` and links to it are exempt: asking for it is an error. */
 export function inject(world: World, fault: Fault): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', fault.fault, { ...fault })

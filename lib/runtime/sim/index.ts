@@ -2,7 +2,7 @@
 
 export { Client, type ClientContext, type Pending } from './client.js'
 export { Disk, type DiskOptions, diskDefaults, Volume } from './disk.js'
-export { type Fault, type FaultName, heal, inject } from './fault.js'
+export { type Fault, heal, inject } from './fault.js'
 export { chosen, type Injection, InjectionLog } from './injection.js'
 export { Lane } from './link.js'
 export type { Machine } from './machine.js'

@@ -1,8 +1,7 @@
 // Machine: a failure domain: threads that start and stop together, their clocks and their disk.
 
 import { integerBelow, type Random } from '../std/index.js'
-import type { ClusterClock } from './clock.js'
-import { RealClock, WallClock } from './clock.js'
+import { Clock, WallClock } from './clock.js'
 import { Disk, type DiskOptions } from './disk.js'
 import { SimThread } from './thread.js'
 import type { World } from './world.js'
@@ -12,7 +11,7 @@ const driftMax = 50e-6 // What quartz does.
 
 export class Machine {
   readonly name: string
-  readonly real: RealClock
+  readonly real: Clock
   readonly wall: WallClock
   readonly disk: Disk
   readonly threads = new Map<string, SimThread>()
@@ -21,11 +20,11 @@ export class Machine {
   up = true
   readonly #world: World
 
-  constructor(world: World, name: string, random: Random, cluster: ClusterClock, disk: DiskOptions, exempt: boolean) {
+  constructor(world: World, name: string, random: Random, cluster: Clock, disk: DiskOptions, exempt: boolean) {
     this.#world = world
     this.name = name
     const drift = exempt ? 0 : (2 * random() - 1) * driftMax
-    this.real = new RealClock(integerBelow(random, originMsMax), 1 + drift)
+    this.real = new Clock(integerBelow(random, originMsMax), 1 + drift)
     this.wall = new WallClock(cluster)
     this.disk = new Disk(disk, random)
     this.kernel = new SimThread(world, this, `${name}/`)

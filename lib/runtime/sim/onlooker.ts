@@ -113,7 +113,7 @@ export class Observation {
 
   clock(): void {
     const { cluster } = this.#world
-    this.#onlooker.record({ what: 'clock', atUs: this.#nowUs, clusterMs: cluster.at(this.#nowUs), scale: cluster.factor })
+    this.#onlooker.record({ what: 'clock', atUs: this.#nowUs, clusterMs: cluster.at(this.#nowUs), scale: cluster.rate })
   }
 
   inflicted(fault: Fault): void {

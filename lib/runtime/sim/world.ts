@@ -6,7 +6,7 @@
 import { type AnyActor, downNotice, type Envelope, isPort, machineOf, ownerOf, type SpawnEffect } from '../actor/index.js'
 import { Chain, forkSeed, integerBelow, type Random, seededRandom, unlink } from '../std/index.js'
 import { Client } from './client.js'
-import { ClusterClock } from './clock.js'
+import { Clock } from './clock.js'
 import { detach, freeze } from './detach.js'
 import { type DiskOptions, diskDefaults } from './disk.js'
 import { Machine } from './machine.js'
@@ -77,7 +77,7 @@ export class World {
   readonly timeline = new Timeline()
   readonly trace: Trace
   readonly network: Network
-  readonly cluster: ClusterClock
+  readonly cluster: Clock
   readonly machines = new Map<string, Machine>()
   readonly random: Random
   /** Whoever changes what was sent fails. */
@@ -98,7 +98,7 @@ export class World {
     this.options = options
     this.random = seededRandom(options.seed)
     this.trace = new Trace(options.traceLinesMax ?? 0)
-    this.cluster = new ClusterClock(options.clusterStartMs ?? clusterStartMsDefault)
+    this.cluster = new Clock(options.clusterStartMs ?? clusterStartMsDefault)
     this.observation = options.onlooker === undefined ? undefined : new Observation(options.onlooker, this)
     const network = { ...networkDefaults, ...options.network }
     const around = { lives: (address: string): boolean => this.lives(address), lost: this.observation?.lost }
@@ -167,7 +167,7 @@ export class World {
   }
 
   scaleCluster(factor: number): void {
-    this.cluster.scale(factor, this.timeline.nowUs)
+    this.cluster.run(factor, this.timeline.nowUs)
     this.clocksChanged()
     this.observation?.clock()
   }
@@ -175,7 +175,7 @@ export class World {
   /** Advances the cluster clock in steps, so that what falls due on the way runs in its order. */
   advanceCluster(byMs: number): void {
     if (byMs <= 0) return
-    this.cluster.advance(Math.min(byMs, advanceStepMs))
+    this.cluster.jump(Math.min(byMs, advanceStepMs))
     this.clocksChanged()
     this.observation?.clock()
     if (byMs > advanceStepMs) this.timeline.call(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))

@@ -3,6 +3,6 @@
 export { compactionLoop } from './compactor.js'
 export { EtcdConnection, type EtcdContext, type EtcdStorageArgs } from './connection.js'
 export { KeyPrefix } from './key-prefix.js'
-export { descriptorOf, type EtcdHeader, type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from './messages.js'
+export { type EtcdHeader, type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from './messages.js'
 export { Translation } from './translation.js'
 export { EtcdWatches } from './watches.js'

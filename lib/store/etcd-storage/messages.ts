@@ -1,7 +1,5 @@
 // Messages: those of etcd's v3 API that are used here, as the codec gives them (api/etcdserverpb/rpc.proto, mvccpb/kv.proto).
 
-import type { Descriptor } from '../../runtime/protobuf/index.js'
-
 export interface EtcdHeader {
   readonly clusterId: bigint
   readonly memberId: bigint
@@ -62,6 +60,3 @@ export const etcdMethods = {
 
 /** Fields that hold a key: `Codec` makes binary strings of them. */
 export const isKey = (field: string): boolean => field === 'key' || field === 'rangeEnd'
-
-/** What the build wrote of etcd's protos (resources/etcd.json). */
-export const descriptorOf = (file: Uint8Array): Descriptor => JSON.parse(new TextDecoder().decode(file)) as Descriptor

@@ -114,9 +114,6 @@ export class Gateway {
   get store(): MemberRef {
     return this.options.store
   }
-  get openStreams(): number {
-    return this.#streams.size
-  }
 
   /** Of an answer: the store's revision at that point. */
   header(revision: number): Header {

@@ -68,9 +68,6 @@ export class Keyspace {
   get bytes(): number {
     return this.#bytes
   }
-  get logStart(): number {
-    return this.#logStart
-  }
   get logEnd(): number {
     return this.#logStart + this.#log.length
   }

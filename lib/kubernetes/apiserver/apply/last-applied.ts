@@ -15,6 +15,7 @@ import {
   readJson,
   statedFields,
   type TypedBy,
+  withSortedNames,
   writeJson
 } from '../../object/index.js'
 import type { Configuration } from './configuration.js'
@@ -55,14 +56,9 @@ export function followLastApplied(object: ApiObject, stated: Configuration): voi
   if (bytes > annotationBytesMax) delete annotations[annotation]
 }
 
-/** As Go writes a map: by name. */
-const sorted = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(sorted)
-  if (typeof value !== 'object' || value === null) return value
-  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
-  return Object.fromEntries(entries.map(([name, part]) => [name, sorted(part)]))
-}
-
 /** Without what HTML could mistake, too. */
 const sortedJson = (value: unknown): string =>
-  writeJson(sorted(value)).replaceAll(/[<>&\u2028\u2029]/g, character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  writeJson(withSortedNames(value)).replaceAll(
+    /[<>&\u2028\u2029]/g,
+    character => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+  )

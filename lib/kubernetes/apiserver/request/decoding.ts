@@ -10,6 +10,7 @@ import {
   faultsInOrder,
   field,
   findDuplicateFields,
+  isMap,
   parseJson,
   type StatusError,
   strictErrorText,
@@ -129,8 +130,6 @@ export function decodeObject(
   return checkObject(value, expected, validation, decoders, warnings, faults)
 }
 
-const isRecord = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
-
 function notRecordText(value: unknown): string {
   const what = Array.isArray(value) ? 'array' : value === null ? 'null' : typeof value
   return `couldn't get version/kind; json parse error: json: cannot unmarshal ${what} into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }`
@@ -138,7 +137,7 @@ function notRecordText(value: unknown): string {
 
 /** What an object says that it is, is read before all else of it. What has no type of its own must say it (unstructuredJSONScheme). */
 function checkNamed(value: unknown, { kind: expectedKind, isCustom }: Expected, body: Uint8Array): void {
-  if (!isRecord(value)) throw unrecognized(expectedKind, `${notRecordText(value)} (${summary(body)})`)
+  if (!isMap(value)) throw unrecognized(expectedKind, `${notRecordText(value)} (${summary(body)})`)
   for (const [name, given] of Object.entries(value)) {
     if ((name !== 'apiVersion' && name !== 'kind') || typeof given === 'string' || given === null) continue
     const what = Array.isArray(given) ? 'array' : typeof given === 'boolean' ? 'bool' : typeof given
@@ -182,7 +181,7 @@ export function checkObject(
   warnings: string[],
   textFaults = unknownTexts
 ): ApiObject {
-  if (!isRecord(value)) throw unrecognized(expected.kind, notRecordText(value))
+  if (!isMap(value)) throw unrecognized(expected.kind, notRecordText(value))
   const given = value as { apiVersion?: unknown; kind?: unknown; metadata?: unknown }
   const apiVersion = (given.apiVersion !== expected.former && textOf(given.apiVersion)) || expected.apiVersion
   const kind = textOf(given.kind) || expected.kind

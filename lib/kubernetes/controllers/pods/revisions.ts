@@ -16,12 +16,13 @@ import {
   matchesLabels,
   objectKey,
   selectorOf,
-  semanticEqual
+  semanticEqual,
+  withSortedNames
 } from '../../object/index.js'
 import type { ControllerScope } from '../controller.js'
 import { claim, planClaim } from './claim.js'
 import { byCreation } from './pod-state.js'
-import { sorted, templateHash } from './template-hash.js'
+import { templateHash } from './template-hash.js'
 
 export interface Revised extends ApiObject {
   readonly spec: { readonly selector: LabelSelector; readonly template: PodTemplateSpec; readonly revisionHistoryLimit?: number }
@@ -125,7 +126,7 @@ export class RevisionHistory<T extends Revised> {
         ownerReferences: [controllerReference(owner)]
       },
       // Clients compare it byte by byte with what Go makes of the template.
-      data: sorted({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
+      data: withSortedNames({ spec: { template: { ...spec.template, $patch: 'replace' } } }) as NonNullable<ControllerRevision['data']>,
       revision
     }
   }

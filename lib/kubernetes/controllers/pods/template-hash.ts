@@ -4,7 +4,7 @@
 // hashes differ from those of a real cluster; nothing but names and the label depends on them.
 
 import type { PodTemplateSpec } from '../../kinds/index.js'
-import { safeEncode, semanticEqual } from '../../object/index.js'
+import { safeEncode, semanticEqual, withSortedNames } from '../../object/index.js'
 
 export const hashLabel = 'pod-template-hash'
 
@@ -13,7 +13,7 @@ const encoder = new TextEncoder()
 /** `collisionCount` makes another hash once two templates have met in one. */
 export function templateHash(template: PodTemplateSpec, collisionCount: number | undefined): string {
   let hash = 0x811c9dc5
-  const text = JSON.stringify(sorted(template)) + (collisionCount === undefined ? '' : `\u0000${collisionCount}`)
+  const text = JSON.stringify(withSortedNames(template)) + (collisionCount === undefined ? '' : `\u0000${collisionCount}`)
   for (const byte of encoder.encode(text)) hash = Math.imul(hash ^ byte, 0x01000193)
   return safeEncode(String(hash >>> 0))
 }
@@ -26,15 +26,4 @@ export function sameTemplate(a: PodTemplateSpec, b: PodTemplateSpec): boolean {
 function withoutHash(template: PodTemplateSpec): PodTemplateSpec {
   const { [hashLabel]: _, ...labels } = template.metadata?.labels ?? {}
   return { ...template, metadata: { ...template.metadata, labels } }
-}
-
-/** JSON with its names in order, as Go writes maps. */
-export function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted)
-  if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value)
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([name, part]) => [name, sorted(part)])
-  )
 }

@@ -2,7 +2,7 @@
 // burstable ones do, none that is burstable if best-effort ones do; of each class as few as possible, and small ones rather than large.
 
 import type { Pod } from '../../kinds/index.js'
-import { podRequests, type Resources } from '../../scheduler/index.js'
+import { amountOf, podRequests, type Resources } from '../../scheduler/index.js'
 import type { Shortage } from './predicates.js'
 
 /** How a pod ends that gives way to a critical one. */
@@ -71,30 +71,17 @@ function isBetter(a: Candidate, b: Candidate, lacks: Lacks): boolean {
 /** How much would be lacking still, each resource weighing the same. */
 function distance({ requests }: Candidate, lacks: Lacks): number {
   let sum = 0
-  for (const [name, amount] of lacks) sum += (Math.max(0, amount - amountOf(requests, name)) / amount) ** 2
+  for (const [name, amount] of lacks) sum += (Math.max(0, amount - needOf(requests, name)) / amount) ** 2
   return sum
 }
 
 function without(lacks: Lacks, candidates: readonly Candidate[]): Lacks {
   const rest = new Map<string, number>()
   for (const [name, amount] of lacks) {
-    const left = candidates.reduce((sum, { requests }) => sum - amountOf(requests, name), amount)
+    const left = candidates.reduce((sum, { requests }) => sum - needOf(requests, name), amount)
     if (left > 0) rest.set(name, left)
   }
   return rest
 }
 
-function amountOf(requests: Resources, name: string): number {
-  switch (name) {
-    case 'pods':
-      return 1
-    case 'cpu':
-      return requests.milliCpu
-    case 'memory':
-      return requests.memory
-    case 'ephemeral-storage':
-      return requests.ephemeralStorage
-    default:
-      return requests.scalars.get(name) ?? 0
-  }
-}
+const needOf = (requests: Resources, name: string): number => (name === 'pods' ? 1 : amountOf(requests, name))

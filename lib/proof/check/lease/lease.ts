@@ -32,7 +32,6 @@ export type LeaseOperation = LeaseAsked &
     /** A linearizable read of all keys that are or were this lease's. */
     | { readonly kind: 'read'; outcome: Outcome<{ readonly keys: readonly string[] }> | undefined }
   )
-export type LeaseKind = LeaseOperation['kind']
 
 export interface LeaseLook {
   readonly grantedTtlSeconds: number

@@ -1,7 +1,7 @@
 // Review: what a webhook is asked, and what its answer may be (apiserver, pkg/admission/plugin/webhook/request).
 
 import { decodeBase64 } from '../../../../runtime/std/index.js'
-import { type ApiObject, type DeleteOptions, type Json, parseJson, type Status } from '../../../object/index.js'
+import { type ApiObject, type DeleteOptions, isMap, type Json, parseJson, type Status } from '../../../object/index.js'
 import { userInfoOf } from '../../authentication/user.js'
 import type { Attributes, Named } from '../attributes.js'
 import type { Admission } from '../plugin.js'
@@ -71,16 +71,14 @@ interface Answered {
   readonly response?: Readonly<Record<string, unknown>> | null
 }
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 const textsOf = (value: unknown): readonly string[] => (Array.isArray(value) ? value.filter(one => typeof one === 'string') : [])
 
 const invalid = (why: string): string => `received invalid webhook response: ${why}`
 
 /** A text says why it is no answer to that request. */
 export function judgementOf(body: unknown, version: string, uid: string, mutates: boolean): Judgement | string {
-  const { kind, apiVersion, response } = (isRecord(body) ? body : {}) as Answered
-  if (!isRecord(response)) return invalid('webhook response was absent')
+  const { kind, apiVersion, response } = (isMap(body) ? body : {}) as Answered
+  if (!isMap(response)) return invalid('webhook response was absent')
   const { allowed, patch, patchType, status, warnings, auditAnnotations } = response
   if (allowed !== undefined && allowed !== null && typeof allowed !== 'boolean') {
     return `failed to call webhook: json: cannot unmarshal ${typeof allowed} into Go struct field AdmissionResponse.response.allowed of type bool`
@@ -99,13 +97,11 @@ export function judgementOf(body: unknown, version: string, uid: string, mutates
   if (typeof operations === 'string') return `received undecodable patch in webhook response: ${operations}`
   return {
     allowed: allowed === true,
-    status: isRecord(status) ? (status as Partial<Status>) : undefined,
+    status: isMap(status) ? (status as Partial<Status>) : undefined,
     patch: operations.length === 0 ? undefined : operations,
     warnings: textsOf(warnings),
     annotations: Object.fromEntries(
-      Object.entries(isRecord(auditAnnotations) ? auditAnnotations : {}).filter(
-        (one): one is [string, string] => typeof one[1] === 'string'
-      )
+      Object.entries(isMap(auditAnnotations) ? auditAnnotations : {}).filter((one): one is [string, string] => typeof one[1] === 'string')
     )
   }
 }
@@ -114,7 +110,7 @@ export function judgementOf(body: unknown, version: string, uid: string, mutates
 function operationsOf(patch: string): Json[] | string {
   try {
     const operations = parseJson(new TextDecoder().decode(decodeBase64(patch))) ?? []
-    if (Array.isArray(operations) && operations.every(isRecord)) return operations as Json[]
+    if (Array.isArray(operations) && operations.every(isMap)) return operations as Json[]
     return `json: cannot unmarshal ${Array.isArray(operations) ? 'an item' : typeof operations} into Go value of type jsonpatch.Patch`
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
