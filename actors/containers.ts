@@ -9,6 +9,7 @@ import {
   type ContainersProtocol,
   containerAddress,
   neighboursOf,
+  reportedConfig,
   shellVolume
 } from '../lib/containers/stand-in/index.js'
 import type { ContainerConfig, ContainerReport } from '../lib/kubernetes/kubelet/index.js'
@@ -114,9 +115,7 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
   const name = address.slice(machine.length + 1)
   const options = hasOwnThread(state, config) ? { thread: address } : undefined
   const args = { config, modules, containers: ctx.self, kubelet: kubeletOf(ctx, state), hasOwnThread: options !== undefined }
-  const { id, pod, attempt, init, image, imageId, imageAsked } = config
-  const begun = { config: { id, pod, name: config.name, attempt, init, image, imageId, imageAsked }, startedAtMs: ctx.clusterMs, notes: [] }
-  state.known.set(address, { ...begun, phase: 'running' })
+  state.known.set(address, { config: reportedConfig(config), startedAtMs: ctx.clusterMs, notes: [], phase: 'running' })
   noteVolumes(state, config)
   const astray = options === undefined ? yield* strayMount(ctx, config) : undefined
   if (astray !== undefined) {

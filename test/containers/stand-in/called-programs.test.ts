@@ -2,7 +2,8 @@
 
 import t from 'tap'
 import type { Image, Process } from '../../../lib/containers/images/index.js'
-import { ContainerPrograms, type Surroundings } from '../../../lib/containers/stand-in/index.js'
+import type { Surroundings } from '../../../lib/containers/stand-in/program.js'
+import { ContainerPrograms } from '../../../lib/containers/stand-in/programs.js'
 import type { Flow } from '../../../lib/runtime/actor/index.js'
 
 function called(begin: (process: Process) => object, isExec: boolean) {

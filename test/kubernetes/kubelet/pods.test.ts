@@ -1,8 +1,8 @@
 // What a kubelet thinks: plans, phases, conditions, back-off, probes, environment, volumes, logs. Pure, by tables.
 
 import t from 'tap'
-import { LogBuffer, ownFiles } from '../../../lib/containers/stand-in/index.js'
-import { logBytesMax } from '../../../lib/containers/stand-in/log-buffer.js'
+import { LogBuffer, logBytesMax } from '../../../lib/containers/stand-in/log-buffer.js'
+import { ownFiles } from '../../../lib/containers/stand-in/own-files.js'
 import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
 import { cgroupFiles } from '../../../lib/kubernetes/kubelet/containers/cgroup.js'

@@ -1,7 +1,7 @@
 // What a kubelet knows by itself: what containers use, which pods the files of its node ask for, what a request to its server needs.
 
 import t from 'tap'
-import { WorkMeter } from '../../../lib/containers/stand-in/index.js'
+import { WorkMeter } from '../../../lib/containers/stand-in/work-meter.js'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
 import { UsageMeter, type Work } from '../../../lib/kubernetes/kubelet/index.js'
 import { usageOf } from '../../../lib/kubernetes/kubelet/node/usage.js'

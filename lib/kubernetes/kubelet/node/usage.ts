@@ -7,7 +7,7 @@ import type { Container, Pod } from '../../kinds/index.js'
 import { parseQuantity } from '../../object/index.js'
 import type { ContainerView } from '../containers/view.js'
 import { pageBytes } from '../eviction/thresholds.js'
-import type { ContainerConfig, Work } from '../runtime.js'
+import type { Work } from '../runtime.js'
 
 /** `250m` for every container of the pod, or `app=250m,proxy=10m`. It may change while the pod runs. */
 export const cpuAnnotation = 'kabuki.dev/cpu-usage'
@@ -97,14 +97,6 @@ export function usageOf({ metadata }: Pod, { name, resources }: Container, work:
     cpuCores: cpu ?? steady(resources?.requests?.cpu, idle.cpuCores) + work.cpuCores,
     memoryBytes: wholePages(memory ?? steady(resources?.requests?.memory, idle.memoryBytes) + work.memoryBytes)
   }
-}
-
-/** What a container has of what it takes: no more processor time than it may. Undefined: it takes more memory than it may, and is killed for it. */
-export function allowed<U extends { readonly milliCpu: number; readonly memoryBytes: number }>(
-  taken: U,
-  { milliCpu = Number.POSITIVE_INFINITY, memoryBytes = Number.POSITIVE_INFINITY }: NonNullable<ContainerConfig['limits']> = {}
-): U | undefined {
-  return taken.memoryBytes > memoryBytes ? undefined : { ...taken, milliCpu: Math.min(taken.milliCpu, milliCpu) }
 }
 
 const wholePages = (bytes: number): number => Math.round(bytes / pageBytes) * pageBytes

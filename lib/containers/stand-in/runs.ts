@@ -1,0 +1,61 @@
+// Runs: what the shell and module ports are told of a container: its command, its surroundings, its volumes.
+
+import type { ContainerConfig, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { ask, type Flow, type Outcome, type Ref } from '../../runtime/actor/index.js'
+import { argvOf, type Image, runningOf } from '../images/index.js'
+import type { ModuleRun } from '../module/index.js'
+import type { ShellFiles, ShellProtocol, ShellRun, ShellVolume } from '../shell/index.js'
+import { mainRun } from './shell.js'
+
+const shellTimeoutMs = 20_000
+
+/** Gives the shell the volumes of a container. `hasOwnThread`: the volumes that last are open in that of the node's containers. */
+export function* setVolumes(shell: Ref<ShellProtocol>, volumes: readonly VolumeFiles[], hasOwnThread: boolean): Flow<Outcome<void>> {
+  for (const volume of volumes) {
+    const set = yield* ask(shell, shellTimeoutMs, 'volume', { ...shellVolume(volume, false), isOfOtherThread: hasOwnThread })
+    if (!set.ok) return set
+  }
+  return { ok: true, value: undefined }
+}
+
+/** `isNews`: its content replaces what is there; otherwise it is left alone, unless it is made anew for each container. */
+export function shellVolume(files: VolumeFiles, isNews: boolean): ShellVolume {
+  const { of: _of, at, kept, isFrozen = false, nodePath, ...volume } = files
+  return {
+    ...volume,
+    ...(nodePath !== undefined && !isFrozen && { nodePath }),
+    ...(at !== undefined && volume.group !== undefined && { groupAt: at }),
+    isProjected: !kept && !isFrozen,
+    ifAbsent: !isNews && !isFrozen
+  }
+}
+
+export function shellRun(config: ContainerConfig, image: Image, files: ShellFiles, id: number, argv: readonly string[]): ShellRun {
+  return {
+    id,
+    argv,
+    env: { ...image.env, ...config.env },
+    cwd: config.cwd ?? image.cwd ?? '/',
+    hostname: config.pod.hostname,
+    ...(config.pod.ip === '' ? {} : { podIp: config.pod.ip }),
+    files,
+    mounts: config.mounts,
+    readOnlyRoot: config.readOnlyRootFilesystem,
+    readOnlyPaths: config.isPrivileged === true ? [] : ['/proc/sys'],
+    lastWordsPath: config.terminationMessagePath,
+    memoryBytesMax: config.limits?.memoryBytes ?? 0,
+    ...config.runAs,
+    programs: image.commands ?? [],
+    seesOthers: config.sight !== undefined,
+    ...(id !== mainRun && { standsFor: runningOf(argvOf(image, config.command, config.args)) }),
+    ...(id === mainRun && { stdin: config.stdin === true, stdinOnce: config.stdinOnce === true, tty: config.tty === true })
+  }
+}
+
+/** A module is given only the volumes that show objects of the API. */
+export function moduleRun(config: ContainerConfig, url: string, args: readonly string[]): ModuleRun {
+  const { image, env, pod, resolvConf } = config
+  const volumes = config.volumes.filter(({ kept }) => !kept)
+  const mounts = config.mounts.filter(({ volume }) => volumes.some(({ name }) => name === volume))
+  return { url, image, args, env, pod, mounts, volumes, resolvConf }
+}
