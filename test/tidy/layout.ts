@@ -151,10 +151,11 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/shell/node': {
     imports: [...realPorts, 'lib/kubernetes/network', ...of('containers', 'shell filesystem')],
+    types: ['lib/kubernetes/kubelet'],
     packages: ['just-bash', 're2js'],
     node: true
   },
-  'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], node: true },
+  'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/images': { imports: [...component, 'lib/containers/shell'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },

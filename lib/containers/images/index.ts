@@ -1,7 +1,6 @@
 // images: the stand-in images, one file each and one line in `images`: small programs in place of what real images hold.
 
-import type { PodIdentity } from '../../kubernetes/kubelet/index.js'
-import type { ShellFiles } from '../shell/index.js'
+import type { Pull } from '../../kubernetes/kubelet/index.js'
 import { agnhost, consumer, hostnameServer, livenessServer, pictures, testServer } from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
 import { etcd } from './etcd.js'
@@ -94,19 +93,8 @@ export const images: readonly Image[] = [
 
 const byRepository = new Map(images.flatMap(image => image.repositories.map(name => [name, image] as const)))
 
-export type Resolved =
-  | {
-      readonly ok: true
-      readonly image: string
-      readonly imageId: string
-      readonly simulated: boolean
-      readonly user: string | undefined
-      readonly filesIn: (pod: PodIdentity) => ShellFiles
-    }
-  | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ErrImagePull'; readonly message: string }
-
 /** What a pull of that name comes to. Tags are taken as they are; a name that breaks the grammar is no name. */
-export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Resolved {
+export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Pull {
   const reference = parseImage(text)
   if (reference === undefined) {
     return {

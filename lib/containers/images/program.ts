@@ -7,14 +7,11 @@
 import type { CertificateFacts, ExaminedCertificate, IssuedCertificate, IssueOrder } from '../../io/crypto/index.js'
 import type { HttpRequest, HttpResponse } from '../../io/http/index.js'
 import type { FetchResponse, HeardPiece, SentHeaders, SocketsHearer } from '../../io/sockets/index.js'
-import type { PodIdentity } from '../../kubernetes/kubelet/index.js'
+import type { ExecResult, KeyPair, PodIdentity } from '../../kubernetes/kubelet/index.js'
 import type { Flow, Outcome } from '../../runtime/actor/index.js'
-import type { ShellEntry, ShellFiles, ShellResult } from '../shell/index.js'
+import type { ShellEntry, ShellFiles } from '../shell/index.js'
 
-export interface Certificate {
-  readonly certPem: string
-  readonly keyPem: string
-}
+export type Certificate = KeyPair
 
 export interface Usage {
   readonly milliCpu: number
@@ -70,7 +67,7 @@ export interface Process {
   /** Writes a file, with that mode if it is new. Why not; undefined: it is written. */
   write(path: string, bytes: Uint8Array, mode: number): Flow<string | undefined>
   /** Runs a command in the container's shell, to its end. */
-  exec(argv: readonly string[], timeoutMs: number, stdin?: string): Flow<Outcome<ShellResult>>
+  exec(argv: readonly string[], timeoutMs: number, stdin?: string): Flow<Outcome<ExecResult>>
   /** The addresses of a name, as resolv.conf has names searched. None: no such name. */
   resolve(name: string): Flow<readonly string[]>
   /** One HTTP request from the pod's address. Undefined: nobody answered. */

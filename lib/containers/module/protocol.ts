@@ -6,7 +6,7 @@
 // (the number it returns, otherwise 0) or throws (1). `process.env` and `node:fs` show it the container's environment and mounts. A module that hangs its thread is ended with it.
 
 import type { SocketAddress } from '../../io/sockets/index.js'
-import type { PodIdentity } from '../../kubernetes/kubelet/index.js'
+import type { Mount, PodIdentity, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import type { PortKind } from '../../runtime/actor/index.js'
 
 export const modulePort: PortKind<ModuleProtocol> = { name: 'module' }
@@ -17,19 +17,7 @@ export interface ModuleProtocol {
   /** Aborts the module's signal, with the name as the reason. */
   signal(signal: { readonly name: string }): void
   /** Volumes of it have other files from now on. */
-  refresh(volumes: readonly ModuleVolume[]): void
-}
-
-export interface ModuleVolume {
-  readonly name: string
-  readonly files: Readonly<Record<string, Uint8Array | string>> // By path relative to its root.
-  readonly modes?: Readonly<Record<string, number>>
-}
-
-export interface ModuleMount {
-  readonly path: string
-  readonly volume: string
-  readonly subPath?: string
+  refresh(volumes: readonly VolumeFiles[]): void
 }
 
 export interface ModuleRun {
@@ -37,8 +25,8 @@ export interface ModuleRun {
   readonly image: string
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  readonly mounts: readonly ModuleMount[]
-  readonly volumes: readonly ModuleVolume[]
+  readonly mounts: readonly Mount[]
+  readonly volumes: readonly VolumeFiles[]
   readonly resolvConf: string // How it looks names up; those of the host come after.
   readonly pod: PodIdentity
 }

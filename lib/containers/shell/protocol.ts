@@ -8,13 +8,21 @@
 // may write at slows the script down and is never dropped. A script that takes too much memory is killed, and no other.
 
 import type { DnsAnswer, DnsQuestion } from '../../io/dns/index.js'
-import type { ConversationRef } from '../../io/http/index.js'
-import type { OpenedVolume } from '../../kubernetes/kubelet/index.js'
+import type {
+  ContainerTalk,
+  ExecCommand,
+  ExecResult,
+  Mount,
+  OpenedVolume,
+  SignalName,
+  TalkEnd,
+  VolumeFiles
+} from '../../kubernetes/kubelet/index.js'
 import type { PortKind, Stream } from '../../runtime/actor/index.js'
 
 export const shellPort: PortKind<ShellProtocol> = { name: 'shell' }
 
-export type ShellSignal = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2'
+export type ShellSignal = Exclude<SignalName, 'SIGWINCH'>
 
 export interface ShellProtocol {
   /** Makes a volume, or replaces the content of one. Volumes are known by name to every run of the thread. */
@@ -31,12 +39,12 @@ export interface ShellProtocol {
   /** Starts a process. Refused with `invalid`, `exists` (the id), `not found` (a volume, or the command) or `overloaded`. */
   run(run: ShellRun): void
   /** A command beside a run, in its filesystem and environment: what exec probes and `kubectl exec` do. `not found`: no such run. */
-  exec(command: ShellExec): ShellResult
+  exec(command: ShellExec): ExecResult
   /**
    * A command that somebody talks with while it runs. Its one item is the exit code. Refused with `not found`: no such run, or no such command.
    * Whoever closes it, or hangs up, ends the command.
    */
-  converse(talk: ShellTalk): Stream<{ readonly code: number }>
+  converse(talk: ShellTalk): Stream<TalkEnd>
   /** As kill(2): handlers set by `trap` run; otherwise the process ends with 128 + the signal's number. False: no such run. */
   signal(signal: { readonly id: number; readonly signal: ShellSignal }): boolean
   /** A file of a run; null if there is none, or no such run. */
@@ -68,31 +76,11 @@ export interface ShellWrite {
   readonly mode: number
 }
 
-export interface ShellVolume {
-  readonly name: string // Unique in the thread: pod uid and volume name.
-  readonly files: ShellFiles
-  readonly modes?: Readonly<Record<string, number>> // Permission bits by path; default: 0644.
-  readonly rootMode?: number // Of the directory itself; default: everybody may write into it.
-  readonly owners?: Readonly<Record<string, number>> // Users by path; default: root.
-  /** Everything in it is that group's, which may write what is not projected. */
-  readonly group?: number
-  readonly groupAt?: string // Only what is at that path is.
-  /** Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit. */
-  readonly bytesMax?: number
-  /** Where the node has it, if anybody looks at its files. */
-  readonly nodePath?: string
-  /** The root of the machine, in which it mounts what it needs at its start. */
-  readonly isNode?: boolean
-  /** What /proc/mounts calls it; default: ext4, as a disk has it. */
-  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2'
-  /** It is on the machine's disk: there again after a restart, until it is removed. `files` are only what it begins with. */
-  readonly lasts?: boolean
+/** Files have mode 0644 unless `modes` says otherwise. The `group` may write what is not projected. */
+export interface ShellVolume extends Omit<VolumeFiles, 'of' | 'at' | 'kept' | 'isFrozen'> {
+  readonly groupAt?: string // Only what is at that path belongs to the group.
   /** It lasts, and another thread of the machine has opened it: this one sees its directory as it sees a `folder`. */
   readonly isOfOtherThread?: boolean
-  /** A directory of the host whose files it shows, and changes. A file of the host is a block device, and all that the volume is. */
-  readonly folder?: string
-  /** Block devices that are in it from the start: how many bytes each has, by path. */
-  readonly devices?: Readonly<Record<string, number>>
   /** If there is one of that name already, it stays as it is. */
   readonly ifAbsent?: boolean
   /** Its files stand behind a link, `..data`, and are replaced all at once, as kubelet's atomic writer does it. */
@@ -108,15 +96,7 @@ export interface ProvidedPlace {
   readonly mountAt?: string
 }
 
-export interface ShellMount {
-  readonly path: string
-  readonly volume: string
-  readonly subPath?: string
-  readonly readOnly?: boolean
-  readonly isDeeplyReadOnly?: boolean // With all that is mounted below.
-  /** Whether it follows what is mounted there later, or also tells of what the run mounts. Default: neither. */
-  readonly propagation?: 'slave' | 'shared'
-}
+export type ShellMount = Mount
 
 export interface ShellRun {
   readonly id: number // Chosen by the owner; may be used again once its exit was told.
@@ -146,29 +126,14 @@ export interface ShellRun {
   readonly tty?: boolean
 }
 
-export interface ShellExec {
+/** Over its timeout the command is killed: code 137 and `timedOut`. */
+export interface ShellExec extends ExecCommand {
   readonly id: number // Of the run.
-  readonly argv: readonly string[]
-  readonly stdin?: Uint8Array
-  readonly timeoutMs: number // Real milliseconds; over it the command is killed, code 137 and `timedOut`.
 }
 
-export interface ShellTalk {
+/** Without `argv` it is a talk with the run itself: what it writes from now on is told, and it reads what is said. */
+export interface ShellTalk extends ContainerTalk {
   readonly id: number // Of the run.
-  /** Absent: the run itself; what it writes from now on is told, and what is said it reads. */
-  readonly argv?: readonly string[]
-  readonly tty: boolean
-  readonly stdin: boolean // Otherwise it is at its end.
-  readonly stdout: boolean
-  readonly stderr: boolean
-  readonly with: ConversationRef
-}
-
-export interface ShellResult {
-  readonly code: number
-  readonly stdout: Uint8Array // Each cut at `execOutputBytesMax`.
-  readonly stderr: Uint8Array
-  readonly timedOut: boolean
 }
 
 export interface ProgramCall {

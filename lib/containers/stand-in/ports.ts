@@ -6,7 +6,7 @@
 import type { GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol } from '../../io/http/index.js'
 import { type Listener, movedText, type SocketAddress, type SocketsProtocol, type Transport } from '../../io/sockets/index.js'
-import type { MovedPort } from '../../kubernetes/kubelet/index.js'
+import type { ContainerConfig, MovedPort } from '../../kubernetes/kubelet/index.js'
 import { nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
@@ -19,12 +19,7 @@ const messageBytesMax = 64 << 10
 const methods = { [healthMethod]: { requestStream: false } }
 const triesMax = 3 // A place that was found may be taken before it is used.
 
-export interface ExposedPort {
-  readonly containerPort: number
-  readonly hostPort?: number
-  readonly hostIP?: string // Only there; default: wherever the node is.
-  readonly protocol: string
-}
+type ExposedPort = ContainerConfig['ports'][number]
 
 export class ContainerPorts {
   readonly notes: string[] = []

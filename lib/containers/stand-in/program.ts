@@ -5,36 +5,23 @@
 
 import { type GrpcCall, type GrpcStatus, grpcCodes } from '../../io/grpc/index.js'
 import type { HttpRequest } from '../../io/http/index.js'
+import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
 import type { Flow } from '../../runtime/actor/index.js'
-import { type Answer, type Certificate, type Image, isFlow, type Process, type Running } from '../images/index.js'
+import { type Answer, type Image, isFlow, type Process, type Running } from '../images/index.js'
 import type { ContainerClient } from './client.js'
 import { healthFrame, serviceOf } from './health-check.js'
 import type { ContainerPorts } from './ports.js'
 import type { ContainerShell } from './shell.js'
 
 /** The container that a program runs in. */
-export interface Surroundings {
-  readonly config: Pick<Process, 'env' | 'image' | 'pod'> & {
-    readonly name: string
-    readonly runAs: { readonly uid?: number }
-    readonly mayEscalate?: boolean
-    readonly cwd?: string | undefined
-    readonly mounts?: readonly { readonly path: string }[]
-    readonly kubeletCertificate?: Certificate | undefined
-    readonly ports?: readonly { readonly containerPort: number; readonly protocol: string; readonly name?: string }[]
-  }
+export interface Surroundings extends Pick<Process, 'isSigned' | 'certificate' | 'issue' | 'examine' | 'token' | 'uses'> {
+  readonly config: ContainerConfig
   readonly ports: ContainerPorts
   readonly shell: ContainerShell
   nowMs(): number
   write(stream: 'stdout' | 'stderr', text: string): void
   readonly client: ContainerClient
   run(flow: Flow<void>): void
-  isSigned: Process['isSigned']
-  certificate: Process['certificate']
-  issue: Process['issue']
-  examine: Process['examine']
-  token: Process['token']
-  uses: Process['uses']
   /** To the container's own program. */
   signal(signal: string): void
 }

@@ -3,8 +3,9 @@
 //
 // Without it a container has the files of its image and no others, so that the thousands that nobody looks into cost no filesystem.
 
+import type { ExecResult } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
-import type { ShellEntry, ShellExec, ShellFiles, ShellProtocol, ShellResult, ShellTalk } from '../shell/index.js'
+import type { ShellEntry, ShellExec, ShellFiles, ShellProtocol, ShellTalk } from '../shell/index.js'
 import { entryOf } from './image-files.js'
 
 const lookTimeoutMs = 20_000
@@ -47,7 +48,7 @@ export class ContainerShell {
     else this.#companion = 'none'
   }
 
-  *exec(command: Omit<ShellExec, 'id'>): Flow<Outcome<ShellResult>> {
+  *exec(command: Omit<ShellExec, 'id'>): Flow<Outcome<ExecResult>> {
     return yield* ask(this.#shell, command.timeoutMs + 1000, 'exec', { ...command, id: yield* this.#run() })
   }
 

@@ -31,7 +31,7 @@ export interface ContainerConfig {
   readonly ports: readonly {
     readonly containerPort: number
     readonly hostPort?: number
-    readonly hostIP?: string
+    readonly hostIP?: string // Only there; default: wherever the node is.
     readonly protocol: string
     readonly name?: string
   }[]
@@ -105,12 +105,12 @@ export interface VolumeFiles {
   readonly kept: boolean
   readonly owners?: Readonly<Record<string, number>> // Users by path; default: root.
   readonly group?: number // The pod's fsGroup: everything in it is that group's.
-  readonly lasts?: boolean // It outlives its pods, and a restart of the machine.
-  readonly bytesMax?: number // What is written over it fails.
-  readonly filesystem?: 'tmpfs' | 'cgroup2' // Default: a disk's.
-  readonly isNode?: boolean // The root of the node.
+  readonly lasts?: boolean // It is on the machine's disk until it is removed, and outlives its pods. `files` are only what it begins with.
+  readonly bytesMax?: number // Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit.
+  readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2' // What /proc/mounts calls it. Default: ext4, as a disk has it.
+  readonly isNode?: boolean // The root of the node, in which it mounts what it needs at its start.
   readonly nodePath?: string // Where the node has it.
-  readonly folder?: string // Of the host: its files are there. A file: it is a block device.
+  readonly folder?: string // A directory of the host whose files it shows and changes. A file there is a block device.
   readonly devices?: Readonly<Record<string, number>> // Block devices in it from the start, with their bytes.
   /** It is one container's alone, made anew for each of its runs, and does not change while it runs: what a subPath is taken from. */
   readonly isFrozen?: boolean
@@ -168,7 +168,7 @@ export interface ContainerExit {
 
 export interface ExecResult {
   readonly code: number
-  readonly stdout: Uint8Array
+  readonly stdout: Uint8Array // The runtime cuts both at its limit.
   readonly stderr: Uint8Array
   readonly timedOut: boolean
 }
@@ -184,7 +184,7 @@ export interface ContainerTalk {
   /** Absent: the container's own program. */
   readonly argv?: readonly string[]
   readonly tty: boolean
-  readonly stdin: boolean
+  readonly stdin: boolean // Otherwise it is at its end.
   readonly stdout: boolean
   readonly stderr: boolean
   readonly with: ConversationRef

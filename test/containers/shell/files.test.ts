@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import type { ShellResult } from '../../../lib/containers/shell/index.js'
+import type { ExecResult } from '../../../lib/kubernetes/kubelet/index.js'
 import { limitMs, ShellTest } from './harness.js'
 
 const shell = await ShellTest.start()
@@ -24,9 +24,9 @@ t.test('volumes and exec', async t => {
   const seen = await shell.until(id, ({ stdout }) => stdout.endsWith('up\n'))
   t.equal(seen.stdout, 'onea.txt\nsub\ntwoup\n')
   t.match(seen.stderr, /[Rr]ead-only file system/)
-  const within = (timeoutMs: number, ...argv: string[]): Promise<ShellResult> => shell.port.must('exec', { id, argv, timeoutMs })
-  const exec = (...argv: string[]): Promise<ShellResult> => within(limitMs, ...argv)
-  const text = ({ code, stdout, timedOut }: ShellResult) => [code, Buffer.from(stdout).toString(), timedOut]
+  const within = (timeoutMs: number, ...argv: string[]): Promise<ExecResult> => shell.port.must('exec', { id, argv, timeoutMs })
+  const exec = (...argv: string[]): Promise<ExecResult> => within(limitMs, ...argv)
+  const text = ({ code, stdout, timedOut }: ExecResult) => [code, Buffer.from(stdout).toString(), timedOut]
   t.strictSame(text(await exec('cat', '/data/ready')), [0, '', false])
   t.strictSame(text(await exec('sh', '-c', 'echo $GREETING; exit 2')), [2, '\n', false])
   t.strictSame(text(await exec('cat', '/none')).slice(0, 1), [1])

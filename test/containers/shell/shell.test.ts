@@ -3,7 +3,7 @@
 import * as http from 'node:http'
 import type * as net from 'node:net'
 import t from 'tap'
-import type { ShellResult } from '../../../lib/containers/shell/index.js'
+import type { ExecResult } from '../../../lib/kubernetes/kubelet/index.js'
 import { limitMs, ShellTest } from './harness.js'
 
 const shell = await ShellTest.start()
@@ -181,7 +181,7 @@ t.test('another user, and a standard input that is open', async t => {
   for (const argv of [['sh'], ['/bin/bash', '-i'], ['cat']]) {
     t.hasStrict((await shell.whole(argv)).exit, { code: 0 }, `${argv} ends with its input`)
     const id = await shell.begin(argv, { stdin: true })
-    t.strictSame(await shell.port.must('exec', { id, argv: ['echo'], timeoutMs: limitMs }).then(result => (result as ShellResult).code), 0)
+    t.strictSame(await shell.port.must('exec', { id, argv: ['echo'], timeoutMs: limitMs }).then(result => (result as ExecResult).code), 0)
     t.equal(shell.of(id).exit, undefined, `${argv} waits for input`)
     await shell.port.must('signal', { id, signal: 'SIGTERM' })
     t.hasStrict((await shell.until(id, seen => seen.exit !== undefined)).exit, { code: 143 })

@@ -7,7 +7,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { ModuleMount, ModuleVolume } from '../index.js'
+import type { Mount, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 
 const linkToData = '..data'
 /** Functions of `node:fs` whose first argument is the path of something to be read. */
@@ -32,13 +32,13 @@ const readers = [
 type Read = (at: unknown, ...rest: unknown[]) => unknown
 
 export class ModuleFiles {
-  readonly #mounts: readonly ModuleMount[]
+  readonly #mounts: readonly Mount[]
   readonly #directories = new Map<string, string>() // By volume.
   readonly #root: string | undefined
   #writes = 0
 
   /** `folder`: where it makes its directory. Throws if it cannot be written. */
-  constructor(mounts: readonly ModuleMount[], volumes: readonly ModuleVolume[], folder: string) {
+  constructor(mounts: readonly Mount[], volumes: readonly VolumeFiles[], folder: string) {
     this.#mounts = [...mounts].sort((a, b) => b.path.length - a.path.length) // The innermost counts.
     if (mounts.length === 0) return
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
@@ -56,7 +56,7 @@ export class ModuleFiles {
     syncBuiltinESMExports()
   }
 
-  refresh(volumes: readonly ModuleVolume[]): void {
+  refresh(volumes: readonly VolumeFiles[]): void {
     for (const { name, files, modes = {} } of volumes) {
       const directory = this.#directories.get(name)
       if (directory === undefined) continue

@@ -2,9 +2,10 @@
 
 import { readResolvConf } from '../../../io/dns/index.js'
 import { Network } from '../../../io/network/index.js'
+import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
 import { type AnyActor, type Context, type Later, type PortFactory, type Ref, type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { type PortServices, scratchIn } from '../../../runtime/threads/index.js'
-import type { ModuleOwner, ModuleProtocol, ModuleRun, ModuleVolume } from '../index.js'
+import type { ModuleOwner, ModuleProtocol, ModuleRun } from '../index.js'
 import { routeDials } from './dials.js'
 import { ModuleFiles } from './files.js'
 import { findIn, routeLookups } from './names.js'
@@ -71,7 +72,7 @@ export const module =
         abort.abort(name)
         if (name === 'SIGKILL') servers.close()
       },
-      refresh: (_ctx, _state, volumes: readonly ModuleVolume[]) => files?.refresh(volumes),
+      refresh: (_ctx, _state, volumes: readonly VolumeFiles[]) => files?.refresh(volumes),
       loaded(ctx, _, { error }: { readonly error?: string }) {
         if (waiting !== undefined) ctx.answer(waiting, error === undefined ? undefined : refuse('invalid', error))
       },

@@ -3,8 +3,9 @@
 //
 // Guarantee: `exited` is called exactly once, after the last output.
 
+import type { ExecResult } from '../../../kubernetes/kubelet/index.js'
 import type { FileView } from '../../filesystem/index.js'
-import { execOutputBytesMax, type ShellExec, type ShellExit, type ShellResult, type ShellSignal } from '../index.js'
+import { execOutputBytesMax, type ShellExec, type ShellExit, type ShellSignal } from '../index.js'
 import { PipeInput, type ShellInput } from './input.js'
 import { Pace, returned } from './output.js'
 import { encoded, toBuffer } from './system/bytes.js'
@@ -153,7 +154,7 @@ async function typed(terminal: ShellTerminal, signal: AbortSignal): Promise<stri
 }
 
 /** Runs a command to its end, or for as long as it may. */
-export async function runToEnd(table: ProcessTable, view: FileView, { argv, stdin, timeoutMs }: ShellExec): Promise<ShellResult> {
+export async function runToEnd(table: ProcessTable, view: FileView, { argv, stdin, timeoutMs }: ShellExec): Promise<ExecResult> {
   const said = { stdout: { chunks: [] as Uint8Array[], bytes: 0 }, stderr: { chunks: [] as Uint8Array[], bytes: 0 } }
   const output = async (stream: 'stdout' | 'stderr', bytes: Uint8Array): Promise<void> => {
     const kept = bytes.subarray(0, execOutputBytesMax - said[stream].bytes)

@@ -6,6 +6,7 @@
 
 import type { HttpStreamsProtocol } from '../../../io/http/index.js'
 import { Network } from '../../../io/network/index.js'
+import type { ExecResult, TalkEnd } from '../../../kubernetes/kubelet/index.js'
 import {
   type AnyActor,
   ask,
@@ -30,7 +31,6 @@ import {
   type ShellExit,
   type ShellOwner,
   type ShellProtocol,
-  type ShellResult,
   type ShellRun,
   type ShellSignal,
   type ShellWrite
@@ -43,7 +43,7 @@ import { OwnerAsks } from './owner-asks.js'
 import { Sleeps } from './sleeps.js'
 import { ProcessTable, type ProgramResult } from './system/process-table.js'
 import type { AskClient, ShellTalk } from './talk.js'
-import { ShellTalks, type TalkEnd, type TalksHost } from './talks.js'
+import { ShellTalks, type TalksHost } from './talks.js'
 import { ShellTerminal } from './terminal/terminal.js'
 
 const runsMax = 512
@@ -242,7 +242,7 @@ class Shell implements TalksHost {
     return this.#runs.get(id)?.process !== undefined
   }
 
-  async exec(command: ShellExec): Promise<ShellResult | Refusal> {
+  async exec(command: ShellExec): Promise<ExecResult | Refusal> {
     const entry = this.#runs.get(command.id)
     const { table, files } = entry ?? {}
     return table && files ? runToEnd(table, files.fs, command) : refuse('not found', `no run ${command.id}`)

@@ -2,15 +2,12 @@
 //
 // Guarantee: who talks hears all that was written before he hears of the end. Who only looks on and does not listen is left behind, and slows nobody.
 
+import type { TalkEnd } from '../../../kubernetes/kubelet/index.js'
 import { type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
 import type { ShellTalk as Asked } from '../index.js'
 import type { ShellCommand } from './command.js'
 import { type AskClient, ShellTalk } from './talk.js'
 import { ShellTerminal } from './terminal/terminal.js'
-
-export interface TalkEnd {
-  readonly code: number
-}
 
 /** What these need of the port. */
 export interface TalksHost {

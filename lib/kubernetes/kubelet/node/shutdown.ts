@@ -5,6 +5,7 @@ import type { ClientContext, Recorder } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { PodWorker } from '../pods/worker.js'
+import { isTerminal } from '../status/pod-status.js'
 
 /** What pods from that priority on get together, up to the next priority that is named. */
 export interface ShutdownGrace {
@@ -78,9 +79,12 @@ export class NodeShutdown {
   *#endAll(graces: readonly ShutdownGrace[]): Flow<void> {
     const { ctx, workers } = this.#host
     const active = workers().map(({ pod }) => pod)
-    for (const { pods, seconds } of shutdownGroups(graces, active.filter(isActive))) {
+    for (const { pods, seconds } of shutdownGroups(
+      graces,
+      active.filter(pod => !isTerminal(pod))
+    )) {
       const uids = new Set(pods.map(({ metadata }) => metadata.uid))
-      const group = (): readonly PodWorker[] => workers().filter(({ uid, pod }) => uids.has(uid) && isActive(pod))
+      const group = (): readonly PodWorker[] => workers().filter(({ uid, pod }) => uids.has(uid) && !isTerminal(pod))
       for (const worker of group()) {
         const graceSeconds = Math.min(seconds, worker.pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault)
         worker.evict({ reason: 'Terminated', message, disruption: message, graceSeconds }, false)
@@ -90,5 +94,3 @@ export class NodeShutdown {
     }
   }
 }
-
-const isActive = ({ status }: Pod): boolean => status?.phase !== 'Failed' && status?.phase !== 'Succeeded'

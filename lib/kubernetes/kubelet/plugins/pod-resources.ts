@@ -8,6 +8,7 @@ import { Codec } from '../../../runtime/protobuf/index.js'
 import type { ClientContext } from '../../client/index.js'
 import { claimOf } from '../../devices/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
+import { isTerminal } from '../status/pod-status.js'
 import type { DevicePlugins } from './device-plugins/device-plugins.js'
 import type { DraDrivers } from './dra/dra-drivers.js'
 import { type Messages, part, parts, text } from './wire-fields.js'
@@ -89,7 +90,7 @@ export class PodResources {
     if (known === podResourcesMethods.list)
       answer({
         podResources: pods()
-          .filter(isActive)
+          .filter(pod => !isTerminal(pod))
           .map(pod => this.#resourcesOf(pod))
       })
     else if (known === podResourcesMethods.allocatable) answer({ devices: devices.allocatable() })
@@ -137,5 +138,3 @@ export class PodResources {
     })
   }
 }
-
-const isActive = ({ status }: Pod): boolean => status?.phase !== 'Succeeded' && status?.phase !== 'Failed'
