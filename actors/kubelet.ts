@@ -155,7 +155,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     const meter = new UsageMeter()
     const usage = function* (): Flow<NodeUsage> {
       const running = [...workers.values()]
-      const ids = running.flatMap(worker => containersOf(worker.pod).flatMap(({ name }) => worker.runId(name, false) ?? []))
+      const ids = running.flatMap(worker => containersOf(worker.pod).flatMap(({ name }) => worker.view(name)?.run?.id ?? []))
       const used = meter.look(running, yield* runtime.works(ids), ctx.clusterMs)
       const { memory, disk } = evictor.taken
       return { ...used, memoryBytes: used.memoryBytes + memory, otherDiskBytes: disk }
@@ -239,7 +239,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       const log = logOf(state, query, false) // A command is refused where a log would be.
       if (typeof log !== 'string') return log
       const { argv, stdin, timeoutMs } = query
-      const id = state.workers.find(query.namespace, query.pod)?.runId(query.container, false) ?? ''
+      const id = state.workers.find(query.namespace, query.pod)?.view(query.container)?.run?.id ?? ''
       const outcome = yield* state.runtime.exec(id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
       return outcome.ok ? outcome.value : refuse(outcome.error.code, outcome.error.detail)
     }

@@ -1,4 +1,4 @@
-// Cell: what the worker of a pod keeps of one of its containers for itself; what others look at is its ContainerView.
+// ContainerRecord: what a pod keeps to itself of one of its containers: its spec and its back-offs. Others see its ContainerView.
 
 import type { Container, Pod } from '../../kinds/index.js'
 import type { BackOffEntry } from './crash-back-off.js'
@@ -13,21 +13,21 @@ export interface ContainerRecord {
 }
 
 /** The pod's spec has changed. True: the container has another image, and what held up the one before does not count. */
-export function renewed(cell: ContainerRecord, { spec }: Pod): boolean {
-  const container = (cell.init ? (spec.initContainers ?? []) : spec.containers).find(({ name }) => name === cell.container.name)
-  const isOther = container !== undefined && container.image !== cell.container.image
-  if (container !== undefined) cell.container = container
+export function renewed(record: ContainerRecord, { spec }: Pod): boolean {
+  const container = (record.init ? (spec.initContainers ?? []) : spec.containers).find(({ name }) => name === record.container.name)
+  const isOther = container !== undefined && container.image !== record.container.image
+  if (container !== undefined) record.container = container
   if (!isOther) return false
-  cell.crashBackOff = undefined
-  cell.pullBackOff = undefined
+  record.crashBackOff = undefined
+  record.pullBackOff = undefined
   return true
 }
 
 /** For each container of the pod that has none yet: some are added while it runs. */
-export function addRecords(cells: Map<string, ContainerRecord>, pod: Pod): void {
+export function addRecords(records: Map<string, ContainerRecord>, pod: Pod): void {
   for (const container of containersOf(pod)) {
     const init = pod.spec.initContainers?.includes(container) === true
-    if (!cells.has(container.name)) cells.set(container.name, newRecord(container, init))
+    if (!records.has(container.name)) records.set(container.name, newRecord(container, init))
   }
 }
 

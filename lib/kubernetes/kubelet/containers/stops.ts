@@ -57,9 +57,9 @@ export class ContainerStops {
   }
 
   /** Signals those whose turn it is, and kills what outlived its grace. Answers when to look again. */
-  run(cells: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
+  run(records: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
     let wakeAtMs = Number.POSITIVE_INFINITY
-    for (const { container } of cells) {
+    for (const { container } of records) {
       const stopping = this.#stopping.get(container.name)
       const run = this.#owner.view(container.name)?.run
       if (stopping === undefined || run?.phase !== 'running') continue

@@ -121,16 +121,16 @@ export class PodWorkers {
   }
 
   exited(report: ContainerReport): void {
-    this.#workers.get(report.config.pod.uid)?.exited(report)
+    this.#workers.get(report.config.pod.uid)?.containers.exited(report)
   }
 
   /** Every container of the node is over. */
   lost(reason: string): void {
-    for (const worker of [...this.#workers.values()]) worker.lost(reason)
+    for (const worker of [...this.#workers.values()]) worker.containers.lost(reason)
   }
 
   reconcile(asOfMs: number): void {
-    for (const worker of [...this.#workers.values()]) worker.reconcile(this.#host.runtime.reports(worker.pod), asOfMs)
+    for (const worker of [...this.#workers.values()]) worker.containers.reconcile(this.#host.runtime.reports(worker.pod), asOfMs)
   }
 
   wake(): void {

@@ -59,18 +59,18 @@ export class PodProbes {
   }
 
   /** Runs what is due. `ending`: the pod is. Answers when to look again. */
-  run(cells: Iterable<Probed>, nowMs: number, ending: boolean): number {
+  run(records: Iterable<Probed>, nowMs: number, ending: boolean): number {
     let wakeAtMs = Number.POSITIVE_INFINITY
-    for (const cell of cells) {
-      const { name } = cell.container
+    for (const record of records) {
+      const { name } = record.container
       const probes = this.#probes.get(name)
       const view = this.#owner.view(name)
       if (probes === undefined || view?.run?.phase !== 'running') continue
       const stopping = ending || view.busy === 'stopping'
       for (const kind of dueProbes(probes, nowMs, stopping).due) {
         const known = this.#probes.get(name)
-        if (known !== undefined) this.#probes.set(name, probing(known, kind, probeOf(cell.container, kind) ?? {}, nowMs))
-        this.#owner.track(this.#host.ctx.run(this.#once(cell, kind, view.run.id)))
+        if (known !== undefined) this.#probes.set(name, probing(known, kind, probeOf(record.container, kind) ?? {}, nowMs))
+        this.#owner.track(this.#host.ctx.run(this.#once(record, kind, view.run.id)))
       }
       const left = this.#probes.get(name)
       if (left !== undefined) wakeAtMs = Math.min(wakeAtMs, dueProbes(left, nowMs, stopping).wakeAtMs)

@@ -1,0 +1,207 @@
+// PodContainers: the runs of one pod's containers: each is started, probed and stopped here, and its exit is recorded with its back-off.
+// The pod's worker decides what is to run.
+//
+// Guarantee: a container is started only when the run before it is known to have ended.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { Container, Pod } from '../../kinds/index.js'
+import { retryAtMs, tried } from '../containers/crash-back-off.js'
+import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
+import { crashBackOffText, startContainer } from '../containers/start.js'
+import { ContainerStops, type ContainerStopsOwner } from '../containers/stops.js'
+import { type ContainerView, isFollowed, newContainerView, type PodEnding, type PodView } from '../containers/view.js'
+import { PodProbes, type PodProbesOwner } from '../probes/pod-probes.js'
+import type { ContainerExit, ContainerReport, VolumeFiles } from '../runtime.js'
+import { type PodHost, subjectOf } from './host.js'
+import type { Stop } from './plan.js'
+import { exitOf, recovered } from './recovery.js'
+import { runHook } from './termination.js'
+
+export interface PodContainersOwner extends PodProbesOwner, ContainerStopsOwner {
+  readonly ending: PodEnding | undefined
+  /** Something that the pod's status shows has changed. */
+  changed(): void
+  /** A container that was stopped starts again soon: the status is not to show the gap. */
+  holdStatus(): void
+}
+
+const hookTimeoutMs = 600_000
+
+export class PodContainers {
+  readonly #host: PodHost
+  readonly #owner: PodContainersOwner
+  readonly #probes: PodProbes
+  readonly #stops: ContainerStops
+  readonly #records = new Map<string, ContainerRecord>()
+  readonly views: Map<string, ContainerView>
+  readonly #early = new Map<string, ContainerReport>() // Exits heard of before their start was answered.
+  #keptIds: string[] = []
+
+  constructor(host: PodHost, owner: PodContainersOwner, reports: readonly ContainerReport[]) {
+    this.#host = host
+    this.#owner = owner
+    this.#probes = new PodProbes(host, owner)
+    this.#stops = new ContainerStops(host, owner)
+    this.views = recovered(this.#pod, reports, this.#nowMs)
+    addRecords(this.#records, this.#pod)
+  }
+
+  get #pod(): Pod {
+    return this.#owner.pod
+  }
+
+  get #nowMs(): number {
+    return this.#host.ctx.clusterMs
+  }
+
+  set(name: string, change: Partial<ContainerView>): void {
+    this.views.set(name, { ...(this.views.get(name) ?? newContainerView), ...change })
+    this.#owner.changed()
+  }
+
+  /** Takes over the runs that an earlier life of the kubelet left. */
+  adopt(reports: readonly ContainerReport[]): void {
+    for (const { config, phase, startedAtMs } of reports) {
+      this.#keptIds.push(config.id)
+      const record = this.#records.get(config.name)
+      const view = this.views.get(config.name)
+      if (record === undefined || view?.run?.id !== config.id || phase !== 'running') continue
+      this.set(config.name, this.#probes.adopt(record, startedAtMs, view))
+    }
+  }
+
+  /** The pod's spec has changed. */
+  update(): void {
+    addRecords(this.#records, this.#pod)
+    for (const record of this.#records.values())
+      if (renewed(record, this.#pod)) this.set(record.container.name, { retryAtMs: 0, waiting: undefined })
+  }
+
+  /** Sends the signals and runs the probes that are due. Answers when to look again. */
+  run(view: PodView, nowMs: number): number {
+    const records = [...this.#records.values()]
+    return Math.min(this.#stops.run(records, view, nowMs), this.#probes.run(records, nowMs, this.#owner.ending !== undefined))
+  }
+
+  // Starting -------------------------------------------------------------------------------------------
+
+  *start(container: Container, volumes: readonly VolumeFiles[]): Flow<void> {
+    const record = this.#records.get(container.name) as ContainerRecord
+    const view = this.views.get(container.name) ?? newContainerView
+    const { run, restartCount } = view
+    const attempt = run === undefined ? restartCount : restartCount + 1
+    this.set(container.name, { busy: 'starting' })
+    const { init, pullBackOff } = record
+    const request = { pod: this.#pod, container, init, attempt, podIp: this.#owner.podIp, volumes, pullBackOff }
+    const result = yield* startContainer(this.#host, request)
+    if (!result.ok) {
+      const { reason, message } = result
+      if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff
+      return this.set(container.name, { busy: undefined, waiting: { reason, message }, retryAtMs: result.retryAtMs })
+    }
+    if (run !== undefined) record.crashBackOff = tried(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashPace)
+    record.pullBackOff = undefined
+    this.#keep(result.run.id, (run ?? view.last)?.id)
+    this.#began(record, { run: result.run, last: run ?? view.last, restartCount: attempt, waiting: undefined, busy: undefined })
+    if (container.lifecycle?.postStart !== undefined && result.run.phase === 'running') yield* this.#postStart(record, result.run.id)
+  }
+
+  /** The runtime keeps the logs of each container's latest run and of the one before it. Older runs are removed. */
+  #keep(id: string, previous: string | undefined): void {
+    const shown = new Set([previous, ...[...this.views.values()].map(({ run }) => run?.id)])
+    for (const old of this.#keptIds) if (!shown.has(old)) this.#host.runtime.remove(old)
+    this.#keptIds = [...this.#keptIds.filter(old => shown.has(old)), id]
+  }
+
+  #began(record: ContainerRecord, change: Partial<ContainerView>): void {
+    const { name } = record.container
+    const { run } = change
+    const running = run?.phase === 'running'
+    const health = running ? this.#probes.begin(record, run.startedAtMs) : { started: false, ready: false, unhealthy: undefined }
+    this.set(name, { ...change, ...health, retryAtMs: 0 })
+    const early = run === undefined ? undefined : this.#early.get(run.id)
+    this.#early.clear()
+    if (running && early !== undefined) this.exited(early)
+    else if (run?.phase === 'exited' && isFollowed(this.#pod, record.container, run.exitCode ?? 0))
+      this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
+  }
+
+  *#postStart({ container, init }: ContainerRecord, id: string): Flow<void> {
+    const hook = container.lifecycle?.postStart
+    const target = { pod: this.#pod, container, init, id, podIp: this.#owner.podIp }
+    if (hook === undefined || (yield* runHook(this.#host, target, 'PostStart', hook, hookTimeoutMs))) return
+    const view = this.views.get(container.name)
+    if (view?.run?.id !== id || view.run.phase !== 'running' || view.busy !== undefined) return
+    this.stop({ container, why: 'hook' })
+    this.#owner.sync()
+  }
+
+  // Ending ---------------------------------------------------------------------------------------------
+
+  stop({ container, why }: Stop): void {
+    const { name } = container
+    const id = this.views.get(name)?.run?.id
+    if (id === undefined) return
+    this.set(name, { busy: 'stopping', unhealthy: undefined })
+    this.#stops.begin(this.#records.get(name) as ContainerRecord, why, id, this.#owner.ending)
+  }
+
+  exited(report: ContainerReport): void {
+    const { name, id } = report.config
+    const record = this.#records.get(name)
+    const view = this.views.get(name)
+    if (record === undefined || view === undefined || report.exit === undefined) return
+    if (view.run?.id !== id) return void this.#early.set(id, report)
+    if (view.run.phase === 'running') this.#ended(record, report.exit)
+  }
+
+  #ended(record: ContainerRecord, exit: ContainerExit): void {
+    const { name } = record.container
+    const view = this.views.get(name)
+    if (view?.run === undefined) return
+    const run = { ...view.run, phase: 'exited' as const, ...exitOf(exit) }
+    this.#probes.end(name)
+    const stopped = this.#stops.end(name)
+    const why = this.#owner.ending === undefined ? stopped : 'pod'
+    if (why !== undefined && why !== 'pod') this.#owner.holdStatus()
+    this.set(name, { run, busy: undefined, started: false, ready: false, unhealthy: undefined })
+    // It starts anew whatever the restart policy says, and at once.
+    if (why === 'image' || why === 'resize') this.set(name, { run: undefined, last: run, restartCount: view.restartCount + 1 })
+    else if (why !== 'pod' && isFollowed(this.#pod, record.container, run.exitCode ?? 0))
+      this.#backOff(record, run.finishedAtMs ?? this.#nowMs)
+    this.#owner.sync()
+  }
+
+  #backOff(record: ContainerRecord, failedAtMs: number): void {
+    const { name } = record.container
+    const dueMs = retryAtMs(record.crashBackOff, failedAtMs, this.#host.crashPace)
+    if (dueMs <= this.#nowMs) return this.set(name, { retryAtMs: dueMs, waiting: undefined })
+    const { waiting, event } = crashBackOffText(this.#pod, name, dueMs - failedAtMs)
+    this.set(name, { retryAtMs: dueMs, waiting })
+    this.#host.recorder.event(subjectOf({ pod: this.#pod, ...record }), 'Warning', 'BackOff', event)
+  }
+
+  /** The containers' thread died: what ran there is over. */
+  lost(reason: string): void {
+    for (const [name, { run }] of [...this.views]) if (run?.phase === 'running') this.#vanished(name, `its thread ended: ${reason}`)
+  }
+
+  /** Compares with what the runtime says was there at `asOfMs`: exits nobody told of are taken note of. */
+  reconcile(reports: readonly ContainerReport[], asOfMs: number): void {
+    for (const report of reports) if (report.phase === 'exited') this.exited(report)
+    const known = new Set(reports.map(({ config }) => config.id))
+    for (const [name, { run }] of [...this.views]) {
+      if (run?.phase === 'running' && run.startedAtMs < asOfMs && !known.has(run.id)) this.#vanished(name, 'the runtime does not know it')
+    }
+    this.#owner.sync()
+  }
+
+  #vanished(name: string, message: string): void {
+    const record = this.#records.get(name)
+    if (record !== undefined) this.#ended(record, { atMs: this.#nowMs, exitCode: 137, reason: 'Error', message })
+  }
+
+  removeAll(): void {
+    for (const id of this.#keptIds) this.#host.runtime.remove(id)
+  }
+}
