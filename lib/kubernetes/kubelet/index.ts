@@ -1,14 +1,14 @@
 // kubelet: what a node thinks with: pods to plans, plans to containers, containers to statuses.
 
+export { containersOf, isSidecar } from './container-view.js'
 export { scriptOf } from './containers/config.js'
-export { quickPace, usualPace } from './containers/crash-back-off.js'
 export { logRun } from './containers/log-run.js'
 export { capabilityNames, usualCapabilities } from './containers/privileges.js'
-export { Services } from './containers/services.js'
-export { containersOf, isSidecar } from './containers/view.js'
+export { quickPace, usualPace } from './crash-back-off.js'
 export { Evictor } from './eviction/evictor.js'
 export { NodePressure } from './eviction/node-pressure.js'
 export type { StarvedResource } from './eviction/thresholds.js'
+export { Services } from './inputs/services.js'
 export { NodeAgent, type NodePace, nodePace } from './node/agent.js'
 export { type NodeArgs, nodeFacts } from './node/facts.js'
 export { NodeShutdown, type ShutdownGrace } from './node/shutdown.js'

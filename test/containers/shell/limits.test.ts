@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { FileTree, root } from '../../../lib/containers/filesystem/file-tree.js'
-import { programs } from '../../../lib/containers/shell/node/programs/all.js'
+import { programs } from '../../../lib/containers/shell/node/program-table.js'
 import { limitMs, ShellTest } from './harness.js'
 
 const warnings: string[] = []

@@ -4,7 +4,7 @@ import { planForClaim, planForPod } from '../../../lib/kubernetes/controllers/dr
 import { devicesOf } from '../../../lib/kubernetes/controllers/dra/node-devices.js'
 import { allocate, DevicePools } from '../../../lib/kubernetes/devices/index.js'
 import type { DeviceClass, ExactRequest, Pod, ResourceClaim, ResourceSlice } from '../../../lib/kubernetes/kinds/index.js'
-import { variablesOf } from '../../../lib/kubernetes/kubelet/containers/devices.js'
+import { variablesOf } from '../../../lib/kubernetes/kubelet/inputs/devices.js'
 import { pod } from '../scheduler/fixtures.js'
 
 const driver = 'gpu.example.com'

@@ -5,7 +5,11 @@ import { LogBuffer, logBytesMax } from '../../../lib/containers/stand-in/log-buf
 import { ownFiles } from '../../../lib/containers/stand-in/own-files.js'
 import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
+import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-view.js'
 import { cgroupFiles } from '../../../lib/kubernetes/kubelet/containers/cgroup.js'
+import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
+import { recovered } from '../../../lib/kubernetes/kubelet/containers/recovery.js'
+import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolver.js'
 import {
   type BackOffEntry,
   type BackOffPace,
@@ -14,16 +18,12 @@ import {
   retryAtMs,
   tried,
   usualPace
-} from '../../../lib/kubernetes/kubelet/containers/crash-back-off.js'
-import { resourceValue } from '../../../lib/kubernetes/kubelet/containers/downward-api.js'
-import { environment, expand, serviceVariables } from '../../../lib/kubernetes/kubelet/containers/environment.js'
-import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
-import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolver.js'
-import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/containers/view.js'
+} from '../../../lib/kubernetes/kubelet/crash-back-off.js'
 import { limitedVolumes, storageExcess } from '../../../lib/kubernetes/kubelet/eviction/local-storage.js'
 import { PodAddresses } from '../../../lib/kubernetes/kubelet/index.js'
-import { planPod } from '../../../lib/kubernetes/kubelet/pods/plan.js'
-import { recovered } from '../../../lib/kubernetes/kubelet/pods/recovery.js'
+import { resourceValue } from '../../../lib/kubernetes/kubelet/inputs/downward-api.js'
+import { environment, expand, serviceVariables } from '../../../lib/kubernetes/kubelet/inputs/environment.js'
+import { planPod } from '../../../lib/kubernetes/kubelet/plan.js'
 import { PodAllocation, type ResizeRefusal } from '../../../lib/kubernetes/kubelet/pods/resize.js'
 import { dueProbes, healthOf, newProbes, probed, probing } from '../../../lib/kubernetes/kubelet/probes/probe.js'
 import type { ContainerConfig, VolumeFiles } from '../../../lib/kubernetes/kubelet/runtime.js'

@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import type { Container, Pod, Probe } from '../../../lib/kubernetes/kinds/index.js'
-import { newContainerView } from '../../../lib/kubernetes/kubelet/containers/view.js'
-import { isNextToEnd } from '../../../lib/kubernetes/kubelet/pods/plan.js'
+import { newContainerView } from '../../../lib/kubernetes/kubelet/container-view.js'
+import { isNextToEnd } from '../../../lib/kubernetes/kubelet/plan.js'
 import { healthOutcome } from '../../../lib/kubernetes/kubelet/probes/grpc.js'
 import { probeHeaders, redirected } from '../../../lib/kubernetes/kubelet/probes/http.js'
 import { simulatedOutcome } from '../../../lib/kubernetes/kubelet/probes/simulated.js'

@@ -53,7 +53,7 @@ const lookerBytesMax = 4 << 20 // Who is further behind is left behind.
 const mailboxMax = 1 << 18 // Bounded by runs and what each has under way; none may be lost.
 
 /** The interpreter and its programs are loaded when a container first runs something. */
-const loadPrograms = async () => (await import('./programs/all.js')).programs
+const loadPrograms = async () => (await import('./program-table.js')).programs
 
 export const loadShell: PortLoader = async () => services => {
   let machine = ''

@@ -3,19 +3,19 @@
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
+import { isSidecar } from '../container-view.js'
+import { expand } from '../inputs/environment.js'
 import { capacityDefault } from '../node/status.js'
 import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
-import { type PodHost, podText } from '../pods/host.js'
+import { type PodHost, podText } from '../pod-host.js'
 import type { ContainerConfig, ExitScript, Mount, Pull, Sight, VolumeFiles } from '../runtime.js'
 import { imageFiles } from '../volumes/image-volume.js'
 import { isKept, wholeNode } from '../volumes/volumes.js'
 import { cgroupPath, cgroupVolume } from './cgroup.js'
-import { expand } from './environment.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { oomScore } from './oom-score.js'
 import { groupsIn, privilegesOf } from './privileges.js'
 import { resolvConf } from './resolver.js'
-import { isSidecar } from './view.js'
 
 export interface ConfigRequest {
   readonly pod: Pod

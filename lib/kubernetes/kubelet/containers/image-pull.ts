@@ -1,8 +1,8 @@
 // ImagePull: an image is brought to the node, or why not, in upstream's reasons, words and events: that of a container, or of a volume.
 
-import { type PodHost, type Subject, subjectOf } from '../pods/host.js'
+import { type BackOffEntry, retryAtMs, tried } from '../crash-back-off.js'
+import { type PodHost, type Subject, subjectOf } from '../pod-host.js'
 import type { Pull } from '../runtime.js'
-import { type BackOffEntry, retryAtMs, tried } from './crash-back-off.js'
 
 /** What a pull that failed leaves behind. */
 export interface PullBackOff {

@@ -2,7 +2,7 @@
 // validateContainerLogStatus). Pure.
 
 import type { Pod } from '../../kinds/index.js'
-import type { ContainerView } from './view.js'
+import type { ContainerView } from '../container-view.js'
 
 export type LogRun = { readonly id: string } | { readonly fault: string }
 

@@ -5,7 +5,7 @@
 import type { Container, Pod } from '../../kinds/index.js'
 import { quantity, unitValue } from '../../object/index.js'
 import { podQuality, podRequests } from '../../usage/index.js'
-import { isSidecar } from './view.js'
+import { isSidecar } from '../container-view.js'
 
 const guaranteed = -997
 const bestEffort = 1000

@@ -1,9 +1,9 @@
 // ContainerRecord: what a pod keeps to itself of one of its containers: its spec and its back-offs. Others see its ContainerView.
 
 import type { Container, Pod } from '../../kinds/index.js'
-import type { BackOffEntry } from './crash-back-off.js'
+import { containersOf } from '../container-view.js'
+import type { BackOffEntry } from '../crash-back-off.js'
 import type { PullBackOff } from './image-pull.js'
-import { containersOf } from './view.js'
 
 export interface ContainerRecord {
   container: Container // As its pod's spec has it.

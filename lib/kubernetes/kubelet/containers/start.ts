@@ -3,16 +3,16 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
-import { type PodHost, podText, subjectOf } from '../pods/host.js'
-import { annotateHostPorts } from '../pods/host-ports.js'
-import { fetchEnvironment } from '../pods/inputs.js'
-import { withAdvice } from '../pods/missing-input.js'
-import { runOf } from '../pods/recovery.js'
+import type { ContainerRun } from '../container-view.js'
+import { goDuration } from '../crash-back-off.js'
+import { withAdvice } from '../inputs/missing-input.js'
+import { fetchEnvironment } from '../inputs/pod-inputs.js'
+import { type PodHost, podText, subjectOf } from '../pod-host.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
 import { type ConfigRequest, containerConfig, nameRefusal, rootRefusal, subPathRefusal } from './config.js'
-import { goDuration } from './crash-back-off.js'
+import { annotateHostPorts } from './host-ports.js'
 import { configRetryMs, type PullBackOff, type Pulled, type PullFailure, pullImage } from './image-pull.js'
-import type { ContainerRun } from './view.js'
+import { runOf } from './recovery.js'
 
 export interface StartRequest extends ConfigRequest {
   readonly pullBackOff: PullBackOff | undefined

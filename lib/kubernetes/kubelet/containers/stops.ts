@@ -4,11 +4,11 @@
 
 import type { Flow, Running } from '../../../runtime/actor/index.js'
 import type { Container, Handler, Pod } from '../../kinds/index.js'
-import { type PodHost, subjectOf } from '../pods/host.js'
-import { isNextToEnd, type Stop } from '../pods/plan.js'
-import { graceMs, graceSecondsMin, killingText, runHook } from '../pods/termination.js'
+import type { ContainerView, PodEnding, PodView } from '../container-view.js'
+import { isNextToEnd, type Stop } from '../plan.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 import type { ContainerRecord } from './record.js'
-import type { ContainerView, PodEnding, PodView } from './view.js'
+import { graceMs, graceSecondsMin, killingText, runHook } from './termination.js'
 
 const killRepeatMs = 5_000 // SIGKILL is sent again if its effect is not seen.
 

@@ -3,7 +3,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
 import type { Node, NodeStatus } from '../../kinds/index.js'
-import type { PodHost } from '../pods/host.js'
+import type { PodHost } from '../pod-host.js'
 
 /** More of them, with commas between: `kubectl annotate nodes --all kabuki.dev/runtime-handlers=runsc,kata`. */
 export const runtimeHandlersAnnotation = 'kabuki.dev/runtime-handlers'

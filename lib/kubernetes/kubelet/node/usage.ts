@@ -5,7 +5,7 @@
 import { type ContainerUsage, type NodeUsage, type PodUsage, type Usage, usageWindowMs, type Written } from '../../client/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import { parseQuantity } from '../../object/index.js'
-import type { ContainerView } from '../containers/view.js'
+import type { ContainerView } from '../container-view.js'
 import { pageBytes } from '../eviction/thresholds.js'
 import type { Work } from '../runtime.js'
 

@@ -5,17 +5,17 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
-import { retryAtMs, tried } from '../containers/crash-back-off.js'
+import { type ContainerView, isFollowed, newContainerView, type PodEnding, type PodView } from '../container-view.js'
 import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
+import { exitOf, recovered } from '../containers/recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start.js'
 import { ContainerStops, type ContainerStopsOwner } from '../containers/stops.js'
-import { type ContainerView, isFollowed, newContainerView, type PodEnding, type PodView } from '../containers/view.js'
+import { runHook } from '../containers/termination.js'
+import { retryAtMs, tried } from '../crash-back-off.js'
+import type { Stop } from '../plan.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 import { PodProbes, type PodProbesOwner } from '../probes/pod-probes.js'
 import type { ContainerExit, ContainerReport, VolumeFiles } from '../runtime.js'
-import { type PodHost, subjectOf } from './host.js'
-import type { Stop } from './plan.js'
-import { exitOf, recovered } from './recovery.js'
-import { runHook } from './termination.js'
 
 export interface PodContainersOwner extends PodProbesOwner, ContainerStopsOwner {
   readonly ending: PodEnding | undefined

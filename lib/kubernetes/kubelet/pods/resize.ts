@@ -5,9 +5,9 @@
 
 import type { Container, Pod, ResourceRequirements } from '../../kinds/index.js'
 import { semanticEqual } from '../../object/index.js'
+import { containersOf, type PodView } from '../container-view.js'
 import { cgroupVolume } from '../containers/cgroup.js'
-import { containersOf, type PodView } from '../containers/view.js'
-import { type PodHost, subjectOf } from './host.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 
 export type Allocation = ReadonlyMap<string, ResourceRequirements | undefined> // By container.
 

@@ -3,10 +3,10 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { handlerFault } from '../node/runtime-handlers.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 import type { VolumeFiles } from '../runtime.js'
 import { PodVolumes } from '../volumes/pod-volumes.js'
 import { showsItself } from '../volumes/volumes.js'
-import { type PodHost, subjectOf } from './host.js'
 
 const addressRetryMs = 2_000
 const attachLookMs = 250

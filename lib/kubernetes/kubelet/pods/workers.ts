@@ -7,10 +7,10 @@ import { PodAdmission, type Verdict } from '../admission/pod-admission.js'
 import { preemption } from '../admission/preemption.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
+import type { PodHost } from '../pod-host.js'
 import { ProbeTally } from '../probes/tally.js'
 import type { ContainerReport } from '../runtime.js'
 import { VolumeRemains } from '../volumes/remains.js'
-import type { PodHost } from './host.js'
 import { PodWorker } from './worker.js'
 
 export class PodWorkers {

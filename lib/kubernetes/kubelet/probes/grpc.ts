@@ -3,8 +3,8 @@
 import type { GrpcHealthAnswer } from '../../../io/grpc-health/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { goDuration } from '../containers/crash-back-off.js'
-import type { PodHost } from '../pods/host.js'
+import { goDuration } from '../crash-back-off.js'
+import type { PodHost } from '../pod-host.js'
 import { answerGraceMs, type HandlerOutcome } from './handler-outcome.js'
 
 export interface GrpcTarget {

@@ -7,7 +7,7 @@ import type { FetchResponse } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { percentEncoded, utf8Text } from '../../../runtime/std/index.js'
 import type { Handler } from '../../kinds/index.js'
-import type { PodHost } from '../pods/host.js'
+import type { PodHost } from '../pod-host.js'
 import { answerGraceMs, failureText, type HandlerOutcome } from './handler-outcome.js'
 
 export interface ProbeUrl {

@@ -2,8 +2,8 @@
 
 import type { Flow, Running } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
-import type { ContainerView } from '../containers/view.js'
-import { type PodHost, subjectOf } from '../pods/host.js'
+import type { ContainerView } from '../container-view.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 import { dueProbes, type Health, healthOf, newProbes, type ProbeKind, type Probes, probed, probeOf, probing } from './probe.js'
 import { runProbe } from './prober.js'
 

@@ -3,7 +3,7 @@
 // They are listed when somebody looks: no file is written for it. What pods write there by a hostPath is not among them.
 
 import type { Pod } from '../../kinds/index.js'
-import { type ContainerView, containersOf } from '../containers/view.js'
+import { type ContainerView, containersOf } from '../container-view.js'
 import { sendLog } from './pod-routes.js'
 import { type Route, refused } from './route.js'
 

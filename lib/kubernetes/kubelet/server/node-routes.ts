@@ -1,7 +1,7 @@
 // Node routes: the configuration of a kubelet, what its probes have come to, and what it cannot do, in upstream's words.
 
 import { expositionType, formatFamilies } from '../../../runtime/std/index.js'
-import { containersOf } from '../containers/view.js'
+import { containersOf } from '../container-view.js'
 import { pressureTransitionMs } from '../eviction/node-pressure.js'
 import { evictionHard } from '../eviction/thresholds.js'
 import { nodePaceDefault } from '../node/agent.js'

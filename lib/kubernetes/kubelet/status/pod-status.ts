@@ -7,8 +7,8 @@ import { utf8Text } from '../../../runtime/std/index.js'
 import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { type Condition, findCondition, formatTime, setCondition } from '../../object/index.js'
-import { type ContainerRun, type ContainerView, isSidecar, type PodEnding, type PodView, viewOf } from '../containers/view.js'
-import { isInitialized } from '../pods/plan.js'
+import { type ContainerRun, type ContainerView, isSidecar, type PodEnding, type PodView, viewOf } from '../container-view.js'
+import { isInitialized } from '../plan.js'
 
 export interface StatusFacts {
   readonly hostIp: string

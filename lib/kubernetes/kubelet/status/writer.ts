@@ -5,7 +5,7 @@
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod, PodStatus } from '../../kinds/index.js'
-import type { PodHost } from '../pods/host.js'
+import type { PodHost } from '../pod-host.js'
 import { statusPatch } from './patch.js'
 
 const retryMs = 1_000 // Real: the API may be away.

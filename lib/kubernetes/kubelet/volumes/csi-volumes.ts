@@ -4,7 +4,7 @@ import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { claimNameOf } from '../../volumes/index.js'
 import type { PublishedVolume } from '../plugins/csi/csi-drivers.js'
-import type { PodHost } from '../pods/host.js'
+import type { PodHost } from '../pod-host.js'
 import { type ClaimedVolume, claimedVolume } from './claimed-volume.js'
 import { growVolume } from './expansion.js'
 

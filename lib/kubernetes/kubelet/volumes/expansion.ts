@@ -5,7 +5,7 @@ import { resources } from '../../client/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
 import { compareQuantities, quantity, unitValue } from '../../object/index.js'
 import { claimNameOf } from '../../volumes/index.js'
-import { type PodHost, subjectOf } from '../pods/host.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 
 const resizing = new Set(['FileSystemResizePending', 'Resizing'])
 

@@ -6,7 +6,7 @@
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import { isNotFound, resources } from '../../client/index.js'
 import type { PersistentVolume } from '../../kinds/index.js'
-import type { PodHost } from '../pods/host.js'
+import type { PodHost } from '../pod-host.js'
 
 type Host = Pick<PodHost, 'ctx' | 'client' | 'runtime'>
 

@@ -5,7 +5,7 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import { claimOf, isReservedFor } from '../../devices/index.js'
 import type { Container, Pod, ResourceClaim } from '../../kinds/index.js'
-import type { PodHost } from '../pods/host.js'
+import type { PodHost } from '../pod-host.js'
 
 type Variables = { readonly ok: true; readonly env: Record<string, string> } | { readonly ok: false; readonly message: string }
 

@@ -3,10 +3,10 @@
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'
 import type { Container, Handler, Pod } from '../../kinds/index.js'
+import type { Stop } from '../plan.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
 import { probeOf } from '../probes/probe.js'
 import { type HandlerTarget, runHandler } from '../probes/prober.js'
-import { type PodHost, subjectOf } from './host.js'
-import type { Stop } from './plan.js'
 
 const graceSecondsDefault = 30
 /** As upstream: what every container gets after its signal, however much of its grace is left. */

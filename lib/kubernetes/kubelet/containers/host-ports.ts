@@ -5,8 +5,8 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import { resources } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
+import type { PodHost } from '../pod-host.js'
 import type { ContainerReport } from '../runtime.js'
-import type { PodHost } from './host.js'
 
 /** Best effort, as an event is: whoever misses it finds the same there. */
 export function* annotateHostPorts({ client }: PodHost, { metadata }: Pod, { moved = [] }: ContainerReport): Flow<void> {

@@ -5,11 +5,11 @@ import type { Flow } from '../../../runtime/actor/index.js'
 import { type Resource, resourcePath, resources } from '../../client/index.js'
 import type { ConfigMap, Container, Pod, Secret } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
-import { fetchDevices } from '../containers/devices.js'
-import type { DownwardFacts } from '../containers/downward-api.js'
-import { type EnvironmentResult, environment, environmentSources, serviceVariables } from '../containers/environment.js'
+import type { PodHost } from '../pod-host.js'
 import type { WantedToken } from '../volumes/volumes.js'
-import type { PodHost } from './host.js'
+import { fetchDevices } from './devices.js'
+import type { DownwardFacts } from './downward-api.js'
+import { type EnvironmentResult, environment, environmentSources, serviceVariables } from './environment.js'
 
 const tokenAgeMsMax = 24 * 3_600_000
 const renewalSpreadMs = 10_000

@@ -6,7 +6,7 @@
 
 import { type Container, type ContainerStatus, isToRestart, type Pod } from '../../kinds/index.js'
 import { parseTime } from '../../object/index.js'
-import { type ContainerRun, type ContainerView, containersOf, isEphemeral, isSidecar, newContainerView } from '../containers/view.js'
+import { type ContainerRun, type ContainerView, containersOf, isEphemeral, isSidecar, newContainerView } from '../container-view.js'
 import type { ContainerExit, ContainerReport } from '../runtime.js'
 
 export function recovered(pod: Pod, reports: readonly ContainerReport[], nowMs: number): Map<string, ContainerView> {

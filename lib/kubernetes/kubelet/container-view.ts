@@ -2,8 +2,8 @@
 //
 // Times are milliseconds of the cluster's clock. Values are replaced, never changed: a planner may keep what it was given.
 
-import { type Container, type ContainerStatus, isToRestart, type Pod } from '../../kinds/index.js'
-import type { PodAllocation } from '../pods/resize.js'
+import { type Container, type ContainerStatus, isToRestart, type Pod } from '../kinds/index.js'
+import type { PodAllocation } from './pods/resize.js'
 
 /** One run of a container, from its start to its removal. */
 export interface ContainerRun {

@@ -5,9 +5,9 @@
 // containers once all that is done; what failed its liveness or startup probe is stopped; what exited is started again as the
 // restart policy says, not before its back-off; sidecars are stopped when the last regular container is over for good.
 
-import type { Container, Pod } from '../../kinds/index.js'
-import { parseTime } from '../../object/index.js'
-import { type ContainerView, containersOf, isFollowed, isOutdated, isSidecar, type PodView, viewOf } from '../containers/view.js'
+import type { Container, Pod } from '../kinds/index.js'
+import { parseTime } from '../object/index.js'
+import { type ContainerView, containersOf, isFollowed, isOutdated, isSidecar, type PodView, viewOf } from './container-view.js'
 
 export interface Plan {
   readonly start: readonly Container[]

@@ -1,0 +1,59 @@
+// All: every program of the simulated shell, by name. A new one is added only if scripts of charts, probes or hooks need it.
+
+import { shells } from './language/invocation.js'
+import { awk } from './programs/awk/awk.js'
+import { date } from './programs/date.js'
+import { copyingPrograms } from './programs/files/copies.js'
+import { filePrograms } from './programs/files/files.js'
+import { find } from './programs/files/find.js'
+import { listingPrograms } from './programs/files/listings.js'
+import { loopPrograms } from './programs/files/loop-devices.js'
+import { modePrograms } from './programs/files/modes.js'
+import { mountPrograms } from './programs/files/mounts.js'
+import { identityPrograms } from './programs/identity.js'
+import { launcherPrograms } from './programs/launchers.js'
+import { libraryPrograms } from './programs/library.js'
+import { curl } from './programs/network/curl.js'
+import { interfacePrograms } from './programs/network/ip.js'
+import { lookupPrograms } from './programs/network/lookups.js'
+import { nc } from './programs/network/nc.js'
+import { socketListPrograms } from './programs/network/socket-list.js'
+import { wget } from './programs/network/wget.js'
+import { packagePrograms } from './programs/packages.js'
+import { processPrograms } from './programs/processes.js'
+import { screenPrograms } from './programs/screens.js'
+import { testPrograms } from './programs/test.js'
+import { diff } from './programs/text/diff.js'
+import { digestPrograms } from './programs/text/digests.js'
+import { dumpPrograms } from './programs/text/dumps.js'
+import { filterPrograms } from './programs/text/filters.js'
+import { grepPrograms } from './programs/text/grep.js'
+import { streamingPrograms } from './programs/text/pipes.js'
+import { printingPrograms } from './programs/text/printers.js'
+import { sed } from './programs/text/sed.js'
+import { sort } from './programs/text/sort.js'
+import { Failure } from './system/failures.js'
+import type { Program } from './system/process.js'
+
+/** What takes the place of programs that cannot be had here. */
+const instead: Readonly<Record<string, string>> = {
+  ping: 'there is no ICMP here; nc -zv HOST PORT tries a port',
+  traceroute: 'there is no ICMP here; nc -zv HOST PORT tries a port',
+  systemctl: 'nothing here was started by systemd',
+  journalctl: 'nothing here was started by systemd; kabuki status names the logs of each component',
+  crictl: 'there is no CRI here; kubectl get pods -A -o wide tells what runs on a node',
+  docker: 'there is no Docker here: kabuki plays its containers itself',
+  nano: 'there is no nano here, but vi',
+  sqlite3: 'there is no SQLite here'
+}
+
+export const programs: ReadonlyMap<string, Program> = new Map(
+  Object.entries({
+    ...{ ...shells, ...launcherPrograms, ...processPrograms, ...identityPrograms, ...packagePrograms, ...screenPrograms, date },
+    ...{ ...filePrograms, ...copyingPrograms, ...listingPrograms, ...modePrograms, ...mountPrograms, ...loopPrograms, find },
+    ...{ ...printingPrograms, ...streamingPrograms, ...filterPrograms, ...grepPrograms, ...testPrograms, sort, sed, awk },
+    ...{ ...digestPrograms, ...dumpPrograms, ...libraryPrograms, diff },
+    ...{ ...lookupPrograms, ...interfacePrograms, ...socketListPrograms, curl, wget, nc },
+    ...Object.fromEntries(Object.entries(instead).map(([name, why]) => [name, () => Promise.reject(new Failure(why, 127))]))
+  })
+)
