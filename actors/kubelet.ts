@@ -125,7 +125,7 @@ interface KubeletState {
   readonly evictor: Evictor
   readonly shutdown: NodeShutdown
   readonly containers: Ref<ContainersProtocol>
-  readonly drivers: KubeletPlugins | undefined
+  readonly plugins: KubeletPlugins | undefined
   watched: boolean // The containers actor is monitored.
   registered: boolean // The Node says Ready.
   synced: boolean // It knows its pods.
@@ -147,11 +147,11 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     const facts = nodeFacts(args, { version: kubeletVersion, ...(args.tls !== undefined && { port: kubeletPort }) })
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
     const runtime = newRuntime(ctx, args, () => state)
-    const drivers = driversOf(ctx, client, args, { changed: () => agent.ails(), pods: () => [...workers.values()].map(one => one.pod) })
-    const host = { ...surroundingsOf(ctx, client, args), ...drivers, runtime, facts }
+    const plugins = pluginsOf(ctx, client, args, { changed: () => agent.changed(), pods: () => [...workers.values()].map(one => one.pod) })
+    const host = { ...surroundingsOf(ctx, client, args), ...plugins, runtime, facts }
     const { recorder } = host
-    const strain = new NodePressure()
-    const workers = new PodWorkers(ctx as ClientContext, host, strain, delayMs => ctx.timer('pods', 'cluster', delayMs))
+    const pressure = new NodePressure()
+    const workers = new PodWorkers(ctx as ClientContext, host, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
     const meter = new UsageMeter()
     const usage = function* (): Flow<NodeUsage> {
       const running = [...workers.values()]
@@ -160,9 +160,9 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       const { memory, disk } = evictor.taken
       return { ...used, memoryBytes: used.memoryBytes + memory, otherDiskBytes: disk }
     }
-    const care = { ...host, strain, usage, node: args.node, workers: () => [...workers.values()], ails: () => agent.ails() }
+    const care = { ...host, pressure, usage, node: args.node, workers: () => [...workers.values()], changed: () => agent.changed() }
     const evictor = new Evictor(care)
-    const surroundings = { ctx, http: ctx.port(httpPort), workers, runtime, facts, usage, volumeDrivers: drivers?.volumeDrivers }
+    const surroundings = { ctx, http: ctx.port(httpPort), workers, runtime, facts, usage, csiDrivers: plugins?.csiDrivers }
     const state: KubeletState = {
       args,
       usage,
@@ -172,7 +172,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       workers,
       server: new KubeletServer(surroundings, new Access(ctx as ClientContext, client, args.node)),
       containers: containersThread(machineOf(ctx.self)),
-      drivers,
+      plugins,
       watched: false,
       registered: false,
       synced: false,
@@ -186,8 +186,8 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       new StaticPods({ ctx, client, recorder, mirrors }, args).start()
       show(ctx, state)
     }
-    const driven = drivers && { driven: () => drivers.status }
-    const agent = new NodeAgent(ctx as ClientContext, client, recorder, { facts, strain, ...pace, registered, ...driven })
+    const ofPlugins = plugins && { plugins: () => plugins.status }
+    const agent = new NodeAgent(ctx as ClientContext, client, recorder, { facts, pressure, ...pace, registered, ...ofPlugins })
     agent.start()
     if (args.tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, args.tls))
     ctx.run(begin(ctx, state, client))
@@ -204,7 +204,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       shutdown.cancel()
       return false
     },
-    grpcCall: (_ctx, { drivers }, call) => drivers?.called(call),
+    grpcCall: (_ctx, { plugins }, call) => plugins?.called(call),
     grpcMessage: () => undefined, // All calls have one message.
     grpcHalfClosed: () => undefined,
     grpcClosed: () => undefined,
@@ -277,7 +277,7 @@ function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArg
 type Kept = Pick<KubeletPluginsOptions, 'changed' | 'pods'>
 
 /** Undefined: it has no directory on the host. */
-function driversOf(ctx: KubeletContext, client: ApiClient, { root, node }: KubeletArgs, its: Kept): KubeletPlugins | undefined {
+function pluginsOf(ctx: KubeletContext, client: ApiClient, { root, node }: KubeletArgs, its: Kept): KubeletPlugins | undefined {
   if (root === undefined) return undefined
   const ports = {
     local: ctx.port(localGrpcPort),
@@ -291,7 +291,7 @@ function driversOf(ctx: KubeletContext, client: ApiClient, { root, node }: Kubel
 /** Takes over the containers that are there, then the pods. */
 function* begin(ctx: KubeletContext, state: KubeletState, client: ApiClient): Flow<void> {
   while (!(yield* state.runtime.recover())) yield* sleep('real', recoverRetryMs)
-  if (state.drivers !== undefined) yield* state.drivers.start()
+  if (state.plugins !== undefined) yield* state.plugins.start()
   const { workers, runtime, args, evictor } = state
   const pods = new Informer<Pod>(ctx as ClientContext, client, { resource: resources.pods, fieldSelector: `spec.nodeName=${args.node}` })
   const found: Pod[] = []
@@ -303,7 +303,7 @@ function* begin(ctx: KubeletContext, state: KubeletState, client: ApiClient): Fl
   pods.whenSynced(() => {
     workers.takeOver(found.splice(0))
     for (const id of runtime.orphans(workers.uids())) runtime.remove(id)
-    state.drivers?.keep(workers.uids())
+    state.plugins?.keep(workers.uids())
     state.synced = true
     show(ctx, state)
   })

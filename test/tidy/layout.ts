@@ -138,7 +138,14 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/controllers': { imports: [...component, 'lib/kubernetes/scheduler'] }, // Which nodes a pod fits.
   // It admits pods by the scheduler's measures.
-  'lib/kubernetes/kubelet': { imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')] },
+  'lib/kubernetes/kubelet': {
+    imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')],
+    parts: [
+      ...['runtime', 'container-view', 'crash-back-off', 'plan', 'pod-host', 'status', 'inputs', 'probes', 'static-pods', 'node'],
+      ...['admission', 'eviction', 'plugins', 'volumes', 'containers', 'pods', 'server']
+    ],
+    partsShareTypes: true // `PodHost` names all that the kubelet lends to its pods.
+  },
   'lib/kubernetes/proxy': { imports: component },
 
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
@@ -153,6 +160,8 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...realPorts, 'lib/kubernetes/network', ...of('containers', 'shell filesystem')],
     types: ['lib/kubernetes/kubelet'],
     packages: ['just-bash', 're2js'],
+    parts: ['system', 'input', 'terminal', 'programs', 'language'],
+    partsShareTypes: true,
     node: true
   },
   'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], types: ['lib/kubernetes/kubelet'], node: true },

@@ -1,4 +1,4 @@
-// Files: the filesystem of a run: a root of its own, and volumes mounted into it. Each filesystem holds at most so many bytes.
+// ContainerRoot: the filesystem of a run: a root of its own, and volumes mounted into it. Each filesystem holds at most so many bytes.
 
 import type { ShellRun } from '../shell/index.js'
 import { addDevices } from './device-files.js'

@@ -1,4 +1,4 @@
-// DeviceFiles: what every /dev has: devices that never end, and names for the descriptors of whoever opens them (shell/system/open-files.ts).
+// DeviceFiles: what every /dev has: devices that never end, and names for the descriptors of whoever opens them (shell/node/system/open-files.ts).
 
 import { randomBytes } from 'node:crypto'
 import { type FileTree, root } from './file-tree.js'

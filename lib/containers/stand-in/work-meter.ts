@@ -10,18 +10,18 @@ export class WorkMeter {
   #slot = 0
 
   add(cpuMs: number, nowMs: number): void {
-    this.#turn(nowMs)
+    this.#advance(nowMs)
     const at = this.#slot % slots
     this.#msOf[at] = (this.#msOf[at] as number) + cpuMs
   }
 
   /** On average, over the window. */
   cores(nowMs: number): number {
-    this.#turn(nowMs)
+    this.#advance(nowMs)
     return this.#msOf.reduce((sum, ms) => sum + ms, 0) / usageWindowMs
   }
 
-  #turn(nowMs: number): void {
+  #advance(nowMs: number): void {
     const now = Math.floor(nowMs / slotMs)
     if (now - this.#slot >= slots) this.#msOf.fill(0)
     else for (let slot = this.#slot + 1; slot <= now; slot++) this.#msOf[slot % slots] = 0

@@ -33,9 +33,9 @@ export interface PodHost {
   readonly services: Services
   readonly facts: NodeFacts
   /** Absent: devices are simulated. */
-  readonly drivers?: DraDrivers | undefined
+  readonly draDrivers?: DraDrivers | undefined
   /** Absent: no driver can register. */
-  readonly volumeDrivers?: CsiDrivers | undefined
+  readonly csiDrivers?: CsiDrivers | undefined
   readonly devicePlugins?: DevicePlugins | undefined
   /** How long containers wait that crash. */
   readonly crashPace: BackOffPace

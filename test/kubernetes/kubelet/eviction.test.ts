@@ -68,7 +68,7 @@ t.test('when a node is short, and what a pod is told', t => {
   t.end()
 })
 
-t.test('whom a strained node turns away', t => {
+t.test('whom a node under pressure turns away', t => {
   const tolerations = [{ key: 'node.kubernetes.io/memory-pressure', operator: 'Exists' }]
   const rows: [pressures: Pressure[], pod: Pod, message: string | undefined][] = [
     [[], podOf('plain'), undefined],
@@ -84,12 +84,12 @@ t.test('whom a strained node turns away', t => {
     [['DiskPressure'], podOf('critical', { priority: 2_000_000_000 }), undefined]
   ]
   for (const [pressures, pod, message] of rows) {
-    const strain = new NodePressure()
-    strain.saw(pressures, 1_000)
-    t.equal(strain.refusal(pod, 2_000)?.message, message, `${pressures} ${pod.metadata.name}`)
-    t.equal(strain.refusal(pod, 302_000), undefined, 'it is over after five minutes')
-    strain.isLeaving = true
-    t.equal(strain.refusal(pod, 2_000)?.reason, 'NodeShutdown')
+    const pressure = new NodePressure()
+    pressure.saw(pressures, 1_000)
+    t.equal(pressure.refusal(pod, 2_000)?.message, message, `${pressures} ${pod.metadata.name}`)
+    t.equal(pressure.refusal(pod, 302_000), undefined, 'it is over after five minutes')
+    pressure.isLeaving = true
+    t.equal(pressure.refusal(pod, 2_000)?.reason, 'NodeShutdown')
   }
   t.end()
 })

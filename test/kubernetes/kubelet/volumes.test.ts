@@ -27,7 +27,7 @@ t.test('volumes', async t => {
     token: () => 'tok',
     image: (name: string) => (name === 'site' ? { '/index.html': 'hello' } : {}),
     claim: () => undefined,
-    driven: () => undefined
+    publishedOf: () => undefined
   }
   const facts = { nodeName: 'n', hostIp: 'h', podIp: 'p', allocatable: {} }
   const cases: [NonNullable<PodSpec['volumes']>[number], unknown][] = [

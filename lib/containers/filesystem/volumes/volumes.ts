@@ -50,7 +50,7 @@ export class ShellVolumes {
     if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
     if (folder !== undefined) return this.#lent(volume, folder)
     if (lasts && isOfOtherThread) return this.#lent(volume, this.#diskOf(name).directory)
-    return lasts ? this.#inTurn(name, () => this.#lasting(volume)) : this.#inMemory(volume)
+    return lasts ? this.#queued(name, () => this.#lasting(volume)) : this.#inMemory(volume)
   }
 
   /** As `set`. What was found when it was read from disk is told once. */
@@ -100,7 +100,7 @@ export class ShellVolumes {
   }
 
   /** What is done to the disk of one volume does not overlap. */
-  #inTurn<T>(name: string, work: () => Promise<T>): Promise<T> {
+  #queued<T>(name: string, work: () => Promise<T>): Promise<T> {
     const done = (this.#busy.get(name) ?? Promise.resolve()).then(work)
     const over = (): void => {
       if (this.#busy.get(name) === last) this.#busy.delete(name)
@@ -146,7 +146,7 @@ export class ShellVolumes {
   /** With all that is in it, unless its files are lent. */
   async remove(name: string): Promise<void> {
     if (this.#mounts.has(name) && !this.#onDisk.has(name)) return this.#unmount(name)
-    await this.#inTurn(name, async () => {
+    await this.#queued(name, async () => {
       this.#unmount(name)
       await this.#diskOf(name).remove()
     })

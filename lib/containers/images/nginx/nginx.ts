@@ -91,11 +91,11 @@ function* start(process: Process, { file, globals, isTest, isEntry }: Start): Fl
   }
   const ports = new Set(configuration.servers.flatMap(({ listens }) => listens.map(listen => listen.port)))
   for (const port of ports) process.listenHttp(port, secure.get(port))
-  let turn = 0
+  let requestCount = 0
   return {
     ...(configuration.isDaemon && { isDaemon: true }),
     *http(request): Flow<Answer> {
-      const { answer, logs } = yield* serve(configuration as Configuration, versionOf(process.image), process, request, turn++)
+      const { answer, logs } = yield* serve(configuration as Configuration, versionOf(process.image), process, request, requestCount++)
       if (logs) process.out(`${accessLine(request, answer, formatTime(process.nowMs))} "-"`)
       return answer
     },

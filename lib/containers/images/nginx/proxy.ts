@@ -1,4 +1,4 @@
-// Proxy: `proxy_pass http://HOST[:PORT][URI]`, HOST a name, an address or an upstream, whose servers take turns.
+// Proxy: `proxy_pass http://HOST[:PORT][URI]`, HOST a name, an address or an upstream, whose servers are asked round-robin.
 
 import { endToEnd } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -45,7 +45,7 @@ export function* pass(
   const path = isAsItIs ? request.path : to.uri + request.path.slice(location.path.length)
   const body = request.body.length === 0 ? {} : { body: request.body }
   for (let i = 0; i < servers.length; i++) {
-    const [host, port] = splitHostPort(servers[(visit.turn + i) % servers.length] as string)
+    const [host, port] = splitHostPort(servers[(visit.requestCount + i) % servers.length] as string)
     const answer = yield* process.fetch({ host, port: Number(port || 80), method: request.method, path, headers, timeoutMs, ...body })
     if (answer === undefined) continue
     const others = endToEnd(answer, name => isOwn(name) || name === 'content-type')

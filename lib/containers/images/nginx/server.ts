@@ -45,7 +45,13 @@ export interface Served {
   readonly logs: boolean
 }
 
-export function* serve(configuration: Configuration, version: string, process: Process, request: HttpRequest, turn: number): Flow<Served> {
+export function* serve(
+  configuration: Configuration,
+  version: string,
+  process: Process,
+  request: HttpRequest,
+  requestCount: number
+): Flow<Served> {
   const server = serverFor(configuration, request)
   const visit: Visit = {
     process,
@@ -58,7 +64,7 @@ export function* serve(configuration: Configuration, version: string, process: P
     serverName: server.names[0] ?? '',
     uri: requestPath(request.path) ?? '',
     root: '',
-    turn
+    requestCount
   }
   let scope = server.scope
   let code: number | undefined // That an error page is to be sent with.
@@ -210,8 +216,8 @@ const sentElsewhere = ({ code, to }: Changed & { kind: 'redirect' }, visit: Visi
   redirect(code, to.startsWith('/') ? originOf(visit, scope) + to : to, version, scope)
 
 /** As the module's page has it. Requests come one at a time here: each has a connection. */
-const statusOf = ({ turn }: Visit): Answer => {
-  const count = turn + 1
+const statusOf = ({ requestCount }: Visit): Answer => {
+  const count = requestCount + 1
   const body = `Active connections: 1 \nserver accepts handled requests\n ${count} ${count} ${count} \nReading: 0 Writing: 1 Waiting: 0 \n`
   return { status: 200, contentType: 'text/plain', body }
 }

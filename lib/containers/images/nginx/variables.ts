@@ -19,7 +19,7 @@ export interface Visit {
   readonly serverName: string
   uri: string // Changed by internal redirects.
   root: string
-  readonly turn: number // Counts requests: whose turn it is of several servers behind.
+  readonly requestCount: number // Counts requests: it picks one of several servers behind.
 }
 
 const values: Readonly<Record<string, (visit: Visit) => string>> = {

@@ -1,4 +1,4 @@
-// Answering: what small HTTP servers have in common: text, a query, an end when they are told to.
+// Answers: what small HTTP servers have in common: text, a query, an end when they are told to.
 
 import { percentDecoded } from '../../../runtime/std/index.js'
 import type { Answer, Process, Running } from '../program.js'

@@ -1,4 +1,4 @@
-// Looks: single files of a run, read and written for its owner, with the run's own rights.
+// FileAccess: single files of a run, read and written for its owner, with the run's own rights.
 
 import { type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { FileFault, type FileView, faultTexts } from '../../filesystem/index.js'

@@ -1,4 +1,4 @@
-// ShellInput: the standard input that somebody sends to a command: through a pipe, or by typing at a terminal (shell-terminal.ts).
+// ShellInput: the standard input that somebody sends to a command: through a pipe, or by typing at a terminal (terminal/terminal.ts).
 
 import { fromBuffer } from './system/bytes.js'
 import { Pipe } from './system/streams.js'

@@ -75,7 +75,8 @@ interface Notices {
   ended(exit: ShellExit): void
   called(call: Parameters<ShellOwner['shellProgram']>[0]): void
   gaveUp(call: ProgramCall): void
-  napping(nap: { readonly id: number; readonly delayMs: number }): void
+  /** A script has begun to sleep. Traces show this name. */
+  napping(sleeper: { readonly id: number; readonly delayMs: number }): void
   asked(question: {
     readonly id: number
     readonly to: string
@@ -124,7 +125,7 @@ function shellActor(shell: Shell, owner: string): AnyActor {
     ended: (ctx, _, exit) => ctx.tell(to, 'shellExit', exit),
     called: (ctx, _, call) => ctx.tell(to, 'shellProgram', call),
     gaveUp: (ctx, _, call) => ctx.tell(to, 'shellProgramStopped', call),
-    napping: (ctx, _, { id, delayMs }) => shell.naps.begin(ctx, id, delayMs),
+    napping: (ctx, _, { id, delayMs }) => shell.sleeps.begin(ctx, id, delayMs),
     talked: (_, __, { id, outcome }) => talks.ended(id, outcome),
     *asked(_, __, { id, to: other, type, body, timeoutMs }): Flow<void> {
       shell.answered(id, yield* ask(other as Ref<HttpStreamsProtocol>, timeoutMs, type as 'say', body as never))
@@ -157,7 +158,7 @@ class Shell implements TalksHost {
   readonly #post: <K extends keyof Notices & string>(type: K, body: Parameters<Notices[K]>[0]) => void
   readonly #runs = new Map<number, Entry>()
   readonly #works = new Map<number, Later<unknown>>()
-  readonly naps: Sleeps
+  readonly sleeps: Sleeps
   readonly #questions = new Map<number, { resolve(answer: unknown): void; reject(error: Error): void }>()
   readonly #calls = new Map<number, (result: ProgramResult) => void>() // Programs of the owner's that a run called.
   #idLast = 0
@@ -169,7 +170,7 @@ class Shell implements TalksHost {
     this.#network = new Network(services)
     this.volumes = volumes
     this.#post = post
-    this.naps = new Sleeps(nap => this.#post('napping', nap))
+    this.sleeps = new Sleeps(sleeper => this.#post('napping', sleeper))
   }
 
   // Requests ----------------------------------------------------------------------------------------
@@ -216,7 +217,7 @@ class Shell implements TalksHost {
       network: this.#network,
       machine: machineOf(this.#owner),
       clusterMs: () => this.#services.clock.nowMs(),
-      nap: (delayMs, signal) => this.naps.nap(delayMs, signal),
+      sleep: (delayMs, signal) => this.sleeps.sleep(delayMs, signal),
       call: (program, signal) => this.#call(id, program, signal)
     })
     const commands = [...programs.keys(), ...(run.programs ?? [])]
@@ -298,7 +299,7 @@ class Shell implements TalksHost {
   close(): void {
     this.#closed = true
     for (const { process } of this.#runs.values()) process?.kill()
-    this.naps.end()
+    this.sleeps.end()
   }
 
   // What runs ask -----------------------------------------------------------------------------------

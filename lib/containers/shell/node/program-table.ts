@@ -1,4 +1,4 @@
-// All: every program of the simulated shell, by name. A new one is added only if scripts of charts, probes or hooks need it.
+// ProgramTable: every program of the simulated shell, by name. A new one is added only if scripts of charts, probes or hooks need it.
 
 import { shells } from './language/invocation.js'
 import { awk } from './programs/awk/awk.js'

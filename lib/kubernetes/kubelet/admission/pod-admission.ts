@@ -1,4 +1,4 @@
-// Admitter: decides of each pod that is new on this node whether it may run, counts those that do, and makes room for critical ones.
+// PodAdmission: decides of each pod that is new on this node whether it may run, counts those that do, and makes room for critical ones.
 //
 // The node is known by what its kubelet says of it. Where a label or a taint of somebody else's could change the answer, the Node is
 // read first, as upstream does it.
@@ -38,14 +38,14 @@ export class PodAdmission {
   readonly #client: ApiClient
   readonly #name: string
   readonly #own: KnownNode // What the kubelet itself says of it.
-  readonly #strain: NodePressure
+  readonly #pressure: NodePressure
   #read: { readonly node: KnownNode; readonly atMs: number } | undefined
 
-  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, strain: NodePressure) {
+  constructor(ctx: ClientContext, client: ApiClient, facts: NodeFacts, pressure: NodePressure) {
     this.#ctx = ctx
     this.#client = client
     this.#name = facts.name
-    this.#strain = strain
+    this.#pressure = pressure
     this.#own = factsOf(newNode(facts, ctx.clusterMs) as Node)
   }
 
@@ -90,7 +90,7 @@ export class PodAdmission {
   }
 
   #decide(pod: Pod, seat: Seat, { shortages, unfit }: Judgement, others: () => readonly Pod[]): Verdict {
-    const refused = this.#strain.refusal(pod, this.#ctx.clusterMs) ?? forbiddenSysctl(pod) ?? foreignness(pod)
+    const refused = this.#pressure.refusal(pod, this.#ctx.clusterMs) ?? forbiddenSysctl(pod) ?? foreignness(pod)
     if (refused !== undefined) return { rejection: refused }
     const [shortage] = shortages
     if (shortage === undefined && unfit === undefined) return this.#admit(pod, seat, admitted)

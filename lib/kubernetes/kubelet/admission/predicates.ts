@@ -1,4 +1,4 @@
-// Admission: whether a pod that was bound to this node may run here. Pure. A scheduler has asked the same before, but nobody asks it who
+// Predicates: whether a pod that was bound to this node may run here. Pure. A scheduler has asked the same before, but nobody asks it who
 // sets `nodeName`. Checks, their order, reasons and texts are upstream's (pkg/kubelet/lifecycle/predicate.go).
 
 import type { Pod } from '../../kinds/index.js'

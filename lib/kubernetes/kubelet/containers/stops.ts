@@ -1,6 +1,6 @@
 // ContainerStops: how the containers of one pod are ended: a preStop hook, the signal, and SIGKILL when the grace is over.
 //
-// Guarantee: a signal waits for the hook and, if the whole pod ends, for the container's turn; nothing outlives its grace.
+// Guarantee: a signal waits for the hook and, if the whole pod ends, for the containers that end before it; nothing outlives its grace.
 
 import type { Flow, Running } from '../../../runtime/actor/index.js'
 import type { Container, Handler, Pod } from '../../kinds/index.js'
@@ -56,7 +56,7 @@ export class ContainerStops {
     return why
   }
 
-  /** Signals those whose turn it is, and kills what outlived its grace. Answers when to look again. */
+  /** Signals those that are next, and kills what outlived its grace. Answers when to look again. */
   run(records: Iterable<ContainerRecord>, view: PodView, nowMs: number): number {
     let wakeAtMs = Number.POSITIVE_INFINITY
     for (const { container } of records) {

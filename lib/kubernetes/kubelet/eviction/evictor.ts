@@ -19,11 +19,11 @@ export interface EvictorHost {
   readonly recorder: Recorder
   readonly runtime: ContainerRuntime
   readonly facts: NodeFacts
-  readonly strain: NodePressure
+  readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
   readonly usage: () => Flow<NodeUsage>
   /** The node's status has something new to say. */
-  readonly ails: () => void
+  readonly changed: () => void
 }
 
 const lookMs = 10_000 // As upstream's.
@@ -83,11 +83,11 @@ export class Evictor {
 
   /** The pod that had to go for the node's sake. */
   *#look(): Flow<PodWorker | undefined> {
-    const { ctx, strain, workers, recorder, facts, ails } = this.#host
+    const { ctx, pressure, workers, recorder, facts, changed } = this.#host
     const { pods, used, bytes } = yield* this.#measure(false)
     const short = shortfalls(this.#capacity, used)
     const pressures = short.map(({ of }) => of.pressure)
-    if (strain.saw(pressures, ctx.clusterMs)) ails()
+    if (pressure.saw(pressures, ctx.clusterMs)) changed()
     if (this.#evictLarge(pods, bytes)) return undefined
     const [first] = short
     if (first === undefined) return undefined

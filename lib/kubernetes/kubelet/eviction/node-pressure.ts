@@ -1,4 +1,4 @@
-// NodeStrain: what ails a node: what it is short of, and whether it shuts down. Its status says so, and new pods may be turned away.
+// NodePressure: what ails a node: what it is short of, and whether it shuts down. Its status says so, and new pods may be turned away.
 //
 // As upstream, a pressure is told of for five minutes after it was seen last: pods are not to come back to a node that barely recovered.
 

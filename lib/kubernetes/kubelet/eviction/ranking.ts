@@ -39,13 +39,13 @@ export function evictionText({ pod, containers, used }: PodConsumption, { of, le
     const [usedText, requestText] = [formatQuantity(quantityUsed), formatQuantity(request)]
     parts.push(`${who} was using ${usedText}, request is ${requestText}, has larger consumption of ${resource}. `)
   }
-  const { name: scarce } = of
-  if (scarce === 'pids') return parts.join('')
-  const whole = scarce === 'disk' ? undefined : (pod.spec.resources as Container['resources'])?.requests?.memory
+  const { name: starved } = of
+  if (starved === 'pids') return parts.join('')
+  const whole = starved === 'disk' ? undefined : (pod.spec.resources as Container['resources'])?.requests?.memory
   if (whole !== undefined) tell(`Pod ${pod.metadata.name}`, used.memory, quantity(whole))
   for (const { name, resources } of [...pod.spec.containers, ...(pod.spec.initContainers ?? [])]) {
     const use = containers.get(name)
-    if (use !== undefined) tell(`Container ${name}`, use[scarce], quantity(resources?.requests?.[resource] ?? '0'))
+    if (use !== undefined) tell(`Container ${name}`, use[starved], quantity(resources?.requests?.[resource] ?? '0'))
   }
   return parts.join('')
 }

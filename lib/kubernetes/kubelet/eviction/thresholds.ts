@@ -1,10 +1,11 @@
-// Scarcity: what a node can run out of, and from when on it is short of it. Pure.
+// Thresholds: what a node can run out of, and from when on it is short of it. Pure.
 //
 // The thresholds are upstream's defaults (pkg/kubelet/eviction/defaults_linux.go), and one for processes, which upstream has only where somebody sets
 // it. A node has one disk: of its two thresholds the one for images is met first.
 
 import type { ResourceList } from '../../kinds/index.js'
 import { fromUnits, type Quantity, quantity, unitValue } from '../../object/index.js'
+import { pageBytes } from '../node/usage.js'
 
 export type StarvedResource = 'memory' | 'disk' | 'pids'
 export type Amounts = Readonly<Record<StarvedResource, number>> // Bytes, and processes.
@@ -38,7 +39,6 @@ export const thresholds: readonly Threshold[] = [
 
 export const nothing: Amounts = { memory: 0, disk: 0, pids: 0 }
 export const processesMax = 32_768 // Of a node.
-export const pageBytes = 4_096
 
 export const capacityOf = (capacity: ResourceList): Amounts => ({
   memory: unitValue(quantity(capacity.memory ?? '0')),

@@ -23,9 +23,9 @@ export function* fetchDevices(host: PodHost, pod: Pod, container: Container): Fl
     const key = `${pod.metadata.namespace}/${named.name}`
     if (!isReservedFor(pod, read.value))
       return { ok: false, message: `pod ${pod.metadata.name}(${pod.metadata.uid}) is not allowed to use ResourceClaim ${key}` }
-    const driven = host.drivers && (yield* host.drivers.environment(read.value, request))
-    if (typeof driven === 'string') return { ok: false, message: driven }
-    Object.assign(env, driven ?? variablesOf(read.value, request))
+    const prepared = host.draDrivers && (yield* host.draDrivers.environment(read.value, request))
+    if (typeof prepared === 'string') return { ok: false, message: prepared }
+    Object.assign(env, prepared ?? variablesOf(read.value, request))
   }
   return { ok: true, env }
 }

@@ -1,4 +1,4 @@
-// Downward: what a pod may read of itself: fieldRef and resourceFieldRef. Pure.
+// DownwardApi: what a pod may read of itself: fieldRef and resourceFieldRef. Pure.
 
 import type { Container, Pod, ResourceList } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'

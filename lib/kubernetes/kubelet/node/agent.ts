@@ -10,7 +10,6 @@ import { formatMicroTime } from '../../object/index.js'
 import type { Ailment, NodePressure } from '../eviction/node-pressure.js'
 import {
   conditionEvents,
-  type DrivenStatus,
   leaseDurationSeconds,
   leaseNamespace,
   type NodeFacts,
@@ -19,8 +18,9 @@ import {
   nodeLease,
   nodeStatus,
   nodeStatusChanged,
+  type PluginStatus,
   podRanges,
-  withDriven
+  withPlugins
 } from './status.js'
 
 /** By the cluster's clock. */
@@ -37,9 +37,9 @@ export interface NodePace {
 
 export interface NodeAgentOptions extends NodePace {
   readonly facts: NodeFacts
-  readonly strain: NodePressure
+  readonly pressure: NodePressure
   /** What drivers add to the node's status. */
-  readonly driven?: () => DrivenStatus
+  readonly plugins?: () => PluginStatus
   /** The Node is there and says Ready. */
   readonly registered?: () => void
 }
@@ -85,7 +85,7 @@ export class NodeAgent {
   }
 
   /** The node's status has something new to say. */
-  ails(): void {
+  changed(): void {
     if (this.registered) this.#ctx.run(this.#check())
   }
 
@@ -134,15 +134,15 @@ export class NodeAgent {
   }
 
   *#report(always = false): Flow<boolean> {
-    const { facts, statusReportMs, strain } = this.#options
+    const { facts, statusReportMs, pressure } = this.#options
     const nowMs = this.#ctx.clusterMs
-    const ailments = strain.ailments(nowMs)
+    const ailments = pressure.ailments(nowMs)
     for (const event of conditionEvents(this.#ailments, ailments)) this.#tell(event, `Node ${facts.name} status is now: ${event}`)
     this.#ailments = ailments
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
     this.#node = found.value
-    const status = withDriven(nodeStatus(facts, found.value, nowMs, ailments), this.#options.driven?.())
+    const status = withPlugins(nodeStatus(facts, found.value, nowMs, ailments), this.#options.plugins?.())
     if (!always && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
     // Merged by their types, two addresses of one type would become the same (upstream's fixupPatchForNodeStatusAddresses).
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }

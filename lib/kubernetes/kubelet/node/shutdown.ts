@@ -38,10 +38,10 @@ export interface ShutdownHost {
   readonly ctx: ClientContext
   readonly recorder: Recorder
   readonly node: string
-  readonly strain: NodePressure
+  readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
   /** The node's status has something new to say. */
-  readonly ails: () => void
+  readonly changed: () => void
 }
 
 export class NodeShutdown {
@@ -54,8 +54,8 @@ export class NodeShutdown {
 
   /** Begins it, if it has not begun. True: every pod has ended, or had its time. */
   prepare(graces: readonly ShutdownGrace[]): boolean {
-    if (!this.#host.strain.isLeaving) {
-      this.#turn(true)
+    if (!this.#host.pressure.isLeaving) {
+      this.#setLeaving(true)
       this.#running = this.#host.ctx.run(this.#endAll(graces))
     }
     return this.#running?.done === true
@@ -63,17 +63,17 @@ export class NodeShutdown {
 
   /** It is not turned off after all. Pods that have ended stay so. */
   cancel(): void {
-    if (!this.#host.strain.isLeaving) return
+    if (!this.#host.pressure.isLeaving) return
     this.#running?.cancel()
-    this.#turn(false)
+    this.#setLeaving(false)
   }
 
-  #turn(isLeaving: boolean): void {
-    const { strain, ails, recorder, node } = this.#host
-    strain.isLeaving = isLeaving
+  #setLeaving(isLeaving: boolean): void {
+    const { pressure, changed, recorder, node } = this.#host
+    pressure.isLeaving = isLeaving
     const told = `Shutdown manager detected shutdown ${isLeaving ? 'event' : 'cancellation'}`
     recorder.event({ kind: 'Node', name: node, uid: node }, 'Normal', 'Shutdown', told)
-    ails()
+    changed()
   }
 
   *#endAll(graces: readonly ShutdownGrace[]): Flow<void> {

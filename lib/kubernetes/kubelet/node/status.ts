@@ -103,20 +103,20 @@ export function nodeStatus(
 }
 
 /** What drivers of the host say of the node. */
-export interface DrivenStatus {
+export interface PluginStatus {
   readonly volumesInUse: readonly string[]
   /** By resource: how many devices there are, and how many are well. */
   readonly devices: ReadonlyMap<string, { readonly capacity: number; readonly allocatable: number }>
 }
 
-export function withDriven(status: NodeStatus, driven: DrivenStatus | undefined): NodeStatus {
-  if (driven === undefined) return status
+export function withPlugins(status: NodeStatus, plugins: PluginStatus | undefined): NodeStatus {
+  if (plugins === undefined) return status
   const [capacity, allocatable] = [{ ...status.capacity }, { ...status.allocatable }]
-  for (const [name, count] of driven.devices) {
+  for (const [name, count] of plugins.devices) {
     capacity[name] = String(count.capacity)
     allocatable[name] = String(count.allocatable)
   }
-  return { ...status, capacity, allocatable, volumesInUse: [...driven.volumesInUse] }
+  return { ...status, capacity, allocatable, volumesInUse: [...plugins.volumesInUse] }
 }
 
 /** What somebody else says that the node has, such as `example.com/dongle`. */

@@ -6,13 +6,13 @@ import { type ContainerUsage, type NodeUsage, type PodUsage, type Usage, usageWi
 import type { Container, Pod } from '../../kinds/index.js'
 import { parseQuantity } from '../../object/index.js'
 import type { ContainerView } from '../container-view.js'
-import { pageBytes } from '../eviction/thresholds.js'
 import type { Work } from '../runtime.js'
 
 /** `250m` for every container of the pod, or `app=250m,proxy=10m`. It may change while the pod runs. */
 export const cpuAnnotation = 'kabuki.dev/cpu-usage'
 export const memoryAnnotation = 'kabuki.dev/memory-usage'
 
+export const pageBytes = 4_096
 export const noWork: Work = { cpuCores: 0, memoryBytes: 0 }
 const idle = { cpuCores: 0.001, memoryBytes: 8 << 20 } // And up to ten times that.
 /** Of the node itself, beside its pods. */

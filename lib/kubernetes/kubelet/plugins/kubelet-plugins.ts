@@ -1,10 +1,10 @@
-// HostDrivers: all programs of the host that one kubelet asks: for devices that pods claim, for volumes, and for devices that containers ask for by a
+// KubeletPlugins: all programs of the host that one kubelet asks: for devices that pods claim, for volumes, and for devices that containers ask for by a
 // resource's name.
 
 import type { GrpcCall } from '../../../io/grpc/index.js'
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
-import type { DrivenStatus } from '../node/status.js'
+import type { PluginStatus } from '../node/status.js'
 import { CsiDrivers, type CsiDriversOptions } from './csi/csi-drivers.js'
 import { DevicePlugins, type DevicePluginsOptions } from './device-plugins/device-plugins.js'
 import { DraDrivers, type DraDriversOptions } from './dra/dra-drivers.js'
@@ -19,8 +19,8 @@ export interface KubeletPluginsOptions extends DraDriversOptions, CsiDriversOpti
 }
 
 export class KubeletPlugins {
-  readonly drivers: DraDrivers
-  readonly volumeDrivers: CsiDrivers
+  readonly draDrivers: DraDrivers
+  readonly csiDrivers: CsiDrivers
   readonly devicePlugins: DevicePlugins
   readonly #options: KubeletPluginsOptions
   readonly #resources: PodResources
@@ -28,20 +28,20 @@ export class KubeletPlugins {
 
   constructor(options: KubeletPluginsOptions) {
     this.#options = options
-    this.drivers = new DraDrivers(options)
-    this.volumeDrivers = new CsiDrivers(options)
+    this.draDrivers = new DraDrivers(options)
+    this.csiDrivers = new CsiDrivers(options)
     this.devicePlugins = new DevicePlugins(options)
-    this.#resources = new PodResources({ ...options, devices: this.devicePlugins, claims: this.drivers })
+    this.#resources = new PodResources({ ...options, devices: this.devicePlugins, claims: this.draDrivers })
   }
 
   /** Reads what the life before has noted: to be through before any pod is looked at. */
   *start(): Flow<void> {
     const { ctx, local, root } = this.#options
-    this.#holding = yield* this.volumeDrivers.pods()
+    this.#holding = yield* this.csiDrivers.pods()
     yield* this.devicePlugins.start()
     const fault = yield* this.#resources.start()
     if (fault !== undefined) ctx.log('nobody can ask for the devices of pods', { why: fault })
-    const registry = new PluginRegistry(ctx, local, [this.drivers, this.volumeDrivers, this.devicePlugins])
+    const registry = new PluginRegistry(ctx, local, [this.draDrivers, this.csiDrivers, this.devicePlugins])
     ctx.run(registry.follow(`${root}/plugins_registry`))
   }
 
@@ -56,10 +56,10 @@ export class KubeletPlugins {
   }
 
   *#giveBack(pod: string): Flow<void> {
-    while (!(yield* this.volumeDrivers.unpublish(pod))) yield* sleep('real', retryMs)
+    while (!(yield* this.csiDrivers.unpublish(pod))) yield* sleep('real', retryMs)
   }
 
-  get status(): DrivenStatus {
-    return { volumesInUse: this.volumeDrivers.inUse, devices: this.devicePlugins.counts }
+  get status(): PluginStatus {
+    return { volumesInUse: this.csiDrivers.inUse, devices: this.devicePlugins.counts }
   }
 }

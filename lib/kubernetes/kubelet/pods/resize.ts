@@ -1,4 +1,4 @@
-// Resizing: what the containers of a pod have of their node, while it is what the pod's spec asks for and while it is not yet. Pure.
+// Resize: what the containers of a pod have of their node, while it is what the pod's spec asks for and while it is not yet. Pure.
 //
 // As upstream's allocation manager: the spec says what is wanted. The node gives it once it has room; until then the containers keep what
 // they had, and a condition says why.

@@ -74,10 +74,10 @@ export class PodSandbox {
   }
 
   *#prepareDevices(): Flow<boolean> {
-    const { drivers, recorder } = this.#host
-    if (drivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return true
+    const { draDrivers, recorder } = this.#host
+    if (draDrivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return true
     this.#holdsDevices = true
-    const fault = yield* drivers.prepare(this.pod)
+    const fault = yield* draDrivers.prepare(this.pod)
     const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${fault}`
     if (fault !== undefined) recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedPrepareDynamicResources', message)
     return fault === undefined
@@ -85,12 +85,12 @@ export class PodSandbox {
 
   /** Its devices and volumes may be given to others: until then its object stays. */
   get isFree(): boolean {
-    return !this.#holdsDevices && this.#host.volumeDrivers?.holds(this.#owner.uid) !== true
+    return !this.#holdsDevices && this.#host.csiDrivers?.holds(this.#owner.uid) !== true
   }
 
   *#giveDevicesBack(): Flow<void> {
-    const { drivers } = this.#host
-    while (drivers !== undefined && !(yield* drivers.unprepare(this.#owner.uid))) yield* sleep('real', deviceRetryMs)
+    const { draDrivers } = this.#host
+    while (draDrivers !== undefined && !(yield* draDrivers.unprepare(this.#owner.uid))) yield* sleep('real', deviceRetryMs)
     this.#holdsDevices = false
   }
 
@@ -114,18 +114,17 @@ export class PodSandbox {
   *resume(): Flow<void> {
     if (this.#volumes !== undefined) yield* this.#volumes.resume()
     // A driver that has done it knows it; it may have to find the kubelet first.
-    const { drivers } = this.#host
-    if (drivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return
+    const { draDrivers } = this.#host
+    if (draDrivers === undefined || (this.pod.spec.resourceClaims ?? []).length === 0) return
     this.#holdsDevices = true
-    while ((yield* drivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverLookMs)
+    while ((yield* draDrivers.prepare(this.pod, true)) !== undefined) yield* sleep('real', driverLookMs)
   }
 
   /** What is over does not need its address; the status keeps showing it. */
   release(): void {
     this.#volumes?.release()
     this.#host.devicePlugins?.release(this.#owner.uid)
-    if (this.#volumes !== undefined && this.#host.volumeDrivers?.holds(this.#owner.uid) === true)
-      this.#host.ctx.run(this.#volumes.giveBack())
+    if (this.#volumes !== undefined && this.#host.csiDrivers?.holds(this.#owner.uid) === true) this.#host.ctx.run(this.#volumes.giveBack())
     if (this.#holdsDevices) this.#host.ctx.run(this.#giveDevicesBack())
     if (this.#ip !== undefined) this.#host.addresses.release(this.#ip, this.#owner.uid)
   }

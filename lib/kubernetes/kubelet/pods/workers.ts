@@ -19,7 +19,7 @@ export class PodWorkers {
   readonly #workers = new Map<string, PodWorker>()
   readonly #queue: WorkQueue
   readonly #host: PodHost
-  readonly #admitter: PodAdmission
+  readonly #admission: PodAdmission
   readonly #arm: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
 
@@ -27,20 +27,20 @@ export class PodWorkers {
   constructor(
     ctx: ClientContext,
     host: Omit<PodHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
-    strain: NodePressure,
+    pressure: NodePressure,
     arm: (delayMs: number) => void
   ) {
     this.#ctx = ctx
     this.#queue = new WorkQueue(ctx)
     this.#arm = arm
-    this.#admitter = new PodAdmission(ctx, host.client, host.facts, strain)
+    this.#admission = new PodAdmission(ctx, host.client, host.facts, pressure)
     this.#host = {
       ...host,
-      load: this.#admitter.load,
+      load: this.#admission.load,
       startedMs: host.ctx.clusterMs,
       remains: new VolumeRemains(),
       probed: this.probed,
-      resize: pod => this.#admitter.resize(pod),
+      resize: pod => this.#admission.resize(pod),
       wakeAt: (uid, atMs) => this.#wakeAt(uid, atMs),
       released: uid => {
         this.#workers.delete(uid)
@@ -90,13 +90,13 @@ export class PodWorkers {
 
   #begin(worker: PodWorker): void {
     if (!worker.isNew) return worker.sync()
-    const verdict = this.#admitter.decide(worker.pod, () => this.#counted())
+    const verdict = this.#admission.decide(worker.pod, () => this.#counted())
     if (verdict === undefined) this.#ctx.run(this.#ask(worker))
     else this.#decided(worker, verdict)
   }
 
   *#ask(worker: PodWorker): Flow<void> {
-    this.#decided(worker, yield* this.#admitter.ask(worker.pod, () => this.#counted()))
+    this.#decided(worker, yield* this.#admission.ask(worker.pod, () => this.#counted()))
   }
 
   #decided(worker: PodWorker, { rejection, preempted = [] }: Verdict): void {
@@ -113,7 +113,7 @@ export class PodWorkers {
   }
 
   #counted(): readonly Pod[] {
-    return [...this.#workers.values()].filter(({ uid }) => this.#admitter.load.has(uid)).map(({ pod }) => pod)
+    return [...this.#workers.values()].filter(({ uid }) => this.#admission.load.has(uid)).map(({ pod }) => pod)
   }
 
   delete(pod: Pod): void {

@@ -1,4 +1,4 @@
-// Listening: where a kubelet's HTTPS server is: port 10250 of its node's address, as upstream's. Programs of the host find it there, too, unless one of
+// Listener: where a kubelet's HTTPS server is: port 10250 of its node's address, as upstream's. Programs of the host find it there, too, unless one of
 // theirs has that port on all addresses; the cluster always does.
 
 import { type HttpListenOptions, httpPort } from '../../../io/http/index.js'

@@ -1,4 +1,4 @@
-// Ports: /portForward: connects a client to ports of a pod, as programs in it see them.
+// PortForward: /portForward: connects a client to ports of a pod, as programs in it see them.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { findPod } from './commands.js'

@@ -16,7 +16,7 @@ export interface KubeletSurroundings {
   readonly workers: PodWorkers
   readonly runtime: ContainerRuntime
   readonly facts: NodeFacts
-  readonly volumeDrivers?: CsiDrivers | undefined
+  readonly csiDrivers?: CsiDrivers | undefined
   usage(): Flow<NodeUsage>
 }
 

@@ -20,11 +20,11 @@ export interface VolumeUse {
 
 const units = { bytes: 1, inodes: 2 }
 
-export function* volumeUses({ workers, volumeDrivers }: KubeletSurroundings): Flow<readonly VolumeUse[]> {
+export function* volumeUses({ workers, csiDrivers }: KubeletSurroundings): Flow<readonly VolumeUse[]> {
   const uses: VolumeUse[] = []
-  for (const { pod, uid } of volumeDrivers === undefined ? [] : [...workers.values()]) {
-    if (volumeDrivers?.holds(uid) !== true) continue
-    for (const [name, { usage }] of yield* volumeDrivers.stats(uid)) {
+  for (const { pod, uid } of csiDrivers === undefined ? [] : [...workers.values()]) {
+    if (csiDrivers?.holds(uid) !== true) continue
+    for (const [name, { usage }] of yield* csiDrivers.stats(uid)) {
       const volume = pod.spec.volumes?.find(one => one.name === name)
       const of = (unit: number): Amounts | undefined => usage.find(one => one.unit === unit)
       const claim = volume && claimNameOf(pod, volume)

@@ -1,4 +1,4 @@
-// DrivenVolumes: the volumes of one pod that CSI drivers have, from before its first container starts until the last has ended.
+// CsiVolumes: the volumes of one pod that CSI drivers have, from before its first container starts until the last has ended.
 
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { PersistentVolume, Pod, Volume } from '../../kinds/index.js'
@@ -8,7 +8,7 @@ import type { PodHost } from '../pod-host.js'
 import { type ClaimedVolume, claimedVolume } from './claimed-volume.js'
 import { growVolume } from './expansion.js'
 
-type Driven = readonly [volume: Volume, persistent: PersistentVolume | undefined]
+type CsiVolume = readonly [volume: Volume, persistent: PersistentVolume | undefined]
 
 const lookMs = 10_000
 const againMs = 60_000
@@ -43,7 +43,7 @@ export class CsiVolumes {
     if (isTended) this.#tending ??= this.#host.ctx.run(this.#tend(claims))
   }
 
-  /** What fails is tried again in its turn. */
+  /** What fails is tried again later. */
   *#tend(claims: ReadonlyMap<string, ClaimedVolume>): Flow<void> {
     for (let passedMs = lookMs; ; passedMs += lookMs) {
       yield* sleep('real', lookMs)
@@ -51,26 +51,26 @@ export class CsiVolumes {
         const known = this.#published.get(volume.name)
         if (known?.step !== 'done') continue
         if (known.isPublishedAgain && passedMs % againMs === 0) yield* this.#publish(volume, persistent) // With new tokens.
-        const { volumeDrivers } = this.#host
-        if (!known.canGrow || persistent === undefined || volumeDrivers === undefined) continue
+        const { csiDrivers } = this.#host
+        if (!known.canGrow || persistent === undefined || csiDrivers === undefined) continue
         const { pod } = this.#owner
         yield* growVolume(this.#host, { pod, volume, persistent }, (grown, bytes) =>
-          volumeDrivers.grow({ pod, volume, persistent: grown }, bytes)
+          csiDrivers.grow({ pod, volume, persistent: grown }, bytes)
         )
       }
     }
   }
 
   *#publish(volume: Volume, persistent: PersistentVolume | undefined): Flow<PublishedVolume> {
-    const { volumeDrivers } = this.#host
-    if (volumeDrivers !== undefined) return yield* volumeDrivers.publish({ pod: this.#owner.pod, volume, persistent })
+    const { csiDrivers } = this.#host
+    if (csiDrivers !== undefined) return yield* csiDrivers.publish({ pod: this.#owner.pod, volume, persistent })
     const fault = 'CSI drivers register with nodes that have a directory on the host (kabuki up --kubelet-root-dir)'
     return { step: 'SetUp', name: persistent?.metadata.name ?? volume.name, fault }
   }
 
-  #volumes(claims: ReadonlyMap<string, ClaimedVolume>): Driven[] {
+  #volumes(claims: ReadonlyMap<string, ClaimedVolume>): CsiVolume[] {
     const { pod } = this.#owner
-    return (pod.spec.volumes ?? []).flatMap((volume): Driven[] => {
+    return (pod.spec.volumes ?? []).flatMap((volume): CsiVolume[] => {
       if (volume.csi !== undefined) return [[volume, undefined]]
       const name = claimNameOf(pod, volume)
       const found = name === undefined ? undefined : claimedVolume(pod, volume, name, claims.get(name))
@@ -81,8 +81,7 @@ export class CsiVolumes {
   /** Until drivers have all of them back. */
   *giveBack(): Flow<void> {
     this.#tending?.cancel()
-    const { volumeDrivers } = this.#host
-    while (volumeDrivers !== undefined && !(yield* volumeDrivers.unpublish(this.#owner.pod.metadata.uid ?? '')))
-      yield* sleep('real', retryMs)
+    const { csiDrivers } = this.#host
+    while (csiDrivers !== undefined && !(yield* csiDrivers.unpublish(this.#owner.pod.metadata.uid ?? ''))) yield* sleep('real', retryMs)
   }
 }

@@ -1,4 +1,4 @@
-// VolumeGrowth: the filesystem of a volume follows once its PersistentVolume was made larger than its claim knows (upstream's node expander).
+// VolumeExpansion: the filesystem of a volume follows once its PersistentVolume was made larger than its claim knows (upstream's node expander).
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { resources } from '../../client/index.js'

@@ -52,7 +52,7 @@ export class PodVolumes {
   #renewing: Running | undefined
   #growing: Running | undefined
   readonly #claims = new Map<string, ClaimedVolume>()
-  readonly #driven: CsiVolumes
+  readonly #csi: CsiVolumes
   readonly #releases = new Map<string, () => void>() // Of what is watched.
   #files: readonly VolumeFiles[] | undefined
   #mended = true
@@ -60,12 +60,12 @@ export class PodVolumes {
   constructor(host: PodHost, owner: PodVolumesOwner) {
     this.#host = host
     this.#owner = owner
-    this.#driven = new CsiVolumes(host, owner)
+    this.#csi = new CsiVolumes(host, owner)
   }
 
   /** Some are not attached to the node yet. */
   get isWaiting(): boolean {
-    return this.#driven.isWaiting
+    return this.#csi.isWaiting
   }
 
   /** Undefined: they are not mounted yet. */
@@ -186,7 +186,7 @@ export class PodVolumes {
 
   /** Until nobody has anything of them any more. */
   giveBack(): Flow<void> {
-    return this.#driven.giveBack()
+    return this.#csi.giveBack()
   }
 
   release(): void {
@@ -233,7 +233,7 @@ export class PodVolumes {
     }
     yield* this.#fetchTokens()
     for (const name of claimNamesOf(pod)) yield* this.#fetchClaim(name)
-    yield* this.#driven.publish(this.#claims)
+    yield* this.#csi.publish(this.#claims)
   }
 
   *#fetchClaim(name: string): Flow<void> {
@@ -283,7 +283,7 @@ export class PodVolumes {
         return pulled.ok ? imageFiles(pulled, pod) : {}
       },
       claim: name => this.#claims.get(name),
-      driven: volume => this.#driven.of(volume)
+      publishedOf: volume => this.#csi.of(volume)
     }
     return podVolumes(pod, sources, downwardFacts(this.#host, podIp))
   }

@@ -22,7 +22,7 @@ export interface VolumeSources extends Sources {
   /** A claim, and the volume that it is bound to. */
   claim(name: string): ClaimedVolume | undefined
   /** By the pod's name for it; undefined: no driver has it. */
-  driven(volume: string): PublishedVolume | undefined
+  publishedOf(volume: string): PublishedVolume | undefined
 }
 
 export interface WantedToken {
@@ -107,9 +107,9 @@ const secondsDefault = 3600 // Of a token, as the API fills it in.
  * Where it is on the node. What the local provisioner made is a filesystem of its own; any other directory of the node is in the one that
  * the node has.
  */
-function placeOf(pod: Pod, volume: Volume, { claim, driven }: VolumeSources): Place {
+function placeOf(pod: Pod, volume: Volume, { claim, publishedOf }: VolumeSources): Place {
   const own = { name: `${pod.metadata.uid}/${volume.name}`, nodePath: nodePathOf(pod, volume) }
-  const published = driven(volume.name)
+  const published = publishedOf(volume.name)
   if (published !== undefined) return { ...own, ...placeOfDriven(published) }
   const name = claimNameOf(pod, volume)
   if (volume.hostPath === undefined && name === undefined) return own

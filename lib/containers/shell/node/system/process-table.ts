@@ -26,7 +26,7 @@ export interface ProcessHost {
   readonly programs: ReadonlyMap<string, Program>
   clusterMs(): number
   /** Waits on the cluster's clock, or until the signal aborts. */
-  nap(delayMs: number, signal: AbortSignal): Promise<void>
+  sleep(delayMs: number, signal: AbortSignal): Promise<void>
   /** Runs a program of the image. */
   call(program: CalledProgram, signal: AbortSignal): Promise<ProgramResult>
 }
@@ -101,7 +101,7 @@ export class ProcessTable {
     for (const process of this.all()) if (process.session === session) process.kill('KILL')
   }
 
-  /** What to wait for, if the container has had its turn. */
+  /** What to wait for, if the container has had its share of the thread. */
   rest(): Promise<void> | undefined {
     if (this.#rest !== undefined) return this.#rest
     if (this.#burstSinceMs === undefined) {

@@ -25,7 +25,7 @@ interface Inherited {
 }
 
 const pathBytesMax = 4095 // As Linux, which also allows 255 bytes for each name in it.
-const longestNapMs = 2 ** 31 - 1
+const longestSleepMs = 2 ** 31 - 1
 /** What a string costs beside its bytes. */
 export const stringBytes = 32
 
@@ -156,8 +156,8 @@ export class Process {
   }
 
   async sleep(delayMs: number, signal = this.signal): Promise<void> {
-    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; leftMs -= longestNapMs)
-      await this.host.nap(Math.min(leftMs, longestNapMs), signal)
+    for (let leftMs = delayMs; leftMs > 0 && !signal.aborted; leftMs -= longestSleepMs)
+      await this.host.sleep(Math.min(leftMs, longestSleepMs), signal)
     this.check()
   }
 
@@ -166,7 +166,7 @@ export class Process {
     const controller = new AbortController()
     const abort = (): void => controller.abort()
     this.signal.addEventListener('abort', abort)
-    if (Number.isFinite(delayMs)) void this.host.nap(Math.min(delayMs, longestNapMs), controller.signal).then(abort)
+    if (Number.isFinite(delayMs)) void this.host.sleep(Math.min(delayMs, longestSleepMs), controller.signal).then(abort)
     try {
       this.check()
       const value = await work(controller.signal, abort)

@@ -1,4 +1,4 @@
-// Reading: the ways in which programs take their input: piece by piece, line by line, or whole. What they keep counts as their memory.
+// Readers: the ways in which programs take their input: piece by piece, line by line, or whole. What they keep counts as their memory.
 
 import { reasonOf, trying } from './failures.js'
 import { type Process, stringBytes } from './process.js'

@@ -1,4 +1,4 @@
-// VolumeDrivers: programs of the host that a kubelet asks to mount volumes (CSI; upstream's pkg/volume/csi). What a driver publishes is a directory, or
+// CsiDrivers: programs of the host that a kubelet asks to mount volumes (CSI; upstream's pkg/volume/csi). What a driver publishes is a directory, or
 // a link to one, whose files containers see.
 //
 // Guarantee: a volume is published before a container of its pod starts, and given back when all have ended; it is staged once for all pods of the

@@ -1,4 +1,4 @@
-// DriverEntry: says in the API which drivers of volumes a node has: in its CSINode, and at the Node (upstream's nodeinfomanager).
+// CsiNodeEntry: says in the API which drivers of volumes a node has: in its CSINode, and at the Node (upstream's nodeinfomanager).
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type ApiClient, isAlreadyExists, isNotFound, resources } from '../../../client/index.js'

@@ -1,4 +1,4 @@
-// VolumeMessages: what a kubelet says to a CSI driver's node service, and what it hears (csi.v1.Node).
+// CSI messages: what a kubelet says to a CSI driver's node service, and what it hears (csi.v1.Node).
 // https://github.com/container-storage-interface/spec/blob/master/spec.md
 
 import { Codec, type WireField } from '../../../../runtime/protobuf/index.js'

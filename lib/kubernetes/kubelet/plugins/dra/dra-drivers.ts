@@ -1,4 +1,4 @@
-// Drivers: programs of the host that a kubelet asks to prepare devices (upstream's cm/dra). Whatever they are asked they may be asked again: they
+// DraDrivers: programs of the host that a kubelet asks to prepare devices (upstream's cm/dra). Whatever they are asked they may be asked again: they
 // must know it.
 //
 // Guarantee: a pod's containers start only when every driver of its claims has prepared them, and its claims are given back when it has ended.

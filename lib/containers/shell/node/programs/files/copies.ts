@@ -1,4 +1,4 @@
-// Copying: cp, mv, install and dd. They move bytes in pieces, so a file may be as large as its filesystem allows.
+// Copies: cp, mv, install and dd. They move bytes in pieces, so a file may be as large as its filesystem allows.
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { baseName } from '../../system/bytes.js'

@@ -1,4 +1,4 @@
-// Listing: programs that tell of files: ls, stat and du.
+// Listings: programs that tell of files: ls, stat and du.
 
 import type { FileStat } from '../../../../filesystem/index.js'
 import { asLines, encoded, unescaped } from '../../system/bytes.js'

@@ -1,4 +1,4 @@
-// Streaming: programs that pass their input on as it comes, or count it: cat, tee, head, tail and wc.
+// Pipes: programs that pass their input on as it comes, or count it: cat, tee, head, tail and wc.
 
 import { reasonOf } from '../../system/failures.js'
 import { FileStream } from '../../system/open-files.js'

@@ -1,4 +1,4 @@
-// Printing: programs that print their arguments: echo, printf, yes and seq.
+// Printers: programs that print their arguments: echo, printf, yes and seq.
 
 import { quotedIfNeeded, unescaped } from '../../system/bytes.js'
 import { Failure, unsupported } from '../../system/failures.js'
