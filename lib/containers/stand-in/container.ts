@@ -283,6 +283,6 @@ export function reportedConfig({ id, pod, name, attempt, init, image, imageId, i
 }
 
 /** A container gets no more processor time than its limit. Undefined: it takes more memory than its limit, and is killed for it. */
-function allowed(taken: Usage, { milliCpu = Infinity, memoryBytes = Infinity }: ContainerConfig['limits'] = {}): Usage | undefined {
+export function allowed(taken: Usage, { milliCpu = Infinity, memoryBytes = Infinity }: ContainerConfig['limits'] = {}): Usage | undefined {
   return taken.memoryBytes > memoryBytes ? undefined : { ...taken, milliCpu: Math.min(taken.milliCpu, milliCpu) }
 }

@@ -6,7 +6,7 @@ import { kindOf } from '../../../lib/containers/images/redis/commands.js'
 import { showReply } from '../../../lib/containers/images/redis/protocol.js'
 import { objectsMadeBy } from '../../../lib/containers/images/unknown/made-objects.js'
 import { trusting } from '../../../lib/containers/images/webhook-certgen.js'
-import { allowed } from '../../../lib/kubernetes/kubelet/index.js'
+import { allowed } from '../../../lib/containers/stand-in/container.js'
 import { agnhost, outcome, play } from './play.js'
 
 t.test('references', async t => {
