@@ -402,5 +402,5 @@ export const longFiles: readonly Ratchet[] = []
 export const longFunctions: readonly Ratchet[] = [
   { name: 'actors/supervisor.ts: supervisorOf', lines: 69, reason: 'an actor that closes over how its children are found' },
   { name: 'lib/containers/module/node/port.ts: module', lines: 77, reason: 'an actor that closes over what it loaded' },
-  { name: 'lib/io/http/node/port.ts: http', lines: 74, reason: 'an actor that closes over its listeners' }
+  { name: 'lib/io/http/node/port.ts: http', lines: 73, reason: 'an actor that closes over its listeners' }
 ]

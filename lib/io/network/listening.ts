@@ -2,6 +2,7 @@
 
 import type { Server as NetServer, Socket } from 'node:net'
 import { type Refusal, refuse } from '../../runtime/actor/index.js'
+import type { SocketAddress } from '../sockets/index.js'
 
 const connectionsMax = 4096
 
@@ -42,23 +43,44 @@ export function acceptedBy(server: NetServer): ReadonlySet<Socket> {
   return sockets
 }
 
-/** Binds it to that address and port, 0 for any, or to a Unix socket at that path, and says which port it got; if it cannot, it is closed, and the code is the system's. */
-export function listenAt(
-  listener: Listening,
-  { address, port }: { readonly address: string; readonly port: number },
-  done: (outcome: { readonly port: number } | Refusal) => void
-): void {
-  const { server } = listener
-  const failed = (error: NodeJS.ErrnoException): void => {
-    listener.close()
-    done(refuse(error.code ?? 'invalid', error.message))
+/** The listeners of one port, by where they listen. */
+export class Listeners<L extends Listening> {
+  readonly #byPlace = new Map<string, L>()
+
+  get size(): number {
+    return this.#byPlace.size
   }
-  server.once('error', failed)
-  const at = address.startsWith('/') ? { path: address } : { port, host: address }
-  server.listen(at, () => {
-    server.off('error', failed)
-    server.on('error', () => undefined)
-    const bound = server.address()
-    done({ port: typeof bound === 'object' && bound !== null ? bound.port : port })
-  })
+
+  at(place: SocketAddress): L | undefined {
+    return this.#byPlace.get(keyOf(place))
+  }
+
+  /** Binds it to that address and port, 0 for any, or to a Unix socket at that path, and says which port it got; if it cannot, it is closed, and the code is the system's. */
+  listen(listener: L, { address, port }: SocketAddress, done: (outcome: { readonly port: number } | Refusal) => void): void {
+    const { server } = listener
+    const failed = (error: NodeJS.ErrnoException): void => {
+      listener.close()
+      done(refuse(error.code ?? 'invalid', error.message))
+    }
+    server.once('error', failed)
+    server.listen(address.startsWith('/') ? { path: address } : { port, host: address }, () => {
+      server.off('error', failed)
+      server.on('error', () => undefined)
+      const bound = server.address()
+      const got = typeof bound === 'object' && bound !== null ? bound.port : port
+      this.#byPlace.set(keyOf({ address, port: got }), listener)
+      done({ port: got })
+    })
+  }
+
+  close(place: SocketAddress): void {
+    this.at(place)?.close()
+    this.#byPlace.delete(keyOf(place))
+  }
+
+  closeAll(): void {
+    for (const listener of this.#byPlace.values()) listener.close()
+  }
 }
+
+const keyOf = ({ address, port }: SocketAddress): string => `${address} ${port}`

@@ -5,7 +5,7 @@
 // decides this, and it judges the address that will really be dialled: however that was spelled, and whoever asks.
 
 import * as net from 'node:net'
-import type { Failure } from '../../runtime/actor/index.js'
+import { Refusal } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
 import type { PortServices } from '../../runtime/threads/index.js'
 import { type Destination, type Firewall, isGateway, isKeptOut, noFirewall, type SocketAddress, type Transport } from '../sockets/index.js'
@@ -172,9 +172,9 @@ export function socketError(code: string, detail: string): NodeJS.ErrnoException
 export const noFinalStatus = (status: number): Error => socketError('EPROTO', `it answered with the status ${status}`)
 
 /** As a definite failure: nothing was sent. */
-export function refusalOf(error: unknown): Pick<Failure, 'code' | 'detail'> {
+export function refusalOf(error: unknown): Refusal {
   const { code, message } = error as NodeJS.ErrnoException
-  return { code: code ?? 'failed', detail: message ?? String(error) }
+  return new Refusal(code ?? 'failed', message ?? String(error))
 }
 
 /** IPv4 in the form the cluster uses, whatever form the socket gives. */

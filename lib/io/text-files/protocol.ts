@@ -1,8 +1,8 @@
-// manifests: a port that reads a directory of the user's, in which files say what is to run. It reads them as text, and writes nothing.
+// text-files: a port that reads all files of a directory of the user's as text. It writes nothing.
 
 import type { PortKind } from '../../runtime/actor/index.js'
 
-export const textFilesPort: PortKind<TextFilesProtocol> = { name: 'manifests' }
+export const textFilesPort: PortKind<TextFilesProtocol> = { name: 'manifests' } // Traces and rosters know it by this name.
 
 export interface TextFilesProtocol {
   /** What its files hold now, without those of directories in it; hidden files are none. A file may stand in its place. Refused with `not found`. */

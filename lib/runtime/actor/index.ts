@@ -45,6 +45,7 @@ export {
 export { ask, credit, doubt, open, passOn, refuse, sleep, streamWindow } from './flow.js'
 export { type JoinProtocol, Joins } from './joins.js'
 export { Mailbox, mailboxMaxDefault } from './mailbox.js'
+export { attempt, portOf } from './port.js'
 export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } from './shell.js'
 export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault, type Verdict } from './supervision.js'
 export { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment, sectorBytes, someMark } from './volume.js'

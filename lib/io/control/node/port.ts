@@ -1,6 +1,6 @@
 // control: the real control port. It speaks to the control socket as commands do: the cluster answers both alike.
 
-import { type Actor, type AnyActor, type Later, type PortFactory, refuse } from '../../../runtime/actor/index.js'
+import { type Later, type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
 import type { ControlProtocol } from '../index.js'
 import { callControl } from './control-socket.js'
 
@@ -8,11 +8,9 @@ interface ControlEvents {
   answered(event: { readonly later: Later<unknown>; readonly outcome: unknown }): void
 }
 
-export const control = (): PortFactory => (_owner, post) => {
-  const port: Actor<ControlProtocol & ControlEvents, undefined, null> = {
+export const control = (): PortFactory => (_owner, post) =>
+  portOf<ControlProtocol & ControlEvents>({
     name: 'control',
-    guarded: true,
-    init: () => null,
     on: {
       request(ctx, _state, { socket, method, params, timeoutMs }) {
         const later = ctx.defer()
@@ -22,6 +20,4 @@ export const control = (): PortFactory => (_owner, post) => {
       },
       answered: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
     }
-  }
-  return port as AnyActor
-}
+  })

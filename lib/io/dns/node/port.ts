@@ -2,7 +2,7 @@
 
 import type * as dgram from 'node:dgram'
 import type * as net from 'node:net'
-import { type Actor, type AnyActor, ask, type Flow, type Later, type Ref, Refusal } from '../../../runtime/actor/index.js'
+import { ask, type Flow, type Later, portOf, type Ref, type Refusal } from '../../../runtime/actor/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
 import { AddressTable, bind, refusalOf } from '../../network/index.js'
 import type { SocketAddress } from '../../sockets/index.js'
@@ -42,20 +42,15 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
     }
     return true
   }
-  const port: Actor<DnsProtocol & DnsEvents, undefined, undefined> = {
+  return portOf<DnsProtocol & DnsEvents>({
     name: 'dns',
-    guarded: true,
     mailboxMax: 2 * waitingMax,
-    init: () => undefined,
     on: {
       serve(ctx, _state, at) {
         const later = ctx.defer()
         open(new AddressTable(services.portMemory), at, servers, answering).then(
           outcome => post('opened', { later, outcome }),
-          (error: Error) => {
-            const { code, detail } = refusalOf(error)
-            post('opened', { later, outcome: new Refusal(code, detail) })
-          }
+          error => post('opened', { later, outcome: refusalOf(error) })
         )
         return later
       },
@@ -69,8 +64,7 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
     stopping() {
       for (const server of servers) server.close()
     }
-  }
-  return port as AnyActor
+  })
 }
 
 /** UDP and TCP at one place: that of the first holds for the second. */

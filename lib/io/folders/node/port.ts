@@ -1,18 +1,16 @@
 // folders: the real implementation of lib/io/folders/protocol.ts.
 
 import * as fs from 'node:fs'
-import { type Actor, type AnyActor, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { attempt, type PortFactory, portOf } from '../../../runtime/actor/index.js'
 import type { FoldersProtocol } from '../index.js'
 
 const mode = 0o750 // As a kubelet's.
 
-export const folders = (): PortFactory => () => {
-  const port: Actor<FoldersProtocol, undefined, undefined> = {
+export const folders = (): PortFactory => () =>
+  portOf<FoldersProtocol>({
     name: 'folders',
-    guarded: true,
-    init: () => undefined,
     on: {
-      make: (_ctx, _state, { path }) => tried(() => void fs.mkdirSync(path, { recursive: true, mode })),
+      make: (_ctx, _state, { path }) => attempt('io', () => void fs.mkdirSync(path, { recursive: true, mode })),
       remove(_ctx, _state, { path }) {
         try {
           if (fs.lstatSync(path).isDirectory()) fs.rmdirSync(path)
@@ -23,7 +21,7 @@ export const folders = (): PortFactory => () => {
         return true
       },
       write: (_ctx, _state, { path, text }) =>
-        tried(() => {
+        attempt('io', () => {
           fs.writeFileSync(`${path}.part`, text, { mode: 0o600 })
           fs.renameSync(`${path}.part`, path)
         }),
@@ -35,15 +33,4 @@ export const folders = (): PortFactory => () => {
         }
       }
     }
-  }
-  return port as AnyActor
-}
-
-function tried(act: () => void): Refusal | undefined {
-  try {
-    act()
-    return undefined
-  } catch (error) {
-    return refuse('io', (error as Error).message)
-  }
-}
+  })

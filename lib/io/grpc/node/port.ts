@@ -3,7 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http2'
 import type { Actor, AnyActor, Later, PortFactory, Ref, Refusal } from '../../../runtime/actor/index.js'
 import { refuse } from '../../../runtime/actor/index.js'
-import { listenAt } from '../../network/index.js'
+import { Listeners } from '../../network/index.js'
 import type { GrpcCall, GrpcListenOptions, GrpcOwner, GrpcProtocol } from '../index.js'
 import type { Call } from './call.js'
 import { GrpcListener, type ListenerEvents } from './listener.js'
@@ -21,7 +21,7 @@ interface GrpcEvents {
 
 interface State {
   readonly owner: Ref<GrpcOwner>
-  readonly listeners: Map<string, GrpcListener>
+  readonly listeners: Listeners<GrpcListener>
   readonly calls: Map<number, Call>
 }
 
@@ -32,18 +32,14 @@ export const grpc = (): PortFactory => (owner, post) => {
   const port: Actor<GrpcProtocol & GrpcEvents, undefined, State> = {
     name: 'grpc',
     guarded: true,
-    init: () => ({ owner: owner as Ref<GrpcOwner>, listeners: new Map(), calls: new Map() }),
+    init: () => ({ owner: owner as Ref<GrpcOwner>, listeners: new Listeners(), calls: new Map() }),
     on: {
       listen(ctx, state, options) {
         const later = ctx.defer()
         listen(state, options, events, outcome => post('listening', { later, outcome }))
         return later
       },
-      closeListener(_ctx, state, { address, port }) {
-        const key = `${address} ${port}`
-        state.listeners.get(key)?.close()
-        state.listeners.delete(key)
-      },
+      closeListener: (_ctx, { listeners }, at) => listeners.close(at),
       respond: (_ctx, state, { id, frame }) => take(state, id)?.respond(frame),
       deliver(ctx, state, { id, frame, withinMs }) {
         const call = take(state, id)
@@ -79,9 +75,7 @@ export const grpc = (): PortFactory => (owner, post) => {
       },
       listening: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
     },
-    stopping(_ctx, state) {
-      for (const listener of state.listeners.values()) listener.close()
-    }
+    stopping: (_ctx, { listeners }) => listeners.closeAll()
   }
   return port as AnyActor
 }
@@ -113,10 +107,7 @@ function listen(
   } catch (error) {
     return done(refuse('invalid', String(error))) // Of certificates that are none.
   }
-  listenAt(listener, options, outcome => {
-    if ('port' in outcome) state.listeners.set(`${options.address} ${outcome.port}`, listener)
-    done(outcome)
-  })
+  state.listeners.listen(listener, options, done)
 }
 
 function take(state: State, id: number): Call | undefined {

@@ -3,19 +3,17 @@
 import {
   type Actor,
   type AnyActor,
+  attempt,
   type Later,
   machineOf,
   type PortFactory,
   type Ref,
-  type Refusal,
-  refuse
+  type Refusal
 } from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
-import { AddressTable, listenAt } from '../../network/index.js'
-import type { SocketAddress } from '../../sockets/index.js'
+import { AddressTable, Listeners } from '../../network/index.js'
 import {
   bufferedBytesMax,
-  type HttpListenOptions,
   type HttpOwner,
   type HttpProtocol,
   type HttpRequest,
@@ -47,7 +45,7 @@ interface Draining {
 
 interface State {
   readonly owner: Ref<HttpOwner>
-  readonly listeners: Map<string, HttpListener>
+  readonly listeners: Listeners<HttpListener>
   readonly exchanges: Map<number, Exchange>
 }
 
@@ -56,26 +54,27 @@ export const http =
   (services?: PortServices): PortFactory =>
   (owner, post) => {
     const addresses = services && new AddressTable(services.portMemory)
+    let idLast = 0
     const exchanges = new Map<number, Exchange>()
     const streams = httpStreams(services, machineOf(owner), exchanges, settled => post('settled', settled))
     const events = {
       nameOf: (address: string) => addresses?.nameOf(address) ?? address,
-      exchangeId: counter(),
+      exchangeId: () => ++idLast,
       request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
       closed: (exchange: Exchange) => (exchange.answered ? undefined : post('gone', exchange))
     }
     const port: Actor<HttpProtocol & HttpEvents, undefined, State> = {
       name: 'http',
       guarded: true,
-      init: () => ({ owner: owner as Ref<HttpOwner>, listeners: new Map(), exchanges }),
+      init: () => ({ owner: owner as Ref<HttpOwner>, listeners: new Listeners(), exchanges }),
       on: {
         listen(ctx, state, options) {
           const later = ctx.defer()
-          listen(state, options, events, outcome => post('listening', { later, outcome }))
+          state.listeners.listen(new HttpListener(options, events), options, outcome => post('listening', { later, outcome }))
           return later
         },
-        closeListener: (_ctx, { listeners }, at) => closeListener(listeners, keyOf(at)),
-        identify: (_ctx, { listeners }, at) => identify(listeners.get(keyOf(at)), at),
+        closeListener: (_ctx, { listeners }, at) => listeners.close(at),
+        identify: (_ctx, { listeners }, at) => attempt('invalid', () => listeners.at(at)?.identify(at)),
         respond(ctx, state, response) {
           const exchange = respond(state, response)
           const isAwaited = exchange !== undefined && !exchange.closed && ctx.leftMs !== Number.POSITIVE_INFINITY
@@ -117,41 +116,10 @@ export const http =
           if (--draining.waiting === 0) ctx.answer(draining.later, undefined)
         }
       },
-      stopping(_ctx, state) {
-        for (const listener of state.listeners.values()) listener.close()
-      }
+      stopping: (_ctx, { listeners }) => listeners.closeAll()
     }
     return port as AnyActor
   }
-
-const keyOf = ({ address, port }: SocketAddress): string => `${address} ${port}`
-
-function closeListener(listeners: State['listeners'], key: string): void {
-  listeners.get(key)?.close()
-  listeners.delete(key)
-}
-
-/** What is no certificate is not shown. */
-function identify(listener: HttpListener | undefined, certificate: { readonly certPem: string; readonly keyPem: string }): void | Refusal {
-  try {
-    listener?.identify(certificate)
-  } catch (error) {
-    return refuse('invalid', (error as Error).message)
-  }
-}
-
-function listen(
-  state: State,
-  options: HttpListenOptions,
-  events: ConstructorParameters<typeof HttpListener>[1],
-  done: (outcome: { readonly port: number } | Refusal) => void
-): void {
-  const listener = new HttpListener(options, events)
-  listenAt(listener, options, outcome => {
-    if ('port' in outcome) state.listeners.set(keyOf({ ...options, port: outcome.port }), listener)
-    done(outcome)
-  })
-}
 
 function begin(exchange: Exchange | undefined, { status, headers, encoding }: Omit<HttpResponse, 'body'>): void {
   if (exchange === undefined || encoding === undefined) return exchange?.begin(status, headers)
@@ -220,9 +188,4 @@ function take(state: State, id: number): Exchange | undefined {
   const exchange = state.exchanges.get(id)
   state.exchanges.delete(id)
   return exchange
-}
-
-function counter(): () => number {
-  let last = 0
-  return () => ++last
 }

@@ -5,42 +5,33 @@ import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { pipeline } from 'node:stream'
 import { createGzip } from 'node:zlib'
-import { type Actor, type AnyActor, type PortFactory, refuse } from '../../../runtime/actor/index.js'
+import { attempt, type PortFactory, portOf, type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { savedText } from '../../../runtime/std/index.js'
 import { type LogRotation, type NamedFilesProtocol, namedFileBytesMax } from '../index.js'
 
 const standardOutput = 1
 
-export const namedFiles = (): PortFactory => () => {
-  const port: Actor<NamedFilesProtocol, undefined, undefined> = {
+export const namedFiles = (): PortFactory => () =>
+  portOf<NamedFilesProtocol>({
     name: 'named-files',
-    guarded: true,
-    init: () => undefined,
     on: {
-      read(_ctx, _state, { path: file }) {
-        try {
-          if (fs.statSync(file).size > namedFileBytesMax) return refuse('too large', `${file} has more than ${namedFileBytesMax} bytes`)
-          return savedText(fs.readFileSync(file))
-        } catch (error) {
-          return refuse('io', (error as Error).message)
-        }
-      },
-      append(_ctx, _state, { path: file, text, rotation }) {
-        try {
-          if (file === '-') return writeOut(text)
-          fs.mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 })
-          const found = fs.statSync(file, { throwIfNoEntry: false })
-          const size = found?.isFile() === true ? found.size : 0
-          if (size > 0 && size + Buffer.byteLength(text) > rotation.bytesMax) setAside(file, rotation)
-          fs.appendFileSync(file, text, { mode: 0o600 })
-          return undefined
-        } catch (error) {
-          return refuse('io', (error as Error).message)
-        }
-      }
+      read: (_ctx, _state, { path: file }) => attempt('io', () => read(file)),
+      append: (_ctx, _state, { path: file, text, rotation }) => attempt('io', () => append(file, text, rotation))
     }
-  }
-  return port as AnyActor
+  })
+
+function read(file: string): string | Refusal {
+  if (fs.statSync(file).size > namedFileBytesMax) return refuse('too large', `${file} has more than ${namedFileBytesMax} bytes`)
+  return savedText(fs.readFileSync(file))
+}
+
+function append(file: string, text: string, rotation: LogRotation): void {
+  if (file === '-') return writeOut(text)
+  fs.mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 })
+  const found = fs.statSync(file, { throwIfNoEntry: false })
+  const size = found?.isFile() === true ? found.size : 0
+  if (size > 0 && size + Buffer.byteLength(text) > rotation.bytesMax) setAside(file, rotation)
+  fs.appendFileSync(file, text, { mode: 0o600 })
 }
 
 const outWaitsMax = 100 // Of a millisecond each: nobody may be reading.

@@ -1,22 +1,20 @@
 // process: the real process port. What only Linux tells is read from /proc.
 
 import { readdirSync, readFileSync } from 'node:fs'
-import type { Actor, AnyActor, PortFactory } from '../../../runtime/actor/index.js'
+import { type PortFactory, portOf } from '../../../runtime/actor/index.js'
 import type { ProcessProtocol, ProcessUsage } from '../index.js'
 
 export const processUsage = (): PortFactory => () => {
-  const port: Actor<ProcessProtocol, undefined, { readonly startedSeconds: number }> = {
+  const startedSeconds = Math.round(Date.now() / 10 - process.uptime() * 100) / 100
+  return portOf<ProcessProtocol>({
     name: 'process',
-    guarded: true,
-    init: () => ({ startedSeconds: Math.round(Date.now() / 10 - process.uptime() * 100) / 100 }),
     on: {
-      usage(_ctx, { startedSeconds }) {
+      usage() {
         const { user, system } = process.cpuUsage()
         return { cpuSeconds: (user + system) / 1e6, residentBytes: process.memoryUsage.rss(), startedSeconds, ...ofLinux() }
       }
     }
-  }
-  return port as AnyActor
+  })
 }
 
 function ofLinux(): Pick<ProcessUsage, 'virtualBytes' | 'openFiles' | 'openFilesMax'> {

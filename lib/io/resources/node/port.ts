@@ -4,7 +4,7 @@ import { accessSync, existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { gunzipSync } from 'node:zlib'
-import { type Actor, type AnyActor, type PortFactory, refuse } from '../../../runtime/actor/index.js'
+import { type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
 import type { ResourcesProtocol } from '../index.js'
 
 const named = /^[\w.-]+(\/[\w.-]+)*$/
@@ -25,12 +25,11 @@ function directory(): string {
 }
 
 export const resources = (): PortFactory => () => {
-  const port: Actor<ResourcesProtocol, undefined, { readonly root: string }> = {
+  const root = directory()
+  return portOf<ResourcesProtocol>({
     name: 'resources',
-    guarded: true,
-    init: () => ({ root: directory() }),
     on: {
-      read(_ctx, { root }, { name }) {
+      read(_ctx, _state, { name }) {
         if (!named.test(name) || name.split('/').includes('..')) return refuse('invalid', `no name of a resource: ${name}`)
         try {
           const file = join(root, name)
@@ -40,6 +39,5 @@ export const resources = (): PortFactory => () => {
         }
       }
     }
-  }
-  return port as AnyActor
+  })
 }

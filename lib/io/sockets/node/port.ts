@@ -3,17 +3,7 @@
 // A handler starts the work and defers its answer; what happens on a socket comes back as a message to itself.
 
 import * as net from 'node:net'
-import {
-  type AnyActor,
-  ask,
-  type Context,
-  type Flow,
-  type Later,
-  machineOf,
-  type Ref,
-  Refusal,
-  refuse
-} from '../../../runtime/actor/index.js'
+import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, refuse } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
 import { bind, Network, refusalOf, setFirewall } from '../../network/index.js'
@@ -129,8 +119,7 @@ class Sockets {
     this.#works.set(id, entry)
     entry.cancel = work((error, value) => {
       if (this.#closed) return
-      const refusal = error === undefined ? undefined : refusalOf(error)
-      this.#post('worked', { id, outcome: refusal === undefined ? value : new Refusal(refusal.code, refusal.detail) })
+      this.#post('worked', { id, outcome: error === undefined ? value : refusalOf(error) })
     })
     return undefined
   }

@@ -1,42 +1,38 @@
-// manifests: the real manifests port. A file is read again when it has changed.
+// The real text-files port. A file is read again when it has changed.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Actor, type AnyActor, type PortFactory, refuse } from '../../../runtime/actor/index.js'
+import { type PortFactory, portOf, refuse } from '../../../runtime/actor/index.js'
 import { savedText } from '../../../runtime/std/index.js'
-import { type TextFile, type TextFilesProtocol, textFileBytesMax, textFilesMax } from '../index.js'
+import { type TextFile, type TextFilesProtocol, textFileBytesMax, textFilesMax, textFilesPort } from '../index.js'
 
-/** By their files. */
-type Known = Map<string, { readonly stamp: string; readonly manifest: TextFile }>
+/** The files of one directory, by their paths. */
+type Known = Map<string, { readonly stamp: string; readonly content: TextFile }>
 
-export const loadManifests = async (): Promise<() => PortFactory> => {
+export function textFiles(): PortFactory {
   const directories = new Map<string, Known>()
-  return () => () => {
-    const port: Actor<TextFilesProtocol, undefined, undefined> = {
-      name: 'manifests',
-      guarded: true,
-      init: () => undefined,
+  return () =>
+    portOf<TextFilesProtocol>({
+      name: textFilesPort.name,
       on: {
         read(_ctx, _state, { directory }) {
           try {
             const known = readAll(directory, directories.get(directory))
             directories.set(directory, known)
-            return [...known.values()].map(({ manifest }) => manifest)
+            return [...known.values()].map(({ content }) => content)
           } catch (error) {
             return refuse('not found', String(error))
           }
         }
       }
-    }
-    return port as AnyActor
-  }
+    })
 }
 
 function readAll(directory: string, before: Known | undefined): Known {
   const names = statSync(directory).isFile() ? [''] : readdirSync(directory).filter(name => !name.startsWith('.'))
   const known: Known = new Map()
   for (const file of names.sort().map(name => join(directory, name))) {
-    const refuseFile = (fault: string): void => void known.set(file, { stamp: '', manifest: { file, text: '', fault } })
+    const refuseFile = (fault: string): void => void known.set(file, { stamp: '', content: { file, text: '', fault } })
     if (known.size === textFilesMax) {
       refuseFile(`only ${textFilesMax} files are read: not this one, nor those after it`)
       break
@@ -48,7 +44,7 @@ function readAll(directory: string, before: Known | undefined): Known {
       const same = before?.get(file)
       if (same?.stamp === stamp) known.set(file, same)
       else if (found.size > textFileBytesMax) refuseFile(`it has more than ${textFileBytesMax} bytes`)
-      else known.set(file, { stamp, manifest: { file, text: savedText(readFileSync(file)) } })
+      else known.set(file, { stamp, content: { file, text: savedText(readFileSync(file)) } })
     } catch (error) {
       refuseFile((error as Error).message)
     }

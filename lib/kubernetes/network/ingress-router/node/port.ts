@@ -9,7 +9,7 @@ import { createSecureContext, type SecureContext } from 'node:tls'
 import { join, offeringRequest, responseOn, switchProtocols } from '../../../../io/http/node/index.js'
 import { bind, encoded, faultOf, fieldsOf, Network, noFinalStatus, refusalOf } from '../../../../io/network/index.js'
 import { type Destination, endToEnd, type SocketAddress } from '../../../../io/sockets/index.js'
-import { type Actor, type AnyActor, type Later, type PortFactory, Refusal } from '../../../../runtime/actor/index.js'
+import { type Later, type PortFactory, portOf } from '../../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../../runtime/std/index.js'
 import type { PortServices } from '../../../../runtime/threads/index.js'
 import {
@@ -43,27 +43,21 @@ export const router =
   (services: PortServices): PortFactory =>
   (_owner, post) => {
     const state = new Router(services)
-    const port: Actor<RouterProtocol & RouterEvents, undefined, undefined> = {
+    return portOf<RouterProtocol & RouterEvents>({
       name: 'router',
-      guarded: true,
-      init: () => undefined,
       on: {
         route(ctx, _state, table) {
           const later = ctx.defer()
           state.route(table).then(
             outcome => post('routed', { later, outcome }),
-            error => {
-              const { code, detail } = refusalOf(error)
-              post('routed', { later, outcome: new Refusal(code, detail) })
-            }
+            error => post('routed', { later, outcome: refusalOf(error) })
           )
           return later
         },
         routed: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome)
       },
       stopping: () => state.close()
-    }
-    return port as AnyActor
+    })
   }
 
 /** Where a request goes on to, and what is added to its answer. */
