@@ -1,22 +1,8 @@
 // crypto: the port for hashes, signatures, ciphers and certificates.
 
-export {
-  type CertificateFacts,
-  type CertificateName,
-  type CertificateOrder,
-  type CertificateSubject,
-  type Cipher,
-  type CryptoProtocol,
-  cryptoPort,
-  type ExaminedCertificate,
-  hashesMax,
-  type IssuedCertificate,
-  type IssueOrder,
-  type PublicKey,
-  type SealPiece,
-  type SignedOrder,
-  type SubjectPart,
-  tokenLength,
-  tokenLetters
-} from './protocol.js'
+export type { Cipher, SealOrder, SealPiece } from './ciphers.js'
+export type { PublicKey, SignedOrder } from './jws.js'
+export { hashesMax, tokenLength, tokenLetters } from './passwords.js'
+export { type CryptoProtocol, cryptoPort } from './protocol.js'
 export { secretsPortOf } from './sim.js'
+export type * from './x509.js'

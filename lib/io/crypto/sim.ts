@@ -3,7 +3,8 @@
 
 import { type Actor, type Flow, refuse, sleep } from '../../runtime/actor/index.js'
 import { hexOf, sha256 } from '../../runtime/std/index.js'
-import { type CryptoProtocol, tokenLength, tokenLetters } from './protocol.js'
+import { tokenLength, tokenLetters } from './passwords.js'
+import type { CryptoProtocol } from './protocol.js'
 
 const hashMs = 5
 

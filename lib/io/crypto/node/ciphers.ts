@@ -1,16 +1,24 @@
-// Sealing: bytes encrypted as a kube-apiserver stores them, in the forms of its providers aescbc, aesgcm, secretbox and kms
+// Ciphers: bytes encrypted as a kube-apiserver stores them, in the forms of its providers aescbc, aesgcm, secretbox and kms
 // (apiserver, pkg/storage/value/encrypt): chance first, then the text. Faults have its words, since people look for them.
 
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto'
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js'
-import type { Cipher, SealPiece } from '../index.js'
+import type { Cipher, SealOrder, SealPiece } from '../index.js'
 
+const newKeyBytes = 32
 const blockBytes = 16
 const secretboxNonceBytes = 24
 const gcmNonceBytes = 12
 const gcmTagBytes = 16
 const seedInfoBytes = 32
 const tooShort = 'the stored data was shorter than the required size'
+
+export const newKey = (): string => randomBytes(newKeyBytes).toString('base64')
+
+/** Throws if the secret is no key for that cipher. */
+export const seal = ({ cipher, secret, pieces }: SealOrder) => pieces.map(piece => forms[cipher].seal(Buffer.from(secret, 'base64'), piece))
+export const unseal = ({ cipher, secret, pieces }: SealOrder) =>
+  pieces.map(piece => forms[cipher].unseal(Buffer.from(secret, 'base64'), piece))
 
 interface Form {
   seal(key: Buffer, piece: SealPiece): Uint8Array
@@ -39,7 +47,7 @@ const aesgcm: Form = {
 /** HKDF's second half (RFC 5869) for 32 bytes: its one block. */
 const derived = (seed: Buffer, info: Uint8Array): Buffer => createHmac('sha256', seed).update(info).update(Uint8Array.of(1)).digest()
 
-export const forms: Readonly<Record<Cipher, Form>> = {
+const forms: Readonly<Record<Cipher, Form>> = {
   aesgcm,
   seedgcm: {
     seal(seed, piece) {

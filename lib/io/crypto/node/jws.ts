@@ -1,10 +1,49 @@
-// WebSignature: whether a text was signed by a JSON Web Key (RFC 7518). A key is good for the algorithms of its own kind alone.
+// JWS: signs texts and checks signatures as JSON Web Signatures have them (RFC 7518), with keys in PEM or JSON Web Keys.
 
-import { constants, createPublicKey, type JsonWebKey, type KeyObject, verify } from 'node:crypto'
-import type { SignedOrder } from '../index.js'
+import { constants, createHash, createPrivateKey, createPublicKey, type JsonWebKey, type KeyObject, sign, verify } from 'node:crypto'
+import type { PublicKey, SignedOrder } from '../index.js'
+
+export const signatureOf = (keyPem: string, text: string): string =>
+  sign('sha256', Buffer.from(text), { key: keysOf(keyPem).own, dsaEncoding: 'ieee-p1363' }).toString('base64url')
+
+export function isSigned(keyPem: string, text: string, signature: string): boolean {
+  const key = keyPem.includes('PUBLIC KEY') ? createPublicKey(keyPem) : keysOf(keyPem).open
+  return verify('sha256', Buffer.from(text), { key, dsaEncoding: 'ieee-p1363' }, Buffer.from(signature, 'base64url'))
+}
+
+export function publicKeyOf(keyPem: string): PublicKey {
+  const key = keysOf(keyPem).open
+  const jwk = key.export({ format: 'jwk' }) as Record<string, string>
+  const algorithm = algorithms[jwk.crv ?? jwk.kty ?? '']
+  if (algorithm === undefined) throw new Error('it is neither of RSA nor on P-256')
+  const der = key.export({ type: 'spki', format: 'der' })
+  return { id: createHash('sha256').update(der).digest('base64url'), algorithm, jwk }
+}
+
+const algorithms: Readonly<Record<string, PublicKey['algorithm']>> = { 'P-256': 'ES256', RSA: 'RS256' }
+
+interface Keys {
+  readonly own: KeyObject
+  readonly open: KeyObject
+}
+
+const keysMax = 16
+const keys = new Map<string, Keys>()
+
+/** To read a key from its text takes ten times as long as to sign with it. */
+function keysOf(pem: string): Keys {
+  const known = keys.get(pem)
+  if (known !== undefined) return known
+  const own = createPrivateKey(pem)
+  const made = { own, open: createPublicKey(own) }
+  if (keys.size >= keysMax) keys.clear()
+  keys.set(pem, made)
+  return made
+}
 
 const curves: Readonly<Record<string, string>> = { '256': 'prime256v1', '384': 'secp384r1', '512': 'secp521r1' }
 
+/** A key is good for the algorithms of its own kind alone. */
 export function isSignedBy({ jwk, algorithm, text, signature }: SignedOrder): boolean {
   const [, family, bits = ''] = /^(ES|RS|PS)(256|384|512)$/.exec(algorithm) ?? []
   if (family === undefined || (jwk.alg !== undefined && jwk.alg !== algorithm)) return false

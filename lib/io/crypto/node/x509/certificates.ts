@@ -135,6 +135,13 @@ export function makeLeaf(authority: Issued, { commonName, organizations, hosts }
   return { certPem: signed(content, createPrivateKey(authority.keyPem)), keyPem: pemOf(privateKey) }
 }
 
+const certificateMs = 365 * 86_400_000
+
+export function selfSigned(hosts: readonly string[]): Issued {
+  const period = { notBefore: new Date(Date.now() - certificateMs), notAfter: new Date(Date.now() + certificateMs) }
+  return makeLeaf(makeAuthority(period), { commonName: hosts[0] ?? '', organizations: [], hosts: [...hosts] }, period)
+}
+
 /** What a request asks for: its subject, its key, and the names it is to be good for. Throws an Error that says what is wrong with it. */
 export function certify({ authority, requestPem, usages, fromMs, untilMs }: CertificateOrder): string {
   const { subject, publicKey, names } = requestOf(requestPem)
