@@ -29,7 +29,7 @@ export interface FabricProtocol extends SocketsOwner {
   /** Every listener that should exist, as the kube-proxy that tells it sees it. */
   listeners(told: { readonly listeners: readonly ServiceListener[] }): void
   /** From now on: whom network policies keep apart. */
-  fence(fences: Firewall): void
+  fence(firewall: Firewall): void
   /** From now on: where requests from outside go, as Ingresses have it. */
   route(table: RouteTable): ReturnType<RouterProtocol['route']>
 }
@@ -108,8 +108,8 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       state.told.set(ctx.from, listeners)
       if (!state.updating) ctx.run(keepListening(ctx, state))
     },
-    *fence(ctx, _state, fences) {
-      const answer = yield* ask(ctx.port(socketsPort), listenMs, 'fence', fences)
+    *fence(ctx, _state, firewall) {
+      const answer = yield* ask(ctx.port(socketsPort), listenMs, 'fence', firewall)
       return answer.ok ? undefined : refuse(answer.error.code, answer.error.detail)
     },
     *route(ctx, _state, table) {

@@ -37,8 +37,13 @@ const port = (name: string, uses = ''): Record<string, Folder> => ({
 })
 
 /** The real form of a port. */
-const nodePort = (name: string, uses = '', packages: readonly string[] = []): Record<string, Folder> => ({
-  [`lib/io/${name}/node`]: { imports: [...base, 'lib/runtime/threads', ...of('io', `${name} ${uses}`)], packages, node: true }
+const nodePort = (name: string, uses = '', packages: readonly string[] = [], parts?: string): Record<string, Folder> => ({
+  [`lib/io/${name}/node`]: {
+    imports: [...base, 'lib/runtime/threads', ...of('io', `${name} ${uses}`)],
+    packages,
+    node: true,
+    ...(parts !== undefined && { parts: parts.split(' ') })
+  }
 })
 
 const protocols = {
@@ -74,7 +79,7 @@ const realForms: Record<string, Folder> = {
   ...nodePort('trace'),
   ...nodePort('sockets', 'network'),
   ...nodePort('dns', 'network sockets sockets/node'),
-  ...nodePort('http', 'network sockets', ['ws']),
+  ...nodePort('http', 'network sockets', ['ws'], 'parts body-queue idle-gc exchange upgrade-offer http2 streams'),
   ...nodePort('grpc', 'network'),
   ...nodePort('grpc-client', '', ['@grpc/grpc-js']),
   ...nodePort('grpc-health', 'network grpc'),
@@ -94,7 +99,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/runtime/trace': { imports: [] },
   'lib/runtime/protobuf': { imports: ['lib/runtime/std'] },
   'lib/runtime/sim': { imports: [...base, 'lib/runtime/trace'] },
-  'lib/runtime/threads': { imports: [...base, 'lib/runtime/trace'], packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'], node: true },
+  'lib/runtime/threads': {
+    imports: [...base, 'lib/runtime/trace'],
+    packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'],
+    node: true,
+    parts: 'clocks disk links trace directory preloads remote-calls main'.split(' '),
+    partsShareTypes: true
+  },
 
   ...protocols,
   'lib/io/simulated': { imports: ports, types: ['lib/runtime/sim'] },

@@ -1,4 +1,4 @@
-// Secrets port: the simulated implementation of lib/io/crypto/protocol.ts. Its chance is the seed's, and its hashes are cheap: they take time, but
+// The simulated crypto port. Its chance is the seed's, and its hashes are cheap: they take time, but
 // no processor, and say nothing of how hard a password is to guess.
 
 import { type Actor, type Flow, refuse, sleep } from '../../runtime/actor/index.js'

@@ -1,4 +1,4 @@
-// dns: the port that serves DNS and asks it.
+// dns: the port that serves DNS, and how a resolver completes short names.
 
 export {
   addressOfReverse,

@@ -1,26 +1,27 @@
-// Fences: who may talk to whom in a cluster: what network policies come to, as data for whoever dials. Pure.
+// Firewall: who may talk to whom, by addresses and ports, as data for whoever dials. NetworkPolicies are translated into it. Pure.
 //
-// A pod without a fence may be reached by all, and reach all. What a fence keeps out is dropped, as a packet is: the dialler waits
+// An address that is not isolated may be reached by all, and reach all. What is kept out is dropped, as a packet is: the dialler waits
 // until its time is over.
 
 import { isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
 import type { SocketAddress, Transport } from './protocol.js'
 
+/** The fields keep the names with which `Runtime.fence` was released. */
 export interface Firewall {
   readonly gates: readonly FirewallRule[]
-  /** By address. */
+  /** Who is isolated, by address. */
   readonly pods: Readonly<Record<string, Isolation>>
   /** Where services lead, by `TCP 127.9.0.10:80`: whoever may reach none of these may not begin. */
   readonly services: Readonly<Record<string, readonly SocketAddress[]>>
 }
 
-/** The gates that stand open, by their place in `gates`; absent: nobody is kept out that way. */
+/** The rules that allow a connection, by their index in `Firewall.gates`. Absent: nobody is kept out that way. */
 export interface Isolation {
   readonly into?: readonly number[]
   readonly out?: readonly number[]
 }
 
-/** Absent: all of them. */
+/** Allows these peers at these ports. A list that is absent allows all. */
 export interface FirewallRule {
   readonly peers?: readonly string[] // Addresses.
   readonly blocks?: readonly AddressBlock[]
@@ -40,24 +41,24 @@ export interface PortSpan {
 
 export const noFirewall: Firewall = { gates: [], pods: {}, services: {} }
 
-/** Only pods are kept in: what has another address is a node, or a client from outside, unless a fence names its block. */
-export function isKeptOut(fences: Firewall, transport: Transport, from: string | undefined, to: SocketAddress): boolean {
-  const { pods, services } = fences
+/** Only pods are kept in: what has another address is a node, or a client from outside, unless a rule names its block. */
+export function isKeptOut(firewall: Firewall, transport: Transport, from: string | undefined, to: SocketAddress): boolean {
+  const { pods, services } = firewall
   if (pods === noFirewall.pods) return false
   const behind = services[`${transport} ${to.address}:${to.port}`]
   if (behind !== undefined)
-    return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...fences, services: {} }, transport, from, endpoint))
+    return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...firewall, services: {} }, transport, from, endpoint))
   if (from === to.address) return false
   const out = from === undefined ? undefined : pods[from]?.out
   // Nodes always reach the pods on them (upstream's documentation of network policies); here, those on others, too.
   const into = from === undefined || isGateway(from) ? undefined : pods[to.address]?.into
-  return !leads(fences, out, transport, to.address, to.port) || !leads(fences, into, transport, from ?? '', to.port)
+  return !leads(firewall, out, transport, to.address, to.port) || !leads(firewall, into, transport, from ?? '', to.port)
 }
 
-function leads({ gates }: Firewall, open: readonly number[] | undefined, transport: Transport, peer: string, port: number): boolean {
+function leads({ gates: rules }: Firewall, open: readonly number[] | undefined, transport: Transport, peer: string, port: number): boolean {
   if (open === undefined) return true
   return open.some(place => {
-    const { peers, blocks, ports } = gates[place] ?? {}
+    const { peers, blocks, ports } = rules[place] ?? {}
     const isPeer = (peers === undefined && blocks === undefined) || peers?.includes(peer) || blocks?.some(block => isWithin(peer, block))
     return isPeer && (ports === undefined || ports.some(span => span.transport === transport && span.first <= port && port <= span.last))
   })

@@ -69,8 +69,8 @@ export interface SocketsProtocol {
   moved(entry: { readonly from: Listener; readonly to: number | 'refused' | null }): void
   /** Notes that these addresses are the cluster's, and on which machine: cuts between machines act on them, and what nobody serves is refused. */
   place(place: RangePlace): void
-  /** From now on, all who dial in this cluster keep to these. */
-  fence(fences: Firewall): void
+  /** From now on, all who dial in this cluster keep to this firewall. */
+  fence(firewall: Firewall): void
   /** Opens and closes a TCP connection. Refused with `ECONNREFUSED`, `ETIMEDOUT`, ... */
   dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
   /**

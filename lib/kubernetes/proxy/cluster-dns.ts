@@ -1,4 +1,4 @@
-// Names: what the cluster DNS answers. Pure.
+// Cluster DNS: what it answers for the names of Services and pods. Pure.
 //
 // As the Kubernetes DNS specification 1.1.0 and CoreDNS have it: `service.namespace.svc.cluster.local` is the cluster IP; of a headless
 // service the addresses of its ready endpoints, and `hostname.` before it that of one endpoint; one without a hostname is called by its

@@ -10,13 +10,13 @@ export class Asks {
   idLast = 0
   readonly #asker: Consumer
   readonly #waits: Waits
-  readonly #intake: Inflows
+  readonly #inflows: Inflows
   readonly #waiting = new Map<number, Wait>()
 
-  constructor(asker: Consumer, waits: Waits, intake: Inflows) {
+  constructor(asker: Consumer, waits: Waits, inflows: Inflows) {
     this.#asker = asker
     this.#waits = waits
-    this.#intake = intake
+    this.#inflows = inflows
   }
 
   get size(): number {
@@ -41,14 +41,14 @@ export class Asks {
   }
 
   failed(id: number, error: Failure): void {
-    if (!this.#intake.failed(id, error)) this.resume(id, { ok: false, error })
+    if (!this.#inflows.failed(id, error)) this.resume(id, { ok: false, error })
   }
 
   /** The callee accepted a stream. */
   opened({ id, from }: Envelope): void {
     const wait = this.#waiting.get(id)
-    if (wait !== undefined) this.resume(id, { ok: true, value: this.#intake.opened(id, wait.to, wait.window) })
-    else if (!this.#intake.has(id)) this.#asker.effects.push(this.#asker.cancelOf(from, id)) // Accepted after we gave up.
+    if (wait !== undefined) this.resume(id, { ok: true, value: this.#inflows.opened(id, wait.to, wait.window) })
+    else if (!this.#inflows.has(id)) this.#asker.effects.push(this.#asker.cancelOf(from, id)) // Accepted after we gave up.
   }
 
   timedOut({ id, to }: Wait): void {

@@ -32,7 +32,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   readonly #ctx: unknown
   readonly #waits: Waits
   readonly #asks: Asks
-  readonly #intake: Inflows
+  readonly #inflows: Inflows
   readonly #served = new Served()
   readonly #outlets: Outlets
   readonly #flows: Flows
@@ -45,10 +45,10 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.life = life
     this.clocks = clocks
     this.#waits = new Waits(clocks)
-    this.#intake = new Inflows(this, this.#waits)
-    this.#asks = new Asks(this, this.#waits, this.#intake)
+    this.#inflows = new Inflows(this, this.#waits)
+    this.#asks = new Asks(this, this.#waits, this.#inflows)
     this.#outlets = new Outlets(this, this.#served, this.#waits)
-    this.#flows = new Flows(this, this.#waits, this.#asks, this.#intake, this.#outlets)
+    this.#flows = new Flows(this, this.#waits, this.#asks, this.#inflows, this.#outlets)
     this.#ctx = cellContext(this, random)
   }
 
@@ -69,7 +69,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
 
   /** Whether it waits for others, or others for it. */
   get engaged(): boolean {
-    return this.#served.size > 0 || this.#asks.size > 0 || this.#intake.size > 0
+    return this.#served.size > 0 || this.#asks.size > 0 || this.#inflows.size > 0
   }
 
   /** The number of its last request; those of one life ascend. */
@@ -99,7 +99,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
         return envelope.life === this.life ? this.#asks.opened(envelope) : undefined
       case 'items':
       case 'end':
-        return envelope.life === this.life ? this.#intake.arrived(envelope) : undefined
+        return envelope.life === this.life ? this.#inflows.arrived(envelope) : undefined
       case 'credit':
         return this.#credited(envelope)
       case 'cancel':
@@ -132,7 +132,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   #lost({ from: address, type, body: reason, count: idLast }: Envelope): void {
     const error: Failure = { code: 'down', definite: type === 'unhandled', detail: `${address}: ${reason}` }
     this.#asks.lost(address, idLast, error)
-    this.#intake.lost(address, error)
+    this.#inflows.lost(address, error)
     for (const { request } of this.#served.all()) if (request.from === address) this.#cancelled(request)
   }
 
@@ -142,7 +142,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     const out = this.effects.splice(0) // What a turn that threw leaves: requests it gave up.
     for (const { request } of this.#served.all()) out.push(this.#reply('failure', request, error))
     this.#asks.epitaph(out)
-    this.#intake.epitaph(out)
+    this.#inflows.epitaph(out)
     return out
   }
 
@@ -325,7 +325,7 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
       case 'open':
         return this.#asks.timedOut(wait)
       case 'next':
-        return this.#intake.idle(wait)
+        return this.#inflows.idle(wait)
       case 'serve':
         return this.#cancelled(wait.request as Envelope)
       case 'credit':

@@ -21,14 +21,14 @@ export class Flows {
   readonly #owner: FlowOwner
   readonly #waits: Waits
   readonly #asks: Asks
-  readonly #intake: Inflows
+  readonly #inflows: Inflows
   readonly #outlets: Outlets
 
-  constructor(owner: FlowOwner, waits: Waits, asks: Asks, intake: Inflows, outlets: Outlets) {
+  constructor(owner: FlowOwner, waits: Waits, asks: Asks, inflows: Inflows, outlets: Outlets) {
     this.#owner = owner
     this.#waits = waits
     this.#asks = asks
-    this.#intake = intake
+    this.#inflows = inflows
     this.#outlets = outlets
   }
 
@@ -56,7 +56,7 @@ export class Flows {
     if (wait !== undefined) {
       this.#waits.disarm(wait)
       if (wait.kind === 'ask' || wait.kind === 'open') this.#asks.giveUp(wait)
-      else if (wait.kind === 'next') this.#intake.unread(wait.id)
+      else if (wait.kind === 'next') this.#inflows.unread(wait.id)
       else if (wait.kind === 'credit') this.#outlets.unwait(wait)
     }
     run.flow.return(undefined)
@@ -73,7 +73,7 @@ export class Flows {
         run.wait = this.#waits.arm('sleep', step.clock, step.delayMs, run)
         return undefined
       case 'next':
-        return this.#intake.suspend(run, step.stream, step.timeoutMs)
+        return this.#inflows.suspend(run, step.stream, step.timeoutMs)
       case 'credit': {
         const sink = step.sink as SinkState
         if (!sink.open) return false

@@ -1,4 +1,4 @@
-// Intake: the streams a life consumes: what arrived of each, the flow that reads it, and what its producer is told.
+// Inflows: the streams a life consumes: what arrived of each, the flow that reads it, and what its producer is told.
 
 import type { Batch, Failure, Flow, Source } from './contract.js'
 import type { Effect, Envelope } from './envelope.js'

@@ -1,4 +1,4 @@
-// control: calls between the main thread and a worker, by comlink. For the runtime's own control only (about
+// Remote calls: calls between the main thread and a worker, by comlink. For the runtime's own control only (about
 // 90 µs a call); envelopes between actors never come this way.
 
 import type { MessagePort, Worker } from 'node:worker_threads'

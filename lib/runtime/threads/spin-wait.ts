@@ -1,4 +1,4 @@
-// Patience: how a thread with nothing to do waits for the next message of another thread: asleep, or awake for a moment first.
+// SpinWait: how a thread with nothing to do waits for the next message of another thread: asleep, or awake for a moment first.
 //
 // Who sleeps is woken by the kernel: of a processor that has halted, on a virtual machine, some 20 µs of whoever sends and as much
 // again until the other runs. Where the next message comes sooner, as in a round between the members of a store, waiting awake takes

@@ -215,15 +215,15 @@ t.test('large bodies wait for those before them, but not for ever', async t => {
   const came: string[] = []
   const guest = (name: string) => ({ goOn: () => void came.push(name) })
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(guest) as [ReturnType<typeof guest>, ...ReturnType<typeof guest>[]]
-  const intake = new BodyQueue(10, 10)
-  t.ok(intake.enter(a, 100), 'alone, whatever it has')
+  const queue = new BodyQueue(10, 10)
+  t.ok(queue.enter(a, 100), 'alone, whatever it has')
   for (const [one, bytes] of [
     [b, 6],
     [c, 6],
     [d, 1]
   ] as const)
-    t.notOk(intake.enter(one as typeof a, bytes))
-  intake.leave(a)
+    t.notOk(queue.enter(one as typeof a, bytes))
+  queue.leave(a)
   t.strictSame(came, ['b'], 'in their order')
   await until('nobody leaves', () => came.length === 3)
   t.strictSame(came, ['b', 'c', 'd'])
@@ -231,11 +231,11 @@ t.test('large bodies wait for those before them, but not for ever', async t => {
 
 t.test('what large bodies leave is collected once, when no more come', async t => {
   let collected = 0
-  const leftovers = new IdleGc(() => void collected++)
+  const idleGc = new IdleGc(() => void collected++)
   const megabytes = [0, 40, 0, 0, 5, 0, 0, 20, 20, 0]
   const after = megabytes.map(size => {
-    if (size > 0) leftovers.add(size << 20)
-    leftovers.look()
+    if (size > 0) idleGc.add(size << 20)
+    idleGc.look()
     return collected
   })
   t.strictSame(after, [0, 0, 1, 1, 1, 1, 1, 1, 1, 2])

@@ -53,8 +53,8 @@ const endpoints = [{ ...first, allowsHost: true }]
 const paths = [
   { path: '/', endpoints },
   { path: '/echo', endpoints: [{ ...second, allowsHost: true }] },
-  { path: '/admin', endpoints, manners: { login: { realm: 'admin', hashes: {} } } },
-  { path: '/small', endpoints, manners: { bodyBytesMax: 3 } },
+  { path: '/admin', endpoints, options: { login: { realm: 'admin', hashes: {} } } },
+  { path: '/small', endpoints, options: { bodyBytesMax: 3 } },
   { path: '/pod', endpoints: [first] }
 ]
 const hosts = [{ host: '', isSecure: false, paths: paths.map(path => ({ ...path, isExact: false })) }]

@@ -10,16 +10,16 @@ import { awakeMs, SpinWait } from '../../../lib/runtime/threads/spin-wait.js'
  */
 function waits(...messagesAfterUs: readonly number[]): number[] {
   let nowUs = 0
-  const patience = new SpinWait(() => nowUs / 1000)
+  const spinWait = new SpinWait(() => nowUs / 1000)
   return messagesAfterUs.map(afterUs => {
     const restsUs = nowUs
-    patience.rest(() => {
+    spinWait.rest(() => {
       nowUs++
       return nowUs >= restsUs + afterUs
     })
     const awakeUs = nowUs - restsUs
     nowUs = Math.max(nowUs, restsUs + afterUs)
-    patience.came()
+    spinWait.came()
     return awakeUs
   })
 }
@@ -35,19 +35,19 @@ t.test('a thread waits awake after a short wait, until a message is there or for
 
 t.test('a message that came while it rests, and turns without any, change nothing', async t => {
   let nowMs = 0
-  const patience = new SpinWait(() => nowMs)
-  patience.came()
+  const spinWait = new SpinWait(() => nowMs)
+  spinWait.came()
   let looked = 0
   const look = (): boolean => {
     looked++
     return true
   }
-  patience.rest(look)
+  spinWait.rest(look)
   t.equal(looked, 0, 'before it has ever rested no wait was short')
   nowMs += 0.02
-  patience.came()
-  patience.rest(look)
-  patience.rest(look)
+  spinWait.came()
+  spinWait.rest(look)
+  spinWait.rest(look)
   t.equal(looked, 2, 'a timer that fired in between does not make it impatient')
 })
 

@@ -1,4 +1,4 @@
-// control/node: the control port on threads, and the socket by which commands reach a running program.
+// control/node: the socket by which commands, and the real control port (port.ts), reach a running cluster.
 
 export {
   type ControlRequest,

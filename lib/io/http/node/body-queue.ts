@@ -1,4 +1,4 @@
-// Intake: which large bodies are received now. A client may send hundreds at once, and each is kept until its request is answered: the others wait
+// BodyQueue: which large bodies are received now. A client may send hundreds at once, and each is kept until its request is answered: the others wait
 // where they are, by the flow control of HTTP/2 and TCP.
 //
 // Guarantee: they come in their order, and each comes in the end: if none has left for a while, the next comes nevertheless. (What is answered

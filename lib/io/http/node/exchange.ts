@@ -24,8 +24,8 @@ export type Asked = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'repeated'
 export interface BodyBudget {
   leftBytes: number
   /** Where large ones wait for their turn; without it all come at once. */
-  readonly intake?: BodyQueue
-  readonly leftovers?: IdleGc
+  readonly queue?: BodyQueue
+  readonly idleGc?: IdleGc
 }
 
 /** More than this makes a body a large one. Half of what a stream of HTTP/2 takes unasked. */
@@ -113,12 +113,12 @@ export abstract class Exchange implements Guest {
   protected abstract hold(): void
 
   #enter(): void {
-    const { intake, leftovers } = this.#budget
-    if (intake === undefined) return
+    const { queue, idleGc } = this.#budget
+    if (queue === undefined) return
     this.#isGuest = true
     const announced = Number(this.asked.headers['content-length'])
-    leftovers?.add(announced > 0 ? announced : this.#bytes)
-    if (intake.enter(this, announced > 0 ? announced : this.#bodyBytesMax)) return
+    idleGc?.add(announced > 0 ? announced : this.#bytes)
+    if (queue.enter(this, announced > 0 ? announced : this.#bodyBytesMax)) return
     this.isHeld = true
     this.hold()
   }
@@ -136,7 +136,7 @@ export abstract class Exchange implements Guest {
     if (this.closed) return
     this.closed = true
     this.isHeld = false
-    if (this.#isGuest) this.#budget.intake?.leave(this)
+    if (this.#isGuest) this.#budget.queue?.leave(this)
     this.#forget()
     this.#events.closed(this)
     for (const left of this.#leaving.splice(0)) left()

@@ -1,4 +1,4 @@
-// Leftovers: the garbage that large bodies leave. V8 collects while a heap grows; once nothing comes any more, it keeps what the last ones left, tens of
+// IdleGc: collects the garbage that large bodies leave. V8 collects while a heap grows; once nothing comes any more, it keeps what the last ones left, tens of
 // megabytes. So a thread that has received many collects once it is calm again. That takes it some 50 ms.
 
 import { setFlagsFromString } from 'node:v8'

@@ -1,4 +1,4 @@
-// http/node: the http port on real sockets: HTTP/1.1, HTTP/2, WebSocket and SPDY.
+// http/node: what other proxies of HTTP share with the real http port (port.ts): upgrades, and joining two connections.
 
 export { join } from './streams/forwarding.js'
 export { offeringRequest, responseOn, switchProtocols } from './upgrade-offer.js'

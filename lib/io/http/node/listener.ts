@@ -66,8 +66,8 @@ export class HttpListener {
   readonly #sockets: ReadonlySet<Socket>
   readonly #http2Connections = new Map<Http2Connection, string>() // With the address and port of its client.
   readonly #incomplete = new Set<Exchange>()
-  readonly #leftovers = new IdleGc()
-  readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, intake: new BodyQueue(largeBodiesBytesMax), leftovers: this.#leftovers }
+  readonly #idleGc = new IdleGc()
+  readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, queue: new BodyQueue(largeBodiesBytesMax), idleGc: this.#idleGc }
   readonly #peers = new WeakMap<object, Peer>()
   readonly #sweep: NodeJS.Timeout
 
@@ -79,7 +79,7 @@ export class HttpListener {
     this.#prepare()
     this.#sweep = setInterval(() => {
       this.#endSlow()
-      this.#leftovers.look()
+      this.#idleGc.look()
     }, sweepMs)
     this.#sweep.unref()
     opened(this)

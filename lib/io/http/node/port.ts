@@ -1,4 +1,4 @@
-// http: the real http port, on node:http and an HTTP/2 of our own. What it promises stands with its protocol (lib/io/http/protocol.ts).
+// http: the real http port, with HTTP/1.1 by node:http and an HTTP/2 of our own. What it promises stands with its protocol (lib/io/http/protocol.ts).
 
 import {
   type Actor,

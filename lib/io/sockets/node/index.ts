@@ -1,4 +1,4 @@
-// sockets/node: the sockets port on real sockets.
+// sockets/node: what other ports use of the real sockets port (port.ts): one request, and opening a socket.
 
 export { exchange, fetchOnce, type Work } from './client.js'
 export { openTcp } from './port.js'

@@ -73,14 +73,14 @@ export function routesOf(world: IngressWorld): {
 }
 
 /** What the annotations of an Ingress say of each of its paths. */
-function pathSettings(say: Annotations, manners: RouteOptions | undefined) {
+function pathSettings(say: Annotations, options: RouteOptions | undefined) {
   const rewrite = say['rewrite-target']
   // As ingress-nginx: paths are regular expressions as soon as something asks for it, but for those that are Exact.
   const hasPatterns = rewrite?.includes('$') === true || say['use-regex'] === 'true'
   return (isExact: boolean, canary: Canary | undefined): Partial<RoutedPath> => ({
     ...(hasPatterns && !isExact && { isPattern: true as const }),
     ...(rewrite !== undefined && { rewrite }),
-    ...((manners ?? canary) !== undefined && { manners: { ...manners, ...(canary !== undefined && { canary }) } })
+    ...((options ?? canary) !== undefined && { options: { ...options, ...(canary !== undefined && { canary }) } })
   })
 }
 

@@ -28,7 +28,7 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
   // Who shares the network of its node cannot be told from it.
   const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
   const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
-  const gates: FirewallRule[] = []
+  const allowing: FirewallRule[] = []
   const isolations: Record<string, { into?: number[]; out?: number[] }> = {}
   for (const { metadata, spec } of world.policies) {
     const selector = selectorOf(spec.podSelector)
@@ -40,8 +40,8 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
       }
       for (const rule of rules) {
         const peers = peersOf(way === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, labels)
-        for (const { gate, of } of gatesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')) {
-          const place = gates.push(gate) - 1
+        for (const { allowed, of } of firewallRulesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')) {
+          const place = allowing.push(allowed) - 1
           for (const pod of of ?? selected) isolations[addressOf(pod)]?.[way]?.push(place)
         }
       }
@@ -50,7 +50,7 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
     if (types.includes('Ingress')) close('into', spec.ingress ?? [])
     if (types.includes('Egress')) close('out', spec.egress ?? [])
   }
-  return { gates, pods: isolations satisfies Record<string, Isolation>, services: servicesOf(world) }
+  return { gates: allowing, pods: isolations satisfies Record<string, Isolation>, services: servicesOf(world) }
 }
 
 interface PeerGroup {
@@ -84,16 +84,16 @@ function peersOf(
 }
 
 /** `targets`: the pods whose ports are meant. Where a port has a name, each of them may have it at another number. */
-function gatesOf(
+function firewallRulesOf(
   ports: readonly PolicyPort[] | undefined,
   { isAll, pods, blocks }: PeerGroup,
   targets: readonly Pod[],
   isInto: boolean
-): { readonly gate: FirewallRule; readonly of?: readonly Pod[] }[] {
+): { readonly allowed: FirewallRule; readonly of?: readonly Pod[] }[] {
   const peers = isAll ? {} : { peers: pods.map(addressOf), blocks }
-  if (ports === undefined || ports.length === 0) return [{ gate: peers }]
+  if (ports === undefined || ports.length === 0) return [{ allowed: peers }]
   const spans = ports.flatMap(spanOf)
-  const gates: { gate: FirewallRule; of?: readonly Pod[] }[] = spans.length === 0 ? [] : [{ gate: { ...peers, ports: spans } }]
+  const allowing: { allowed: FirewallRule; of?: readonly Pod[] }[] = spans.length === 0 ? [] : [{ allowed: { ...peers, ports: spans } }]
   for (const { port, protocol } of ports.filter(one => typeof one.port === 'string')) {
     for (const target of targets) {
       const named = target.spec.containers
@@ -102,10 +102,12 @@ function gatesOf(
       const transport = transportOf(protocol)
       if (named === undefined || transport === undefined) continue
       const span = { transport, first: named.containerPort, last: named.containerPort }
-      gates.push(isInto ? { gate: { ...peers, ports: [span] }, of: [target] } : { gate: { peers: [addressOf(target)], ports: [span] } })
+      allowing.push(
+        isInto ? { allowed: { ...peers, ports: [span] }, of: [target] } : { allowed: { peers: [addressOf(target)], ports: [span] } }
+      )
     }
   }
-  return gates
+  return allowing
 }
 
 function spanOf({ port, endPort, protocol }: PolicyPort): PortSpan[] {

@@ -32,7 +32,7 @@ export interface RoutedPath {
   readonly isPattern?: true
   readonly endpoints: readonly Destination[]
   readonly rewrite?: string // What is asked for instead of the path; `$1` is what its first group has matched.
-  readonly manners?: RouteOptions
+  readonly options?: RouteOptions
 }
 
 export interface RoutedCertificate {

@@ -1,4 +1,4 @@
-// Manners: what a router does with the requests of a path besides passing them on, as annotations of Ingresses ask for it. Pure.
+// RouteOptions: what a router does with the requests of a path besides passing them on, as annotations of Ingresses ask for it. Pure.
 
 import type { Destination } from '../../../io/sockets/index.js'
 import { contains } from '../../../io/sockets/index.js'
@@ -45,7 +45,7 @@ export interface Canary {
   readonly cookie?: string // `always` or `never`.
 }
 
-/** A request as far as manners look at it; names of headers are small. */
+/** A request as far as these options look at it; names of headers are small. */
 export interface Asked {
   readonly method: string
   readonly url: string
@@ -64,8 +64,8 @@ export interface OwnAnswer {
 const textOf = (value: string | readonly string[] | undefined): string => (typeof value === 'string' ? value : (value?.join(', ') ?? ''))
 
 /** What is said instead of passing the request on, in the order in which nginx comes to it. `knows`: whether a password fits its hash. */
-export function ownAnswer(manners: RouteOptions, asked: Asked, knows: (password: string, hash: string) => boolean): OwnAnswer | undefined {
-  const { redirect, appRoot, cors, allowed, denied, login, bodyBytesMax = 0 } = manners
+export function ownAnswer(options: RouteOptions, asked: Asked, knows: (password: string, hash: string) => boolean): OwnAnswer | undefined {
+  const { redirect, appRoot, cors, allowed, denied, login, bodyBytesMax = 0 } = options
   const { headers, client } = asked
   if (redirect !== undefined) return { status: redirect.status, headers: { location: redirect.location } }
   if (appRoot !== undefined && /^\/(\?|$)/.test(asked.url))

@@ -1,4 +1,4 @@
-// Wire: a direct link between two threads. Batches of envelopes, packed as msgpackr records.
+// Link: a direct connection between two threads. Batches of envelopes, packed as msgpackr records.
 //
 // Guarantee: envelopes of one link arrive in the order they were sent, or the link closes. The sender may be
 // `batchesMax` batches or `bytesMax` bytes ahead of what the receiving thread has taken; over it, what may be

@@ -147,7 +147,7 @@ export class ThreadHandle {
   /**
    * Ends it before its next turn; in the midst of a turn only if that takes long. Terminated while its HTTP/2 sessions read, a worker takes
    * the whole process with it: Node 20 still parses what comes, and asserts on a stream that no code was left to set up. A thread that
-   * ends itself closes its sockets first (ports/http-listener.ts).
+   * ends itself closes its sockets first (lib/io/network/listening.ts).
    */
   async kill(reason: string): Promise<void> {
     this.reason ??= reason

@@ -1,4 +1,4 @@
-// Passwords: whether one fits a hash of htpasswd: apr1, which it writes by default, SHA-1 (`-s`) and plain text (`-p`).
+// htpasswd: whether a password fits a hash of that program: apr1, which it writes by default, SHA-1 (`-s`) and plain text (`-p`).
 //
 // Not bcrypt (`-B`) and crypt (`-d`), which Node does not have, and OpenSSL neither: they fit nothing.
 

@@ -151,21 +151,21 @@ class Router {
     if (route.isSecure && !isSecure)
       return { status: 308, headers: { location: `https://${(headers.host ?? '').replace(/:\d+$/, '')}${url}` } }
     const { path } = route
-    const { manners = {} } = path
+    const { options = {} } = path
     const asked = { method, url, headers, client: this.#network.clientOf(request.socket).address, isSecure }
-    const own = ownAnswer(manners, asked, isPassword)
+    const own = ownAnswer(options, asked, isPassword)
     if (own !== undefined) return own
-    const isCanary = manners.canary !== undefined && isForCanary(manners.canary, asked, this.#turn(`canary ${path.path} ${headers.host}`))
-    const endpoints = isCanary ? (manners.canary?.endpoints ?? []) : path.endpoints
+    const isCanary = options.canary !== undefined && isForCanary(options.canary, asked, this.#turn(`canary ${path.path} ${headers.host}`))
+    const endpoints = isCanary ? (options.canary?.endpoints ?? []) : path.endpoints
     const kept =
-      manners.cookie === undefined ? undefined : endpoints.find(one => keyOf(one) === cookieOf(asked, manners.cookie?.name ?? ''))
+      options.cookie === undefined ? undefined : endpoints.find(one => keyOf(one) === cookieOf(asked, options.cookie?.name ?? ''))
     const to = kept ?? endpoints[this.#turn(endpoints.map(({ address, port }) => `${address}:${port}`).join()) % endpoints.length]
     if (to === undefined) return { status: 503, text: 'the Service of this path has no ready endpoints\n' }
     const added = {
-      ...(manners.cors !== undefined && corsHeaders(manners.cors, String(headers.origin ?? ''))),
-      ...(manners.cookie !== undefined && kept === undefined && { 'set-cookie': cookieText(manners.cookie, path, to, isSecure) })
+      ...(options.cors !== undefined && corsHeaders(options.cors, String(headers.origin ?? ''))),
+      ...(options.cookie !== undefined && kept === undefined && { 'set-cookie': cookieText(options.cookie, path, to, isSecure) })
     }
-    return { to, path, added, asked: askedOf(path, url), headers: onwardHeaders(request, asked, manners) }
+    return { to, path, added, asked: askedOf(path, url), headers: onwardHeaders(request, asked, options) }
   }
 
   /** If the offer is declined, the server gets its connection back, and the next request is judged as any other. */
@@ -184,12 +184,12 @@ class Router {
     const decision = this.#decide(request, isSecure)
     if (!('to' in decision)) return say(response, decision)
     const { to, path, added } = decision
-    const { answerMs: timeout = answerMs, isTls = false, bodyBytesMax = 0 } = path.manners ?? {}
+    const { answerMs: timeout = answerMs, isTls = false, bodyBytesMax = 0 } = path.options ?? {}
     const way = this.#network.wayTo('TCP', to, this.#table.address)
     if (typeof way === 'string') return say(response, { status: 502, text: `${faultOf(way, to).message}\n` })
     const headers = { ...decision.headers, ...connectionHeaders(request, socket !== undefined) }
-    const options = { ...way, agent: false, method: request.method, path: decision.asked, headers, timeout }
-    const onward = requestOf(isTls, options)
+    const sent = { ...way, agent: false, method: request.method, path: decision.asked, headers, timeout }
+    const onward = requestOf(isTls, sent)
     if (onward instanceof Error) return say(response, { status: 400, text: `${onward.message}\n` })
     const fail = (status: number, why: string): void => {
       if (response.headersSent) response.destroy()
@@ -292,14 +292,14 @@ function answerHeaders(answer: http.IncomingMessage, added: Onward['added']): ht
   return { ...passedOf(answer), ...encoded(added), ...(cookies.length > 0 && { 'set-cookie': cookies }) }
 }
 
-function onwardHeaders(request: http.IncomingMessage, { client, isSecure }: Asked, manners: RouteOptions): http.OutgoingHttpHeaders {
+function onwardHeaders(request: http.IncomingMessage, { client, isSecure }: Asked, options: RouteOptions): http.OutgoingHttpHeaders {
   const { headers } = request
   const before = headers['x-forwarded-for']
   return {
     ...passedOf(request),
     ...(headers.host !== undefined && { host: headers.host }),
-    ...(manners.sentHost !== undefined && { host: manners.sentHost }),
-    ...(manners.sentPrefix !== undefined && { 'x-forwarded-prefix': manners.sentPrefix }),
+    ...(options.sentHost !== undefined && { host: options.sentHost }),
+    ...(options.sentPrefix !== undefined && { 'x-forwarded-prefix': options.sentPrefix }),
     'x-real-ip': client,
     'x-forwarded-for': before === undefined ? client : `${before}, ${client}`,
     'x-forwarded-host': headers.host ?? '',
