@@ -14,7 +14,7 @@ import { isIssuedBy } from './certificate-chain.js'
 import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './exchange.js'
 import { Http2Connection, type Http2Host } from './http2/connection.js'
 import { IdleGc } from './idle-gc.js'
-import { UpgradeExchange } from './upgrade-exchange.js'
+import { UpgradeExchange } from './streams/upgrade-exchange.js'
 import { offeringRequest } from './upgrade-offer.js'
 
 export interface ListenerEvents {

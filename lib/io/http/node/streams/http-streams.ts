@@ -7,9 +7,9 @@ import { Network, refusalOf } from '../../../network/index.js'
 import type { SocketAddress } from '../../../sockets/index.js'
 import type { HttpStreamsProtocol } from '../../index.js'
 import type { Exchange } from '../exchange.js'
-import { relay } from '../relay.js'
-import { UpgradeExchange } from '../upgrade-exchange.js'
 import type { Conversation } from './conversation.js'
+import { relay } from './relay.js'
+import { UpgradeExchange } from './upgrade-exchange.js'
 import { converse, forward } from './upgrades.js'
 
 interface Turn {

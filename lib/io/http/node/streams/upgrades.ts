@@ -3,10 +3,10 @@
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WantedStreams } from '../../index.js'
-import type { UpgradeExchange } from '../upgrade-exchange.js'
 import { type Conversation, commandProtocols } from './conversation.js'
 import { type Forwarding, forwardChannels, forwardStreams } from './forwarding.js'
 import { SpdyConversation } from './spdy-conversation.js'
+import type { UpgradeExchange } from './upgrade-exchange.js'
 import { webSocket } from './web-socket.js'
 import { WebSocketConversation } from './web-socket-conversation.js'
 

@@ -3,11 +3,11 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Duplex } from 'node:stream'
-import { distrustOf, encoded, faultOf, fieldsOf, type Network, noFinalStatus, socketError, trusting } from '../../network/index.js'
-import { endToEnd } from '../../sockets/index.js'
-import type { HttpRelay } from '../index.js'
-import type { Exchange } from './exchange.js'
-import { join } from './streams/forwarding.js'
+import { distrustOf, encoded, faultOf, fieldsOf, type Network, noFinalStatus, socketError, trusting } from '../../../network/index.js'
+import { endToEnd } from '../../../sockets/index.js'
+import type { HttpRelay } from '../../index.js'
+import type { Exchange } from '../exchange.js'
+import { join } from './forwarding.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 
 /** `done` is called once: the other server has begun to answer, or cannot be reached. */

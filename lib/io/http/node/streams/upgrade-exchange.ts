@@ -4,10 +4,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import type { SentHeaders } from '../../sockets/index.js'
-import { type ExchangeEvents, Http1Exchange } from './exchange.js'
-import { Messages } from './streams/messages.js'
-import { responseOn, switchProtocols } from './upgrade-offer.js'
+import type { SentHeaders } from '../../../sockets/index.js'
+import { type ExchangeEvents, Http1Exchange } from '../exchange.js'
+import { responseOn, switchProtocols } from '../upgrade-offer.js'
+import { Messages } from './messages.js'
 
 export class UpgradeExchange extends Http1Exchange {
   readonly request: IncomingMessage
