@@ -1,0 +1,20 @@
+// The released Runtime: the ports of all its threads share one table of addresses and one firewall. Nothing is dialled.
+
+import t from 'tap'
+import { Runtime } from '../../lib/index.js'
+
+t.test('what ports share reaches the threads that run, and those that start later', async t => {
+  const runtime = await Runtime.start({ rosterUrl: new URL('./own-port-roster.js', import.meta.url).href })
+  t.teardown(() => runtime.stop())
+  const look = async (address: string) => (await runtime.call(address, 30_000, 'look')).value.value
+  await runtime.startActor('root/asker', 'asker', undefined)
+  t.strictSame(await look('root/asker'), [undefined, []])
+
+  runtime.addresses.place({ range: '127.9.1.0/24', machine: 'worker-1' })
+  await runtime.fence({ gates: [], pods: { '127.9.1.5': { into: [] } }, services: {} })
+  await runtime.startActor('worker-1/asker', 'asker', undefined, 'worker-1/asker')
+  for (const address of ['root/asker', 'worker-1/asker']) t.strictSame(await look(address), ['worker-1', ['127.9.1.5']], address)
+
+  await runtime.fence({ gates: [], pods: {}, services: {} })
+  t.strictSame(await look('worker-1/asker'), ['worker-1', []])
+})

@@ -1,0 +1,26 @@
+// A roster with a port of its own, which says what its thread knows of the network.
+
+import type { RosterModule } from '../../lib/index.js'
+import { type AnyActor, ask } from '../../lib/runtime/actor/index.js'
+
+const kind = { name: 'own' }
+const asker: AnyActor = {
+  name: 'asker',
+  ports: [kind],
+  init: () => undefined,
+  on: {
+    *look(ctx) {
+      return yield* ask(ctx.port(kind), 10_000, 'look')
+    }
+  }
+}
+
+export const load: RosterModule['load'] = async () => asker
+
+export const ports: RosterModule['ports'] = {
+  own: async () => services => () => ({
+    name: kind.name,
+    init: () => undefined,
+    on: { look: () => [services.addresses.machineOf('127.9.1.5'), Object.keys(services.fences.pods)] }
+  })
+}
