@@ -3,6 +3,6 @@
 export type { Cipher, SealOrder, SealPiece } from './ciphers.js'
 export type { PublicKey, SignedOrder } from './jws.js'
 export { hashesMax, tokenLength, tokenLetters } from './passwords.js'
-export { type CryptoProtocol, cryptoPort } from './protocol.js'
+export * from './protocol.js'
 export { secretsPortOf } from './sim.js'
 export type * from './x509.js'

@@ -1,4 +1,4 @@
 // disk: the port for logs and files that outlive their actor.
 
-export { type DiskProtocol, disk, invalid, ioError, noSpace } from './protocol.js'
+export * from './protocol.js'
 export { diskPort } from './sim.js'

@@ -1,3 +1,3 @@
 // folders: the port that makes and removes folders of the host.
 
-export { type FoldersProtocol, foldersPort } from './protocol.js'
+export * from './protocol.js'

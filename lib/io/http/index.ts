@@ -1,13 +1,5 @@
 // http: the port that serves HTTP, and streams over it.
 
-export {
-  bufferedBytesMax,
-  type HttpListenOptions,
-  type HttpOwner,
-  type HttpProtocol,
-  type HttpRequest,
-  type HttpResponse,
-  httpPort
-} from './protocol.js'
+export * from './protocol.js'
 export { httpPortOf } from './sim.js'
 export { type ConversationRef, type Heard, type HttpRelay, type HttpStreamsProtocol, heardBytesMax, type WantedStreams } from './streams.js'

@@ -13,17 +13,7 @@ export {
   withTwin
 } from './cluster-addresses.js'
 export { endpointAt } from './endpoint.js'
-export {
-  askedOf,
-  closest,
-  type RoutedCertificate,
-  type RoutedHost,
-  type RoutedPath,
-  type RouterProtocol,
-  type RouteTable,
-  routeOf,
-  routerPort
-} from './ingress-router/protocol.js'
+export * from './ingress-router/protocol.js'
 export {
   type Asked,
   type Canary,

@@ -11,21 +11,16 @@ export {
   type Context,
   type Failure,
   type Flow,
-  type Item,
   type Later,
   type Outcome,
   type PortKind,
-  type Protocol,
   type Ref,
   Refusal,
   type Returned,
   type Running,
   type Sink,
   type Source,
-  type SpawnOptions,
-  type Step,
   type Stream,
-  type StreamName,
   type Turn
 } from './contract.js'
 export { Dispatcher } from './dispatcher.js'
@@ -42,11 +37,9 @@ export {
   ownerOf,
   type SpawnEffect
 } from './envelope.js'
-export { ask, credit, doubt, open, passOn, refuse, sleep, streamWindow } from './flow.js'
+export { ask, credit, doubt, open, passOn, refuse, sleep } from './flow.js'
 export { type JoinProtocol, Joins } from './joins.js'
-export { Mailbox, mailboxMaxDefault } from './mailbox.js'
 export { attempt, portOf } from './port.js'
 export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } from './shell.js'
-export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault, type Verdict } from './supervision.js'
+export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault } from './supervision.js'
 export { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment, sectorBytes, someMark } from './volume.js'
-export type { Clocks } from './waits.js'

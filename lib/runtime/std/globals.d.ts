@@ -3,7 +3,6 @@
 
 declare class TextEncoder {
   encode(text?: string): Uint8Array
-  encodeInto(text: string, target: Uint8Array): { read: number; written: number }
 }
 declare class TextDecoder {
   constructor(label?: string, options?: { fatal?: boolean; ignoreBOM?: boolean })

@@ -4,7 +4,7 @@ export { digest, digestLengthMax, tiedMark } from './digest.js'
 export { readEventText, type ToldEvents } from './event-text.js'
 export { TraceError, TraceReader, traceLine, traceVersion } from './file.js'
 export { messagesText } from './messages-line.js'
-export { isOfElection, type RaftWords, raftText, readRaftText } from './raft-text.js'
+export { isOfElection, type RaftWords, readRaftText } from './raft-text.js'
 export type {
   ActionRecord,
   ActorRecord,

@@ -1,8 +1,7 @@
 // trace: the real trace port. It reads the threads' memories itself; of the main thread it asks only who they are, and what has a state.
 
 import { type Actor, type AnyActor, type Later, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
-import type { PortServices, Recollection } from '../../../runtime/threads/index.js'
-import { Recall } from '../../../runtime/threads/index.js'
+import { type PortServices, Recall, type Recollection } from '../../../runtime/threads/index.js'
 import type { TraceProtocol } from '../index.js'
 
 type Answer = ReturnType<TraceProtocol['next']>
