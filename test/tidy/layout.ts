@@ -103,7 +103,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/runtime/trace'],
     packages: ['comlink', 'msgpackr', 'nanoid', 'piscina'],
     node: true,
-    parts: 'clocks disk links trace directory preloads remote-calls main'.split(' '),
+    parts: 'clocks disk directory links trace preloads remote-calls main'.split(' '),
     partsShareTypes: true
   },
 
