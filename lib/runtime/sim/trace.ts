@@ -1,5 +1,4 @@
-// Trace: what happened, as a running hash (equal seeds must give equal hashes), as counters, and if asked for,
-// as the last lines of text.
+// Trace: what happened, as a running hash (equal seeds must give equal hashes) and as counters.
 //
 // The hash takes in the time and the outside of every envelope handled, the scalars in its body, and every log.
 // It does not take in values nested deeper: a difference there shows in some later envelope, or matters to nobody.
@@ -18,17 +17,11 @@ export type LogListener = (record: LogRecord) => void
 const namesMax = 65536 // Cached hashes of addresses and message names.
 
 export class Trace {
-  readonly lines: string[] = []
-  readonly #linesMax: number
   readonly #counts = new Map<string, number>()
   readonly #names = new Map<string, number>()
   readonly #listeners: LogListener[] = []
   #low = 0x811c9dc5
   #high = 0x9e3779b9
-
-  constructor(linesMax: number) {
-    this.#linesMax = linesMax
-  }
 
   /** 64 bits, in hexadecimal. */
   get hash(): string {
@@ -60,8 +53,6 @@ export class Trace {
     this.#mix(envelope.count)
     if (envelope.type !== '') this.#mix(this.#name(envelope.type))
     this.#value(envelope.body, 1)
-    if (this.#linesMax > 0)
-      this.#line(nowUs, `${envelope.from} ${envelope.kind} ${envelope.type} > ${envelope.to} ${describe(envelope.body)}`)
   }
 
   log(nowUs: number, address: string, event: string, fields: Readonly<Record<string, unknown>>): void {
@@ -71,7 +62,6 @@ export class Trace {
     this.#mix(this.#name(event))
     // Stacks name files and lines: they differ between builds, not between runs.
     if (event !== 'failed') this.#value(fields, 2)
-    if (this.#linesMax > 0) this.#line(nowUs, `${address} ${event} ${describe(fields)}`)
     if (this.#listeners.length === 0) return
     const record: LogRecord = { atUs: nowUs, address, event, fields }
     for (const listener of this.#listeners) listener(record)
@@ -121,28 +111,10 @@ export class Trace {
     if (this.#names.size < namesMax) this.#names.set(text, hash)
     return hash
   }
-
-  // Bounded: the older half goes when it is full.
-  #line(nowUs: number, text: string): void {
-    if (this.lines.length >= this.#linesMax) this.lines.splice(0, Math.ceil(this.#linesMax / 2))
-    this.lines.push(`${(nowUs / 1000).toFixed(3).padStart(12)} ${text}`)
-  }
 }
 
 function hashOf(text: string): number {
   let hash = 0x811c9dc5
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
   return hash
-}
-
-const describeMax = 200
-
-function describe(value: unknown): string {
-  if (value === undefined) return ''
-  const text = JSON.stringify(value, (_key, part: unknown) => {
-    if (part instanceof Uint8Array) return `${part.length} bytes`
-    if (typeof part === 'function') return 'function'
-    return typeof part === 'bigint' ? String(part) : part
-  })
-  return (text ?? '').slice(0, describeMax)
 }

@@ -46,15 +46,10 @@ export interface WorldOptions {
   readonly ports?: Readonly<Record<string, PortMaker>>
   readonly network?: Partial<NetworkOptions>
   readonly disk?: Partial<DiskOptions>
-  /** What a turn costs, drawn from this range, at least 1. */
-  readonly turnUsMin?: number
-  readonly turnUsMax?: number
   /** How long a thread takes to start. */
   readonly startUsMin?: number
   readonly startUsMax?: number
   readonly clusterStartMs?: number
-  /** How many lines of text the trace keeps; none by default. */
-  readonly traceLinesMax?: number
   /** Who is told of all that happens. */
   readonly onlooker?: Onlooker | undefined
 }
@@ -64,6 +59,9 @@ export const rootMachine = 'root'
 
 const clusterStartMsDefault = 1_767_225_600_000 // 2026-01-01T00:00:00Z
 const advanceStepMs = 1000
+// What a turn costs is drawn from this range.
+const turnUsMin = 2
+const turnUsMax = 20
 
 interface Root {
   readonly address: string
@@ -75,7 +73,7 @@ interface Root {
 export class World {
   readonly options: WorldOptions
   readonly timeline = new Timeline()
-  readonly trace: Trace
+  readonly trace = new Trace()
   readonly network: Network
   readonly cluster: Clock
   readonly machines = new Map<string, Machine>()
@@ -89,23 +87,18 @@ export class World {
   readonly #roots = new Map<string, Root>()
   readonly #wireCopy: ((body: unknown) => unknown) | undefined
   readonly #turnRandom: Random
-  readonly #turnUsMin: number
-  readonly #turnUsSpan: number
   #lives = 0
   #client: Client | undefined
 
   constructor(options: WorldOptions) {
     this.options = options
     this.random = seededRandom(options.seed)
-    this.trace = new Trace(options.traceLinesMax ?? 0)
     this.cluster = new Clock(options.clusterStartMs ?? clusterStartMsDefault)
     this.observation = options.onlooker === undefined ? undefined : new Observation(options.onlooker, this)
     const network = { ...networkDefaults, ...options.network }
     const around = { lives: (address: string): boolean => this.lives(address), lost: this.observation?.lost }
     this.network = new Network(network, seededRandom(forkSeed(this.random)), this.timeline, this.trace, rootMachine, around)
     this.#turnRandom = seededRandom(forkSeed(this.random))
-    this.#turnUsMin = Math.max(1, options.turnUsMin ?? 2)
-    this.#turnUsSpan = Math.max(1, (options.turnUsMax ?? 20) - this.#turnUsMin + 1)
     const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.handover ?? {}
     const chance = this.random()
     this.#wireCopy = chance < wireCopyShare ? wireCopy : undefined
@@ -314,7 +307,7 @@ export class World {
   }
 
   turnUs(): number {
-    return this.#turnUsMin + integerBelow(this.#turnRandom, this.#turnUsSpan)
+    return turnUsMin + integerBelow(this.#turnRandom, turnUsMax - turnUsMin + 1)
   }
 
   onWire(envelope: Envelope): Envelope {
