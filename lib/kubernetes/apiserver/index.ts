@@ -1,4 +1,4 @@
-// server: the API server as pure code: one request against storage, the watch cache, discovery.
+// apiserver: the API server as pure code: one request against storage, the watch cache, discovery.
 
 export type { ServiceRanges } from './admission/services/addresses.js'
 export type { Delivery } from './audit/event-queue.js'
@@ -9,10 +9,10 @@ export { authorizationOf } from './authorization/configuration.js'
 export type { NameServer } from './bootstrap/bootstrap.js'
 export { awaitFamilyFault } from './bootstrap/primary-ip-family.js'
 export type { ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
-export type { ApiserverSettings, ServerOptions } from './options.js'
+export type { ApiserverSettings } from './options.js'
 export type { KubeletClient } from './remote/call.js'
 export type { ConfiguredServer } from './remote/configured.js'
 export { bodyBytesMax } from './request/incoming.js'
 export { ApiServer, requestTimeoutMs } from './server.js'
 export { type EncryptedResources, encryptedResourcesOf } from './storage/encryption/configuration.js'
-export { type FindStores, StoreClient } from './storage/store-client.js'
+export { StoreClient } from './storage/store-client.js'

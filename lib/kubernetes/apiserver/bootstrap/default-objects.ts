@@ -4,11 +4,12 @@
 // Every apiserver does it, by requests of its own: what another has done already is refused or changes nothing.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
-import { type ApiService, apiServiceKind, flowSchemaKind, priorityLevelConfigurationKind } from '../../kinds/index.js'
-import { type ApiObject, formatTime } from '../../object/index.js'
+import { apiServiceKind, flowSchemaKind, priorityLevelConfigurationKind } from '../../kinds/index.js'
+import { formatTime } from '../../object/index.js'
 import { hasLocalService, localService, managed, whileServed } from '../aggregation/local-api-services.js'
 import type { Send } from '../context/loopback.js'
 import { flowSchemas, priorityLevels } from '../flowcontrol/default-configuration.js'
+import { cachedEntry, entriesOf } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import { virtualResources } from '../virtual/virtual-resources.js'
 import { authenticationInfo, authenticationInfoPath } from './authentication-info.js'
@@ -68,8 +69,7 @@ export class DefaultObjects {
 
   /** False: the store does not answer. */
   *#create({ resource: { kind, stored }, object }: Default): Flow<boolean> {
-    const cacher = this.#context.cache.cacherOf(stored)
-    if (cacher.get(`${cacher.prefix}${object.metadata.name}`) !== undefined) return true
+    if (cachedEntry(this.#context, stored, object.metadata.name ?? '') !== undefined) return true
     return (yield* this.#send('POST', `/apis/${kind.group}/${kind.version}/${kind.plural}`, object)) < 500
   }
 
@@ -104,20 +104,14 @@ export class DefaultObjects {
   }
 
   *#reconcile(): Flow<boolean> {
-    const { cache, ctx } = this.#context
+    const { ctx } = this.#context
     if (!(yield* ask(ctx.self, freshTimeoutMs, 'fresh')).ok) return false
     const wanted = this.#served(true)
-    const cacher = cache.cacherOf(apiServiceKind)
-    const gone: string[] = []
-    const known = new Set<string>()
-    cacher.visit(cacher.prefix, '', entry => {
-      const { metadata } = entry.object() as ApiService & ApiObject
-      known.add(metadata.name ?? '')
-      if (metadata.labels?.[managed] === whileServed && !wanted.has(metadata.name ?? '')) gone.push(metadata.name ?? '')
-      return undefined
-    })
+    const stored = entriesOf(this.#context, apiServiceKind).map(entry => entry.object().metadata)
+    const known = new Set(stored.map(({ name = '' }) => name))
+    const gone = stored.filter(({ name = '', labels }) => labels?.[managed] === whileServed && !wanted.has(name))
     let isDone = true
-    for (const name of gone) isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
+    for (const { name } of gone) isDone = (yield* this.#send('DELETE', `${servicesPath}/${name}`, {})) < 500 && isDone
     for (const [name, [group, version]] of wanted) {
       if (known.has(name)) continue
       const service = localService(group, version, true, formatTime(ctx.clusterMs))

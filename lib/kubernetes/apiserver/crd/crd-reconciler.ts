@@ -15,7 +15,8 @@ import {
 } from '../../kinds/index.js'
 import { type Condition, formatTime } from '../../object/index.js'
 import type { Send } from '../context/loopback.js'
-import { cachedEntry } from '../storage/lookup.js'
+import { cachedEntry, entriesOf } from '../storage/lookup.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { Cacher } from '../storage/watch-cache/watch-cache.js'
 import type { CrdReader, Definition } from './crd-registry.js'
@@ -99,14 +100,9 @@ export class CrdReconciler {
 
   /** Collections that are not empty. */
   #placesOf(kind: Kind): string[] {
-    const { cache, catalogue } = this.#reader
-    const { stored } = catalogue.of(kind)
-    const cacher = cache.cacherOf(stored)
-    const namespaces = new Set<string>()
-    cacher.visit(cacher.prefix, '', ({ key }) => {
-      namespaces.add(kind.namespaced ? (key.slice(cacher.prefix.length).split('/', 1)[0] as string) : '')
-      return undefined
-    })
+    const { stored, prefix } = this.#reader.catalogue.of(kind)
+    const namespaceOf = ({ key }: Entry): string => (kind.namespaced ? key.slice(prefix.length, key.lastIndexOf('/')) : '')
+    const namespaces = new Set(entriesOf(this.#reader, stored).map(namespaceOf))
     const root = `/apis/${kind.group}/${kind.version}`
     return [...namespaces].map(namespace =>
       namespace === '' ? `${root}/${kind.plural}` : `${root}/namespaces/${namespace}/${kind.plural}`

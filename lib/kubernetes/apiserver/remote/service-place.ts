@@ -5,6 +5,7 @@ import { type EndpointSlice, type Endpoints, endpointSliceKind, type Service } f
 import { endpointAt } from '../../network/index.js'
 import { type ApiObject, errors } from '../../object/index.js'
 import { keyOf } from '../resources/catalogue.js'
+import { entriesOf } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 
 export type Place = Destination
@@ -60,12 +61,7 @@ export function placesOfService(reader: CacheReader, { namespace, name, port }: 
 }
 
 /** Whoever writes slices by hand has no Endpoints. */
-function slicesOf({ cache }: CacheReader, namespace: string, name: string): readonly EndpointSlice[] {
-  const cacher = cache.cacherOf(endpointSliceKind)
-  const found: EndpointSlice[] = []
-  cacher.visit(`${cacher.prefix}${namespace}/`, '', entry => {
-    if (entry.selectable.labels?.['kubernetes.io/service-name'] === name) found.push(entry.object() as EndpointSlice)
-    return undefined
-  })
-  return found
-}
+const slicesOf = (reader: CacheReader, namespace: string, name: string): readonly EndpointSlice[] =>
+  entriesOf(reader, endpointSliceKind, namespace)
+    .filter(entry => entry.selectable.labels?.['kubernetes.io/service-name'] === name)
+    .map(entry => entry.object() as EndpointSlice)

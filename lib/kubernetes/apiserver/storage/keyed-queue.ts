@@ -1,6 +1,6 @@
-// KeyedQueue: writes that would only refuse each other go one after another: those that all change the same object besides their own.
+// KeyedQueue: serializes writes that all change one more object besides their own, such as a quota. At once, all but one would conflict.
 //
-// Nothing depends on it but how often they are tried, since each compares what it replaces. So who waits too long goes ahead.
+// It only saves retries, since each write still compares what it replaces. So a write that waits too long goes ahead.
 
 import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
 import type { ServerContext, Ticket } from '../context/context.js'

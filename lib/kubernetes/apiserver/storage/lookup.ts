@@ -31,6 +31,12 @@ export function entriesOf({ cache }: CacheReader, kind: Kind, namespace?: string
 
 const none: readonly Entry[] = []
 
+/** Keeps what `read` makes of an entry for as long as the cache has that revision of the object. */
+export function oncePerEntry<T extends object>(read: (entry: Entry) => T): (entry: Entry) => T {
+  const known = new WeakMap<Entry, T>()
+  return entry => known.get(entry) ?? (known.set(entry, read(entry)).get(entry) as T)
+}
+
 /** Of those marked as the default the newest, and of several as new the first by name. */
 export function defaultOf(reader: CacheReader, kind: Kind, annotations: readonly string[]): string | undefined {
   const marked = entriesOf(reader, kind)

@@ -1,6 +1,6 @@
 // Kubelets: where the HTTPS server of a node is, and how a request gets there: exec, attach and port-forward, and nodes/proxy.
 //
-// Bytes do not pass through turns: once the request has its way, the port pipes.
+// Bytes do not pass through the actor: once the request has its way, the port pipes.
 
 import { type HttpRelay, httpPort } from '../../../io/http/index.js'
 import { endToEnd, type SentHeaders } from '../../../io/sockets/index.js'

@@ -12,8 +12,7 @@ import { errors, type StatusError } from '../../object/index.js'
 import { coreObject, placeOfService, portNumber } from '../remote/service-place.js'
 import type { Call, Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
-import { entriesOf } from '../storage/lookup.js'
-import type { Entry } from '../storage/watch-cache/entry.js'
+import { entriesOf, oncePerEntry } from '../storage/lookup.js'
 import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
 import { onwardHeaders, type Way } from './kubelets.js'
@@ -93,25 +92,20 @@ function servicePlace(registry: Registry, call: Call): Place {
 }
 
 const notAllowed = (): StatusError => errors.badRequest('address not allowed')
-const networks = new WeakMap<Entry, readonly string[]>()
 
 /**
  * Whoever may write the status of a pod or the endpoints of a service could lead this server anywhere. It goes only where pods are: each node has the
  * addresses that begin as its own.
  */
 function checkInside(registry: Registry, address: string): void {
-  const isInside = entriesOf(registry, nodeKind).some(entry => {
-    const known = networks.get(entry) ?? networksOf(entry.object() as Node)
-    networks.set(entry, known)
-    return known.includes(prefixOf(address))
-  })
-  if (!isInside) throw notAllowed()
+  if (!entriesOf(registry, nodeKind).some(node => networksOf(node).includes(prefixOf(address)))) throw notAllowed()
 }
 
-const networksOf = ({ status }: Node): readonly string[] =>
-  (status?.addresses ?? []).flatMap(({ type, address }) =>
+const networksOf = oncePerEntry(entry =>
+  ((entry.object() as Node).status?.addresses ?? []).flatMap(({ type, address }) =>
     type === 'InternalIP' && parseIp(address) !== undefined ? prefixOf(address) : []
   )
+)
 
 // There and back -----------------------------------------------------------------------------------------
 

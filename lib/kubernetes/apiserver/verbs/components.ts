@@ -9,7 +9,7 @@ import { cachedEntry } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { Entry } from '../storage/watch-cache/entry.js'
-import { listReply } from './reading.js'
+import { entryReply, listReply } from './reading.js'
 import type { Registry } from './registry.js'
 
 export function* readComponents(registry: Registry, call: Call): Flow<Reply> {
@@ -26,12 +26,10 @@ export function* readComponents(registry: Registry, call: Call): Flow<Reply> {
     const key = resource.prefix + name
     return new Entry(cacher.format, key, cacher.format.encode(object as ApiObject), 0)
   })
-  const shown = new Presentation(resource, call.accepted)
-  if (target.verb === 'list') return listReply(registry, shown, { entries, metadata: {} })
+  if (target.verb === 'list') return listReply(registry, new Presentation(resource, call.accepted), { entries, metadata: {} })
   const entry = entries.find(({ key }) => key === resource.prefix + target.name)
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
-  const body = shown.bytes(entry, registry.ctx.clusterMs)
-  return shown.reply(200, body)
+  return entryReply(registry, call, entry)
 }
 
 /** Undefined: somebody leads. */

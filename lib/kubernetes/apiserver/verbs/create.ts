@@ -10,11 +10,11 @@ import { awaitJudged } from '../crd/crd-reconciler.js'
 import { type Call, type Reply, warn } from '../request/call.js'
 import { learn, storedAs } from '../request/conversion.js'
 import { decodeObject, type Expected, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
-import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
 import { makeUid } from '../resources/uid.js'
 import { Entry } from '../storage/watch-cache/entry.js'
 import { readEntry } from './change.js'
+import { entryReply } from './reading.js'
 import type { Registry } from './registry.js'
 import { isTooLarge, tellRefused, write } from './writing.js'
 
@@ -106,14 +106,8 @@ function* tryCreate(registry: Registry, call: Call, object: ApiObject, dryRun: b
       const taken = yield* readEntry(registry, call, key)
       if (taken !== undefined) return { taken }
       // As upstream, it shows the version it was given.
-      return {
-        reply: created(
-          registry,
-          call,
-          attempt,
-          version > 0 ? cacher.format.decode(key, stored, version) : new Entry(cacher.format, key, stored, 0)
-        )
-      }
+      const entry = version > 0 ? cacher.format.decode(key, stored, version) : new Entry(cacher.format, key, stored, 0)
+      return { reply: created(registry, call, attempt, entry) }
     }
     const written = yield* write(registry, call, { key, expected: 0, value: stored, txnParts })
     if (isTooLarge(call, written, object)) continue
@@ -125,11 +119,10 @@ function* tryCreate(registry: Registry, call: Call, object: ApiObject, dryRun: b
   }
 }
 
-function created(registry: Registry, { resource, accepted }: Call, object: ApiObject, entry: Entry | undefined): Reply {
+function created(registry: Registry, call: Call, object: ApiObject, entry: Entry | undefined): Reply {
   if (entry === undefined) throw errors.internalError('an object just written cannot be read')
-  learn(resource, entry, object)
-  const shown = new Presentation(resource, accepted)
-  return shown.reply(201, shown.bytes(entry, registry.ctx.clusterMs))
+  learn(call.resource, entry, object)
+  return entryReply(registry, call, entry, 201)
 }
 
 /** The resource version that a new object came with; 0 if it is none. */

@@ -3,13 +3,13 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, type DeleteOptions, errors } from '../../object/index.js'
 import type { Call, Reply } from '../request/call.js'
-import { Presentation, statusReply } from '../request/presentation.js'
+import { statusReply } from '../request/presentation.js'
 import { admittedOptions, decideDeletion, isDue } from '../resources/deletion-rules.js'
 import { type Changed, change, type Decision, type Found } from './change.js'
 import { deleteOptionsOf } from './delete-options.js'
 import { listOptionsOf } from './list-options.js'
 import { readPage } from './page.js'
-import { listPresentation, listReply } from './reading.js'
+import { entryReply, listPresentation, listReply } from './reading.js'
 import type { Registry } from './registry.js'
 import { removal } from './update.js'
 
@@ -21,9 +21,8 @@ export function* remove(registry: Registry, call: Call): Flow<Reply> {
   if (changed.removed && resource.kind.answersDeleted !== true) {
     return statusReply(errors.success(resource.groupResource, target.name, changed.entry.object().metadata.uid), 200)
   }
-  const shown = new Presentation(resource, call.accepted)
   const accepted = !changed.removed && options.orphanDependents === false
-  return shown.reply(accepted ? 202 : 200, shown.bytes(changed.entry, registry.ctx.clusterMs))
+  return entryReply(registry, call, changed.entry, accepted ? 202 : 200)
 }
 
 /**

@@ -37,8 +37,8 @@ import {
   isDryRun
 } from '../request/decoding.js'
 import { applyType, bodyType } from '../request/negotiation.js'
-import { Presentation } from '../request/presentation.js'
 import { change } from './change.js'
+import { entryReply } from './reading.js'
 import type { Registry } from './registry.js'
 import { checkNames, decideUpdate } from './update.js'
 
@@ -66,8 +66,7 @@ export function* patch(registry: Registry, call: Call): Flow<Reply> {
     return yield* decideUpdate(registry, call, object, found)
   })
   if (changed === undefined) throw errors.notFound(resource.groupResource, target.name)
-  const shown = new Presentation(resource, call.accepted)
-  return shown.reply(200, shown.bytes(changed.entry, registry.ctx.clusterMs))
+  return entryReply(registry, call, changed.entry)
 }
 
 /** An object of its own, made of the one given. Its unknown fields are warnings, or errors, as the request says. */

@@ -7,6 +7,7 @@ import { prepare } from '../request/conversion.js'
 import { jsonType } from '../request/negotiation.js'
 import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
+import type { Entry } from '../storage/watch-cache/entry.js'
 import { listOptionsOf } from './list-options.js'
 import { type Page, readPage } from './page.js'
 import type { Registry } from './registry.js'
@@ -23,6 +24,11 @@ export function* get(registry: Registry, call: Call): Flow<Reply> {
   return shown.reply(200, shown.bytes(entry, registry.ctx.clusterMs))
 }
 
+export function entryReply({ ctx }: Registry, { resource, accepted }: Call, entry: Entry, status = 200): Reply {
+  const shown = new Presentation(resource, accepted)
+  return shown.reply(status, shown.bytes(entry, ctx.clusterMs))
+}
+
 /** What cannot be decrypted is not missing. */
 function missing({ transformer }: Registry, { resource, target }: Call): StatusError {
   const fault = transformer.faultOf(keyOf(resource, target.namespace, target.name))
@@ -33,13 +39,8 @@ export function* list(registry: Registry, call: Call): Flow<Reply> {
   const options = listOptionsOf(call.query)
   if (call.accepted.isOfOne === true) throw errors.notAcceptableList(call.resource.kind.kind)
   const shown = listPresentation(call)
-  // As upstream: "any version" is answered whole.
-  const page = yield* readPage(
-    registry,
-    call,
-    shown,
-    options.version === '0' && options.continued === '' ? { ...options, limit: 0 } : options
-  )
+  const isWhole = options.version === '0' && options.continued === '' // As upstream: "any version" is answered whole.
+  const page = yield* readPage(registry, call, shown, isWhole ? { ...options, limit: 0 } : options)
   return listReply(registry, shown, page)
 }
 

@@ -9,10 +9,10 @@ import { attribute, attributeNew } from '../apply/fields.js'
 import { requireAllowed } from '../authorization/authorizer.js'
 import { type Call, type Reply, warn } from '../request/call.js'
 import { decodeObject, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
-import { Presentation } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
 import { change, type Decision, type Found } from './change.js'
 import { createObject } from './create.js'
+import { entryReply } from './reading.js'
 import type { Registry } from './registry.js'
 
 export function* update(registry: Registry, call: Call): Flow<Reply> {
@@ -50,10 +50,7 @@ export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean,
   const { resource, target } = call
   for (let round = 1; ; round++) {
     const changed = yield* change(registry, call, dryRun, wish.change)
-    if (changed !== undefined) {
-      const shown = new Presentation(resource, call.accepted)
-      return shown.reply(200, shown.bytes(changed.entry, registry.ctx.clusterMs))
-    }
+    if (changed !== undefined) return entryReply(registry, call, changed.entry)
     if (wish.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
     requireCreate(registry, call)
     const object = yield* wish.create()

@@ -1,6 +1,6 @@
 // Watching: one watch from its first event to its end.
 //
-// It sends the state or the history the client asked for at the client's pace, then joins an audience (cache/broadcast.ts) in the same turn
+// It sends the state or the history the client asked for at the client's pace, then joins an audience (broadcast.ts) in the same turn
 // in which it has sent everything there is; so nothing is lost or told twice between the two.
 
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'

@@ -7,6 +7,7 @@ import type { ContainerUsage, KubeletRef, NodeUsage, PodUsage, Usage } from '../
 import type { Node, Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, formatTime, matchesLabels, parseLabelSelector } from '../../object/index.js'
 import type { Query, ResourceRequest } from '../request/request-info.js'
+import { entriesOf } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
 
 const usageTimeoutMs = 5_000
@@ -67,16 +68,10 @@ function selected<T extends ApiObject>(reader: CacheReader, plural: string, name
   if (resource === undefined) return []
   const parsed = parseLabelSelector(query.get('labelSelector') ?? '')
   if (!parsed.ok) throw errors.badRequest(`unable to parse requirement: ${parsed.fault}`)
-  const found: T[] = []
-  const cacher = reader.cache.cacherOf(resource.stored)
-  cacher.visit(cacher.prefix, '', entry => {
-    const object = entry.object() as T
-    const { metadata } = object
-    const isMeant = (namespace === '' || metadata.namespace === namespace) && (name === '' || metadata.name === name)
-    if (isMeant && matchesLabels(parsed.selector, metadata.labels ?? {})) found.push(object)
-    return undefined
-  })
-  return found
+  return entriesOf(reader, resource.stored)
+    .map(entry => entry.object() as T)
+    .filter(({ metadata }) => (namespace === '' || metadata.namespace === namespace) && (name === '' || metadata.name === name))
+    .filter(({ metadata }) => matchesLabels(parsed.selector, metadata.labels ?? {}))
 }
 
 function* usageOf(node: string): Flow<NodeUsage | undefined> {

@@ -6,7 +6,7 @@ import { type Container, type Pod, type ServiceAccount, serviceAccountKind, type
 import { cloneJson, generateName } from '../../../object/index.js'
 import { mountedSeconds } from '../../authentication/service-account/tokens.js'
 import type { Call } from '../../request/call.js'
-import { cachedEntry, findEntry } from '../../storage/lookup.js'
+import { cachedEntry, findEntry, oncePerEntry } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import type { Plugin, PluginContext } from '../plugin.js'
 import { refusedPod } from '../refusal.js'
@@ -37,7 +37,7 @@ export const serviceAccount: Plugin = {
 const onlyEphemeral = (pod: Pod): Pod => ({ ...pod, spec: { containers: [], ephemeralContainers: pod.spec.ephemeralContainers ?? [] } })
 
 /** Each is read once, not for each of its pods. */
-const accounts = new WeakMap<Entry, ServiceAccount>()
+const readAccount = oncePerEntry(entry => entry.object() as ServiceAccount)
 
 function* accountOf(context: PluginContext, { target: { namespace } }: Call, pod: Pod): Flow<ServiceAccount> {
   const { serviceAccountName: name = '' } = pod.spec
@@ -45,8 +45,7 @@ function* accountOf(context: PluginContext, { target: { namespace } }: Call, pod
   if (entry === undefined) {
     throw refusedPod(pod, `error looking up service account ${namespace}/${name}: serviceaccount ${JSON.stringify(name)} not found`)
   }
-  if (!accounts.has(entry)) accounts.set(entry, entry.object() as ServiceAccount)
-  return accounts.get(entry) as ServiceAccount
+  return readAccount(entry)
 }
 
 function* fillIn(context: PluginContext, call: Call, pod: Pod): Flow<void> {

@@ -8,6 +8,7 @@ import {
   mutatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
 import { type ApiObject, errors, type StatusError } from '../../../object/index.js'
+import { oncePerEntry } from '../../storage/lookup.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { holds, subjectOf } from '../expressions.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
@@ -24,17 +25,14 @@ type Binding = MutatingAdmissionPolicyBinding
 /** What was asked in the first round, of an object that is looked at twice. */
 const rounds = new WeakMap<ApiObject, Set<string>>()
 
+const policyOf = oncePerEntry(readMutations)
+
 export const mutatingPolicies: Plugin = {
   name: 'MutatingAdmissionPolicy',
   gate: 'MutatingAdmissionPolicy',
   handles: [{ operations: ['CREATE', 'UPDATE'], resources: ['**'] }],
   admit(context, admission) {
-    const policies = boundPolicies<Mutations, Binding>(
-      context,
-      mutatingAdmissionPolicyKind,
-      mutatingAdmissionPolicyBindingKind,
-      readMutations
-    )
+    const policies = boundPolicies<Mutations, Binding>(context, mutatingAdmissionPolicyKind, mutatingAdmissionPolicyBindingKind, policyOf)
     if (policies.length === 0 || admission.object === undefined) return undefined
     const attributes = attributesOf(admission)
     return isExempt(attributes) ? undefined : changeBy(context, attributes, policies)

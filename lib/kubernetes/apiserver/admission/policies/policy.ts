@@ -8,7 +8,7 @@ import {
   validatingAdmissionPolicyBindingKind,
   validatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
-import { entriesOf } from '../../storage/lookup.js'
+import { entriesOf, oncePerEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { type Condition, conditionsOf } from '../expressions.js'
@@ -39,32 +39,27 @@ export interface Bound<P, B> {
 
 export type BoundPolicy = Bound<Policy, ValidatingAdmissionPolicyBinding>
 
-const read = new WeakMap<Entry, unknown>()
+const bindingOf = oncePerEntry(entry => entry.object())
+const policyOf = oncePerEntry(readPolicy)
 
-/** Those that hold somewhere, by name; each revision is read once. */
+/** The policies that have a binding, by name. */
 export function boundPolicies<P extends { readonly name: string }, B extends { readonly spec: { readonly policyName?: string } }>(
   reader: CacheReader,
   policyKind: Kind,
   bindingKind: Kind,
   make: (entry: Entry) => P
 ): readonly Bound<P, B>[] {
-  const all = entriesOf(reader, bindingKind).map(entry => kept(entry, () => entry.object() as unknown as B))
+  const all = entriesOf(reader, bindingKind).map(entry => bindingOf(entry) as unknown as B)
   if (all.length === 0) return []
   return entriesOf(reader, policyKind).flatMap(entry => {
-    const policy = kept(entry, make)
+    const policy = make(entry)
     const bindings = all.filter(({ spec }) => spec.policyName === policy.name)
     return bindings.length === 0 ? [] : [{ policy, bindings }]
   })
 }
 
 export const policiesOf = (reader: CacheReader): readonly BoundPolicy[] =>
-  boundPolicies(reader, validatingAdmissionPolicyKind, validatingAdmissionPolicyBindingKind, readPolicy)
-
-function kept<T>(entry: Entry, make: (entry: Entry) => T): T {
-  const made = (read.get(entry) as T | undefined) ?? make(entry)
-  read.set(entry, made)
-  return made
-}
+  boundPolicies(reader, validatingAdmissionPolicyKind, validatingAdmissionPolicyBindingKind, policyOf)
 
 function readPolicy(entry: Entry): Policy {
   const { metadata, spec } = entry.object() as ValidatingAdmissionPolicy

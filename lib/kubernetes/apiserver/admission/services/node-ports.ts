@@ -5,8 +5,7 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { type Service, serviceKind } from '../../../kinds/index.js'
-import { entriesOf } from '../../storage/lookup.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
+import { entriesOf, oncePerEntry } from '../../storage/lookup.js'
 import type { PluginContext, TxnPart } from '../plugin.js'
 
 /** Not `servicenodeports`, which a kube-apiserver on the same etcd reads as its own. */
@@ -18,16 +17,12 @@ export function portsOf(service: Service | undefined): ReadonlySet<number> {
   return new Set([...ports.map(({ nodePort }) => nodePort), healthCheckNodePort].flatMap(port => port || []))
 }
 
-const known = new WeakMap<Entry, readonly number[]>()
+const portsOfEntry = oncePerEntry(entry => [...portsOf(entry.object() as Service)])
 
 /** As far as the cache knows. */
 export function takenPorts(context: PluginContext): ReadonlySet<number> {
   const taken = new Set<number>()
-  for (const entry of entriesOf(context, serviceKind)) {
-    const ports = known.get(entry) ?? [...portsOf(entry.object() as Service)]
-    known.set(entry, ports)
-    for (const port of ports) taken.add(port)
-  }
+  for (const entry of entriesOf(context, serviceKind)) for (const port of portsOfEntry(entry)) taken.add(port)
   return taken
 }
 

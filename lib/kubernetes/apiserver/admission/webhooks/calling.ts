@@ -12,8 +12,7 @@ import { statusFault } from '../../remote/following.js'
 import { warn } from '../../request/call.js'
 import { shownAs } from '../../request/conversion.js'
 import { makeUid } from '../../resources/uid.js'
-import { entriesOf } from '../../storage/lookup.js'
-import type { Entry } from '../../storage/watch-cache/entry.js'
+import { entriesOf, oncePerEntry } from '../../storage/lookup.js'
 import { type Attributes, isExempt, type Named } from '../attributes.js'
 import { type Condition, conditionsOf, holds, type Shown, subjectOf } from '../expressions.js'
 import { matched } from '../matching.js'
@@ -34,24 +33,20 @@ export interface Invocation<T extends Webhook = Webhook> {
   readonly named: Named
 }
 
-const known = new WeakMap<Entry, readonly Hook[]>()
 const environment = new Environment({})
 
 /** In the order of their configurations' names. */
 export const hooksOf = <T extends Webhook>(context: PluginContext, kind: Kind): readonly Hook<T>[] =>
-  entriesOf(context, kind).flatMap(entry => {
-    const hooks = known.get(entry) ?? read(entry)
-    known.set(entry, hooks)
-    return hooks as readonly Hook<T>[]
-  })
+  entriesOf(context, kind).flatMap(read) as Hook<T>[]
 
-const read = (entry: Entry): readonly Hook[] =>
+const read = oncePerEntry((entry): readonly Hook[] =>
   ((entry.object() as WebhookConfiguration<Webhook>).webhooks ?? []).map((webhook, index) => ({
     webhook,
     id: `${entry.key} ${index}`,
     configuration: entry.name,
     conditions: conditionsOf(webhook.matchConditions, environment)
   }))
+)
 
 const ownNamespaces = ['kube-system', 'kube-node-lease']
 const ownUser = 'system:apiserver'
