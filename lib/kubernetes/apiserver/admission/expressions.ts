@@ -1,5 +1,6 @@
 // Expressions: what the names in the expressions of webhooks and policies stand for, and whether their conditions hold.
 
+import type { Flow } from '../../../runtime/actor/index.js'
 import {
   type AccessQuestion,
   Authorizer,
@@ -13,7 +14,7 @@ import {
 import type { MatchCondition } from '../../kinds/index.js'
 import type { ApiObject } from '../../object/index.js'
 import { serviceAccount } from '../authentication/user.js'
-import { verdictOf } from '../authorization/authorizer.js'
+import { type Verdict, verdictOf } from '../authorization/authorizer.js'
 import type { Attributes, Named } from './attributes.js'
 import type { PluginContext } from './plugin.js'
 import { requestOf } from './webhooks/review.js'
@@ -23,20 +24,47 @@ export interface Shown {
   readonly old: ApiObject | undefined
 }
 
-export function subjectOf(context: PluginContext, attributes: Attributes, named: Named, { object, old }: Shown): Subject {
-  return { object, oldObject: old, request: requestOf(attributes, named), authorizer: authorizerOf(context, attributes) }
-}
+export const subjectOf = (attributes: Attributes, named: Named, { object, old }: Shown): Subject => ({
+  object,
+  oldObject: old,
+  request: requestOf(attributes, named)
+})
 
-function authorizerOf(
+/**
+ * Runs `evaluate`, which must have no effects, with an `authorizer` in its subject. An expression cannot wait for a webhook: it is told no, and its
+ * result is dropped. Once the webhook has answered, it runs again. Its cost limit bounds the number of its questions.
+ */
+export function* evaluated<T>(
   context: PluginContext,
-  { admission: { call }, asked: { resource }, subresource, namespace, name }: Attributes
-): Authorizer {
-  const authorize = ({ account, ...attributes }: AccessQuestion) => {
-    const user = account === undefined ? call.user : serviceAccount(account.namespace, account.name)
-    const { decision, reason = '' } = verdictOf(context.authorization, user, attributes)
-    return { allowed: decision === 'allow', reason }
+  attributes: Attributes,
+  subject: Subject,
+  evaluate: (subject: Subject) => T
+): Flow<T> {
+  const { admission, asked, subresource, namespace, name } = attributes
+  const answers = new Map<string, Verdict>()
+  const open: [key: string, asking: Flow<Verdict>][] = []
+  const authorize = (question: AccessQuestion) => {
+    const { account, ...wanted } = question
+    const key = JSON.stringify(question)
+    const user = account === undefined ? admission.call.user : serviceAccount(account.namespace, account.name)
+    const verdict = answers.get(key) ?? verdictOf(context.authorization, user, wanted)
+    if ('decision' in verdict) return { allowed: verdict.decision === 'allow', reason: verdict.reason ?? '' }
+    open.push([key, verdict])
+    return { allowed: false, reason: '' }
   }
-  return new Authorizer(authorize, { group: resource.group, resource: resource.resource, subresource, namespace, name })
+  const authorizer = new Authorizer(authorize, {
+    group: asked.resource.group,
+    resource: asked.resource.resource,
+    subresource,
+    namespace,
+    name
+  })
+  for (;;) {
+    const result = evaluate({ ...subject, authorizer })
+    const [first] = open.splice(0) // The later ones may follow from a wrong answer to it.
+    if (first === undefined) return result
+    answers.set(first[0], yield* first[1])
+  }
 }
 
 export interface Condition {

@@ -4,9 +4,9 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import type { User } from '../authentication/user.js'
 import { attributesOf } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
+import type { Incoming } from '../request/incoming.js'
 import { parseTarget } from '../request/request-info.js'
 import { makeUid } from '../resources/uid.js'
 import { AuditedRequest, type Sink } from './audited-request.js'
@@ -19,18 +19,6 @@ export interface AuditSettings {
   readonly policy: AuditPolicy
   readonly log?: LogSettings | undefined
   readonly webhook?: WebhookSettings | undefined
-}
-
-/** A request as it comes. */
-export interface Received {
-  readonly method: string
-  readonly url: string
-  readonly agent: string
-  /** Where it comes from, the client first. */
-  readonly addresses: readonly string[]
-  /** That its client gave it; '': none. */
-  readonly id: string
-  readonly user: User | undefined
 }
 
 export class AuditLog implements Sink {
@@ -51,14 +39,8 @@ export class AuditLog implements Sink {
     return this.#ctx.clusterMs
   }
 
-  receiveHttp({ method, path, headers, remoteAddress }: HttpRequest, user: User | undefined): AuditedRequest | undefined {
-    const { 'user-agent': agent = '', 'audit-id': id = '', 'x-forwarded-for': forwarded = '', 'x-real-ip': real = '' } = headers
-    const told = [...forwarded.split(','), real].map(address => address.trim()).filter(address => address !== '')
-    return this.receive({ method, url: path, agent, addresses: [...new Set([...told, remoteAddress])], id, user })
-  }
-
-  /** Undefined: the policy wants nothing of it. */
-  receive({ method, url, agent, addresses, id, user }: Received): AuditedRequest | undefined {
+  /** `request` is there if it came over HTTP. Undefined: the policy wants nothing of it. */
+  receive({ method, url, user, headers, agent: component }: Incoming, request: HttpRequest | undefined): AuditedRequest | undefined {
     let target: ReturnType<typeof parseTarget>
     try {
       target = parseTarget(method, url)
@@ -69,6 +51,10 @@ export class AuditLog implements Sink {
     const ruling = rulingOf(this.#policy, user, attributes)
     if (ruling.level === 'None') return undefined
     const version = target.resource?.version ?? ''
+    const { 'user-agent': client = '', 'audit-id': id = '', 'x-forwarded-for': forwarded = '', 'x-real-ip': real = '' } = headers
+    const told = [...forwarded.split(','), real].map(address => address.trim()).filter(address => address !== '')
+    const addresses = [...new Set([...told, request?.remoteAddress ?? '127.0.0.1'])]
+    const agent = request === undefined ? component : client
     return new AuditedRequest(this, ruling, { id: id || makeUid(this.#ctx), uri: url, attributes, version, addresses, agent, user })
   }
 

@@ -6,7 +6,7 @@
 import { type ApiObject, formatMicroTime, readJson, type Status } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
 import type { Attributes } from '../authorization/authorizer.js'
-import type { Reply } from '../request/call.js'
+import type { AuditRecord, Reply } from '../request/call.js'
 import type { AuditEvent } from './event-queue.js'
 import { levels, type Ruling, type Stage } from './policy.js'
 
@@ -31,7 +31,7 @@ export interface Sink {
 const agentCharactersMax = 1024 // As upstream.
 const decoder = new TextDecoder()
 
-export class AuditedRequest {
+export class AuditedRequest implements AuditRecord {
   readonly #sink: Sink
   readonly #ruling: Ruling
   readonly #arrival: Arrival

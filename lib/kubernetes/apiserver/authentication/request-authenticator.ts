@@ -1,5 +1,5 @@
-// RequestAuthenticator: who sends a request over HTTPS: whom a proxy speaks for, else the certificate, else the token; who shows nothing is anonymous, if that is
-// allowed (apiserver, pkg/authentication; kubernetes, pkg/kubeapiserver/authenticator/config.go).
+// RequestAuthenticator: who sends a request over HTTPS: whom a proxy speaks for, else the certificate, else the token. A client that shows nothing
+// is anonymous, if that is allowed (apiserver, pkg/authentication; kubernetes, pkg/kubeapiserver/authenticator/config.go).
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -9,7 +9,7 @@ import { OidcAuthenticator } from './oidc/oidc-authenticator.js'
 import { type ProxySettings, proxiedUser } from './request-header.js'
 import type { Authenticating, AuthenticatorSettings, Holder, TokenAuthenticator } from './token-authenticator.js'
 import { authenticatorsOf } from './token-authenticators.js'
-import { anonymous, authenticated, tokenOf, type User, unauthenticated, userOfRequest } from './user.js'
+import { anonymous, authenticated, type User, unauthenticated } from './user.js'
 
 export class RequestAuthenticator {
   readonly #authenticators: readonly TokenAuthenticator[]
@@ -27,13 +27,15 @@ export class RequestAuthenticator {
     for (const one of this.#authenticators) if (one instanceof OidcAuthenticator) one.use(issuers)
   }
 
-  /** Undefined: what it shows is not good. */
-  *userBehind(authentication: Authenticating, request: HttpRequest): Flow<User | undefined> {
+  /** Undefined: what it shows is not good. Only a token may have to wait. */
+  userBehind(authentication: Authenticating, request: HttpRequest): Flow<User | undefined> | User | undefined {
     const proxied = this.#proxies && proxiedUser(this.#proxies, request)
     if (proxied !== undefined) return known(proxied)
-    const token = tokenOf(request)
-    const user = userOfRequest(request, token === undefined ? undefined : yield* this.userOfToken(authentication, token))
-    return user === anonymous && this.#anonymity !== undefined && !isOpen(this.#anonymity, request.path) ? undefined : user
+    if (request.client !== null) return userOfClient(request.client)
+    if (request.refusedCertificate) return undefined
+    const token = /^\s*bearer +(\S+)/i.exec(request.headers.authorization ?? '')?.[1]
+    if (token !== undefined) return this.userOfToken(authentication, token)
+    return this.#anonymity === undefined || isOpen(this.#anonymity, request.path) ? anonymous : undefined
   }
 
   /** Undefined: it is not good, or for none of these. */
@@ -48,6 +50,20 @@ export class RequestAuthenticator {
     }
     return undefined
   }
+}
+
+/** By the subject of a certificate, which is one value for all requests of a connection. */
+const certified = new WeakMap<object, User>()
+
+/** As upstream, the common name is the user and the organizations are its groups. */
+function userOfClient(client: NonNullable<HttpRequest['client']>): User {
+  const known = certified.get(client)
+  if (known !== undefined) return known
+  const { commonName, organizations, digest } = client
+  const extra = digest === undefined ? {} : { extra: { 'authentication.kubernetes.io/credential-id': [`X509SHA256=${digest}`] } }
+  const user: User = { name: commonName, groups: [...organizations, authenticated], ...extra }
+  certified.set(client, user)
+  return user
 }
 
 const isOpen = ({ isAllowed, paths }: Anonymity, url: string): boolean =>

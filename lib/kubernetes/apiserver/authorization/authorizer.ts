@@ -1,13 +1,11 @@
 // Authorizer: one that says whether somebody may do something, or has no opinion. They are asked in order, the first opinion counts, and
 // without any the answer is no (upstream's union of authorizers).
 //
-// An authorizer is one file and one line in `authorizers.ts`. It is asked for every request: it answers at once, from what the cache holds.
+// An authorizer is one file and one line in `authorizers.ts`. It is asked for every request: it answers at once if it can, from what the cache holds.
 
-import { errors, StatusError } from '../../object/index.js'
-import type { AuditedRequest } from '../audit/audited-request.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import { errors, type StatusError } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
-import type { ServerContext } from '../context/context.js'
-import type { Incoming } from '../request/incoming.js'
 import type { RequestTarget } from '../request/request-info.js'
 import type { PodRelations } from './node/pod-relations.js'
 import type { RoleIndex } from './rbac/role-index.js'
@@ -36,23 +34,6 @@ export interface Attributes {
 
 const byName = /(?:^|,)metadata\.name==?([^,=/%]+)(?:,|$)/
 
-/** Throws if it is not known who asks, or if he may not. */
-export function authorize(
-  authorization: Authorizing,
-  ctx: ServerContext,
-  { user, method, inside, audited }: Incoming,
-  target: RequestTarget
-): void {
-  if (user === undefined) throw errors.unauthorized()
-  try {
-    requireAllowed(authorization, user, attributesOf(method, target), audited)
-  } catch (error) {
-    // A component would try for ever, and nobody would see why nothing happens.
-    if (inside && error instanceof StatusError) ctx.log('component denied', { why: error.message })
-    throw error
-  }
-}
-
 /** What a request asks for. A list or a watch that selects one name counts as of that object, as upstream's. */
 export function attributesOf(method: string, { path, resource, query }: RequestTarget): Attributes {
   if (resource === undefined) return { ...nothing, verb: method.toLowerCase(), path }
@@ -73,7 +54,8 @@ export interface Verdict {
 
 export interface Authorizer {
   readonly name: string
-  decide(user: User, attributes: Attributes, authorization: Authorizing): Verdict
+  /** Returns a flow if it has to ask another server. */
+  decide(user: User, attributes: Attributes, authorization: Authorizing): Verdict | Flow<Verdict>
   /** All that it lets somebody do, for `kubectl auth can-i --list`. */
   rules?(user: User, namespace: string, authorization: Authorizing): Rules
 }
@@ -94,24 +76,44 @@ export interface RulesStatus extends Omit<Rules, 'incomplete'> {
 export const allowed: Verdict = { decision: 'allow' }
 export const noOpinion: Verdict = { decision: 'no opinion' }
 
-export function verdictOf(authorization: Authorizing, user: User, attributes: Attributes): Verdict {
-  let silent = noOpinion
-  for (const authorizer of authorization.authorizers) {
-    const verdict = authorizer.decide(user, attributes, authorization)
-    if (verdict.decision !== 'no opinion') return verdict
-    if (verdict.reason !== undefined) silent = verdict
-  }
-  return silent
+/** Returns a flow only if an authorizer has to wait. `from` and `silent` say where to go on after it, and with which reason so far. */
+export function verdictOf(
+  authorization: Authorizing,
+  user: User,
+  attributes: Attributes,
+  from = 0,
+  silent = noOpinion
+): Verdict | Flow<Verdict> {
+  const verdict = authorization.authorizers[from]?.decide(user, attributes, authorization)
+  if (verdict === undefined) return silent
+  if ('next' in verdict) return verdictAfter(verdict, authorization, user, attributes, from, silent)
+  if (verdict.decision !== 'no opinion') return verdict
+  return verdictOf(authorization, user, attributes, from + 1, verdict.reason === undefined ? silent : verdict)
 }
 
-/** Throws a Forbidden that says who may not do what. */
-export function requireAllowed(authorization: Authorizing, user: User, attributes: Attributes, audited?: AuditedRequest): void {
-  const { decision, reason } = verdictOf(authorization, user, attributes)
-  audited?.annotate('authorization.k8s.io/decision', decision === 'allow' ? 'allow' : 'forbid')
-  audited?.annotate('authorization.k8s.io/reason', reason ?? '')
-  if (decision === 'allow') return
-  const { subresource, ...denied } = attributes
-  throw errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
+function* verdictAfter(
+  asking: Flow<Verdict>,
+  ...[authorization, user, attributes, from = 0, silent]: Parameters<typeof verdictOf>
+): Flow<Verdict> {
+  const verdict = yield* asking
+  if (verdict.decision !== 'no opinion') return verdict
+  return yield* awaited(verdictOf(authorization, user, attributes, from + 1, verdict.reason === undefined ? silent : verdict))
+}
+
+export function* awaited(verdict: Verdict | Flow<Verdict>): Flow<Verdict> {
+  return 'next' in verdict ? yield* verdict : verdict
+}
+
+export const decide = (authorization: Authorizing, user: User, attributes: Attributes): Flow<Verdict> =>
+  awaited(verdictOf(authorization, user, attributes))
+
+/** A Forbidden that says who may not do what. */
+export const denialOf = (user: User, { subresource, ...denied }: Attributes, { reason }: Verdict): StatusError =>
+  errors.denied({ ...denied, user: user.name, ...(subresource === '' ? {} : { subresource }) }, reason)
+
+export function* requireAllowed(authorization: Authorizing, user: User, attributes: Attributes): Flow<void> {
+  const verdict = yield* decide(authorization, user, attributes)
+  if (verdict.decision !== 'allow') throw denialOf(user, attributes, verdict)
 }
 
 export function rulesFor(authorization: Authorizing, user: User, namespace: string): RulesStatus {

@@ -1,6 +1,4 @@
 // WebhookAuthorizer: another server says whether somebody may do something (apiserver, plugin/pkg/authorizer/webhook). What it says counts for a while.
-//
-// An authorizer answers at once. So one that has to ask first throws `Undecided`, and finds the answer when the request is served anew.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { compileSettingExpression, type SettingExpression } from '../../cel/index.js'
@@ -10,7 +8,6 @@ import type { ServerContext } from '../context/context.js'
 import { type ConfiguredServer, postReview } from '../remote/configured.js'
 import { type Attributes, type Authorizer, noOpinion, type Rules, type Verdict } from './authorizer.js'
 import type { AuthorizationWebhook } from './configuration.js'
-import { Undecided } from './undecided.js'
 
 export interface WebhookAuthorizerSettings extends AuthorizationWebhook {
   readonly server: ConfiguredServer
@@ -30,7 +27,7 @@ interface ReviewStatus {
 const knownMax = 8192
 /** Of all questions that are kept: anybody may ask one of megabytes by a review. */
 const knownCharactersMax = 16 << 20
-/** However short an answer counts, the request that asked finds it. */
+/** Every outcome counts this long, a failure too: one request may have the same question several times. */
 const keptMsMin = 1_000
 
 export class WebhookAuthorizer implements Authorizer {
@@ -51,7 +48,7 @@ export class WebhookAuthorizer implements Authorizer {
     })
   }
 
-  decide(user: User, attributes: Attributes): Verdict {
+  decide(user: User, attributes: Attributes): Verdict | Flow<Verdict> {
     const spec = specOf(user, attributes)
     const isMeant = this.#isMeant(spec)
     if (isMeant === undefined) return this.#failed
@@ -59,7 +56,7 @@ export class WebhookAuthorizer implements Authorizer {
     const question = JSON.stringify(spec)
     const known = this.#known.get(question)
     if (known !== undefined && known.untilMs > this.#ctx.nowMs) return known.verdict
-    throw new Undecided(() => this.#ask(spec, question))
+    return this.#ask(spec, question)
   }
 
   rules(): Rules {
@@ -78,7 +75,7 @@ export class WebhookAuthorizer implements Authorizer {
     return results.some(result => 'fault' in result) ? undefined : true
   }
 
-  *#ask(spec: object, question: string): Flow<void> {
+  *#ask(spec: object, question: string): Flow<Verdict> {
     const { allowedMs, deniedMs, name, server, version, timeoutMs } = this.#settings
     const review = { kind: 'SubjectAccessReview', apiVersion: `authorization.k8s.io/${version}`, metadata: {}, ...specIn(spec, version) }
     const status = yield* postReview<ReviewStatus>(this.#ctx, server, review, timeoutMs)
@@ -93,6 +90,7 @@ export class WebhookAuthorizer implements Authorizer {
     }
     if (!this.#known.has(question)) this.#knownCharacters += question.length
     this.#known.set(question, { verdict, untilMs: this.#ctx.nowMs + Math.max(keptMsMin, keptMs) })
+    return verdict
   }
 }
 

@@ -20,25 +20,7 @@ interface Default extends Created {
   readonly correct: (existing: never, expected: never) => Correction
 }
 
-const rolesPath = '/apis/rbac.authorization.k8s.io/'
-const pauseMs = 10
-const pausesMax = 300
-
-export class RoleBootstrap {
-  #isDone = false;
-
-  *write(context: BootstrapContext, send: Send): Flow<void> {
-    yield* bootstrapRoles(context, send)
-    this.#isDone = true
-  }
-
-  /** Only who looks at the roles of a new cluster waits until they are written. */
-  *awaited(path: string): Flow<void> {
-    for (let tries = 0; !this.#isDone && tries < pausesMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pauseMs)
-  }
-}
-
-function* bootstrapRoles(context: BootstrapContext, send: Send): Flow<void> {
+export function* bootstrapRoles(context: BootstrapContext, send: Send): Flow<void> {
   const { clusterRoles, clusterRoleBindings, roles, roleBindings } = context.isPlain ? plainPolicy() : defaultPolicy()
   const defaults = (kind: Kind, objects: readonly ApiObject[], correct: Default['correct']): Default[] =>
     defaultsOf(context, kind, objects).map(one => ({ ...one, correct }))

@@ -13,7 +13,7 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   /** Who watches what, and up to where all of them have been told. */
   watches(): { readonly revision: number; readonly watches: readonly AskedWatch[] }
   /** Answered when there are seats for that request. */
-  seat(pass: { readonly id: number }): void
+  seat(request: { readonly id: number }): void
   /** Answered when that ticket is the first of its line. */
   turn(ticket: Ticket): void
   /** Values of the store as they are for clients; null: it cannot be decrypted. Only the root machine may ask, which judges what happened. */

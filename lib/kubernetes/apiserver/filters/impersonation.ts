@@ -3,41 +3,47 @@
 // Whoever asks must be allowed to `impersonate` each thing it claims: the user, its groups, uid and extra fields. From there on it is that user.
 
 import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
 import { percentDecoded } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
 import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from '../authentication/user.js'
 import { type Attributes, type Authorizing, requireAllowed } from '../authorization/authorizer.js'
+import type { Incoming } from '../request/incoming.js'
+import type { Filter } from './filter.js'
 
 const prefix = 'impersonate-'
 const extraPrefix = 'impersonate-extra-'
 const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
 
-/** The user that a request is to be served as: `user` itself if it claims to be nobody else. */
-export function impersonated(authorization: Authorizing, user: User, fields: HeaderFields): User {
-  const { headers } = fields
-  let claims = false
-  for (const name in headers) claims ||= name.startsWith(prefix)
-  if (!claims) return user
-  const [name = ''] = fieldValues(fields, 'impersonate-user')
-  const [uid = ''] = fieldValues(fields, 'impersonate-uid')
-  const groups = valuesOf(fields, 'impersonate-group')
-  const extra = extraOf(fields)
+export const impersonation = ({ authorization }: { authorization: Authorizing }): Filter => ({
+  before({ incoming }) {
+    if (incoming.user === undefined) return
+    for (const name in incoming.headers) if (name.startsWith(prefix)) return impersonate(authorization, incoming.user, incoming)
+  }
+})
+
+function* impersonate(authorization: Authorizing, user: User, incoming: Incoming): Flow<void> {
+  const [name = ''] = fieldValues(incoming, 'impersonate-user')
+  const [uid = ''] = fieldValues(incoming, 'impersonate-uid')
+  const groups = valuesOf(incoming, 'impersonate-group')
+  const extra = extraOf(incoming)
   if (name === '') {
-    if (uid === '' && groups.length === 0 && extra === undefined) return user
+    if (uid === '' && groups.length === 0 && extra === undefined) return
     throw errors.internalError('a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)')
   }
-  const check = (attributes: Attributes): void => requireAllowed(authorization, user, attributes)
+  const check = (attributes: Attributes): Flow<void> => requireAllowed(authorization, user, attributes)
   const account = accountName.exec(name)
   const [, namespace = '', accountOf = ''] = account ?? []
-  check(account === null ? claim('users', name) : { ...claim('serviceaccounts', accountOf), namespace })
-  for (const group of groups) check(claim('groups', group))
+  yield* check(account === null ? claim('users', name) : { ...claim('serviceaccounts', accountOf), namespace })
+  for (const group of groups) yield* check(claim('groups', group))
   const group = 'authentication.k8s.io'
   for (const [key, values] of Object.entries(extra ?? {})) {
-    for (const value of values) check({ ...claim('userextras', value), group, subresource: key })
+    for (const value of values) yield* check({ ...claim('userextras', value), group, subresource: key })
   }
-  if (uid !== '') check({ ...claim('uids', uid), group })
+  if (uid !== '') yield* check({ ...claim('uids', uid), group })
   const own = groups.length > 0 || account === null ? groups : serviceAccount(namespace, accountOf).groups
-  return { name, groups: withLogin(name, own), ...(uid === '' ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
+  incoming.user = { name, groups: withLogin(name, own), ...(uid === '' ? {} : { uid }), ...(extra === undefined ? {} : { extra }) }
+  incoming.audited?.impersonates(incoming.user)
 }
 
 const claim = (resource: string, name: string): Attributes => ({

@@ -1,30 +1,39 @@
-// Measuring: what a request took, for /metrics: one that is answered, and one that stays, as a watch or a log does.
+// Metrics: counts a request and its time for /metrics: one that is answered, and one that stays, as a watch or a log does.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { StatusError } from '../../object/index.js'
-import type { Parts } from '../assembly.js'
+import type { ServerContext } from '../context/context.js'
+import type { Metrics } from '../monitoring/metrics.js'
 import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
-import { type Answer, gathered } from '../request/replies.js'
+import type { Exchange, Filter } from './filter.js'
 
-export function* measured({ ctx, metrics, audit }: Parts, incoming: Incoming, answering: Flow<Answer>): Flow<Answer> {
-  const startMs = ctx.nowMs
-  metrics.inflight(incoming, 1, startMs)
-  try {
-    const answered = yield* answering
-    // Messages have no pieces, and the audit log reads what it keeps.
-    const isWhole = incoming.inside || incoming.audited?.wants('RequestResponse')
-    const answer = isWhole ? { ...answered, reply: yield* gathered(answered.reply) } : answered
-    incoming.audited?.answers(answer.reply)
-    if (audit !== undefined && !incoming.inside) yield* audit.settled()
-    if (answer.asked !== undefined) metrics.request(incoming, answer.asked, answer.reply.status, ctx.nowMs - startMs)
-    return answer
-  } finally {
-    metrics.inflight(incoming, -1, ctx.nowMs)
+export interface Measuring {
+  readonly ctx: ServerContext
+  readonly metrics: Metrics
+}
+
+export function metrics({ ctx, metrics }: Measuring): Filter {
+  function end(exchange: Exchange): void {
+    if (exchange.inflightMs !== undefined) metrics.inflight(exchange.incoming, -1, ctx.nowMs)
+    exchange.inflightMs = undefined
+  }
+  return {
+    before(exchange) {
+      if (exchange.response !== 'answer') return
+      exchange.inflightMs = ctx.nowMs
+      metrics.inflight(exchange.incoming, 1, ctx.nowMs)
+    },
+    after(exchange) {
+      const { incoming, answer, inflightMs = 0 } = exchange
+      if (answer?.asked !== undefined) metrics.request(incoming, answer.asked, answer.reply.status, ctx.nowMs - inflightMs)
+      end(exchange) // The time that a client takes to read does not count.
+    },
+    end
   }
 }
 
-export function* measuredStay({ ctx, metrics }: Parts, incoming: Incoming, { target }: Call, stay: Flow<void>): Flow<void> {
+export function* measuredStay({ ctx, metrics }: Measuring, incoming: Incoming, { target }: Call, stay: Flow<void>): Flow<void> {
   const startMs = ctx.nowMs
   let code = 200
   metrics.long(incoming, target, 1)

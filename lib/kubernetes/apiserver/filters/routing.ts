@@ -1,25 +1,105 @@
-// Routing: from a request to the resource it names, and to whom serves a subresource of it; what is not served is refused as upstream does.
+// Routing: finds the resource that a request names, who serves its subresource, and what the client gets. It refuses as upstream does.
 
-import type { Flow } from '../../../runtime/actor/index.js'
+import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { Verb } from '../../kinds/index.js'
-import { errors, type StatusError } from '../../object/index.js'
-import type { Parts } from '../assembly.js'
-import type { Call, Reply } from '../request/call.js'
-import type { Incoming } from '../request/incoming.js'
-import type { ResourceRequest } from '../request/request-info.js'
-import type { Catalogue, Resource } from '../resources/catalogue.js'
-import { admitConnection } from '../subresources/connect-options.js'
-import { type Handler, handlerOf } from '../subresources/handlers.js'
-import { answer } from '../verbs/answer.js'
+import { errors, StatusError } from '../../object/index.js'
+import type { Aggregating } from '../aggregation/forwarding.js'
+import type { User } from '../authentication/user.js'
+import { bodyBytesMax, type Incoming } from '../request/incoming.js'
+import { checkStreamed, headsForm, insideForm, negotiate, tiedForm } from '../request/negotiation.js'
+import { checkQuery, timeoutOf } from '../request/options.js'
+import { isLongRunning, type RequestTarget, type ResourceRequest } from '../request/request-info.js'
+import type { Catalogue } from '../resources/catalogue.js'
+import type { CacheReader } from '../storage/storage.js'
+import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import { handlerOf, type RoutedCall, wayOf } from '../subresources/handlers.js'
+import { type VirtualContext, virtualOf } from '../virtual/virtual-resources.js'
+import type { Exchange, Filter } from './filter.js'
+import type { Loaded } from './readiness.js'
 
-export interface Route {
-  readonly resource: Resource
-  /** Absent: the resource itself is meant. */
-  readonly handler?: Handler
+export interface Routing {
+  readonly storage: CacheReader
+  readonly aggregation: Aggregating
+  readonly virtual: VirtualContext
+  readonly loaded: Loaded
+}
+
+export function routing(parts: Routing): Filter {
+  function route(exchange: Exchange): void {
+    exchange.call = callOf(parts, exchange.incoming, exchange.target)
+    if (exchange.call === undefined) exchange.remote = parts.aggregation.remotes.serving(exchange.target.path)
+    exchange.response = responseOf(exchange)
+  }
+  /** A kind may have been made a moment ago, through another server. */
+  function* routeAgain(exchange: Exchange): Flow<void> {
+    yield* ask(parts.storage.ctx.self, freshTimeoutMs, 'fresh')
+    route(exchange)
+  }
+  return {
+    before(exchange) {
+      try {
+        route(exchange)
+      } catch (error) {
+        if (!(error instanceof StatusError) || error.code !== 404) throw error
+        return routeAgain(exchange)
+      }
+    }
+  }
+}
+
+function responseOf({ origin: { by }, incoming, call, remote }: Exchange): Exchange['response'] {
+  if (by === 'message' || by === 'loopback') return 'answer'
+  if (call?.target.verb === 'watch') return 'watch'
+  if (call?.handler !== undefined && 'stream' in call.handler) return 'log'
+  if (by === 'watch') throw errors.badRequest('not a watch')
+  if (remote !== undefined) return 'relay'
+  return call !== undefined && wayOf(call, incoming) !== undefined ? 'connection' : 'answer'
+}
+
+/** Undefined: it asks for no stored resource. */
+export function callOf(
+  { storage, aggregation, virtual, loaded }: Routing,
+  incoming: Incoming,
+  target: RequestTarget
+): RoutedCall | undefined {
+  if (incoming.tooLarge) throw errors.requestEntityTooLarge(`limit is ${bodyBytesMax}`)
+  const wanted = target.resource
+  if (wanted === undefined || aggregation.remotes.serving(target.path) !== undefined || virtualOf(virtual, target) !== undefined) {
+    if (wanted?.verb !== 'watch' && !isLongRunning(wanted?.subresource ?? '')) timeoutOf(target.query) // Refused if it is none.
+    return undefined
+  }
+  const { resource, handler } = routed(storage.catalogue, wanted)
+  const isForwarded = handler !== undefined && 'forward' in handler
+  const isRelayed = handler !== undefined && 'way' in handler
+  const isText = handler !== undefined && !('answer' in handler)
+  const { query } = target
+  if (!isForwarded) checkQuery(wanted, query, incoming.contentType)
+  // As upstream, a watch goes on: `timeoutSeconds` ends it.
+  const askedMs = wanted.verb === 'watch' || isForwarded || isRelayed ? Number.POSITIVE_INFINITY : timeoutOf(query)
+  const inside = incoming.heads === 'tied' ? tiedForm : incoming.heads === true ? headsForm : insideForm
+  const accepted = incoming.inside || isText ? inside : negotiate(incoming.accept, query, resource.kind.schema !== undefined)
+  if (wanted.verb === 'watch') checkStreamed(accepted)
+  return {
+    user: incoming.user as User,
+    resource,
+    cacher: storage.cache.cacherOf(resource.stored),
+    handler,
+    target: wanted,
+    query,
+    accepted,
+    audited: incoming.audited,
+    protobuf: loaded.protobuf,
+    contentType: incoming.contentType,
+    body: incoming.body,
+    deadlineMs: storage.ctx.nowMs + Math.min(incoming.timeoutMs, askedMs),
+    agent: incoming.agent,
+    inside: incoming.inside,
+    warnings: resource.kind.deprecation === undefined ? [] : [resource.kind.deprecation]
+  }
 }
 
 /** The resource a request names; 404 if there is none of it, 405 if it cannot do that. */
-export function routed(catalogue: Catalogue, target: ResourceRequest): Route {
+function routed(catalogue: Catalogue, target: ResourceRequest): Pick<RoutedCall, 'resource' | 'handler'> {
   const resource = catalogue.get(target.group, target.version, target.resource)
   if (resource === undefined) throw errors.unknownPath()
   const { kind } = resource
@@ -40,7 +120,7 @@ export function routed(catalogue: Catalogue, target: ResourceRequest): Route {
       (target.verb === 'create' && onObject) ||
       ((target.verb === 'update' || target.verb === 'patch') && !onObject)
     if (misplaced || !verbs.includes(target.verb as Verb)) throw errors.unknownMethod()
-    return { resource }
+    return { resource, handler: undefined }
   }
   const subresource = kind.subresources.find(({ name }) => name === target.subresource)
   if (subresource === undefined) throw isCustom ? errors.notFound(resource.groupResource, target.name) : errors.unknownPath()
@@ -51,32 +131,3 @@ export function routed(catalogue: Catalogue, target: ResourceRequest): Route {
 }
 
 const notServed = (name: string): StatusError => errors.serviceUnavailable(`${name} is not served by this server`)
-
-/** From this size on, what is made of a body takes ten times as much and more. */
-const largeBytes = 256 << 10
-/** So many at a time keep a thread busy while others are written. */
-const largeLines = 3
-
-/** Hundreds of large objects may come at once, and all of them would fill the thread: they are read a few at a time. */
-function* answerLarge(parts: Parts, call: Call): Flow<Reply> {
-  const ticket = yield* parts.keyedQueue.take(`large bodies ${call.body.length % largeLines}`)
-  try {
-    return yield* answer(parts.registry, call)
-  } finally {
-    parts.keyedQueue.leave(ticket, 0)
-  }
-}
-
-/** Whoever answers the request. */
-export function served(parts: Parts, call: Call, incoming: Incoming): Flow<Reply> {
-  const { handler } = call
-  if (handler === undefined) return call.body.length < largeBytes ? answer(parts.registry, call) : answerLarge(parts, call)
-  if ('answer' in handler) return handler.answer(parts.registry, call)
-  if ('stream' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a stream: ask for it as a watch`)
-  if ('way' in handler) throw errors.badRequest(`${call.target.resource}/${call.target.subresource} is a connection: ask for it over HTTPS`)
-  return forwarded(parts, call, incoming, handler)
-}
-
-function* forwarded(parts: Parts, call: Call, incoming: Incoming, { forward }: Extract<Handler, { forward: unknown }>): Flow<Reply> {
-  return yield* forward(parts.registry, ...(yield* admitConnection(parts.registry, call, incoming)))
-}

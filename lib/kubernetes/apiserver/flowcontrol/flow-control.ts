@@ -1,6 +1,6 @@
-// FlowControl: how requests come in: as many at once as their priority level has seats, and of those who wait each flow in turn.
+// FlowControl: how requests come in: as many at once as their priority level has seats, and of those who wait one flow after the other.
 //
-// What it decides is in `level.ts` and `shares.ts`. Here it is found out which level a request is of, and whoever has to wait is held up. A request
+// What it decides is in `fair-queuing.ts` and `shares.ts`. Here it is found out which level a request is of, and whoever has to wait is held up. A request
 // for which there are seats passes in the same turn.
 
 import { ask, type Flow, type Later } from '../../../runtime/actor/index.js'
@@ -13,10 +13,9 @@ import {
   priorityLevelConfigurationKind
 } from '../../kinds/index.js'
 import type { User } from '../authentication/user.js'
-import { type Attributes, attributesOf } from '../authorization/authorizer.js'
+import type { Attributes } from '../authorization/authorizer.js'
 import type { ServerContext } from '../context/context.js'
-import type { Incoming } from '../request/incoming.js'
-import { parseTarget, type RequestTarget } from '../request/request-info.js'
+import type { RequestTarget } from '../request/request-info.js'
 import type { CacheReader } from '../storage/storage.js'
 import { Counts, flowFamilies, type Refused } from './counts.js'
 import { type Entrant, Level, type Queuing } from './fair-queuing.js'
@@ -86,19 +85,16 @@ export class FlowControl {
       })
   }
 
-  /** Once there are seats for it; undefined: it is not counted. Throws `TooManyRequests`, if there are none and too many wait, or if it would take too long. */
-  *enter(incoming: Incoming): Flow<Seat | undefined> {
-    const seat = this.#arrive(incoming)
-    if (seat?.state !== 'waiting') return seat
+  /** Waits in its queue for a part of the time that the request has. Throws `TooManyRequests` if that is not enough. */
+  *wait(seat: Seat, timeoutMs: number): Flow<void> {
     this.#waiting.set(seat.id, seat)
     const { counts } = seat.class
     counts.waiting++
     let isIn = false
     try {
-      const answer = yield* ask(this.#ctx.self, Math.min(waitMsMax, incoming.timeoutMs * waitShare), 'seat', { id: seat.id })
+      const answer = yield* ask(this.#ctx.self, Math.min(waitMsMax, timeoutMs * waitShare), 'seat', { id: seat.id })
       if (!answer.ok) throw this.#refusal(seat.class, 'time-out')
       isIn = true
-      return seat
     } finally {
       this.#waiting.delete(seat.id)
       counts.waiting--
@@ -106,11 +102,9 @@ export class FlowControl {
     }
   }
 
-  #arrive({ user, method, url }: Incoming): Seat | undefined {
-    const target = parseTarget(method, url)
-    if (user === undefined || isLong(target)) return undefined
+  /** The seat is either taken, or the request has to `wait` for it. Throws `TooManyRequests` if there is no place to wait. */
+  arrive(user: User, target: RequestTarget, attributes: Attributes): Seat {
     if (this.#isStale) this.#configure()
-    const attributes = attributesOf(method, target)
     const found = this.#classOf(user, attributes)
     const { level, schema } = found
     const seats = level.share.isExempt ? 1 : widthOf(this.#reader, target, level.widthMax)
@@ -239,8 +233,3 @@ export class FlowControl {
     }
   }
 }
-
-const longParts = ['attach', 'exec', 'log', 'portforward', 'proxy']
-
-/** As upstream: what goes on for long is not counted, but for the beginning of a watch. */
-const isLong = ({ resource }: RequestTarget): boolean => resource !== undefined && longParts.includes(resource.subresource)

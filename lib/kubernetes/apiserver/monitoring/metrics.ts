@@ -10,7 +10,7 @@ import type { AuditLog } from '../audit/audit-log.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import type { Reply } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
-import type { ResourceRequest } from '../request/request-info.js'
+import { isLongRunning, type ResourceRequest } from '../request/request-info.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Storage } from '../storage/storage.js'
 import { serverVersion } from './version.js'
@@ -101,7 +101,7 @@ export class Metrics {
     const { verb, group, version, resource, subresource, name, namespace } = target
     const isDryRun = url.includes('dryRun=')
     const scope = name !== '' || verb === 'create' ? 'resource' : namespace !== '' ? 'namespace' : 'cluster'
-    const said = connecting.has(subresource) ? 'CONNECT' : (reported[verb] ?? (contentType?.includes('apply-patch') ? 'APPLY' : method))
+    const said = isLongRunning(subresource) ? 'CONNECT' : (reported[verb] ?? (contentType?.includes('apply-patch') ? 'APPLY' : method))
     const key = `${said}\n${group}\n${version}\n${resource}\n${subresource}\n${scope}\n${isDryRun}`
     const known = this.#requests.get(key)
     if (known !== undefined || this.#requests.size >= seriesMax) return known
@@ -148,7 +148,6 @@ export class Metrics {
 }
 
 const reported: Partial<Record<ResourceRequest['verb'], string>> = { get: 'GET', list: 'LIST', watch: 'WATCH' } // HEAD counts as GET.
-const connecting = new Set(['log', 'exec', 'portforward', 'attach', 'proxy'])
 
 /** Requests under way, and the most there were within a window of time. */
 class Inflight {

@@ -12,7 +12,7 @@ const warningCharactersMax = 256
 /** Fields that say how the request was dealt with, whatever the answer is. */
 export type Marks = Readonly<Record<string, string>>
 
-const noMarks: Marks = {}
+export const noMarks: Marks = {}
 
 /** The last ones without anything of their own: one answer after the other has the same, and who writes them need not do it anew. */
 let last: { readonly contentType: string; readonly marks: Marks; readonly headers: Headers } | undefined

@@ -2,11 +2,8 @@
 
 import type { HttpRequest } from '../../../io/http/index.js'
 import type { ApiRequest } from '../../client/index.js'
-import type { AuditLog } from '../audit/audit-log.js'
-import type { AuditedRequest } from '../audit/audited-request.js'
-import { type User, userOfAddress } from '../authentication/user.js'
-import type { Authorizing } from '../authorization/authorizer.js'
-import { impersonated } from '../filters/impersonation.js'
+import type { User } from '../authentication/user.js'
+import type { AuditRecord } from './call.js'
 
 /** As upstream's limit of a body. */
 export const bodyBytesMax = 3 << 20
@@ -25,28 +22,19 @@ export interface Incoming {
   /** Then: whether the metadata of large objects is enough, and whether only tied objects matter. */
   readonly heads?: ApiRequest['heads'] | undefined
   readonly agent: string
-  readonly user: User | undefined
-  /** Absent: it is not written down. */
-  readonly audited?: AuditedRequest | undefined
+  /** The filters fill in these two. Undefined: its credentials are not good. */
+  user: User | undefined
+  /** Undefined: it is not written down. */
+  audited: AuditRecord | undefined
   readonly tooLarge: boolean
   readonly timeoutMs: number
 }
 
 const none = new Uint8Array(0)
-const inside = ['127.0.0.1']
 const noHeaders: HttpRequest['headers'] = {}
 
-/** Throws a StatusError if its user may not be whom it claims to be. */
-export function incomingOfHttp(
-  authorization: Authorizing,
-  request: HttpRequest,
-  timeoutMs: number,
-  user: User | undefined,
-  audited: AuditedRequest | undefined
-): Incoming {
+export function incomingOfHttp(request: HttpRequest, timeoutMs: number): Incoming {
   const { headers } = request
-  const asked = user && impersonated(authorization, user, request)
-  if (asked !== undefined && asked !== user) audited?.impersonates(asked)
   return {
     method: request.method,
     url: request.path,
@@ -56,17 +44,16 @@ export function incomingOfHttp(
     headers,
     repeated: request.repeated,
     inside: false,
+    heads: undefined,
     agent: (headers['user-agent'] ?? 'unknown').split('/')[0] as string,
-    user: asked,
-    audited,
+    user: undefined,
+    audited: undefined,
     tooLarge: request.fault === 'too large',
     timeoutMs
   }
 }
 
-/** `from`, the sender's address, is the identity. */
-export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: number, audit?: AuditLog): Incoming {
-  const user = userOfAddress(from)
+export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: number): Incoming {
   const actor = from.slice(from.indexOf('/') + 1)
   const agent = actor === 'apiserver' ? 'kube-apiserver' : actor // Others name themselves (`fieldManager`).
   return {
@@ -76,11 +63,12 @@ export function incomingOfMessage(from: string, request: ApiRequest, timeoutMs: 
     contentType: request.contentType,
     accept: undefined,
     headers: noHeaders,
+    repeated: undefined,
     inside: true,
     heads: request.heads,
     agent,
-    user,
-    audited: audit?.receive({ method: request.method, url: request.path, agent, addresses: inside, id: '', user }),
+    user: undefined,
+    audited: undefined,
     tooLarge: (request.body?.length ?? 0) > bodyBytesMax,
     timeoutMs
   }

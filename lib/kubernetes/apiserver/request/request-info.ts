@@ -29,6 +29,11 @@ export interface RequestTarget {
   readonly resource: ResourceRequest | undefined
 }
 
+const longRunning = ['attach', 'exec', 'log', 'portforward', 'proxy']
+
+/** As upstream, these subresources take no seat and have no time limit. */
+export const isLongRunning = (subresource: string): boolean => subresource !== '' && longRunning.includes(subresource)
+
 const queryPairsMax = 256
 
 /** The last one: whoever lets a request in, admits and answers it asks the same again. */

@@ -38,10 +38,15 @@ export type Handler =
   /** The whole request, and all that follows it, is for another server. */
   | { readonly way: FindWay }
 
-export type FindWay = (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Way>
+export interface RoutedCall extends Call {
+  /** Undefined: the resource itself is meant. */
+  readonly handler: Handler | undefined
+}
+
+type FindWay = (registry: SubresourceRegistry, call: Call, incoming: Incoming) => Flow<Way>
 
 /** Where the connection goes that a request asks for; undefined: it asks for an answer. */
-export function wayOf({ handler }: Call, { headers }: Incoming): FindWay | undefined {
+export function wayOf({ handler }: RoutedCall, { headers }: Incoming): FindWay | undefined {
   if (handler === undefined) return undefined
   const find = 'way' in handler ? handler.way : 'connect' in handler && isUpgrade(headers) ? handler.connect : undefined
   if (find === undefined) return undefined

@@ -52,7 +52,7 @@ export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean,
     const changed = yield* change(registry, call, dryRun, wish.change)
     if (changed !== undefined) return entryReply(registry, call, changed.entry)
     if (wish.create === undefined || target.subresource !== '') throw errors.notFound(resource.groupResource, target.name)
-    requireCreate(registry, call)
+    yield* requireCreate(registry, call)
     const object = yield* wish.create()
     try {
       return yield* createObject(registry, call, object, dryRun)
@@ -63,9 +63,9 @@ export function* changeOrCreate(registry: Registry, call: Call, dryRun: boolean,
 }
 
 /** Who may only change what there is cannot create by it. */
-function requireCreate(registry: Registry, { user, target }: Call): void {
+function requireCreate(registry: Registry, { user, target }: Call): Flow<void> {
   const { group, resource, namespace, name } = target
-  requireAllowed(registry.authorization, user, { verb: 'create', group, resource, subresource: '', namespace, name })
+  return requireAllowed(registry.authorization, user, { verb: 'create', group, resource, subresource: '', namespace, name })
 }
 
 /** Rounds in which an object may come while it is created, and be gone when it is to be changed. */

@@ -4,7 +4,7 @@
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type ApiObject, errors, type FieldError, field, formatTime, labelValueFaults, qualifiedNameFaults } from '../../object/index.js'
 import { type User, userInfoOf } from '../authentication/user.js'
-import { rulesFor, verdictOf } from '../authorization/authorizer.js'
+import { decide, rulesFor } from '../authorization/authorizer.js'
 import type { ResourceRequest } from '../request/request-info.js'
 import type { VirtualContext } from './virtual-resources.js'
 
@@ -50,18 +50,23 @@ interface TokenReview extends ApiObject {
 
 const group = 'authorization.k8s.io'
 
-export function reviewAccess(context: VirtualContext, user: User, review: AccessReview): object {
+export function* reviewAccess(context: VirtualContext, user: User, review: AccessReview): Flow<object> {
   refuse([...faultsOf(review), ...metadataFaults(review)])
-  return { ...review, status: mayThey(context, user, review) }
+  return { ...review, status: yield* mayThey(context, user, review) }
 }
 
-export function reviewSubject(context: VirtualContext, _user: User, review: SubjectReview): object {
+export function* reviewSubject(context: VirtualContext, _user: User, review: SubjectReview): Flow<object> {
   refuse([...faultsOf(review), ...subjectFaults(review), ...metadataFaults(review)])
-  return { ...review, status: mayThey(context, subjectOf(review), review) }
+  return { ...review, status: yield* mayThey(context, subjectOf(review), review) }
 }
 
 /** The same within one namespace, for who may ask only there. */
-export function reviewLocalSubject(context: VirtualContext, _user: User, review: SubjectReview, { namespace }: ResourceRequest): object {
+export function* reviewLocalSubject(
+  context: VirtualContext,
+  _user: User,
+  review: SubjectReview,
+  { namespace }: ResourceRequest
+): Flow<object> {
   const { resourceAttributes: asked, nonResourceAttributes: path } = review.spec ?? {}
   const { namespace: _, ...meta } = review.metadata
   const faults = [
@@ -73,7 +78,7 @@ export function reviewLocalSubject(context: VirtualContext, _user: User, review:
   if (asked !== undefined && (asked.namespace ?? '') !== namespace)
     faults.push(field.invalid('spec.resourceAttributes.namespace', asked.namespace ?? '', 'must match metadata.namespace'))
   refuse(faults)
-  return { ...review, metadata: { ...review.metadata, namespace }, status: mayThey(context, subjectOf(review), review) }
+  return { ...review, metadata: { ...review.metadata, namespace }, status: yield* mayThey(context, subjectOf(review), review) }
 }
 
 export function reviewRules(context: VirtualContext, user: User, review: RulesReview): object {
@@ -173,10 +178,10 @@ function labelText({ key = '', operator, values = [] }: Requirement): string | u
   return operator === 'Exists' ? key : operator === 'DoesNotExist' ? `!${key}` : undefined
 }
 
-function mayThey(context: VirtualContext, user: User, { spec }: AccessReview): object {
+function* mayThey(context: VirtualContext, user: User, { spec }: AccessReview): Flow<object> {
   const asked = spec?.resourceAttributes
   const path = spec?.nonResourceAttributes
-  const { decision, reason } = verdictOf(context.authorization, user, {
+  const { decision, reason } = yield* decide(context.authorization, user, {
     verb: asked?.verb ?? path?.verb ?? '',
     group: asked?.group ?? '',
     version: asked?.version || '*', // As upstream: any.

@@ -1,9 +1,10 @@
 // CertificateApproval and CertificateSigning: who decides of a certificate, or makes it, must be allowed to for its signer: the verbs `approve`
 // and `sign` of the resource `signers`.
 
+import type { Flow } from '../../../../runtime/actor/index.js'
 import type { CertificateSigningRequest } from '../../../kinds/index.js'
 import { errors, semanticEqual } from '../../../object/index.js'
-import { verdictOf } from '../../authorization/authorizer.js'
+import { decide } from '../../authorization/authorizer.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
 
 const group = 'certificates.k8s.io'
@@ -21,16 +22,16 @@ export const certificateSigning: Plugin = {
   validate(context, admission) {
     const [now, before] = [admission.object, admission.old].map(object => (object as CertificateSigningRequest).status)
     if (now?.certificate === before?.certificate && semanticEqual(now?.conditions, before?.conditions)) return
-    requireSigner(context, admission, 'sign')
+    return requireSigner(context, admission, 'sign')
   }
 }
 
 /** For the signer itself, or for all of its domain. */
-function requireSigner(context: PluginContext, { call, old }: Admission, verb: 'approve' | 'sign'): void {
+function* requireSigner(context: PluginContext, { call, old }: Admission, verb: 'approve' | 'sign'): Flow<void> {
   const { signerName } = (old as CertificateSigningRequest).spec
   const names = [signerName, `${signerName.split('/')[0]}/*`]
   const attributes = { verb, group, resource: 'signers', subresource: '', namespace: '' }
-  if (names.some(name => verdictOf(context.authorization, call.user, { ...attributes, name }).decision === 'allow')) return
+  for (const name of names) if ((yield* decide(context.authorization, call.user, { ...attributes, name })).decision === 'allow') return
   const why = `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`
   throw errors.forbidden(call.resource.groupResource, call.target.name, why)
 }

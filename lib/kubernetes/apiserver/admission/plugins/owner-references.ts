@@ -1,8 +1,9 @@
 // OwnerReferencesPermissionEnforcement: who makes an object depend on an owner must be allowed to: to delete the object, and to keep the owner
 // from going, which a reference that blocks its deletion does.
 
+import type { Flow } from '../../../../runtime/actor/index.js'
 import { errors, semanticEqual } from '../../../object/index.js'
-import { type Attributes, verdictOf } from '../../authorization/authorizer.js'
+import { type Attributes, decide } from '../../authorization/authorizer.js'
 
 import type { Plugin } from '../plugin.js'
 import { admittedName } from '../refusal.js'
@@ -11,19 +12,19 @@ export const ownerReferences: Plugin = {
   name: 'OwnerReferencesPermissionEnforcement',
   isOptional: true,
   handles: [{ operations: ['CREATE', 'UPDATE'], resources: ['*'] }],
-  validate(context, { call, operation, object, old }) {
+  *validate(context, { call, operation, object, old }) {
     const refs = object?.metadata.ownerReferences ?? []
     const before = old?.metadata.ownerReferences ?? []
     if (object === undefined || semanticEqual(refs, before)) return
     const { group, resource, namespace } = call.target
     const refuse = (why: string): Error => errors.forbidden(call.resource.groupResource, admittedName(object), why)
-    const need = (attributes: Attributes, what: string): void => {
-      const { decision, reason = '' } = verdictOf(context.authorization, call.user, attributes)
+    function* need(attributes: Attributes, what: string): Flow<void> {
+      const { decision, reason = '' } = yield* decide(context.authorization, call.user, attributes)
       if (decision !== 'allow') throw refuse(`cannot set ${what}: ${reason}, <nil>`)
     }
     if (operation === 'UPDATE') {
       const attributes = { verb: 'delete', group, resource, subresource: '', namespace, name: call.target.name }
-      need(attributes, "an ownerRef on a resource you can't delete")
+      yield* need(attributes, "an ownerRef on a resource you can't delete")
     }
     for (const ref of refs) {
       if (ref.blockOwnerDeletion !== true || before.some(one => one.uid === ref.uid && one.blockOwnerDeletion === true)) continue
@@ -36,7 +37,7 @@ export const ownerReferences: Plugin = {
       }
       const place = { group: owner.group, resource: owner.plural, namespace: owner.namespaced ? namespace : '' }
       const attributes = { verb: 'update', ...place, subresource: 'finalizers', name: ref.name }
-      need(attributes, "blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on")
+      yield* need(attributes, "blockOwnerDeletion if an ownerReference refers to a resource you can't set finalizers on")
     }
   }
 }

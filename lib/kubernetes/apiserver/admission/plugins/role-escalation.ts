@@ -5,7 +5,7 @@ import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { Binding, ClusterRole, PolicyRule } from '../../../kinds/index.js'
 import { type ApiObject, deepEqual, errors, type StatusError } from '../../../object/index.js'
 import { mastersGroup } from '../../authentication/user.js'
-import { verdictOf } from '../../authorization/authorizer.js'
+import { decide } from '../../authorization/authorizer.js'
 import { combinationsOf, describeRules, quotedList, uncovered } from '../../authorization/rbac/rule-match.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
@@ -17,23 +17,20 @@ const combinationsMax = 100_000 // The largest roles of operators have a few tho
 export const roleEscalation: Plugin = {
   name: 'RoleEscalation',
   handles: [{ operations: ['CREATE', 'UPDATE'], group, resources: ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'] }],
-  admit(context, admission) {
+  *admit(context, admission) {
     const { call, object, old } = admission
     if (object === undefined || call.user.groups.includes(mastersGroup)) return
     // As upstream: the garbage collector can do its work on what it could not write itself.
     if (old !== undefined && deepEqual(withoutOwners(object), withoutOwners(old))) return
-    if (refusalOf(context, admission, object) !== undefined) return judgeAgain(context, admission, object)
+    if ((yield* refusalOf(context, admission, object)) === undefined) return
+    // The index may be a moment behind who has just been given a role, or made one.
+    yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
+    const refused = yield* refusalOf(context, admission, object)
+    if (refused !== undefined) throw refused
   }
 }
 
-/** The index may be a moment behind who has just been given a role, or made one. */
-function* judgeAgain(context: PluginContext, admission: Admission, object: ApiObject): Flow<void> {
-  yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
-  const refused = refusalOf(context, admission, object)
-  if (refused !== undefined) throw refused
-}
-
-function refusalOf(context: PluginContext, admission: Admission, object: ApiObject): StatusError | undefined {
+function refusalOf(context: PluginContext, admission: Admission, object: ApiObject): Flow<StatusError | undefined> {
   const isBinding = admission.call.target.resource.endsWith('bindings')
   return isBinding ? refusalOfBinding(context, admission, object as Binding) : refusalOfRole(context, admission, object as ClusterRole)
 }
@@ -43,11 +40,11 @@ function withoutOwners({ metadata, ...rest }: ApiObject): object {
   return { ...rest, metadata: meta }
 }
 
-function refusalOfRole(context: PluginContext, admission: Admission, role: ClusterRole): StatusError | undefined {
+function* refusalOfRole(context: PluginContext, admission: Admission, role: ClusterRole): Flow<StatusError | undefined> {
   const { user, target } = admission.call
   const { resource, namespace, name } = target
-  if (verdictOf(context.authorization, user, { verb: 'escalate', group, resource, subresource: '', namespace, name }).decision === 'allow')
-    return undefined
+  const escalation = { verb: 'escalate', group, resource, subresource: '', namespace, name }
+  if ((yield* decide(context.authorization, user, escalation)).decision === 'allow') return undefined
   const refused = refusalOfRules(context, admission, role.rules ?? [])
   if (refused !== undefined || (!gathers(role) && !gathers(admission.old as ClusterRole | undefined))) return refused
   // It can gather anything.
@@ -61,13 +58,13 @@ function refusalOfRole(context: PluginContext, admission: Admission, role: Clust
 
 const gathers = (role: ClusterRole | undefined): boolean => (role?.aggregationRule?.clusterRoleSelectors ?? []).length > 0
 
-function refusalOfBinding(context: PluginContext, admission: Admission, { roleRef }: Binding): StatusError | undefined {
+function* refusalOfBinding(context: PluginContext, admission: Admission, { roleRef }: Binding): Flow<StatusError | undefined> {
   const { user, target } = admission.call
   const { apiGroup = '', kind = '', name = '' } = roleRef ?? {}
   const { namespace } = target
   if (kind !== 'Role' && kind !== 'ClusterRole') return undefined // Validation says so.
   const role = { verb: 'bind', group: apiGroup, resource: `${kind.toLowerCase()}s`, subresource: '', namespace, name }
-  if (verdictOf(context.authorization, user, role).decision === 'allow') return undefined
+  if ((yield* decide(context.authorization, user, role)).decision === 'allow') return undefined
   const rules = context.authorization.roles.rulesBehind(roleRef, namespace)
   if (rules === undefined) return errors.notFound(admission.call.resource.groupResource, name)
   return refusalOfRules(context, admission, rules)

@@ -2,6 +2,7 @@
 // policy/mutating/dispatcher.go). When one has changed an object, all plugins look at it once more, and of the policies those that wish so.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
+import type { Subject } from '../../../cel/index.js'
 import {
   type MutatingAdmissionPolicyBinding,
   mutatingAdmissionPolicyBindingKind,
@@ -10,7 +11,7 @@ import {
 import { type ApiObject, errors, type StatusError } from '../../../object/index.js'
 import { oncePerEntry } from '../../storage/lookup.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
-import { holds, subjectOf } from '../expressions.js'
+import { evaluated, holds, subjectOf } from '../expressions.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
 import { refusedName } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
@@ -75,15 +76,15 @@ function* changeOnce(context: PluginContext, attributes: Attributes, named: Name
   const namespaceObject = yield* namespaceOf(context, attributes)
   let isChanged = false
   for (const params of parameters) {
-    const subjectNow = function* () {
-      return { ...subjectOf(context, attributes, named, yield* shownTo(context, attributes, named)), namespaceObject, params }
+    function* withObjectNow<T>(evaluate: (subject: Subject) => T): Flow<T> {
+      const subject = subjectOf(attributes, named, yield* shownTo(context, attributes, named))
+      return yield* evaluated(context, attributes, { ...subject, namespaceObject, params }, evaluate)
     }
-    const matched = holds(policy.conditions, policy.environment, yield* subjectNow())
+    const matched = yield* withObjectNow(subject => holds(policy.conditions, policy.environment, subject))
     if (typeof matched === 'string') refuse(admission, policy, binding, matched)
     if (matched !== true) continue
     for (const step of policy.steps) {
-      const subject = yield* subjectNow()
-      const result = mutated(context, policy.environment, step, subject, named.view.kind.schemaName)
+      const result = yield* withObjectNow(subject => mutated(context, policy.environment, step, subject, named.view.kind.schemaName))
       if ('fault' in result) refuse(admission, policy, binding, result.fault)
       else if (yield* replaced(context, attributes, named, result.value)) isChanged = true
     }

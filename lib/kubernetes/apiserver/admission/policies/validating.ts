@@ -6,7 +6,7 @@ import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
 import { errors, type StatusError } from '../../../object/index.js'
 import { warn } from '../../request/call.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
-import { subjectOf } from '../expressions.js'
+import { evaluated, subjectOf } from '../expressions.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
 import { refusedName } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
@@ -73,10 +73,18 @@ function* objectionsTo(
     return policy.spec.failurePolicy === 'Ignore' ? [] : [{ message: `failed to configure binding: ${parameters}`, isOfBinding: true }]
   }
   if (parameters.length === 0) return []
-  const subject = subjectOf(context, attributes, named, yield* shownTo(context, attributes, named))
+  const subject = subjectOf(attributes, named, yield* shownTo(context, attributes, named))
   const namespaceObject = yield* namespaceOf(context, attributes)
-  const annotate = (key: string, value: string): void => void noted.set(key, (noted.get(key) ?? new Set()).add(value))
-  return parameters.flatMap(params => objectionsOf(policy, { ...subject, namespaceObject, params }, annotate))
+  const found: Found[] = []
+  for (const params of parameters) {
+    const { objections, notes } = yield* evaluated(context, attributes, { ...subject, namespaceObject, params }, one => {
+      const notes: [string, string][] = []
+      return { objections: objectionsOf(policy, one, (key, value) => notes.push([key, value])), notes }
+    })
+    found.push(...objections)
+    for (const [key, value] of notes) noted.set(key, (noted.get(key) ?? new Set()).add(value))
+  }
+  return found
 }
 
 function noteFailure({ admission }: Attributes, { metadata, spec }: Binding, { message, index = 0 }: Objection): void {

@@ -14,7 +14,7 @@ import { shownAs } from '../../request/conversion.js'
 import { makeUid } from '../../resources/uid.js'
 import { entriesOf, oncePerEntry } from '../../storage/lookup.js'
 import { type Attributes, isExempt, type Named } from '../attributes.js'
-import { type Condition, conditionsOf, holds, type Shown, subjectOf } from '../expressions.js'
+import { type Condition, conditionsOf, evaluated, holds, type Shown, subjectOf } from '../expressions.js'
 import { matched } from '../matching.js'
 import type { PluginContext } from '../plugin.js'
 import { type Judgement, judgementOf, reviewOf, reviewVersion } from './review.js'
@@ -72,7 +72,8 @@ export function* invocationOf<T extends Webhook>(
   const named = yield* matched(context, attributes, { rules, matchPolicy, namespaceSelector, objectSelector })
   if (named === undefined) return undefined
   if (conditions.length === 0) return { hook, named }
-  const result = holds(conditions, environment, subjectOf(context, attributes, named, yield* shownTo(context, attributes, named)))
+  const subject = subjectOf(attributes, named, yield* shownTo(context, attributes, named))
+  const result = yield* evaluated(context, attributes, subject, one => holds(conditions, environment, one))
   if (result === true) return { hook, named }
   if (result === false || failurePolicy === 'Ignore') return undefined
   throw errors.forbidden(attributes.admission.call.resource.groupResource, attributes.name, result)

@@ -1,0 +1,28 @@
+// Audit: begins and ends the audit log's record of a request. Only requests over HTTP wait for the log, and only where its mode says so.
+
+import { errors } from '../../object/index.js'
+import type { AuditLog } from '../audit/audit-log.js'
+import type { Filter } from './filter.js'
+
+export function audit({ audit: log }: { audit: AuditLog | undefined }): Filter {
+  if (log === undefined) return {}
+  return {
+    *before(exchange) {
+      const { origin, incoming } = exchange
+      const audited = log.receive(incoming, origin.by === 'http' ? origin.request : undefined)
+      if (audited !== undefined) exchange.marks = { 'audit-id': audited.id }
+      incoming.audited = audited
+      if (origin.by !== 'http' || (yield* log.settled())) return
+      incoming.audited = undefined // Nothing more is written of it.
+      throw errors.internalError('failed to store audit event')
+    },
+    *after({ origin, incoming, answer }) {
+      if (answer === undefined) return
+      incoming.audited?.answers(answer.reply)
+      if (origin.by === 'http') yield* log.settled()
+    },
+    end({ origin, incoming }) {
+      if (origin.by === 'http') incoming.audited?.over()
+    }
+  }
+}

@@ -1,0 +1,80 @@
+// Authentication: finds out who asks. Over HTTPS a certificate or a token says so; inside the process the sender's address does.
+//
+// It refuses nobody: a request with bad credentials is still audited, and `authorization` answers it.
+
+import { type Flow, machineOf } from '../../../runtime/actor/index.js'
+import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
+import type { Authenticating } from '../authentication/token-authenticator.js'
+import { anonymous, authenticated, mastersGroup, nodesGroup, serviceAccount, type User } from '../authentication/user.js'
+import { hasController } from '../authorization/rbac/default-policy.js'
+import type { Exchange, Filter } from './filter.js'
+
+export const authentication = (parts: { authenticator: RequestAuthenticator; authentication: Authenticating }): Filter => ({
+  before(exchange) {
+    const { origin, incoming } = exchange
+    const user =
+      origin.by === 'http'
+        ? parts.authenticator.userBehind(parts.authentication, origin.request)
+        : (incoming.user ?? userOfAddress(origin.from))
+    if (user !== undefined && 'next' in user) return awaitUser(exchange, user)
+    incoming.user = user
+  }
+})
+
+function* awaitUser({ incoming }: Exchange, user: Flow<User | undefined>): Flow<void> {
+  incoming.user = yield* user
+}
+
+const knownMax = 8192
+const known = new Map<string, User>()
+
+/** Addresses cannot be forged: the host writes them. */
+export function userOfAddress(address: string): User {
+  const user = known.get(address) ?? userAnew(address)
+  if (known.size >= knownMax) known.clear()
+  known.set(address, user)
+  return user
+}
+
+function userAnew(address: string): User {
+  const machine = machineOf(address)
+  const actor = address.slice(machine.length + 1)
+  switch (actor) {
+    case 'scheduler':
+      return component('system:kube-scheduler')
+    case 'controller-manager':
+    case 'serviceaccount-token-controller': // As upstream, whose other controllers could not do without it.
+      return component('system:kube-controller-manager')
+    case 'apiserver':
+      return { name: 'system:apiserver', groups: [mastersGroup, authenticated] }
+    case 'kubelet':
+      return { name: `system:node:${machine}`, groups: [nodesGroup, authenticated] }
+    case 'kube-proxy':
+      return component('system:kube-proxy')
+  }
+  // Many nodes in one thread: `worker-1/kubelet-7` is the kubelet of the node of that name.
+  const { node } = /^kubelet-(?<node>.+)$/.exec(actor)?.groups ?? {}
+  if (node !== undefined) return { name: `system:node:${node}`, groups: [nodesGroup, authenticated] }
+  if (actor.startsWith('scheduler-plugin-')) return component('system:kube-scheduler')
+  if (machine === 'root') return { name: 'system:root', groups: [mastersGroup, authenticated] }
+  const controller = accounts[actor] ?? actor
+  return hasController(controller) ? serviceAccount('kube-system', controller) : anonymous
+}
+
+/** Service accounts of the controllers that are called otherwise here: upstream's, whose roles they have. */
+const accounts: Readonly<Record<string, string>> = {
+  'daemonset-controller': 'daemon-set-controller',
+  'garbage-collector': 'generic-garbage-collector',
+  'node-lifecycle-controller': 'node-controller',
+  'serviceaccount-controller': 'service-account-controller',
+  'local-path-provisioner': 'persistent-volume-binder',
+  'certificatesigningrequest-signing-controller': 'certificate-controller',
+  'certificatesigningrequest-approving-controller': 'certificate-controller',
+  'certificatesigningrequest-cleaner-controller': 'certificate-controller',
+  'service-cidr-controller': 'service-cidrs-controller',
+  'bootstrap-signer-controller': 'bootstrap-signer',
+  'token-cleaner-controller': 'token-cleaner',
+  'storage-protection-controller': 'pvc-protection-controller'
+}
+
+const component = (name: string): User => ({ name, groups: [authenticated] })

@@ -1,0 +1,95 @@
+// Chain: the way of every request, whether it comes over HTTP, as a message or as a watch by message (upstream's DefaultBuildHandlerChain).
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
+import { type Answer, deliver, errorReply, respond } from '../request/replies.js'
+import { audit } from './audit.js'
+import { authentication } from './authentication.js'
+import { authorization } from './authorization.js'
+import { dispatch } from './dispatch.js'
+import type { Exchange, Filter, Origin } from './filter.js'
+import { flowControl } from './flow-control.js'
+import { impersonation } from './impersonation.js'
+import { metrics } from './metrics.js'
+import { readiness } from './readiness.js'
+import { requestInfo } from './request-info.js'
+import { routing } from './routing.js'
+
+const clients = ['http', 'message', 'watch'] as const
+const all = [...clients, 'loopback'] as const
+
+/** Each filter, and the requests that it sees. Then `dispatch` hands a request to its verb: 5. Decode, 6. Admit, 7. Validate, 8. Store. */
+const filters = [
+  [readiness, ['http']],
+  [authentication, all], // 1. Authenticate.
+  [audit, clients],
+  [impersonation, ['http']],
+  [requestInfo, all],
+  [flowControl, clients], // 2. Wait for a seat.
+  [metrics, ['message']],
+  [authorization, all], // 3. Authorize.
+  [routing, all], // 4. Route.
+  [metrics, ['http']]
+] as const
+
+/** Each filter declares what it needs of the server; the chain needs what any of them does. */
+export type ChainParts = (typeof filters)[number][0] | typeof dispatch extends (parts: infer Needs, ...more: never[]) => unknown
+  ? Needs
+  : never
+
+type Hooks = { readonly [Name in keyof Filter]-?: readonly NonNullable<Filter[Name]>[] }
+
+export class Chain {
+  readonly #parts: ChainParts
+  readonly #hooks = new Map<Origin['by'], Hooks>()
+  readonly #serve = (exchange: Exchange) => this.serve(exchange)
+
+  constructor(parts: ChainParts) {
+    this.#parts = parts
+    const made = filters.map(([make, origins]): [Filter, readonly string[]] => [make(parts), origins])
+    for (const by of all) {
+      const own = made.filter(([, origins]) => origins.includes(by))
+      const hooks = <Name extends keyof Filter>(name: Name) => own.flatMap(([filter]) => filter[name] ?? [])
+      this.#hooks.set(by, { before: hooks('before'), after: hooks('after'), end: hooks('end').reverse() })
+    }
+  }
+
+  /** The answer or the refusal, which a client over HTTP has been sent. Undefined: it was a stream or a relay. */
+  *serve(exchange: Exchange): Flow<Answer | undefined> {
+    const { origin } = exchange
+    const { before, after, end } = this.#hooks.get(origin.by) as Hooks
+    try {
+      for (let index = 0; index < before.length; index++) {
+        const waiting = before[index]?.(exchange)
+        if (waiting !== undefined) yield* waiting
+      }
+      exchange.answer = yield* dispatch(this.#parts, exchange, this.#serve)
+      for (let index = 0; index < after.length; index++) {
+        const waiting = after[index]?.(exchange)
+        if (waiting !== undefined) yield* waiting
+      }
+      const { answer, marks } = exchange
+      if (origin.by === 'http' && answer !== undefined)
+        yield* deliver(this.#parts.ctx, origin.request, answer, this.#parts.loaded.protobuf, marks, origin.stream)
+      return answer
+    } catch (error) {
+      return this.#refuse(exchange, error)
+    } finally {
+      for (const hook of end) hook(exchange)
+    }
+  }
+
+  #refuse({ origin, incoming, marks }: Exchange, error: unknown): Answer {
+    const { ctx, loaded } = this.#parts
+    const isSeatless = error instanceof TooManyRequests
+    const answer: Answer =
+      isSeatless && origin.by === 'http'
+        ? { reply: error.reply, warnings: [], form: 'forwarded' }
+        : { reply: errorReply(ctx, error), warnings: [] }
+    if (!isSeatless || origin.by !== 'message') incoming.audited?.answers(answer.reply)
+    if (origin.by !== 'http') return answer
+    if (origin.stream.hasBegun) origin.stream.abort()
+    else respond(ctx, origin.request, answer, loaded.protobuf, marks)
+    return answer
+  }
+}

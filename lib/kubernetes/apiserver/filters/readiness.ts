@@ -1,0 +1,38 @@
+// Readiness: holds a request over HTTP until the server has what its answer depends on. Components have the default roles at once, and speak JSON.
+
+import type { HttpRequest } from '../../../io/http/index.js'
+import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
+import { mastersGroup } from '../authentication/user.js'
+import type { ServerContext } from '../context/context.js'
+import { mentionsProtobuf } from '../request/negotiation.js'
+import { loadProtobuf, type ProtobufForm } from '../request/protobuf/protobuf.js'
+import { type Feed, freshTimeoutMs } from '../storage/watch-cache/feed.js'
+import type { Filter } from './filter.js'
+
+/** What a server gets only after it has begun to listen. */
+export interface Loaded {
+  /** What every cluster has is in the store. */
+  hasBegun: boolean
+  hasRoles: boolean
+  protobuf: ProtobufForm | undefined
+}
+
+const rolesPath = '/apis/rbac.authorization.k8s.io/'
+const pauseMs = 10
+const pausesMax = 300
+
+export function readiness({ ctx, feed, loaded }: { ctx: ServerContext; feed: Feed; loaded: Loaded }): Filter {
+  function* wait({ path, client, headers }: HttpRequest): Flow<void> {
+    const needsRoles = /^\/apis?\//.test(path) && client?.organizations.includes(mastersGroup) !== true
+    if (!feed.ready && needsRoles) yield* ask(ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
+    // Only a client that looks at the roles of a new cluster waits until they are written.
+    for (let tries = 0; !loaded.hasRoles && tries < pausesMax && path.startsWith(rolesPath); tries++) yield* sleep('real', pauseMs)
+    if (mentionsProtobuf(headers)) loaded.protobuf ??= yield* loadProtobuf(ctx)
+  }
+  return {
+    before({ origin, incoming }) {
+      const isReady = feed.ready && loaded.hasRoles && (loaded.protobuf !== undefined || !mentionsProtobuf(incoming.headers))
+      if (!isReady && origin.by === 'http') return wait(origin.request)
+    }
+  }
+}

@@ -1,0 +1,87 @@
+// Streams: serves what goes on for a while: a watch or a log, over HTTP or by message, and what is relayed to another server.
+
+import type { HttpRequest } from '../../../io/http/index.js'
+import { credit, type Flow, type Sink } from '../../../runtime/actor/index.js'
+import { type Aggregating, relayRemote } from '../aggregation/forwarding.js'
+import type { FlowControl } from '../flowcontrol/flow-control.js'
+import { jsonType, protobufType } from '../request/negotiation.js'
+import { respond } from '../request/replies.js'
+import { type RoutedCall, type SubresourceRegistry, wayOf } from '../subresources/handlers.js'
+import { relay } from '../subresources/kubelets.js'
+import type { LogChannel } from '../subresources/logs.js'
+import type { Broadcast } from '../verbs/broadcast.js'
+import { type Channel, watch } from '../verbs/watching.js'
+import type { Exchange, Origin } from './filter.js'
+import { type Measuring, measuredStay } from './metrics.js'
+
+export interface Streaming extends Measuring {
+  readonly registry: SubresourceRegistry
+  readonly aggregation: Aggregating
+  readonly broadcast: Broadcast
+  readonly flowControl: FlowControl
+}
+
+export function* stream(parts: Streaming, exchange: Exchange): Flow<undefined> {
+  const { registry } = parts
+  const { origin, incoming, response } = exchange
+  if (origin.by === 'http' && (response === 'relay' || response === 'connection'))
+    return void (yield* relayed(parts, exchange, origin.request))
+  const call = exchange.call as RoutedCall
+  const joined = (): void => parts.flowControl.leave(exchange.seat)
+  const channel =
+    origin.by === 'http' ? httpChannel(parts.ctx.self, exchange, origin, joined) : messageChannel(exchange, origin as ByWatch, joined)
+  const { handler } = call
+  const stay =
+    handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(registry, parts.broadcast, call, channel)
+  yield* measuredStay(parts, incoming, call, stay)
+  if (origin.by === 'http') origin.stream.end()
+}
+
+function* relayed(parts: Streaming, { incoming, call, remote, marks }: Exchange, request: HttpRequest): Flow<void> {
+  const findWay = call && wayOf(call, incoming)
+  if (call !== undefined && findWay !== undefined) {
+    const way = yield* findWay(parts.registry, call, incoming)
+    incoming.audited?.begins(101)
+    yield* measuredStay(parts, incoming, call, relay(parts.registry, incoming, request.id, way))
+  } else if (remote !== undefined) {
+    const { reply, isSent } = yield* relayRemote(parts.aggregation, remote, incoming, request.id, marks)
+    incoming.audited?.answers(reply)
+    if (!isSent) respond(parts.ctx, request, { reply, warnings: [], form: 'forwarded' }, undefined, marks)
+  }
+}
+
+type ByHttp = Extract<Origin, { by: 'http' }>
+type ByWatch = Extract<Origin, { by: 'watch' }>
+
+function httpChannel(
+  self: string,
+  { incoming, call, response, marks }: Exchange,
+  origin: ByHttp,
+  joined: () => void
+): Channel & LogChannel {
+  const { request, stream } = origin
+  const contentType = response === 'log' ? 'text/plain' : call?.accepted.form === 'protobuf' ? `${protobufType};stream=watch` : jsonType
+  const text = `GET ${incoming.url} by ${incoming.agent.split(/[/\s]/)[0] || 'somebody'} (${request.id})`
+  const begin = (status = 200): void => {
+    incoming.audited?.begins(status)
+    stream.begin({ status, contentType }, call?.warnings ?? [], marks)
+  }
+  return { asked: { from: `${self}:http`, text }, listener: { id: request.id }, begin, joined, tell: stream.tell, send: stream.send }
+}
+
+/** The stream is opened when it is first used: until then the request can be refused. */
+function messageChannel({ incoming }: Exchange, { from, open }: ByWatch, joined: () => void): Channel & LogChannel {
+  let opened: Sink<Uint8Array> | undefined
+  const listener = {
+    get sink() {
+      opened ??= open()
+      return opened
+    }
+  }
+  function* send(bytes: Uint8Array): Flow<boolean> {
+    while (!listener.sink.push(bytes)) if (!(yield* credit(listener.sink))) return false
+    return true
+  }
+  const asked = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
+  return { asked, listener, begin: () => void listener.sink, joined, tell: bytes => listener.sink.push(bytes), send }
+}
