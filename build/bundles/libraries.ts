@@ -17,7 +17,6 @@ interface Library {
 const modules: readonly Library[] = [{ name: 'just-bash', file: 'libraries/just-bash.js' }]
 // They are CommonJS, and piscina looks for `worker.js` beside itself.
 const commonJs: readonly Library[] = [
-  { name: '@grpc/grpc-js', file: 'libraries/commonjs/grpc-js.js' },
   { name: 'piscina', file: 'libraries/commonjs/piscina.js' },
   { name: 'yaml', file: 'libraries/commonjs/yaml.js', isLate: true },
   { name: 'ws', file: 'libraries/commonjs/ws.js' }
@@ -33,7 +32,7 @@ const lateOfNode: ReadonlySet<string> = new Set(
  * What the simulated shell could load and never does: SQLite, a JavaScript engine and two compressions that need native code. A command
  * that asks for one of them says that it is absent.
  */
-const absent = ['sql.js', 'quickjs-emscripten', '@mongodb-js/zstd', 'node-liblzma', '@grpc/proto-loader', '@napi-rs/nice']
+const absent = ['sql.js', 'quickjs-emscripten', '@mongodb-js/zstd', 'node-liblzma', '@napi-rs/nice']
 
 const common = {
   bundle: true,

@@ -81,9 +81,10 @@ const realForms: Record<string, Folder> = {
   ...nodePort('dns', 'network sockets sockets/node'),
   ...nodePort('http', 'network sockets', ['ws'], 'parts body-queue idle-gc exchange upgrade-offer http2 streams'),
   ...nodePort('grpc', 'network'),
-  ...nodePort('grpc-client', '', ['@grpc/grpc-js']),
-  ...nodePort('grpc-health', 'network grpc'),
-  ...nodePort('local-grpc', 'grpc')
+  'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
+  ...nodePort('grpc-client', 'grpc grpc/client'),
+  ...nodePort('grpc-health', 'grpc/client network grpc'),
+  ...nodePort('local-grpc', 'grpc grpc/client')
 }
 
 const ports = [...base, ...Object.keys(protocols)]

@@ -1,6 +1,6 @@
 // HealthCheck: the two messages of grpc.health.v1, in protobuf, that a health check sends and gets. Pure.
 
-import { frameHeaderBytes, writeFrameHeader } from '../../io/grpc/index.js'
+import { frameOf } from '../../io/grpc/index.js'
 
 export const healthMethod = '/grpc.health.v1.Health/Check'
 
@@ -26,9 +26,4 @@ export function serviceOf(message: Uint8Array): string {
 }
 
 /** HealthCheckResponse: `ServingStatus status = 1`, 1 for SERVING and 2 for NOT_SERVING. */
-export function healthFrame(isServing: boolean): Uint8Array {
-  const frame = new Uint8Array(frameHeaderBytes + 2)
-  frame.set([8, isServing ? 1 : 2], frameHeaderBytes)
-  writeFrameHeader(frame)
-  return frame
-}
+export const healthFrame = (isServing: boolean): Uint8Array => frameOf([8, isServing ? 1 : 2])

@@ -4,8 +4,8 @@ export {
   type GrpcClientProtocol,
   type GrpcConnectionState,
   type GrpcConnectOptions,
+  type GrpcUnaryCall,
   grpcCallsMax,
   grpcClientPort,
-  grpcStreamMessagesMax,
   grpcStreamsMax
 } from './protocol.js'

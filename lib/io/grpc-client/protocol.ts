@@ -25,7 +25,7 @@ export interface GrpcClientProtocol {
   state(): readonly { readonly endpoint: string; readonly state: GrpcConnectionState }[]
 }
 
-export type GrpcConnectionState = 'idle' | 'connecting' | 'ready' | 'failing' | 'closed'
+export type GrpcConnectionState = 'idle' | 'connecting' | 'ready' | 'failing'
 
 export interface GrpcConnectOptions {
   /** `http://host:port` or `https://host:port`. */
@@ -56,5 +56,3 @@ export interface GrpcStreamCall {
 /** Of one port, under way; over it calls are refused as `overloaded`. */
 export const grpcCallsMax = 4096
 export const grpcStreamsMax = 256
-/** What a stream holds that its owner has not taken; over it the server is made to wait. */
-export const grpcStreamMessagesMax = 64

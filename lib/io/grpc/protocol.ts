@@ -81,15 +81,10 @@ export const grpcCodes = {
   unauthenticated: 16
 } as const
 
-export const frameHeaderBytes = 5
+/** `deadlineExceeded` of 4. */
+export const grpcCodeName = (code: number): string | undefined => Object.keys(grpcCodes)[code]
+
 export const bufferedMessageBytesMax = 4 << 20
 
-/** Writes the header of a message that stands in `bytes` from `frameHeaderBytes` on. */
-export function writeFrameHeader(bytes: Uint8Array): void {
-  const length = bytes.length - frameHeaderBytes
-  bytes[0] = 0
-  bytes[1] = length >>> 24
-  bytes[2] = length >>> 16
-  bytes[3] = length >>> 8
-  bytes[4] = length
-}
+/** What a client holds of a stream that its owner has not taken; over it the server is made to wait. */
+export const grpcStreamMessagesMax = 64

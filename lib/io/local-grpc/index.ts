@@ -1,10 +1,3 @@
 // local-grpc: the port that speaks gRPC over Unix sockets.
 
-export {
-  type LocalGrpcCall,
-  type LocalGrpcProtocol,
-  type LocalSocket,
-  localAnswerBytesMax,
-  localGrpcPort,
-  localMessagesMax
-} from './protocol.js'
+export { type LocalGrpcCall, type LocalGrpcProtocol, type LocalSocket, localAnswerBytesMax, localGrpcPort } from './protocol.js'

@@ -30,7 +30,5 @@ export interface LocalGrpcCall {
   readonly timeoutMs: number
 }
 
-/** Messages that may wait for who follows. */
-export const localMessagesMax = 64
 /** As gRPC has it by default. */
 export const localAnswerBytesMax = 4 << 20

@@ -1,11 +1,11 @@
-// grpc-health: the real implementation, on node:http2, which is loaded for the first check. See lib/io/grpc-health/protocol.ts.
+// grpc-health: the real implementation: a connection for each check, dialled as the cluster's sockets are.
 
-import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2'
 import type { Socket } from 'node:net'
 import { type Actor, type AnyActor, type Later, machineOf, type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
-import { frameHeaderBytes, grpcCodes, writeFrameHeader } from '../../grpc/index.js'
+import { Channel, type Ending } from '../../grpc/client/index.js'
+import { grpcCodes } from '../../grpc/index.js'
 import { Network } from '../../network/index.js'
 import { type GrpcHealthAnswer, type GrpcHealthProtocol, type GrpcHealthQuery, grpcChecksMax } from '../index.js'
 
@@ -37,7 +37,7 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
             post('checked', { later, outcome })
           }
           if (error !== undefined) done(refuse('unreachable', error.message))
-          else void check(socket, query, Math.max(1, deadlineMs - performance.now()), done)
+          else check(socket, query, Math.max(1, deadlineMs - performance.now()), done)
         })
         sockets.add(socket)
         return later
@@ -52,81 +52,26 @@ export const loadGrpcHealth: PortLoader = async () => services => (owner, post) 
   return port as unknown as AnyActor
 }
 
-async function check(
-  socket: Socket,
-  { address, port, service }: GrpcHealthQuery,
-  timeoutMs: number,
-  done: (outcome: GrpcHealthAnswer | Refusal) => void
-): Promise<void> {
-  const timer = setTimeout(() => done(refuse('timeout', 'no answer')), timeoutMs)
-  const finish = (outcome: GrpcHealthAnswer | Refusal): void => {
-    clearTimeout(timer)
-    done(outcome)
-  }
-  const { connect } = await import('node:http2')
-  const session: ClientHttp2Session = connect(`http://${joinHostPort(address, port)}`, { createConnection: () => socket })
-  session.on('error', error => finish(refuse('unreachable', error.message)))
-  const stream = session.request({
-    ':method': 'POST',
-    ':path': method,
-    'content-type': 'application/grpc',
-    'user-agent': 'kube-probe/1.34',
-    te: 'trailers',
-    'grpc-timeout': `${Math.ceil(timeoutMs)}m`
-  })
-  const chunks: Buffer[] = []
-  let bytes = 0
-  let headers: IncomingHttpHeaders = {}
-  stream.on('response', head => {
-    headers = head
-  })
-  stream.on('trailers', trailers => {
-    headers = { ...headers, ...trailers }
-  })
-  stream.on('data', (chunk: Buffer) => {
-    bytes += chunk.length
-    if (bytes <= answerBytesMax) chunks.push(chunk)
-    else stream.close()
-  })
-  stream.on('error', error => finish(refuse('unreachable', error.message)))
-  stream.on('close', () => finish(answerOf(headers, Buffer.concat(chunks))))
-  stream.end(framed(service))
+function check(socket: Socket, query: GrpcHealthQuery, timeoutMs: number, done: (outcome: GrpcHealthAnswer | Refusal) => void): void {
+  const channel = new Channel(`http://${joinHostPort(query.address, query.port)}`, () => socket)
+  const request = { method, message: requestOf(query.service), answerBytesMax, timeoutMs, metadata: { 'user-agent': 'kube-probe/1.34' } }
+  channel.unary(request, (ending, answer) => done(outcomeOf(ending, answer)))
 }
 
 /** HealthCheckRequest: `string service = 1`. */
-function framed(service: string): Uint8Array {
+function requestOf(service: string): Uint8Array {
   const name = Buffer.from(service)
   const length: number[] = []
-  for (let rest = name.length; length.length === 0 || rest > 0; rest = Math.floor(rest / 128))
-    length.push((rest % 128) + (rest > 127 ? 128 : 0))
-  const field = name.length === 0 ? [] : [10, ...length]
-  const frame = new Uint8Array(frameHeaderBytes + field.length + name.length)
-  frame.set(field, frameHeaderBytes)
-  frame.set(name, frameHeaderBytes + field.length)
-  writeFrameHeader(frame)
-  return frame
+  for (let rest = name.length; rest > 0; rest >>>= 7) length.push((rest & 127) + (rest > 127 ? 128 : 0))
+  return name.length === 0 ? name : Buffer.concat([Buffer.of(10, ...length), name])
 }
 
-/** The status is in the trailers, or in the head of an answer that has nothing else. */
-function answerOf(headers: IncomingHttpHeaders, body: Buffer): GrpcHealthAnswer {
-  const code = headers['grpc-status']
-  const text = headers['grpc-message']
-  if (code === undefined) {
-    // As grpc-go reads the status of HTTP where gRPC's is missing: 404 is a method that is not there.
-    const http = headers[':status']
-    const unexpected = `unexpected HTTP status code received from server: ${http}`
-    return { code: Number(http) === 404 ? grpcCodes.unimplemented : grpcCodes.unknown, text: unexpected, status: 0 }
-  }
-  return { code: Number(code), text: text === undefined ? '' : plain(String(text)), status: statusOf(body.subarray(frameHeaderBytes)) }
-}
-
-/** HealthCheckResponse: `ServingStatus status = 1`. What is not there is 0. */
-const statusOf = (message: Uint8Array): number => (message[0] === 8 ? (message[1] ?? 0) : 0)
-
-function plain(encoded: string): string {
-  try {
-    return decodeURIComponent(encoded)
-  } catch {
-    return encoded
-  }
+/** `answer` is a HealthCheckResponse: `ServingStatus status = 1`. What is not there is 0. */
+function outcomeOf({ by, code, text, httpStatus }: Ending, answer: Uint8Array | undefined): GrpcHealthAnswer | Refusal {
+  if (by === 'server') return { code, text, status: answer?.[0] === 8 ? (answer[1] ?? 0) : 0 }
+  if (code === grpcCodes.deadlineExceeded) return refuse('timeout', 'no answer')
+  if (httpStatus === undefined) return refuse('unreachable', text)
+  // As grpc-go reads the status of HTTP where gRPC's is missing: 404 is a method that is not there.
+  const unexpected = `unexpected HTTP status code received from server: ${httpStatus}`
+  return { code: httpStatus === 404 ? grpcCodes.unimplemented : grpcCodes.unknown, text: unexpected, status: 0 }
 }

@@ -1,9 +1,9 @@
-// Call: one gRPC call on its HTTP/2 stream: framing, the deadline, the status in the trailers.
+// Call: one gRPC call on its HTTP/2 stream: its messages, the deadline, the status in the trailers.
 //
 // https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md is what it follows. It knows nothing of its owner.
 
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from 'node:http2'
-import { bufferedMessageBytesMax, frameHeaderBytes, grpcCodes } from '../index.js'
+import { bufferedMessageBytesMax, FrameReader, grpcCodes } from '../index.js'
 import { spareError } from './spared-error.js'
 
 export interface CallEvents {
@@ -28,9 +28,7 @@ export class Call {
   stalled = false
   readonly stream: ServerHttp2Stream
   readonly #events: CallEvents
-  readonly #messageBytesMax: number
-  #chunks: Uint8Array[] = []
-  #bytes = 0
+  readonly #reader: FrameReader
   #began = false
   #trailers: Record<string, string> = okTrailers
   #deadline: NodeJS.Timeout | undefined
@@ -41,7 +39,7 @@ export class Call {
     this.timeoutMs = timeoutOf(headers['grpc-timeout'] as string | undefined)
     this.stream = stream
     this.#events = events
-    this.#messageBytesMax = messageBytesMax
+    this.#reader = new FrameReader(messageBytesMax)
     stream.on('error', () => undefined) // `close` follows.
     stream.on('close', () => {
       spareError(stream)
@@ -112,7 +110,6 @@ export class Call {
     if (this.over) return false
     this.over = true
     if (this.#deadline !== undefined) clearTimeout(this.#deadline)
-    this.#chunks = []
     return !this.stream.destroyed && !this.stream.closed
   }
 
@@ -153,59 +150,16 @@ export class Call {
 
   #ended(): void {
     if (this.over) return
-    if (this.#bytes > 0) return this.#end(grpcCodes.internal, 'the stream ended within a message')
+    if (this.#reader.isWithinMessage) return this.#end(grpcCodes.internal, 'the stream ended within a message')
     this.#events.halfClosed(this)
   }
 
   #received(chunk: Uint8Array): void {
     if (this.over) return
-    let bytes = chunk
-    if (this.#bytes > 0) {
-      // Joined only once a whole message is there: a large one comes in many chunks.
-      this.#chunks.push(chunk)
-      this.#bytes += chunk.length
-      if (this.#bytes < this.#bytesWanted()) return
-      bytes = Buffer.concat(this.#chunks)
-      this.#chunks = []
-      this.#bytes = 0
-    }
-    let at = 0
-    while (bytes.length - at >= frameHeaderBytes) {
-      const length = lengthAt(bytes, at)
-      const fault = this.#fault(bytes[at] as number, length)
-      if (fault !== undefined) return this.#end(...fault)
-      if (bytes.length - at - frameHeaderBytes < length) break
-      at += frameHeaderBytes
-      this.#events.message(this, bytes.subarray(at, at + length))
-      at += length
-      if (this.over) return
-    }
-    if (at === bytes.length) return
-    this.#chunks = [bytes.subarray(at)]
-    this.#bytes = bytes.length - at
-  }
-
-  /** How many bytes the first message that waits takes. */
-  #bytesWanted(): number {
-    const first = this.#chunks[0] as Uint8Array
-    if (first.length >= frameHeaderBytes) return frameHeaderBytes + lengthAt(first, 0)
-    if (this.#bytes < frameHeaderBytes) return frameHeaderBytes
-    this.#chunks = [Buffer.concat(this.#chunks)]
-    return frameHeaderBytes + lengthAt(this.#chunks[0] as Uint8Array, 0)
-  }
-
-  // Texts as grpc-go's, which clients of etcd see.
-  #fault(compressed: number, length: number): readonly [number, string] | undefined {
-    if (length > this.#messageBytesMax)
-      return [grpcCodes.resourceExhausted, `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})`]
-    if (compressed === 0) return undefined
-    if (compressed === 1) return [grpcCodes.unimplemented, 'grpc: Decompressor is not installed for grpc-encoding']
-    return [grpcCodes.internal, `grpc: received unexpected payload format ${compressed}`]
+    const fault = this.#reader.read(chunk, message => this.over || this.#events.message(this, message))
+    if (fault !== undefined) this.#end(fault.code, fault.text)
   }
 }
-
-const lengthAt = (bytes: Uint8Array, at: number): number =>
-  (bytes[at + 1] as number) * 0x1000000 + (((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 8) | (bytes[at + 4] as number))
 
 const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1000, m: 1, u: 1e-3, n: 1e-6 }
 

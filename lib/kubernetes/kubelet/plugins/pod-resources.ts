@@ -2,7 +2,7 @@
 // `pod-resources/kubelet.sock`). Processors and memory are nobody's own here, as with upstream's default policies.
 
 import type { FoldersProtocol } from '../../../io/folders/index.js'
-import { frameHeaderBytes, type GrpcCall, type GrpcProtocol, grpcCodes, writeFrameHeader } from '../../../io/grpc/index.js'
+import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../io/grpc/index.js'
 import { ask, type Flow, type Ref } from '../../../runtime/actor/index.js'
 import { Codec } from '../../../runtime/protobuf/index.js'
 import type { ClientContext } from '../../client/index.js'
@@ -81,11 +81,7 @@ export class PodResources {
     const known = Object.values(podResourcesMethods).find(({ path }) => path === method)
     if (known === undefined) return false
     const answer = (body: object): void => {
-      const bytes = podResourcesCodec.encode(known.answer, body)
-      const frame = new Uint8Array(frameHeaderBytes + bytes.length)
-      frame.set(bytes, frameHeaderBytes)
-      writeFrameHeader(frame)
-      ctx.tell(server, 'respond', { id, frame })
+      ctx.tell(server, 'respond', { id, frame: frameOf(podResourcesCodec.encode(known.answer, body)) })
     }
     if (known === podResourcesMethods.list)
       answer({

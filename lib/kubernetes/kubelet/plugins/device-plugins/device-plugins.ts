@@ -4,7 +4,7 @@
 // Guarantee: a device is one pod's at a time, also for the kubelet's next life: what was given stands in a file.
 
 import type { FoldersProtocol } from '../../../../io/folders/index.js'
-import { frameHeaderBytes, type GrpcCall, type GrpcProtocol, grpcCodes, writeFrameHeader } from '../../../../io/grpc/index.js'
+import { frameOf, type GrpcCall, type GrpcProtocol, grpcCodes } from '../../../../io/grpc/index.js'
 import type { LocalGrpcProtocol } from '../../../../io/local-grpc/index.js'
 import type { TextFilesProtocol } from '../../../../io/text-files/index.js'
 import { ask, type Flow, open, type Ref, type Running, sleep } from '../../../../runtime/actor/index.js'
@@ -99,9 +99,7 @@ export class DevicePlugins implements PluginHandler {
     const fault = faultOf(its, resource)
     if (fault !== '') return ctx.tell(server, 'finish', { id, code: grpcCodes.unknown, text: fault })
     this.#connect(resource, `${root}/device-plugins/${endpoint}`, options)
-    const frame = new Uint8Array(frameHeaderBytes)
-    writeFrameHeader(frame)
-    ctx.tell(server, 'respond', { id, frame })
+    ctx.tell(server, 'respond', { id, frame: frameOf([]) })
   }
 
   *register({ name, endpoint }: Plugin, versions: readonly string[]): Flow<string> {

@@ -1,0 +1,119 @@
+// Call: one gRPC call of a client: its messages, its deadline and how it ended. It ends exactly once, and nothing of it is sent twice.
+
+import { type ClientHttp2Session, type ClientHttp2Stream, constants, type IncomingHttpHeaders } from 'node:http2'
+import { percentDecoded } from '../../../runtime/std/index.js'
+import { FrameReader, frameOf, type GrpcStatus, grpcCodes } from '../index.js'
+
+export interface CallRequest {
+  readonly method: string
+  readonly message: Uint8Array
+  readonly answerBytesMax: number
+  readonly metadata?: Readonly<Record<string, string>>
+  /** It counts from now, also while there is no connection. Absent: the call has no deadline. */
+  readonly timeoutMs?: number
+  /** More messages may follow by `send`. */
+  readonly staysOpen?: true
+  /** Where no connection can be made, it is tried until the deadline, as with Go's `WaitForReady`. */
+  readonly waitsForReady?: true
+}
+
+export interface Listener {
+  message(message: Uint8Array): void
+  ended(ending: Ending): void
+}
+
+export interface Ending extends GrpcStatus {
+  /** `client`: its deadline passed, it was cancelled, or the answer cannot be read. `connection`: it ended without a status. */
+  readonly by: 'server' | 'client' | 'connection'
+  readonly wasSent: boolean
+  readonly httpStatus: number | undefined
+}
+
+const timeoutMsMax = 99_999_999 // The header has eight digits.
+
+export class Call {
+  readonly request: CallRequest
+  isOver = false
+  readonly #listener: Listener
+  readonly #unsent: Uint8Array[]
+  readonly #deadlineMs: number
+  readonly #timer: NodeJS.Timeout | undefined
+  #stream: ClientHttp2Stream | undefined
+  #httpStatus: number | undefined
+
+  constructor(request: CallRequest, listener: Listener) {
+    const { message, timeoutMs = Number.POSITIVE_INFINITY } = request
+    this.request = request
+    this.#listener = listener
+    this.#unsent = [message]
+    this.#deadlineMs = performance.now() + timeoutMs
+    if (timeoutMs > timeoutMsMax) return
+    this.#timer = setTimeout(() => this.#end('client', grpcCodes.deadlineExceeded, 'context deadline exceeded'), Math.max(0, timeoutMs))
+  }
+
+  /** Returns the id of its stream. */
+  start(session: ClientHttp2Session): number {
+    const { method, metadata, staysOpen } = this.request
+    const timeout = this.#timer && { 'grpc-timeout': `${Math.max(1, Math.ceil(this.#deadlineMs - performance.now()))}m` }
+    const head = { ':method': 'POST', ':path': method, 'content-type': 'application/grpc', te: 'trailers', ...metadata, ...timeout }
+    const stream = session.request(head)
+    this.#stream = stream
+    this.#read(stream)
+    for (const message of this.#unsent.splice(0)) this.send(message)
+    if (!staysOpen) stream.end()
+    return stream.id ?? 0
+  }
+
+  send(message: Uint8Array): void {
+    if (this.isOver) return
+    if (this.#stream === undefined) this.#unsent.push(message)
+    else this.#stream.write(frameOf(message))
+  }
+
+  /** While it does not read, HTTP/2's windows make the server wait. */
+  setReading(isReading: boolean): void {
+    if (isReading) this.#stream?.resume()
+    else this.#stream?.pause()
+  }
+
+  cancel(): void {
+    this.#end('client', grpcCodes.cancelled, 'context canceled')
+  }
+
+  lose(reason: string): void {
+    this.#end('connection', grpcCodes.unavailable, reason)
+  }
+
+  #read(stream: ClientHttp2Stream): void {
+    const reader = new FrameReader(this.request.answerBytesMax)
+    let last: IncomingHttpHeaders = {} // The status is in the trailers, or in the head of an answer that has nothing else.
+    stream.on('response', head => {
+      last = head
+      this.#httpStatus = head[':status']
+    })
+    stream.on('trailers', trailers => (last = trailers))
+    stream.on('data', (chunk: Uint8Array) => {
+      const fault = this.isOver || this.#httpStatus !== 200 ? undefined : reader.read(chunk, this.#listener.message)
+      if (fault !== undefined) this.#end('client', fault.code, fault.text)
+    })
+    const ended = (): void => {
+      const { 'grpc-status': code, 'grpc-message': text = '' } = last
+      if (code === undefined) this.lose('Connection dropped')
+      else this.#end('server', Number(code), percentDecoded(String(text)) ?? String(text))
+    }
+    stream.on('end', ended) // It follows the last message, however late that is read.
+    stream.on('error', () => undefined) // `close` follows.
+    // A stream that broke may hold messages which nobody has read: a status of before must not pass that off as a good end.
+    stream.on('close', () => (last['grpc-status'] === '0' && stream.readableLength > 0 ? this.lose('Connection dropped') : ended()))
+  }
+
+  #end(by: Ending['by'], code: number, text: string): void {
+    if (this.isOver) return
+    this.isOver = true
+    clearTimeout(this.#timer)
+    const stream = this.#stream
+    if (by !== 'server' || this.request.staysOpen)
+      stream?.resume().close(by === 'server' ? constants.NGHTTP2_NO_ERROR : constants.NGHTTP2_CANCEL)
+    this.#listener.ended({ by, code, text, wasSent: stream !== undefined, httpStatus: this.#httpStatus })
+  }
+}

@@ -1,0 +1,111 @@
+// Channel: the connection to one gRPC server, made when a call needs it, and again when it broke. It carries calls once the server has
+// sent its settings: of a call that failed before, it is known that the server has not seen it.
+
+import { type ClientHttp2Session, connect } from 'node:http2'
+import type { Socket } from 'node:net'
+import { Call, type CallRequest, type Ending, type Listener } from './call.js'
+
+interface Connection {
+  readonly session: ClientHttp2Session
+  /** Calls that wait for it; undefined once it is ready. */
+  waiting: Set<Call> | undefined
+}
+
+const retryMs = 50
+// Pings find a server that fell silent. etcd takes them for an attack if they come closer than 5 s, or while no call is under way.
+const pingEveryMs = 10_000
+const pingTimeoutMs = 5_000
+const streamIdMax = 2 ** 30 // A connection that has used up its 31 bits carries no more calls.
+
+export class Channel {
+  state: 'idle' | 'connecting' | 'ready' | 'failing' = 'idle'
+  /** How many are under way. */
+  calls = 0
+  readonly #origin: string
+  readonly #dial: () => Socket
+  readonly #pings: boolean
+  #connection: Connection | undefined
+
+  /** `origin`: `http://host:port`, as requests name the server. */
+  constructor(origin: string, dial: () => Socket, { pings = false } = {}) {
+    this.#origin = origin
+    this.#dial = dial
+    this.#pings = pings
+  }
+
+  call(request: CallRequest, { message, ended }: Listener): Call {
+    this.calls++
+    const call: Call = new Call(request, {
+      message,
+      ended: ending => {
+        this.calls--
+        this.#connection?.waiting?.delete(call)
+        ended(ending)
+      }
+    })
+    this.#place(call)
+    return call
+  }
+
+  /** `answer` is undefined unless the server sent exactly one message. */
+  unary(request: CallRequest, done: (ending: Ending, answer: Uint8Array | undefined) => void): void {
+    let answer: Uint8Array | undefined
+    let count = 0
+    this.call(request, { message: one => (answer = ++count === 1 ? one : undefined), ended: ending => done(ending, answer) })
+  }
+
+  /** Calls that were sent go on, unless it is to end `now`. The next call makes a new connection. */
+  disconnect({ now = false } = {}): void {
+    if (now) this.#connection?.session.destroy()
+    else this.#connection?.session.close()
+  }
+
+  #place(call: Call): void {
+    if (call.isOver) return
+    const known = this.#connection
+    const { session, waiting } = known === undefined || known.session.closed || known.session.destroyed ? this.#connect() : known
+    if (waiting !== undefined) waiting.add(call)
+    else if (call.start(session) > streamIdMax) session.close()
+  }
+
+  #connect(): Connection {
+    const socket = this.#dial()
+    // Node's own limit of 10 MB a connection would refuse calls while large ones are under way.
+    const session = connect(this.#origin, { createConnection: () => socket, maxSessionMemory: Number.MAX_SAFE_INTEGER })
+    const connection: Connection = { session, waiting: new Set() }
+    let reason: string | undefined
+    session.unref()
+    const fail = (error: Error & { errors?: readonly Error[] }): void => {
+      reason ??= (error.errors?.[0] ?? error).message.trim() // A name with several addresses fails with an error for each.
+      socket.destroy()
+    }
+    session.on('error', fail)
+    socket.on('error', fail) // Where a server refuses our certificate, Node's session tells nothing, and leaves the socket open.
+    session.once('remoteSettings', () => {
+      const { waiting = [] } = connection
+      connection.waiting = undefined
+      if (this.#connection === connection) this.state = 'ready'
+      if (this.#pings) this.#keepAlive(session, socket)
+      for (const call of waiting) this.#place(call)
+    })
+    socket.once('close', () => {
+      if (this.#connection === connection) this.state = connection.waiting === undefined ? 'idle' : 'failing'
+      for (const call of connection.waiting ?? []) {
+        if (call.request.waitsForReady) setTimeout(() => this.#place(call), retryMs)
+        else call.lose(reason ?? 'the server closed the connection')
+      }
+    })
+    this.state = 'connecting'
+    this.#connection = connection
+    return connection
+  }
+
+  #keepAlive(session: ClientHttp2Session, socket: Socket): void {
+    const timer = setInterval(() => {
+      if (this.calls === 0 || session.destroyed) return
+      const late = setTimeout(() => socket.destroy(), pingTimeoutMs).unref()
+      session.ping(() => clearTimeout(late))
+    }, pingEveryMs).unref()
+    socket.once('close', () => clearInterval(timer))
+  }
+}

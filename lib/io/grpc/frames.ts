@@ -1,0 +1,81 @@
+// Frames: how gRPC's messages stand in a stream: a byte that says whether it is compressed, four of length, and the message.
+//
+// https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md is what it follows.
+
+import { concatBytes } from '../../runtime/std/index.js'
+import { type GrpcStatus, grpcCodes } from './protocol.js'
+
+export const frameHeaderBytes = 5
+
+/** Writes the header of a message that stands in `bytes` from `frameHeaderBytes` on. */
+export function writeFrameHeader(bytes: Uint8Array): void {
+  const length = bytes.length - frameHeaderBytes
+  bytes[0] = 0
+  bytes[1] = length >>> 24
+  bytes[2] = length >>> 16
+  bytes[3] = length >>> 8
+  bytes[4] = length
+}
+
+export function frameOf(message: ArrayLike<number>): Uint8Array {
+  const frame = new Uint8Array(frameHeaderBytes + message.length)
+  frame.set(message, frameHeaderBytes)
+  writeFrameHeader(frame)
+  return frame
+}
+
+/** Cuts the chunks of a stream into messages, for servers and clients. */
+export class FrameReader {
+  readonly #messageBytesMax: number
+  #chunks: Uint8Array[] = []
+  #bytes = 0
+  #bytesWanted = 0
+
+  constructor(messageBytesMax: number) {
+    this.#messageBytesMax = messageBytesMax
+  }
+
+  get isWithinMessage(): boolean {
+    return this.#bytes > 0
+  }
+
+  /** Hands over each message that is whole now. A status says why the stream cannot be read on. */
+  read(chunk: Uint8Array, take: (message: Uint8Array) => void): GrpcStatus | undefined {
+    let bytes = chunk
+    if (this.#bytes > 0) {
+      // Chunks are joined only once a whole message is there: a large one comes in many.
+      this.#chunks.push(chunk)
+      this.#bytes += chunk.length
+      if (this.#bytes < this.#bytesWanted) return undefined
+      bytes = concatBytes(this.#chunks)
+      this.#chunks = []
+    }
+    let at = 0
+    for (this.#bytesWanted = frameHeaderBytes; bytes.length - at >= frameHeaderBytes; ) {
+      const length = lengthAt(bytes, at)
+      const fault = this.#fault(bytes[at] as number, length)
+      if (fault !== undefined) return fault
+      if (bytes.length - at - frameHeaderBytes < length) {
+        this.#bytesWanted += length
+        break
+      }
+      take(bytes.subarray(at + frameHeaderBytes, at + frameHeaderBytes + length))
+      at += frameHeaderBytes + length
+    }
+    this.#bytes = bytes.length - at
+    if (this.#bytes > 0) this.#chunks.push(bytes.subarray(at))
+    return undefined
+  }
+
+  // The texts are grpc-go's, which clients of etcd know.
+  #fault(compressed: number, length: number): GrpcStatus | undefined {
+    if (length > this.#messageBytesMax)
+      return { code: grpcCodes.resourceExhausted, text: `grpc: received message larger than max (${length} vs. ${this.#messageBytesMax})` }
+    if (compressed === 0) return undefined
+    if (compressed === 1) return { code: grpcCodes.unimplemented, text: 'grpc: Decompressor is not installed for grpc-encoding' }
+    return { code: grpcCodes.internal, text: `grpc: received unexpected payload format ${compressed}` }
+  }
+}
+
+const lengthAt = (bytes: Uint8Array, at: number): number =>
+  (bytes[at + 1] as number) * 0x1000000 + (((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 8) | (bytes[at + 4] as number))
