@@ -69,13 +69,12 @@ async function opened(browser: Browser, address: string): Promise<Opening> {
   return times
 }
 
-/** Compressed: the document with all that it names, and what the first election needs. The rest of the cluster comes meanwhile. */
+/** Compressed: the document with all that it names, and what shows the first election. The actors come meanwhile. */
 async function bytesOf(address: string): Promise<number> {
   const load = async (name: string): Promise<string> => (await fetch(address + name)).text()
   const named = (text: string, form: RegExp): string[] => [...text.matchAll(form)].map(([, name = '']) => name)
   const [document, world] = [await load(''), await load('world.js')]
-  const [first = ''] = /^importScripts\(.*\)$/m.exec(world) ?? []
-  const files = [...named(document, /(?:src|href)="([\w-]+\.\w+)"/g), ...named(first, /"([\w-]+\.js)"/g)]
+  const files = [...named(document, /(?:src|href)="([\w-]+\.\w+)"/g), ...named(world, /(?:from|import)"\.\/(part-\w+\.js)"/g)]
   const texts = [document, world, ...(await Promise.all(files.map(load)))]
   return texts.reduce((sum, text) => sum + gzipSync(text).length, 0)
 }

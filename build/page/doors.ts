@@ -13,8 +13,8 @@ export const doors: Plugin = {
 }
 
 /** The text of a module that names files instead of doors. */
-export function behindDoors(path: string, text = readFileSync(path, 'utf8')): string {
-  return text.replace(
+function behindDoors(path: string): string {
+  return readFileSync(path, 'utf8').replace(
     /^import \{([^}]+)\} from '(\.[^']*\/index\.js)';$/gm,
     (line, names: string, door: string) => behind(path, names, door) ?? line
   )

@@ -1,12 +1,12 @@
 // Page: what browsers load, in `dist/resources/page`: the document, its style and its script; `world.js`, in which a cluster plays in the tab;
 // `sim.js`, which does that with the workloads and checkers of `kabuki sim`; and parts that they share or load later. Nothing is from elsewhere.
 
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { doors } from './doors.js'
-import { buildWorlds } from './world.js'
+import { recordOpening } from './opening.js'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../../', import.meta.url))
@@ -16,6 +16,9 @@ const common = {
   bundle: true,
   minify: true,
   format: 'esm',
+  splitting: true,
+  chunkNames: 'part-[hash]',
+  plugins: [doors] as [typeof doors],
   platform: 'browser',
   target: 'es2022',
   metafile: true,
@@ -34,17 +37,24 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
       { in: `${root}lib/page/web/main.js`, out: 'page' },
       { in: join(web, 'theme.css'), out: 'page' }
     ],
-    outdir,
-    splitting: true,
-    chunkNames: 'part-[hash]',
-    plugins: [doors]
+    outdir
   })
   const parts = partsOf(metafile)
   writeFileSync(join(outdir, 'index.html'), withParts(readFileSync(join(web, 'index.html'), 'utf8'), parts))
   for (const name of ['page.js', ...parts]) compileAtOnce(join(outdir, name))
   const schemas = `${root}resources/schemas.json`
-  if (existsSync(schemas)) copyFileSync(schemas, join(outdir, 'schemas.json'))
-  return [metafile, await buildWorlds(outdir, common)]
+  copyFileSync(schemas, join(outdir, 'schemas.json'))
+  // The workers are built apart from the page: parts shared with them would make the page load what only they need.
+  const workers = await build({
+    ...common,
+    entryPoints: [
+      { in: `${root}lib/simulation/web/world-worker.js`, out: 'world' },
+      { in: `${root}lib/simulation/web/sim-worker.js`, out: 'sim' }
+    ],
+    outdir,
+    define: { 'import.meta.opening': JSON.stringify(await recordOpening(schemas)) }
+  })
+  return [metafile, workers.metafile]
 }
 
 /** Of the page's script: what it needs before it runs. */

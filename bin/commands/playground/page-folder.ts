@@ -71,9 +71,7 @@ export async function serveFolder(folder: ReadonlyMap<string, Content>, port: nu
     const name = pathname === '/' ? index : pathname.slice(1)
     const content = folder.get(name)
     if (content === undefined) return refuse(response, 404, 'there is no such file')
-    // A part is first fetched, and then asked for again by who needs it.
-    const kept = part.test(name) ? { 'cache-control': 'max-age=60' } : {}
-    response.writeHead(200, { ...guards, ...kept, 'content-type': types[path.extname(name)] ?? 'application/octet-stream' })
+    response.writeHead(200, { ...guards, 'content-type': types[path.extname(name)] ?? 'application/octet-stream' })
     if (method === 'HEAD') response.end()
     else if ('text' in content) response.end(content.text)
     else

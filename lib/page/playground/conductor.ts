@@ -8,7 +8,7 @@ import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, sentenceOf } from '../actions/index.js'
 import type { Answer } from '../manifests/index.js'
 import type { Cue } from './cue.js'
-import { Pacing } from './pacing.js'
+import { frameMs, Pacing } from './pacing.js'
 import { type PlannedAction, Playground, type PlaygroundCast } from './playground.js'
 
 export interface Audience {
@@ -26,6 +26,13 @@ export interface Piece {
   readonly seed: number
   readonly deeds: readonly PlannedAction[]
   readonly at?: Cue
+}
+
+/** What the audience was told for one picture of a piece in which nobody does anything. */
+export interface Frame {
+  readonly speed?: number
+  readonly records: readonly TraceRecord[]
+  readonly nowUs: number
 }
 
 interface Question {
@@ -129,6 +136,14 @@ export class Conductor {
       return !pending.done
     })
     this.#tell(isCatchingUp)
+  }
+
+  /** Plays so many frames at once, the same on every machine: the build records them, and a browser that has shown those goes on from there. */
+  skip(frames: number): void {
+    for (let frame = 0; frame < frames; frame++) {
+      this.advance(frameMs, () => false)
+      this.taken()
+    }
   }
 
   #catchUp(goal: Cue, isLate: () => boolean): void {

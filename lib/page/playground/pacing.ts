@@ -5,6 +5,9 @@ import { machineOf } from '../../runtime/actor/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 
+/** The time between two pictures. */
+export const frameMs = 16
+
 /** Between two store members being up and one of them leading lie four milliseconds. */
 const firstElection = 0.001
 const laterElection = 0.002

@@ -8,4 +8,4 @@ export interface Started {
 const started = globalThis as Started
 const { source } = document.documentElement.dataset
 const plays = source === 'playground' && !location.search.includes('trace=') && !location.hash.startsWith('#sim=')
-if (plays && !('world' in started)) started.world = new Worker(new URL('world.js', document.baseURI))
+if (plays && !('world' in started)) started.world = new Worker(new URL('world.js', document.baseURI), { type: 'module' })

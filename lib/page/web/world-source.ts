@@ -151,7 +151,7 @@ function simSource({ sim, view, spanUs, atUs }: SimLink): Source {
   }
 }
 
-const workerOf = (file: string): Worker => new Worker(new URL(file, document.baseURI))
+const workerOf = (file: string): Worker => new Worker(new URL(file, document.baseURI), { type: 'module' })
 
 /** For the first who asks. Who comes too late to start it finds that it was asked for. */
 function worldStarted(): Worker | undefined {

@@ -1,12 +1,23 @@
 // World worker: the thread in which a playground plays, so that the page stays smooth.
+//
+// The actors are loaded by `import()`. Meanwhile the usual piece is shown as the build recorded it; the cluster then goes on from the last
+// frame that was shown, so it makes no difference to a run when they come.
 
-import type { FromWorld, ToWorld, WorkerScope } from '../../page/playground/index.js'
-import { Conductor, type Piece, playgroundShape } from '../../page/playground/index.js'
+import {
+  Conductor,
+  type Frame,
+  type FromWorld,
+  frameMs,
+  type Piece,
+  playgroundShape,
+  seedDefault,
+  type ToWorld,
+  type WorkerScope
+} from '../../page/playground/index.js'
 import { loadCast, machinesOf } from './world-cast.js'
 
 const scope = self as unknown as WorkerScope<ToWorld, FromWorld>
 
-const frameMs = 16
 const turnMsMax = 40 // Then the page is told, and asked.
 const passedMsMax = 100 // A tab that was asleep goes on where it stood.
 
@@ -14,14 +25,30 @@ let turn = 0
 let conductor: Conductor | undefined
 
 async function begin(piece: Piece): Promise<void> {
-  const cast = { ...(await loadCast()), machines: machinesOf(playgroundShape) }
+  const isUsual = piece.seed === seedDefault && piece.deeds.length === 0 && piece.at === undefined
+  const frames = isUsual ? (import.meta as unknown as { readonly opening: readonly Frame[] }).opening : []
+  let shown = 0
+  const showing = setInterval(() => {
+    const frame = frames[shown]
+    // Time stands still from the moment at which somebody wants something, until the cluster is there to do it.
+    if (frame === undefined || early.some(({ type }) => type !== 'taken')) return
+    shown++
+    if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
+    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, turn })
+  }, frameMs)
+  const cast = { ...(await loadCast().finally(() => clearInterval(showing))), machines: machinesOf(playgroundShape) }
+  let isKnown = false
+  const tell = (message: FromWorld): void => void (isKnown || scope.postMessage(message))
   conductor = new Conductor(cast, piece, {
-    batch: (records, nowUs) => scope.postMessage({ type: 'batch', records, nowUs, turn }),
-    paced: speed => scope.postMessage({ type: 'paced', speed }),
-    told: text => scope.postMessage({ type: 'told', text }),
-    did: deeds => scope.postMessage({ type: 'did', deeds }),
-    answered: (id, answer) => scope.postMessage({ type: 'answered', id, answer })
+    batch: (records, nowUs) => tell({ type: 'batch', records, nowUs, turn }),
+    paced: speed => tell({ type: 'paced', speed }),
+    told: text => tell({ type: 'told', text }),
+    did: deeds => tell({ type: 'did', deeds }),
+    answered: (id, answer) => tell({ type: 'answered', id, answer })
   })
+  isKnown = true
+  conductor.skip(shown)
+  isKnown = false
   for (const message of early.splice(0)) take(conductor, message)
   play(conductor, performance.now())
 }

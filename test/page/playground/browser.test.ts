@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
-import { Conductor } from '../../../lib/page/playground/index.js'
+import { Conductor, type Piece } from '../../../lib/page/playground/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
@@ -26,8 +26,7 @@ t.test('little is loaded until a cluster plays', async t => {
   const reached = (name: string, found: Set<string>): Set<string> => {
     if (found.has(name)) return found
     found.add(name)
-    const needed =
-      /^importScripts\((.*)\)$/m.exec(textOf(name))?.[1] ?? (textOf(name).match(/(?:from|import)"\.\/part-\w+\.js"/g) ?? []).join()
+    const needed = (textOf(name).match(/(?:from|import)"\.\/part-\w+\.js"/g) ?? []).join()
     for (const [other] of needed.matchAll(/part-\w+\.js/g)) reached(other, found)
     return found
   }
@@ -35,15 +34,14 @@ t.test('little is loaded until a cluster plays', async t => {
     Math.round([...names].reduce((sum, name) => sum + gzipSync(textOf(name)).length, 0) / 1000)
   const page = reached('page.js', new Set(['index.html', 'page.css', 'start.js']))
   for (const name of page) if (name.startsWith('part-')) t.match(textOf('index.html'), name, 'the document names each part')
-  const all = reached('world.js', new Set(page)) // The rest comes while the stores elect their leader.
+  const all = reached('world.js', new Set(page)) // The actors come while the recorded election is shown.
   t.comment(`compressed: ${kilobytes(page)} kB for the page, ${kilobytes(all)} kB with the cluster`)
   t.ok(kilobytes(page) <= 80)
   t.ok(kilobytes(all) <= 200)
 })
 
-// Parts of it come later: that must make no difference.
-t.test('what is built for browsers tells the same as its sources', async t => {
-  const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { deed: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
+/** All that the sources tell until the moment of the piece is there. */
+function playSources(piece: Piece): readonly TraceRecord[] {
   const told: TraceRecord[] = []
   let isThere = false
   const audience = {
@@ -58,12 +56,25 @@ t.test('what is built for browsers tells the same as its sources', async t => {
     conductor.advance(0, () => false)
     conductor.taken()
   }
-  const built = await playBuilt(piece, textOf)
+  return told
+}
+
+t.test('what is built for browsers tells the same as its sources', async t => {
+  const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { deed: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
+  const told = playSources(piece)
+  const built = await playBuilt(piece, piece.at.atUs)
   t.ok(built.length > 1_000, 'a cluster played')
   // One by one: where they differ first is what one wants to know.
   const different = told.findIndex((record, at) => JSON.stringify(record) !== JSON.stringify(built[at]))
   t.equal(different, -1, `${JSON.stringify(told[different])} became ${JSON.stringify(built[different])}`)
   t.equal(built.length, told.length)
+})
+
+t.test('the cluster goes on from the recorded opening, with nothing missing and nothing twice', async t => {
+  const told = playSources({ seed: 7, deeds: [], at: { atUs: 60_000 } })
+  const built = await playBuilt({ seed: 7, deeds: [] }, 60_000, 30)
+  t.ok(told.length > 50, 'it is beyond the election')
+  t.equal(JSON.stringify(built.slice(0, told.length)), JSON.stringify(told))
 })
 
 t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {

@@ -1,51 +1,44 @@
-// Built world: the script in which a cluster plays in browsers, run here, with what a browser's worker would give it.
+// Built world: the script in which a cluster plays in browsers, run in a thread here, with what a browser's worker would give it.
 
-import { basename } from 'node:path'
-import { createContext, runInContext } from 'node:vm'
+import { Worker } from 'node:worker_threads'
 import type { Piece } from '../../../lib/page/playground/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 
 interface FromWorld {
   readonly type: string
   readonly records?: readonly TraceRecord[]
+  readonly nowUs?: number
   readonly reason?: string
 }
 
-/** All that it tells until the moment of the piece is there. `textOf`: a file of the page. */
-export function playBuilt(piece: Piece, textOf: (name: string) => string): Promise<readonly TraceRecord[]> {
+/** The schemas are held back until the test lets them come, as by a slow network. */
+const scope = `
+  const { parentPort, workerData } = require('node:worker_threads')
+  const allowed = new Promise(resolve => parentPort.on('message', data => (data === 'arrive' ? resolve() : undefined)))
+  globalThis.self = globalThis
+  globalThis.postMessage = message => parentPort.postMessage(message)
+  globalThis.fetch = url => allowed.then(() => ({ ok: true, arrayBuffer: async () => require('node:fs').readFileSync(url) }))
+  import(workerData).then(() => {
+    parentPort.on('message', data => data === 'arrive' || onmessage({ data }))
+    parentPort.postMessage({ type: 'loaded' })
+  })`
+
+/** All that it tells until `untilUs`. The cluster's code is there after `lateBatches` batches; from then on time goes at its real pace. */
+export async function playBuilt(piece: Piece, untilUs: number, lateBatches = 0): Promise<readonly TraceRecord[]> {
+  const worker = new Worker(scope, { eval: true, workerData: new URL('../../../resources/page/world.js', import.meta.url).href })
   const told: TraceRecord[] = []
-  const asked = (url: unknown): Uint8Array => Uint8Array.from(Buffer.from(textOf(basename(String(url)))))
-  return new Promise((resolve, reject) => {
-    const end = (): void => {
-      scope.setTimeout = () => 0 // Else it plays on.
-      resolve(told)
-    }
-    const scope = {
-      ...{ atob, btoa, performance, structuredClone, TextDecoder, TextEncoder, Uint8Array, URL },
-      setTimeout: setTimeout as (...all: never[]) => unknown,
-      location: { href: 'http://here/world.js' },
-      onmessage: (_event: { readonly data: unknown }): void => undefined,
-      fetch: async () => ({ ok: false }), // What is not there yet is asked for when it is needed.
-      XMLHttpRequest: class {
-        readonly status = 200
-        response: Uint8Array | undefined
-        open(_method: string, url: URL): void {
-          this.response = asked(url)
-        }
-        send(): void {}
-      },
-      importScripts: (...names: readonly string[]) => {
-        for (const name of names) runInContext(textOf(name), context, { filename: name })
-      },
-      postMessage({ type, records = [], reason }: FromWorld): void {
-        told.push(...records)
-        if (type === 'batch') setTimeout(() => scope.onmessage({ data: { type: 'taken' } }))
-        if (type === 'did') setTimeout(end) // The last batch follows in the same turn.
-        if (type === 'failed') reject(new Error(reason))
-      }
-    }
-    const context = createContext(Object.assign(scope, { self: scope }))
-    scope.importScripts('world.js')
-    scope.onmessage({ data: { type: 'play', piece } })
+  let batches = 0
+  const played = new Promise<readonly TraceRecord[]>((resolve, reject) => {
+    worker.on('error', reject).on('message', ({ type, records = [], nowUs = 0, reason }: FromWorld) => {
+      told.push(...records)
+      if (type === 'failed') return reject(new Error(reason))
+      if (nowUs >= untilUs) return resolve([...told])
+      if (type !== 'loaded' && type !== 'batch') return
+      worker.postMessage(type === 'batch' ? { type: 'taken' } : { type: 'play', piece })
+      if (batches++ !== lateBatches) return
+      if (piece.at === undefined) worker.postMessage({ type: 'setSpeed', speed: 1 })
+      worker.postMessage('arrive')
+    })
   })
+  return played.finally(() => worker.terminate())
 }
