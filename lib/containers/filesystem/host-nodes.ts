@@ -153,7 +153,7 @@ export class HostFile extends HostNode implements FileNode {
   }
 }
 
-export class HostLink extends HostNode implements LinkNode {
+class HostLink extends HostNode implements LinkNode {
   readonly kind = 'link'
 
   get target(): string {

@@ -38,14 +38,13 @@ export {
   type Image,
   isFlow,
   type Process,
-  type Program,
   type ProgramRequest,
   type Running,
   responseOf,
   runningOf,
   type Usage
 } from './program.js'
-export { formatImage, type ImageReference, parseImage } from './reference.js'
+export { parseImage } from './reference.js'
 
 export const images: readonly Image[] = [
   nginx,

@@ -29,7 +29,7 @@ function begin(process: Process): Running {
 }
 
 /** So many digits, the last one rounded. Machin: pi = 16 arctan(1/5) - 4 arctan(1/239). */
-export function pi(digits: number): string {
+function pi(digits: number): string {
   const guard = 10
   const one = 10n ** BigInt(digits + guard)
   const arctan = (inverse: bigint): bigint => {

@@ -1,3 +1,3 @@
-// simulated: the runtime whose containers are timers and do nothing.
+// simulated: the runtime whose containers are nothing but their status, for nodes by the thousand.
 
 export { SimulatedRuntime } from './runtime.js'

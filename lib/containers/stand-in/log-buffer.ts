@@ -18,11 +18,11 @@ export interface LogQuery {
 }
 
 export const logBytesMax = 1 << 20
-export const lineBytesMax = 16 << 10
+const lineBytesMax = 16 << 10
 
 const overheadBytes = 48 // Of keeping a line.
 /** What upstream's kubelet leaves of a log on its node's disk: 5 files of 10 MiB. */
-export const logFilesBytesMax = 50 << 20
+const logFilesBytesMax = 50 << 20
 const lineHeadBytes = 41 // What CRI runtimes write beside a line's text: its time, stream and tag, and a newline.
 
 export class LogBuffer {

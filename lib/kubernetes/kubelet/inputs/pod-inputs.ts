@@ -94,5 +94,5 @@ export function* requestToken(
 }
 
 /** Upstream's token manager: it is renewed after four fifths of its life, or a day, and not with all others at once. */
-export const freshMs = (seconds: number, random: () => number): number =>
+const freshMs = (seconds: number, random: () => number): number =>
   Math.min(seconds * 800, tokenAgeMsMax) - Math.floor(random() * renewalSpreadMs)

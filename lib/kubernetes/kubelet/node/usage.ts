@@ -13,7 +13,7 @@ export const cpuAnnotation = 'kabuki.dev/cpu-usage'
 export const memoryAnnotation = 'kabuki.dev/memory-usage'
 
 export const pageBytes = 4_096
-export const noWork: Work = { cpuCores: 0, memoryBytes: 0 }
+const noWork: Work = { cpuCores: 0, memoryBytes: 0 }
 const idle = { cpuCores: 0.001, memoryBytes: 8 << 20 } // And up to ten times that.
 /** Of the node itself, beside its pods. */
 const ownCores = 0.05

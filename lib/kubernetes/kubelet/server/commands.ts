@@ -37,10 +37,7 @@ export const exec = converse('exec')
 export const attach = converse('attach')
 
 /** `NAMESPACE/POD[/UID]/CONTAINER` */
-export function findContainer(
-  { workers }: Pick<KubeletSurroundings, 'workers'>,
-  rest: Asked['rest']
-): { readonly id: string } | KubeletAnswer {
+function findContainer({ workers }: Pick<KubeletSurroundings, 'workers'>, rest: Asked['rest']): { readonly id: string } | KubeletAnswer {
   const container = rest.at(-1) ?? ''
   const worker = findPod({ workers }, rest.slice(0, -1))
   if ('status' in worker) return worker

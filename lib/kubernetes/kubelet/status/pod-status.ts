@@ -125,7 +125,7 @@ function stateOf(run: ContainerRun, count: number): ContainerState {
 
 // Phase --------------------------------------------------------------------------------------------------
 
-export function phaseOf(pod: Pod, init: readonly ContainerStatus[], main: readonly ContainerStatus[], over: boolean): string {
+function phaseOf(pod: Pod, init: readonly ContainerStatus[], main: readonly ContainerStatus[], over: boolean): string {
   const count = { running: 0, waiting: 0, stopped: 0, succeeded: 0 }
   for (const { state, lastState } of main) {
     const ended = state?.terminated ?? (state?.waiting === undefined ? undefined : lastState?.terminated)

@@ -26,7 +26,7 @@ const redirectionForms = {
   bash: /(\d+|\{[A-Za-z_]\w*\})?(<<<|<<-|<<|<>|<&|>&|>>|>\||[<>](?!\())|()(&>>|&>)/y,
   ash: /(\d+)?(<<-|<<|<>|<&|>&|>>|>\||[<>](?!\())|()(&>)/y
 }
-export const unaryOperator = /^-[abcdefghkLnNOGprsStuvwxzo]$/
+const unaryOperator = /^-[abcdefghkLnNOGprsStuvwxzo]$/
 
 interface PendingDocument {
   readonly redirection: Redirection

@@ -45,7 +45,7 @@ export interface Rule {
 
 const keywords = /^(BEGIN|END|function|if|else|while|for|do|break|continue|next|nextfile|exit|return|delete|in|print|printf|getline)$/
 const tokenForm = /"(?:[^"\\\n]|\\.)*"|(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?|\w+|\+\+|--|&&|\|\||>>|!~|\*\*|[-+*/%^<>=!]=|./sy
-export const builtinFunctions =
+const builtinFunctions =
   /^(length|substr|index|split|sub|gsub|match|sprintf|int|sqrt|exp|log|sin|cos|atan2|rand|srand|tolower|toupper|system|close|fflush|systime|strftime)$/
 const isName = (token: string): boolean => /^[A-Za-z_]/.test(token) && !keywords.test(token)
 const isPlace = ({ kind }: Expression): boolean => kind === 'variable' || kind === 'field' || kind === 'element'
