@@ -141,7 +141,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/apiserver': {
     imports: [...ports, 'lib/runtime/protobuf', 'lib/store/storage', ...api, ...of('kubernetes', 'network openapi cel yaml')],
     types: ['lib/kubernetes/client'], // The protocol of the API by message.
-    packages: ['sorted-btree']
+    packages: ['sorted-btree'],
+    parts: [
+      ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
+      ...['crd', 'apply', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
+      ...['options', 'assembly']
+    ]
   },
   'lib/kubernetes/scheduler': {
     imports: component,
