@@ -12,6 +12,7 @@ import { StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
 import { bodyBytesMax, PageServer, Witness } from '../lib/page/live/index.js'
 import { type Actor, ask, type Context, type Flow, type Later, type Ref, sleep } from '../lib/runtime/actor/index.js'
+import type { ActionRecord } from '../lib/runtime/trace/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { SupervisorProtocol } from './supervisor.js'
@@ -21,17 +22,11 @@ export interface DashboardProtocol extends HttpOwner {
   place(): SocketAddress
   /** Whoever comes with that word is led to the page, once. */
   expect(visitor: { readonly ticket: string }): void
-  done(deed: DoneDeed): void
+  done(action: DoneAction): void
 }
 
 /** Somebody did that to the cluster, so long ago. */
-interface DoneDeed {
-  readonly deed: string
-  readonly text: string
-  readonly targets: readonly string[]
-  readonly isHarm: boolean
-  readonly agoMs: number
-}
+type DoneAction = Omit<ActionRecord, 'what' | 'atUs'> & { readonly agoMs: number }
 
 export interface DashboardArgs {
   /** The first part of the path of whoever may see it. */
@@ -69,7 +64,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, State, 'look'> =
     const state: State = { witness, server, place: undefined, waiting: [] }
     witness.look()
     ctx.run(listen(ctx, state))
-    ctx.run(learnDeeds(ctx, state, args.controlSocket))
+    ctx.run(learnActions(ctx, state, args.controlSocket))
     return state
   },
   on: {
@@ -80,7 +75,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, State, 'look'> =
       return later
     },
     expect: (_ctx, { server }, { ticket }) => server.expect(ticket),
-    done: (_ctx, { witness }, deed) => tell(witness, deed),
+    done: (_ctx, { witness }, action) => tell(witness, action),
     httpRequest: (_ctx, { server }, request) => server.request(request),
     httpClosed: (_ctx, { server }, { id }) => server.gone(id),
     httpStalled: () => undefined // Every piece waits until it is taken.
@@ -98,16 +93,16 @@ function* listen(ctx: Context<DashboardProtocol, 'look'>, state: State): Flow<vo
   ctx.show({ ready: true, pages: 0 })
 }
 
-function tell(witness: Witness, { agoMs, ...deed }: DoneDeed): void {
-  witness.tell([{ what: 'deed', atUs: Math.max(0, witness.clock.nowUs() - Math.round(agoMs * 1000)), ...deed }])
+function tell(witness: Witness, { agoMs, ...action }: DoneAction): void {
+  witness.tell([{ what: 'deed', atUs: Math.max(0, witness.clock.nowUs() - Math.round(agoMs * 1000)), ...action }])
 }
 
 /** What was done before it ran. */
-function* learnDeeds(ctx: Context<DashboardProtocol, 'look'>, { witness }: State, socket: string): Flow<void> {
+function* learnActions(ctx: Context<DashboardProtocol, 'look'>, { witness }: State, socket: string): Flow<void> {
   while (!witness.hasLooked) yield* sleep('real', waitMs)
   const call = { socket, method: 'deeds', params: {}, timeoutMs: controlTimeoutMs }
   const answer = yield* ask(ctx.port(controlPort), controlTimeoutMs, 'request', call)
-  if (answer.ok) for (const deed of answer.value as readonly DoneDeed[]) tell(witness, deed)
+  if (answer.ok) for (const action of answer.value as readonly DoneAction[]) tell(witness, action)
 }
 
 function* storesPlaced(supervisor: Ref<SupervisorProtocol>): Flow<readonly StoreRef[]> {

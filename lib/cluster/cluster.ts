@@ -71,7 +71,7 @@ export class Cluster {
   readonly chaos: Chaos
   readonly nodeFaults: NodeFaults
   readonly plan: ClusterPlan
-  readonly deeds = new ActionLog()
+  readonly actions = new ActionLog()
   /** What `reset` goes back to. */
   remembered: Remembered | undefined
   readonly startedMs = performance.now()

@@ -246,7 +246,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'shell module images stand-in simulated'),
       'lib/page/live',
       'lib/plan'
-    ]
+    ],
+    types: ['lib/runtime/trace']
   },
   'lib/simulation/node': { imports: ['lib/runtime/threads', 'lib/proof/chaos', 'lib/plan', 'actors'], node: true },
   // Runs in browsers' workers.
@@ -264,7 +265,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/page/actions',
       'lib/plan'
     ],
-    types: ['lib/store/storage', ...of('kubernetes', 'apiserver kubelet proxy'), 'actors'],
+    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'apiserver kubelet proxy'), 'actors'],
     packages: ['nanoid'],
     node: true
   },

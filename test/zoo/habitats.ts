@@ -83,7 +83,7 @@ const small = {
 
 const deploying: ClusterRunPlan['mix'] = { deployment: 100, service: 0, own: 0, count: 0, share: 0, list: 0, get: 0 }
 
-const keeping: ClusterRunPlan['mix'] = { ...deploying, deployment: 0, upkeep: 100 }
+const keeping: ClusterRunPlan['mix'] = { ...deploying, deployment: 0, managed: 100 }
 
 /** Controllers far from an apiserver, over links that let messages overtake. */
 const behind: Partial<ClusterRunPlan> = {

@@ -33,7 +33,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
     case 'page':
       return openPage(cluster)
     case 'deeds':
-      return cluster.deeds.all()
+      return cluster.actions.all()
     case 'remember':
       cluster.remembered = await remember(cluster)
       return {}

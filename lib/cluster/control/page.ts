@@ -7,6 +7,7 @@ import type { DashboardProtocol, SupervisorProtocol } from '../../../actors/rost
 import { readAction, sentenceOf } from '../../page/actions/index.js'
 import { dashboard as dashboardAddress, rootSupervisor } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
+import type { ActionRecord } from '../../runtime/trace/index.js'
 import type { Cluster } from '../cluster.js'
 import type { ChaosParams } from '../faults/faults.js'
 import type { Pki } from '../pki/index.js'
@@ -42,15 +43,10 @@ export async function openPage({ runtime, pageUrl }: Cluster): Promise<Opened> {
   throw new Error(`the page is not served after ${startTimeoutMs / 1000} s: \`kabuki status --all\` says what became of ${dashboard}`)
 }
 
-interface Done {
-  readonly deed: string
-  readonly text: string
-  readonly targets: readonly string[]
-  readonly isHarm: boolean
-}
+type Done = Omit<ActionRecord, 'what' | 'atUs'>
 
-const deedsMax = 100
-/** Of what the page itself does not offer. */
+const actionsMax = 100
+/** Sentences for the faults that the page itself does not offer. */
 const nodeSentences: Partial<Record<ChaosParams['action'], (target?: string, other?: string) => string>> = {
   exhaust: (target, other) => `You take the last ${other} of ${target}`,
   shutdown: target => `You shut ${target} down`,
@@ -59,24 +55,24 @@ const nodeSentences: Partial<Record<ChaosParams['action'], (target?: string, oth
 
 /** What was done to a cluster on purpose, by whomever, so that everybody who looks sees it, also if they come later. */
 export class ActionLog {
-  readonly #deeds: { readonly done: Done; readonly beganMs: number }[] = []
+  readonly #actions: { readonly done: Done; readonly beganMs: number }[] = []
   #isAsked = false
 
   /** `beganMs`: by `performance.now()`. */
   add({ runtime }: Cluster, { action, targets, ...how }: ChaosParams, beganMs: number): void {
     const [target, other] = targets
-    const deed = readAction({ deed: action, target, other, ...how })
-    const text = typeof deed === 'string' ? nodeSentences[action]?.(target, other) : sentenceOf(deed)
+    const read = readAction({ deed: action, target, other, ...how })
+    const text = typeof read === 'string' ? nodeSentences[action]?.(target, other) : sentenceOf(read)
     if (text === undefined) return
     const done: Done = { deed: action, text, targets, isHarm: action !== 'heal' && action !== 'resume' }
-    this.#deeds.push({ done, beganMs })
-    if (this.#deeds.length > deedsMax) this.#deeds.shift()
+    this.#actions.push({ done, beganMs })
+    if (this.#actions.length > actionsMax) this.#actions.shift()
     if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', { ...done, agoMs: performance.now() - beganMs })
   }
 
   /** Whoever asks is told of the next ones when they happen. */
   all(): readonly (Done & { readonly agoMs: number })[] {
     this.#isAsked = true
-    return this.#deeds.map(({ done, beganMs }) => ({ ...done, agoMs: performance.now() - beganMs }))
+    return this.#actions.map(({ done, beganMs }) => ({ ...done, agoMs: performance.now() - beganMs }))
   }
 }

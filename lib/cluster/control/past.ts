@@ -99,18 +99,18 @@ function changeOf({ type, kv: { key, modRevision: revision, value } }: StoreEven
   return type === 'delete' ? { key, revision } : { key, revision, value }
 }
 
-const sealedHead = 'k8s:enc:'
-const isSealed = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, sealedHead.length)) === sealedHead
+const encryptedHead = 'k8s:enc:'
+const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedHead.length)) === encryptedHead
 
 /** As text. What is encrypted in the store an apiserver decrypts. */
 async function revealed({ runtime }: Cluster, { changes, ...reply }: Changes): Promise<PastReply> {
-  const sealed = changes.filter(isSealed)
+  const encrypted = changes.filter(isEncrypted)
   const values = new Map(changes.map(change => [change, change.value]))
-  if (sealed.length > 0) {
-    const asked = sealed.map(({ key, value }) => ({ key, value: value as Uint8Array }))
+  if (encrypted.length > 0) {
+    const asked = encrypted.map(({ key, value }) => ({ key, value: value as Uint8Array }))
     const answer = await runtime.call(apiserver, askMs, 'reveal', asked)
     if (!answer.ok) throw new Error(`what is encrypted cannot be judged: ${answer.error.detail}`)
-    for (const [index, change] of sealed.entries()) {
+    for (const [index, change] of encrypted.entries()) {
       const value = answer.value[index]
       if (value === undefined || value === null) throw new Error(`${change.key} cannot be decrypted: what became of it cannot be judged`)
       values.set(change, value)

@@ -1,4 +1,4 @@
-// Store control: what a running cluster answers to `kabuki store save`: a snapshot of its store, part by part.
+// Store snapshot: what a running cluster answers to `kabuki store save`: a snapshot of its store, part by part.
 
 import type { Ref } from '../../runtime/actor/index.js'
 import type { StoreMemberProtocol } from '../../store/member/index.js'

@@ -36,7 +36,7 @@ export async function injectFault(cluster: Cluster, params: ChaosParams): Promis
   const beganMs = performance.now()
   refuseForm(params)
   const done = await broken(cluster, params)
-  cluster.deeds.add(cluster, params, beganMs)
+  cluster.actions.add(cluster, params, beganMs)
   return done
 }
 

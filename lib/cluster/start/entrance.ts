@@ -13,7 +13,7 @@ const patienceMs = 10_000
 const tellMs = 10_000
 
 export class Entrance {
-  /** Who has to wait for its turn: nodes that share a thread. */
+  /** The nodes that wait to be started: those that share a thread. */
   readonly late: ReadonlySet<string>
   readonly #runtime: Runtime
   readonly #waiting: string[]

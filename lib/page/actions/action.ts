@@ -1,4 +1,6 @@
-// Deed: what somebody who looks at a cluster may do to it, as plain data: the same for one that plays in a tab and for one that runs.
+// Action: what somebody who looks at a cluster may do to it, as plain data: the same for one that plays in a tab and for one that runs.
+//
+// Its tag is spelled `deed`, as are the page's route, the list in a link and the record in a trace: those formats were released.
 
 export type Action =
   /** An actor, a thread or a machine. Without `stayDown` its supervisor brings it back. `power`: nobody is told, and what it had not saved is lost. */
@@ -22,7 +24,7 @@ type Fields = Readonly<Record<string, unknown>>
 const names = ['kill', 'pause', 'resume', 'cut', 'slow', 'heal', 'apply', 'remove'] as const
 const isName = (value: unknown): value is string => typeof value === 'string' && value !== '' && value.length <= nameLengthMax
 
-/** What came from elsewhere as a deed, or why it is none. */
+/** What came from elsewhere as an action, or why it is none. */
 export function readAction(value: unknown): Action | string {
   if (typeof value !== 'object' || value === null) return 'a deed is an object'
   const { deed, target, other, key, text, delayMs, power, stayDown } = value as Fields
@@ -55,25 +57,25 @@ const between = (target: string, other: string | undefined): string =>
   other === undefined ? `${target} and all others` : `${target} and ${other}`
 
 /** What was done, as a sentence to somebody who did it. */
-export function sentenceOf(deed: Action): string {
-  switch (deed.deed) {
+export function sentenceOf(action: Action): string {
+  switch (action.deed) {
     case 'kill':
-      return deed.power === true ? `You cut the power of ${deed.target}` : `You kill ${deed.target}`
+      return action.power === true ? `You cut the power of ${action.target}` : `You kill ${action.target}`
     case 'pause':
-      return `You pause ${deed.target}`
+      return `You pause ${action.target}`
     case 'resume':
-      return `You let ${deed.target} go on`
+      return `You let ${action.target} go on`
     case 'cut':
-      return deed.other === undefined
-        ? `You cut ${deed.target} off from all others`
-        : `You cut the link between ${between(deed.target, deed.other)}`
+      return action.other === undefined
+        ? `You cut ${action.target} off from all others`
+        : `You cut the link between ${between(action.target, action.other)}`
     case 'slow':
-      return `You slow the link between ${between(deed.target, deed.other)} by ${deed.delayMs} ms`
+      return `You slow the link between ${between(action.target, action.other)} by ${action.delayMs} ms`
     case 'heal':
-      return deed.target === undefined ? 'You heal everything' : `You heal the link between ${between(deed.target, deed.other)}`
+      return action.target === undefined ? 'You heal everything' : `You heal the link between ${between(action.target, action.other)}`
     case 'apply':
       return 'You apply objects'
     case 'remove':
-      return `You delete ${deed.key}`
+      return `You delete ${action.key}`
   }
 }

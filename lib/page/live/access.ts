@@ -1,4 +1,4 @@
-// Gate: who may ask the page's server for what.
+// Access: who may ask the page's server for what.
 //
 // The token is the first part of the path. So there is no cookie, and a page of somebody else's can neither send it nor find it out. Whoever does not
 // know it hears 401 and nothing else. With it, a request is refused that was made for another host (a foreign name that leads to this machine: DNS

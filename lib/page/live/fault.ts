@@ -1,4 +1,4 @@
-// Fault: a deed as the cluster's control socket takes it: what `kabuki chaos` asks for.
+// Fault: an action as the cluster's control socket takes it: what `kabuki chaos` asks for.
 
 import type { Action } from '../actions/index.js'
 
@@ -11,20 +11,20 @@ export interface Fault {
 }
 
 /** Undefined: it is about objects. */
-export function faultOf(deed: Action): Fault | undefined {
-  switch (deed.deed) {
+export function faultOf(action: Action): Fault | undefined {
+  switch (action.deed) {
     case 'kill': {
-      const { target, power = false, stayDown = false } = deed
+      const { target, power = false, stayDown = false } = action
       return { action: 'kill', targets: [target], power, stayDown }
     }
     case 'pause':
     case 'resume':
-      return { action: deed.deed, targets: [deed.target] }
+      return { action: action.deed, targets: [action.target] }
     case 'cut':
     case 'heal':
-      return { action: deed.deed, targets: namesOf(deed) }
+      return { action: action.deed, targets: namesOf(action) }
     case 'slow':
-      return { action: 'slow', targets: namesOf(deed), delayMs: deed.delayMs }
+      return { action: 'slow', targets: namesOf(action), delayMs: action.delayMs }
     default:
       return undefined
   }

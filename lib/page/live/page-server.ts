@@ -144,15 +144,15 @@ export class PageServer {
     this.#ctx.show({ ready: true, pages: this.#tellings.size })
   }
 
-  // Deeds ----------------------------------------------------------------------------------------------
+  // Actions ----------------------------------------------------------------------------------------------
 
   *#perform({ body, fault }: HttpRequest): Flow<Reply> {
     if (fault === 'too large') return sentence(413, `that is too much at once: up to ${bodyBytesMax >> 20} MiB`)
-    const deed = deedIn(body)
-    if (typeof deed === 'string') return sentence(400, deed)
-    const wanted = faultOf(deed)
+    const action = actionIn(body)
+    if (typeof action === 'string') return sentence(400, action)
+    const wanted = faultOf(action)
     if (wanted !== undefined) return yield* this.#wreak(wanted)
-    const { ok, text } = yield* this.#change(deed)
+    const { ok, text } = yield* this.#change(action)
     return sentence(ok ? 200 : 422, text)
   }
 
@@ -162,17 +162,17 @@ export class PageServer {
     return answer.ok ? sentence(200, (answer.value as { readonly done: string }).done) : sentence(409, answer.error.detail)
   }
 
-  *#change(deed: Action): Flow<{ readonly ok: boolean; readonly text: string }> {
-    const object = deed.deed === 'remove' ? yield* this.#witness.named(deed.key) : undefined
-    if (deed.deed === 'remove' && object === undefined) return { ok: false, text: `there is no ${deed.key}` }
+  *#change(action: Action): Flow<{ readonly ok: boolean; readonly text: string }> {
+    const object = action.deed === 'remove' ? yield* this.#witness.named(action.key) : undefined
+    if (action.deed === 'remove' && object === undefined) return { ok: false, text: `there is no ${action.key}` }
     const atUs = this.#witness.clock.nowUs()
-    this.#witness.tell([{ what: 'deed', atUs, deed: deed.deed, text: sentenceOf(deed), targets: [], isHarm: false }])
+    this.#witness.tell([{ what: 'deed', atUs, deed: action.deed, text: sentenceOf(action), targets: [], isHarm: false }])
     if (object !== undefined) return yield* removeObject(this.#api, object)
-    return yield* applyText(this.#api, deed.deed === 'apply' ? deed.text : '')
+    return yield* applyText(this.#api, action.deed === 'apply' ? action.text : '')
   }
 }
 
-function deedIn(body: Uint8Array): Action | string {
+function actionIn(body: Uint8Array): Action | string {
   try {
     return readAction(JSON.parse(decoder.decode(body)))
   } catch {

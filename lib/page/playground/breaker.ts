@@ -1,4 +1,4 @@
-// Breaker: what deeds come to in a simulated world: the same as `kabuki chaos` does to a cluster that runs.
+// Breaker: what actions come to in a simulated world: the same as `kabuki chaos` does to a cluster that runs.
 //
 // What is killed comes back by its supervisor, unless it is to stay down; a machine takes a while to start again. Meanwhile whoever asks it hears
 // at once that nobody is there, unless it has no power: then there is only silence.
@@ -35,19 +35,19 @@ export class Breaker {
   }
 
   /** Why it cannot be done, if it cannot. */
-  refusalOf(deed: Action): string | undefined {
-    if (deed.deed === 'apply' || deed.deed === 'remove') return undefined
-    const { target } = deed
-    const other = 'other' in deed ? deed.other : undefined
-    if (deed.deed === 'kill' || deed.deed === 'pause' || deed.deed === 'resume') {
-      const part = this.#partOf(deed.target)
-      if (part === undefined) return `There is no actor, thread or machine ${deed.target}.`
-      if (deed.deed === 'resume') return undefined
-      if (this.#starts.has(machineIn(deed.target))) return `${machineIn(deed.target)} is down already.`
-      if (part !== 'machine' && !this.#world.lives(deed.target) && !(deed.deed === 'kill' && deed.stayDown === true))
-        return `${deed.target} is down already.`
-      const isPower = deed.deed === 'kill' && deed.power === true
-      return isPower && part === 'actor' ? `${deed.target} has no power of its own: cut that of ${machineIn(deed.target)}.` : undefined
+  refusalOf(action: Action): string | undefined {
+    if (action.deed === 'apply' || action.deed === 'remove') return undefined
+    const { target } = action
+    const other = 'other' in action ? action.other : undefined
+    if (action.deed === 'kill' || action.deed === 'pause' || action.deed === 'resume') {
+      const part = this.#partOf(action.target)
+      if (part === undefined) return `There is no actor, thread or machine ${action.target}.`
+      if (action.deed === 'resume') return undefined
+      if (this.#starts.has(machineIn(action.target))) return `${machineIn(action.target)} is down already.`
+      if (part !== 'machine' && !this.#world.lives(action.target) && !(action.deed === 'kill' && action.stayDown === true))
+        return `${action.target} is down already.`
+      const isPower = action.deed === 'kill' && action.power === true
+      return isPower && part === 'actor' ? `${action.target} has no power of its own: cut that of ${machineIn(action.target)}.` : undefined
     }
     for (const name of [target, other])
       if (name !== undefined && !this.#isMachine(name)) return `There is no machine ${name}: ${this.#names().join(', ')}.`
@@ -55,24 +55,24 @@ export class Breaker {
   }
 
   /** Does it, and says what comes next. */
-  perform(deed: Harm): string {
-    switch (deed.deed) {
+  perform(action: Harm): string {
+    switch (action.deed) {
       case 'kill':
-        return this.#kill(deed.target, deed.power === true, deed.stayDown === true)
+        return this.#kill(action.target, action.power === true, action.stayDown === true)
       case 'pause':
-        inject(this.#world, faultOn('pause', this.#partOf(deed.target) ?? 'actor', deed.target))
-        return `${deed.target} stands still until you let it go on.`
+        inject(this.#world, faultOn('pause', this.#partOf(action.target) ?? 'actor', action.target))
+        return `${action.target} stands still until you let it go on.`
       case 'resume':
-        return this.#resume(deed.target)
+        return this.#resume(action.target)
       case 'cut':
-        for (const [from, to] of this.#ways(deed)) inject(this.#world, { fault: 'cut', from, to })
-        return `Nothing gets through between ${deed.target} and ${deed.other ?? 'all others'} until you heal it.`
+        for (const [from, to] of this.#ways(action)) inject(this.#world, { fault: 'cut', from, to })
+        return `Nothing gets through between ${action.target} and ${action.other ?? 'all others'} until you heal it.`
       case 'slow':
-        for (const [from, to] of this.#ways(deed))
-          inject(this.#world, { fault: 'slow', from, to, factor: this.#factor(from, to, deed.delayMs) })
-        return `What ${deed.target} and ${deed.other ?? 'all others'} tell each other takes ${deed.delayMs} ms longer.`
+        for (const [from, to] of this.#ways(action))
+          inject(this.#world, { fault: 'slow', from, to, factor: this.#factor(from, to, action.delayMs) })
+        return `What ${action.target} and ${action.other ?? 'all others'} tell each other takes ${action.delayMs} ms longer.`
       case 'heal':
-        return this.#heal(deed)
+        return this.#heal(action)
     }
   }
 

@@ -112,16 +112,16 @@ export class Conductor {
     this.#audience.did(deeds)
   }
 
-  perform(id: number, deed: Action): void {
-    if (this.#goal !== undefined) return void this.#wishes.push({ id, deed })
+  perform(id: number, action: Action): void {
+    if (this.#goal !== undefined) return void this.#wishes.push({ id, deed: action })
     const { length } = this.#playground.deeds
-    const pending = this.#playground.perform(deed)
+    const pending = this.#playground.perform(action)
     if (this.#playground.deeds.length > length) {
-      this.#pacing.did(this.nowUs, deed)
+      this.#pacing.did(this.nowUs, action)
       this.#audience.did([...this.#playground.deeds])
     }
     if (!pending.done && this.#pacing.speed === 0)
-      this.#audience.answered(id, { ok: true, text: `${sentenceOf(deed)}: it happens as time goes on.` })
+      this.#audience.answered(id, { ok: true, text: `${sentenceOf(action)}: it happens as time goes on.` })
     else this.#questions.push({ id, pending })
   }
 
@@ -163,7 +163,7 @@ export class Conductor {
     this.#knownUs = -1
     this.#goal = undefined
     this.#audience.did([...this.#playground.deeds, ...this.#playground.script])
-    for (const { id, deed } of this.#wishes.splice(0)) this.perform(id, deed)
+    for (const { id, deed: action } of this.#wishes.splice(0)) this.perform(id, action)
   }
 
   // Time that cannot be made up for is dropped: the cluster is slower then than it was asked to be.

@@ -40,7 +40,7 @@ export interface SimOptions {
 
 export const seedDefault = 7
 const seedMax = 2 ** 32 - 1
-const deedsMax = 200
+const actionsMax = 200
 const lengthMax = 16 * 1024 // What mail programs and chats leave whole.
 const atMsMax = 3_600_000 // An hour takes a minute to be played again.
 const countMax = 1_000_000
@@ -61,12 +61,12 @@ export function linkText(link: PlaygroundLink | SimLink): string | undefined {
   const { spanUs, view } = link
   const at = 'sim' in link ? (link.atUs === undefined ? undefined : { atUs: link.atUs }) : link.at
   const parts = 'sim' in link ? simParts(link) : [`seed=${link.seed}`]
-  if ('deeds' in link && link.deeds.length > 0) parts.push(`deeds=${link.deeds.map(deedText).join(',')}`)
+  if ('deeds' in link && link.deeds.length > 0) parts.push(`deeds=${link.deeds.map(actionText).join(',')}`)
   if (at !== undefined) parts.push(`at=${cueText(at)}`)
   if (spanUs !== undefined) parts.push(`span=${spanUs / 1000}`)
   if (view !== undefined) parts.push(`view=${escaped(view)}`)
   const text = parts.join('&')
-  const isLong = 'sim' in link ? (link.sim.options.forMs ?? 0) > atMsMax : link.deeds.length > deedsMax
+  const isLong = 'sim' in link ? (link.sim.options.forMs ?? 0) > atMsMax : link.deeds.length > actionsMax
   return isLong || text.length > lengthMax || (at !== undefined && 'atUs' in at && at.atUs > atMsMax * 1000) ? undefined : text
 }
 
@@ -81,14 +81,14 @@ function simParts({ sim: { workload, seed, options } }: SimLink): string[] {
   return [`sim=${workload}:${seed}`, ...given]
 }
 
-function deedText({ deed, ...cue }: PlannedAction): string {
-  const parts: (string | number | undefined)[] = [deed.deed]
-  if ('target' in deed) parts.push(deed.target)
-  if (deed.deed === 'slow') parts.push(deed.delayMs)
-  if ('other' in deed) parts.push(deed.other)
-  if (deed.deed === 'kill') parts.push(deed.power === true ? 'power' : undefined, deed.stayDown === true ? 'down' : undefined)
-  if (deed.deed === 'remove') parts.push(deed.key)
-  if (deed.deed === 'apply') parts.push(deed.text)
+function actionText({ deed: action, ...cue }: PlannedAction): string {
+  const parts: (string | number | undefined)[] = [action.deed]
+  if ('target' in action) parts.push(action.target)
+  if (action.deed === 'slow') parts.push(action.delayMs)
+  if ('other' in action) parts.push(action.other)
+  if (action.deed === 'kill') parts.push(action.power === true ? 'power' : undefined, action.stayDown === true ? 'down' : undefined)
+  if (action.deed === 'remove') parts.push(action.key)
+  if (action.deed === 'apply') parts.push(action.text)
   return [cueText(cue), ...parts.flatMap(part => (part === undefined ? [] : [escaped(String(part))]))].join(':')
 }
 
@@ -148,7 +148,7 @@ function linkOf(fields: ReadonlyMap<string, string>): PlaygroundLink | SimLink {
   if (sim !== undefined) return { sim: simOf(sim, fields), ...(at === undefined ? {} : { atUs: timeOf(at) }), ...shown }
   const text = fields.get('seed')
   const seed = text === undefined ? seedDefault : numberOf(text, 'seed', seedMax)
-  return { seed, deeds: deedsOf(fields.get('deeds') ?? ''), ...(at === undefined ? {} : { at: cueOf(at) }), ...shown }
+  return { seed, deeds: actionsOf(fields.get('deeds') ?? ''), ...(at === undefined ? {} : { at: cueOf(at) }), ...shown }
 }
 
 function simOf(text: string, fields: ReadonlyMap<string, string>): SimLink['sim'] {
@@ -187,11 +187,11 @@ function timeOf(text: string): number {
 /** Words begin with a letter. */
 const cueOf = (text: string): Cue => (/^[a-z]/i.test(text) ? { words: unescaped(text) } : { atUs: timeOf(text) })
 
-function deedsOf(text: string): readonly PlannedAction[] {
+function actionsOf(text: string): readonly PlannedAction[] {
   if (text === '') return []
   const deeds = text.split(',').map(plannedOf)
-  if (deeds.length > deedsMax) damaged(`it has more than ${deedsMax} deeds`)
-  const times = deeds.flatMap(deed => ('atUs' in deed ? [deed.atUs] : []))
+  if (deeds.length > actionsMax) damaged(`it has more than ${actionsMax} deeds`)
+  const times = deeds.flatMap(action => ('atUs' in action ? [action.atUs] : []))
   if (times.some((time, at) => at > 0 && time < (times[at - 1] ?? 0))) damaged('its deeds are not in the order of time')
   return deeds
 }
@@ -200,11 +200,11 @@ function plannedOf(text: string): PlannedAction {
   const [time = '', name = '', ...parts] = text.split(':')
   if (name === '') damaged('its deeds have a time and a name')
   const cue = cueOf(time)
-  const deed = readAction(fieldsOfDeed(name, parts.map(unescaped)))
-  return { ...cue, deed: typeof deed === 'string' ? damaged(deed) : deed }
+  const action = readAction(fieldsOfAction(name, parts.map(unescaped)))
+  return { ...cue, deed: typeof action === 'string' ? damaged(action) : action }
 }
 
-function fieldsOfDeed(deed: string, parts: readonly string[]): Partial<Record<string, unknown>> {
+function fieldsOfAction(deed: string, parts: readonly string[]): Partial<Record<string, unknown>> {
   const [target, second, third] = parts
   switch (deed as Action['deed']) {
     case 'kill':

@@ -68,12 +68,12 @@ export class Pacing {
   }
 
   /** Whoever takes the store's leader away sees who comes after it. */
-  did(atUs: number, deed: Action): void {
+  did(atUs: number, action: Action): void {
     if (this.speed === 0 || this.speed > slowMax || this.#leader === '') return
-    if (deed.deed !== 'kill' || (deed.target !== this.#leader && deed.target !== machineOf(this.#leader))) return
+    if (action.deed !== 'kill' || (action.target !== this.#leader && action.target !== machineOf(this.#leader))) return
     this.#before = this.#isOpening ? usual : (this.#next?.speed ?? this.speed)
     this.#isOpening = false
-    this.#awaitsTimeout = deed.power === true
+    this.#awaitsTimeout = action.power === true
     this.#next = { atUs: atUs + silenceUsMax, speed: this.#before }
     if (this.#awaitsTimeout) this.speed = silence
     else this.#elects(atUs)

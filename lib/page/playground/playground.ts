@@ -1,6 +1,6 @@
 // Playground: a whole cluster under virtual time that somebody plays with, from a seed.
 //
-// Guarantee: the same seed and the same deeds at the same moments give the same records, on every machine. So going back in time is playing
+// Guarantee: the same seed and the same actions at the same moments give the same records, on every machine. So going back in time is playing
 // again from the beginning: what is in `script` happens by itself when its moment comes.
 
 import { clusterPorts } from '../../io/simulated/index.js'
@@ -61,7 +61,7 @@ const somebody = 'root/you'
 const handover = { wireCopy: (body: unknown): unknown => body, wireCopyShare: 0, freezeShare: 0 }
 const answerTimeoutMs = 10_000
 const patienceUs = 60_000_000 // So long words are listened for.
-const deedsMax = 1000 // All of them are kept, to be played again.
+const actionsMax = 1000 // All of them are kept, to be played again.
 const harms: readonly Action['deed'][] = ['kill', 'pause', 'cut', 'slow']
 
 export class Playground {
@@ -86,7 +86,7 @@ export class Playground {
     this.#objects = new ObjectTeller(options.record)
     const onlooker = {
       record: (record: TraceRecord): void => {
-        // A deed is told once, in the words of who did it, and not as the faults that it comes to.
+        // An action is told once, in the words of who did it, and not as the faults that it comes to.
         if (record.what !== 'deed' || !this.#isPerforming) options.record(record)
         this.#prompter?.hear(record)
       },
@@ -109,7 +109,7 @@ export class Playground {
     return this.#world.trace.hash
   }
 
-  /** Deeds that are to come by themselves. */
+  /** Actions that are to come by themselves. */
   get script(): readonly PlannedAction[] {
     return this.#script
   }
@@ -159,35 +159,35 @@ export class Playground {
   }
 
   /** Does it now; the rest of the script does not happen. What came of it may take a while, in which time has to go on. */
-  perform(deed: Action): Pending<Answer> {
+  perform(action: Action): Pending<Answer> {
     this.#script = []
     this.#prompter = undefined
-    return this.#do(deed)
+    return this.#do(action)
   }
 
-  #do(deed: Action): Pending<Answer> {
+  #do(action: Action): Pending<Answer> {
     const atUs = this.nowUs
     const reason =
-      this.deeds.length < deedsMax
-        ? this.#breaker.refusalOf(deed)
-        : `After ${deedsMax} deeds nothing more can be done here: go back, or begin anew.`
+      this.deeds.length < actionsMax
+        ? this.#breaker.refusalOf(action)
+        : `After ${actionsMax} deeds nothing more can be done here: go back, or begin anew.`
     if (reason !== undefined) return { done: true, value: { ok: false, text: reason } }
-    this.deeds.push({ atUs, deed })
-    const targets = ['target', 'other', 'key'].flatMap(name => (name in deed ? [String(deed[name as keyof Action] ?? '')] : []))
+    this.deeds.push({ atUs, deed: action })
+    const targets = ['target', 'other', 'key'].flatMap(name => (name in action ? [String(action[name as keyof Action] ?? '')] : []))
     const record = {
       what: 'deed',
       atUs,
-      deed: deed.deed,
-      text: sentenceOf(deed),
+      deed: action.deed,
+      text: sentenceOf(action),
       targets: targets.filter(name => name !== ''),
-      isHarm: harms.includes(deed.deed)
+      isHarm: harms.includes(action.deed)
     } as const
     this.#options.record(record)
-    if (deed.deed === 'apply') return this.#ask(api => applyText(api, deed.text))
-    if (deed.deed === 'remove') return this.#remove(deed.key)
+    if (action.deed === 'apply') return this.#ask(api => applyText(api, action.text))
+    if (action.deed === 'remove') return this.#remove(action.key)
     this.#isPerforming = true
     try {
-      return { done: true, value: { ok: true, text: this.#breaker.perform(deed) } }
+      return { done: true, value: { ok: true, text: this.#breaker.perform(action) } }
     } finally {
       this.#isPerforming = false
     }

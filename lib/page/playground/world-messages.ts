@@ -11,13 +11,13 @@ export type ToWorld =
   | { readonly type: 'play'; readonly piece: Piece }
   | { readonly type: 'setSpeed'; readonly speed: number }
   | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
-  /** What is told from then on belongs to that turn of events. */
-  | { readonly type: 'goOnFrom'; readonly us: number; readonly turn: number }
+  /** What is told from then on belongs to that branch of events. */
+  | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }
   /** A batch was taken in. */
   | { readonly type: 'taken' }
 
 export type FromWorld =
-  | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly turn: number }
+  | { readonly type: 'batch'; readonly records: readonly TraceRecord[]; readonly nowUs: number; readonly branch: number }
   | { readonly type: 'paced'; readonly speed: number }
   | { readonly type: 'told'; readonly text: string }
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }

@@ -1,7 +1,7 @@
 // Fair share: which messages are kept when there are too many.
 //
 // Messages belong together that came of each other: a request, what it caused, its answers. Such a family is kept whole or not at all, but for
-// the last one that has room. Each sort of family has its turn, so that a thousand heartbeats hide no election.
+// the last one that has room. Sorts of families are taken round-robin, so that a thousand heartbeats hide no election.
 
 import { addTo } from '../../runtime/std/index.js'
 import type { MessageRecord } from '../../runtime/trace/index.js'
@@ -16,10 +16,10 @@ export function fairShare(messages: readonly MessageRecord[], max: number): read
   if (messages.length <= max) return messages
   const sorts = [...sortsOf(messages)].map(families => spread(families))
   const kept = new Set<MessageRecord>()
-  for (let turn = 0; kept.size < max; turn++) {
+  for (let round = 0; kept.size < max; round++) {
     let isOver = true
     for (const families of sorts) {
-      const family = families[turn]
+      const family = families[round]
       if (family === undefined) continue
       isOver = false
       for (const message of family.slice(0, max - kept.size)) kept.add(message)

@@ -8,7 +8,7 @@ import { counted, duration, listed, machineOf, spoken } from './naming.js'
 import { type Lapse, lapse, type Sentence, Sentences } from './sentences.js'
 import { Workloads } from './workload-sentences.js'
 
-const togetherUs = 50_000 // What comes of a deed at once, and needs no sentence of its own.
+const togetherUs = 50_000 // What comes of an action at once, and needs no sentence of its own.
 const nearUs = 2_000_000
 const cutOff = 'was cut off'
 const calmUs = 1_000_000 // If nothing goes wrong for so long, it is over.
@@ -37,7 +37,7 @@ export class Narrator {
   readonly #lost = new Map<string, Fate>() // What befell the leader whose successor is awaited.
   readonly #trouble = new Set<string>()
   #missedUs = Number.NEGATIVE_INFINITY // When a member first missed a leader of the store whom nothing befell.
-  #deeds: ActionRecord[] = [] // Of this moment.
+  #actions: ActionRecord[] = [] // Of this moment.
   #cuts: readonly string[] = []
   #troubleUs = 0
   #consequences = 0
@@ -64,7 +64,7 @@ export class Narrator {
     this.#settle(happening.atUs)
     switch (happening.what) {
       case 'deed':
-        return this.#deed(happening)
+        return this.#action(happening)
       case 'verdict':
         return this.#say(happening, 'broken', '', `A promise is broken: ${happening.guarantee}`)
       case 'note':
@@ -101,13 +101,13 @@ export class Narrator {
 
   // What somebody did ------------------------------------------------------------------------------------
 
-  #deed(deed: ActionRecord): void {
-    if (this.#deeds.some(({ atUs }) => deed.atUs - atUs > togetherUs)) this.#deeds = []
-    this.#deeds.push(deed)
-    if (isWay(deed)) return // The network tells of all of them together.
-    const { atUs, text, targets, isHarm } = deed
+  #action(action: ActionRecord): void {
+    if (this.#actions.some(({ atUs }) => action.atUs - atUs > togetherUs)) this.#actions = []
+    this.#actions.push(action)
+    if (isWay(action)) return // The network tells of all of them together.
+    const { atUs, text, targets, isHarm } = action
     const alike = `${atUs} ${targets.reduce((rest, target) => rest.replaceAll(target, '@'), text).replace(/\d+/g, '#')}`
-    const said = isHarm ? this.#withLeader(deed) : inWords(text, targets)
+    const said = isHarm ? this.#withLeader(action) : inWords(text, targets)
     const sentence = targets.some(target => text.startsWith(target)) ? said : said.charAt(0).toUpperCase() + said.slice(1)
     this.#sentences.say({ atUs, tone: isHarm ? 'harm' : 'plain', subject: targets[0] ?? '', alike }, text, names =>
       names.length === 1 ? sentence : `${sentence}, and ${names.length - 1} more alike`
@@ -127,8 +127,8 @@ export class Narrator {
     return inWords(text.replace(target, `${target}${clause}${isAtEnd ? '' : ','}`), targets)
   }
 
-  #isOfDeed(address: string, atUs: number): boolean {
-    return this.#deeds.some(deed => atUs - deed.atUs <= togetherUs && deed.targets.some(target => covers(target, address)))
+  #isOfAction(address: string, atUs: number): boolean {
+    return this.#actions.some(action => atUs - action.atUs <= togetherUs && action.targets.some(target => covers(target, address)))
   }
 
   #network({ atUs, cuts, machines, stores }: Of<'network'>): void {
@@ -146,7 +146,7 @@ export class Narrator {
     for (const [component, leader] of this.#leaders)
       if (this.#fateOf(leader) === undefined) this.#leadsOn(component, atUs)
       else this.#leaderFell(component, leader)
-    const isTold = this.#deeds.some(deed => atUs - deed.atUs <= togetherUs && !isWay(deed) && isOfNetwork(deed))
+    const isTold = this.#actions.some(action => atUs - action.atUs <= togetherUs && !isWay(action) && isOfNetwork(action))
     if (sentence !== '' && !isTold) this.#say({ atUs }, isWorse ? 'harm' : 'plain', '', sentence)
   }
 
@@ -183,7 +183,7 @@ export class Narrator {
     this.#fates.set(address, { atUs, how: what === 'died' ? 'died' : 'was paused', fallUs })
     this.#goesWrong(address, atUs, false)
     for (const [component, leader] of this.#leaders) if (leader === address) this.#leaderFell(component, leader)
-    if (this.#isOfDeed(address, atUs) || reason === this.#reason) return
+    if (this.#isOfAction(address, atUs) || reason === this.#reason) return
     const alike = `${what} ${machine}`
     const verb = what === 'died' ? 'dies' : 'is paused'
     this.#sentences.say({ atUs, tone: 'wrong', subject: address, alike, withinUs: togetherUs }, address, names =>
@@ -196,7 +196,7 @@ export class Narrator {
     this.#fates.delete(address)
     this.#isWell(address, atUs)
     if (what === 'resumed') for (const [component, leader] of this.#leaders) if (leader === address) this.#leadsOn(component, atUs)
-    if (what === 'resumed' && this.#isOfDeed(address, atUs)) return
+    if (what === 'resumed' && this.#isOfAction(address, atUs)) return
     const machine = machineOf(address)
     const lapsed = fate === undefined ? {} : lapse(atUs, fate.atUs, `it ${fate.how}`)
     const saying = { atUs, tone: 'plain', subject: address, ...lapsed, alike: `rose ${machine} ${fate?.fallUs}`, withinUs: nearUs } as const

@@ -121,19 +121,19 @@ function narratorOf(heard: readonly Happening[], wellFrom: WellFrom): Narrator {
 /** What somebody did stands before what came of it, and at its time. */
 function causesFirst(heard: readonly Happening[]): readonly Happening[] {
   const happenings = [...heard]
-  for (const [place, deed] of heard.entries()) {
-    if (deed.what !== 'deed') continue
+  for (const [place, action] of heard.entries()) {
+    if (action.what !== 'deed') continue
     let first = place
-    for (let at = place - 1; at >= 0 && deed.atUs - (happenings[at] as Happening).atUs <= lateUs; at--)
-      if (comesOf(happenings[at] as Happening, deed) && !isExplained(happenings, at)) first = at
+    for (let at = place - 1; at >= 0 && action.atUs - (happenings[at] as Happening).atUs <= lateUs; at--)
+      if (comesOf(happenings[at] as Happening, action) && !isExplained(happenings, at)) first = at
     if (first === place) continue
     happenings.splice(place, 1)
-    happenings.splice(first, 0, { ...deed, atUs: (happenings[first] as Happening).atUs })
+    happenings.splice(first, 0, { ...action, atUs: (happenings[first] as Happening).atUs })
   }
   return happenings
 }
 
-/** It came of a deed before it. */
+/** It came of an action before it. */
 function isExplained(happenings: readonly Happening[], place: number): boolean {
   const happening = happenings[place] as Happening
   for (let at = place - 1; at >= 0; at--) {
@@ -144,8 +144,8 @@ function isExplained(happenings: readonly Happening[], place: number): boolean {
   return false
 }
 
-function comesOf(happening: Happening, deed: ActionRecord): boolean {
-  const { targets } = deed
-  if (happening.what === 'network') return isOfNetwork(deed)
+function comesOf(happening: Happening, action: ActionRecord): boolean {
+  const { targets } = action
+  if (happening.what === 'network') return isOfNetwork(action)
   return (happening.what === 'died' || happening.what === 'paused') && targets.some(target => covers(target, happening.address))
 }

@@ -78,7 +78,7 @@ function Side({ play }: { readonly play: Play }) {
 
 /** Arrow keys go from tab to tab, as in every list of tabs. On a phone the stage is the first of them. */
 function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string | undefined }) {
-  const turn = (event: KeyboardEvent): void => {
+  const switchTab = (event: KeyboardEvent): void => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0
     const next = views[(views.findIndex(({ name }) => name === chosen) + step + views.length) % views.length]
     if (step === 0 || next === undefined) return
@@ -93,7 +93,7 @@ function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string |
     [play.view.value]
   )
   return (
-    <div class="tabs" role="tablist" aria-label="Views" onKeyDown={turn}>
+    <div class="tabs" role="tablist" aria-label="Views" onKeyDown={switchTab}>
       <button
         type="button"
         role="tab"

@@ -40,8 +40,8 @@ export class LiveSource implements Source {
     this.#ending.abort()
   }
 
-  readonly perform = async (deed: Action): Promise<string> => {
-    const answer = await fetch('deed', { method: 'POST', body: JSON.stringify(deed) }).catch(() => {
+  readonly perform = async (action: Action): Promise<string> => {
+    const answer = await fetch('deed', { method: 'POST', body: JSON.stringify(action) }).catch(() => {
       throw new Error('The cluster does not answer: whether that was done will show.')
     })
     const text = (await answer.text()).trim()

@@ -13,16 +13,16 @@ import { Welcome } from './welcome.js'
 interface Shown {
   readonly play: Play
   /** How many were shown before: each has a page of its own. */
-  readonly turn: number
+  readonly key: number
 }
 
 /** What is shown; before that, why nothing is. */
 const shown: Signal<Shown | string> = signal('')
-let turns = 0
+let playsShown = 0
 
 function show(source: Source): void {
   const play = new Play(source)
-  shown.value = { play, turn: turns++ }
+  shown.value = { play, key: playsShown++ }
   play.start()
 }
 
@@ -46,7 +46,7 @@ async function openFile(file: Blob): Promise<void> {
 function Page() {
   const { value } = shown
   if (typeof value === 'string') return <Welcome reason={value} openFile={openFile} />
-  return <App key={value.turn} play={value.play} openFile={openFile} />
+  return <App key={value.key} play={value.play} openFile={openFile} />
 }
 
 addEventListener('dragover', event => event.preventDefault())

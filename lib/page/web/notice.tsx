@@ -1,4 +1,4 @@
-// Notice: what the last deed came to, for a while. What went wrong stays until it is closed.
+// Notice: what the last action came to, for a while. What went wrong stays until it is closed.
 
 import { useEffect } from 'preact/hooks'
 import type { Play } from './play.js'

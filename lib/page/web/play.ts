@@ -45,7 +45,7 @@ export class Play {
   readonly view: Signal<string> = signal('stage')
   /** How much faster than ours the moment moves; 0: it stands. */
   readonly speed: Signal<number> = signal(1)
-  /** What the last deed came to, or why nothing more comes. */
+  /** What the last action came to, or why nothing more comes. */
   readonly notice: Signal<Notice | undefined> = signal(undefined)
   readonly isOver: Signal<boolean> = signal(false)
   #isDue = false
@@ -166,7 +166,7 @@ export class Play {
   }
 
   /** Of a moment of the past that is ours, it goes on from there; else from now. */
-  async perform(deed: Action): Promise<void> {
+  async perform(action: Action): Promise<void> {
     const { source } = this
     const { pace } = source
     if (source.perform === undefined) return
@@ -174,7 +174,7 @@ export class Play {
     this.follow()
     if (heldUs !== undefined) pace?.goOnFrom(heldUs)
     try {
-      this.notice.value = { text: await source.perform(deed), isBad: false }
+      this.notice.value = { text: await source.perform(action), isBad: false }
     } catch (error) {
       this.notice.value = { text: error instanceof Error ? error.message : String(error), isBad: true }
     }

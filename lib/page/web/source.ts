@@ -11,7 +11,7 @@ export interface Source {
   /** Nobody looks any more: it ends what it keeps running. */
   stop?(): void
   /** Does it now, and answers what came of it in a sentence. Rejects with a reason. Absent: nothing can be done to a file. */
-  readonly perform?: (deed: Action) => Promise<string>
+  readonly perform?: (action: Action) => Promise<string>
   /** Absent: time goes by itself. */
   readonly pace?: Pace
   /** The view that its address names, and how much time the diagrams show there. */

@@ -26,16 +26,16 @@ class WorldSource implements Source, Pace {
   readonly #worker = worldStarted() ?? workerOf('world.js')
   readonly #answers = new Map<number, (answer: Answer) => void>()
   #listener: SourceListener | undefined
-  #deeds: readonly PlannedAction[]
+  #actions: readonly PlannedAction[]
   #isOpening: boolean
   #isThere: boolean // At the moment that the link names: until then the address stays as it is.
   #isAwaited = false // Nothing was told but that the run plays.
-  #turn = 0
+  #branch = 0
   #idLast = 0
 
   constructor(link: PlaygroundLink) {
     this.#link = link
-    this.#deeds = link.deeds
+    this.#actions = link.deeds
     this.#isOpening = link.at === undefined
     this.#isThere = link.at === undefined
     this.title = `A cluster in this tab, seed ${link.seed}`
@@ -55,10 +55,10 @@ class WorldSource implements Source, Pace {
     listener.told('The run plays up to the moment of this link…')
   }
 
-  readonly perform = (deed: Action): Promise<string> => {
+  readonly perform = (action: Action): Promise<string> => {
     const id = ++this.#idLast
     this.#isOpening = false
-    this.#send({ type: 'perform', id, deed })
+    this.#send({ type: 'perform', id, deed: action })
     return new Promise((resolve, reject) => {
       this.#answers.set(id, ({ ok, text }) => (ok ? resolve(text) : reject(new Error(text))))
     })
@@ -74,13 +74,13 @@ class WorldSource implements Source, Pace {
   }
 
   goOnFrom(us: number): void {
-    this.#send({ type: 'goOnFrom', us, turn: ++this.#turn })
+    this.#send({ type: 'goOnFrom', us, branch: ++this.#branch })
     this.#listener?.rewound(us)
   }
 
   linkTo(atUs: number, spanUs: number, view: string): string | undefined {
     if (!this.#isThere) return undefined
-    const link = { seed: this.#link.seed, deeds: this.#deeds, view }
+    const link = { seed: this.#link.seed, deeds: this.#actions, view }
     return linkText(this.#isOpening ? link : { ...link, at: { atUs }, spanUs })
   }
 
@@ -93,7 +93,7 @@ class WorldSource implements Source, Pace {
       case 'batch':
         // Once it is drawn: who draws slowly, or is hidden, has a cluster that waits.
         requestAnimationFrame(() => this.#send({ type: 'taken' }))
-        if (message.turn !== this.#turn) return
+        if (message.branch !== this.#branch) return
         listener.records(message.records)
         return listener.reached(message.nowUs)
       case 'paced':
@@ -106,7 +106,7 @@ class WorldSource implements Source, Pace {
         if (this.#isAwaited) listener.told('')
         this.#isAwaited = false
         this.#isThere = true
-        this.#deeds = message.deeds
+        this.#actions = message.deeds
         return
       case 'answered':
         this.#answers.get(message.id)?.(message.answer)

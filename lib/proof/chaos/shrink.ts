@@ -10,7 +10,7 @@ import type { RunOptions } from './run.js'
 /** What became of a case. */
 export interface Trial {
   readonly fails: boolean
-  /** Numbers of the strikes inflicted. */
+  /** Numbers of the strikes injected. */
   readonly strikes: readonly number[]
   readonly clients: number
   readonly watchers: number

@@ -1,4 +1,4 @@
-// Breaker: inflicts the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers; then heals all.
+// Breaker: injects the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers; then heals all.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControlCall, LiveFault } from '../chaos/index.js'

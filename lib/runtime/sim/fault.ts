@@ -43,12 +43,12 @@ export type Fault =
 /** Does that to the world, now. Machine `root` and links to it are exempt: asking for it is an error. */
 export function inject(world: World, fault: Fault): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', fault.fault, { ...fault })
-  world.observation?.inflicted(fault)
-  strike(world, fault)
+  world.observation?.injected(fault)
+  applyFault(world, fault)
   world.observation?.survey()
 }
 
-function strike(world: World, fault: Fault): void {
+function applyFault(world: World, fault: Fault): void {
   if ('actor' in fault && fault.actor !== undefined) refuseRoot(machineOf(fault.actor))
   if ('thread' in fault) refuseRoot(machineOf(fault.thread))
   if ('machine' in fault) refuseRoot(fault.machine)

@@ -1,7 +1,7 @@
-// Strike: one blow of a run: what was broken, when, and for how long. Strikes are numbered as they fall due, and a run can be
-// told to inflict only some of them, by number: that is how a failing run is made smaller.
+// Injection: faults that a run injects together: what was broken, when, and for how long. Injections are numbered as they fall due, and a
+// run can be told to make only some of them: that is how a failing run is made smaller. `kabuki sim` and its JSON call them strikes.
 //
-// Guarantee: number, time, kind and length of a strike are the seed's alone; leaving one out changes none of the others. Its target
+// Guarantee: number, time, kind and length of an injection are the seed's alone; leaving one out changes none of the others. Its target
 // is chosen so that it is the same in both runs, if it is there in both.
 
 import { forkSeed, type Random } from '../std/index.js'
@@ -12,21 +12,21 @@ export interface Injection {
   readonly atMs: number
   readonly kind: string
   readonly faults: readonly Fault[]
-  /** After this its end is inflicted; Infinity: it has none. */
+  /** After this its end is injected; Infinity: it has none. */
   readonly lastsMs: number
 }
 
 export class InjectionLog {
-  readonly inflicted: Injection[] = []
+  readonly injected: Injection[] = []
   readonly #only: ReadonlySet<number> | undefined
   #last = 0
 
-  /** `only`: the numbers of those that are inflicted; default all. */
+  /** `only`: the numbers of those that are injected; default all. */
   constructor(only?: readonly number[]) {
     this.#only = only === undefined ? undefined : new Set(only)
   }
 
-  /** Numbers the strike that falls due. */
+  /** Numbers the injection that falls due. */
   next(): number {
     return ++this.#last
   }
@@ -35,8 +35,8 @@ export class InjectionLog {
     return this.#only?.has(number) ?? true
   }
 
-  add(strike: Injection): void {
-    this.inflicted.push(strike)
+  add(injection: Injection): void {
+    this.injected.push(injection)
   }
 }
 

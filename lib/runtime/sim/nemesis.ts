@@ -62,7 +62,7 @@ export interface NemesisOptions {
   readonly aimShare?: number
   /** Whose disks may decay or lose files. A minority, or acknowledged writes are lost and rightly so. */
   readonly corruptible?: readonly string[]
-  /** Numbers the strikes, and says which are inflicted. */
+  /** Numbers the injections, and says which of them are made. */
   readonly log?: InjectionLog
 }
 
@@ -146,12 +146,12 @@ export class Nemesis {
     if (this.on.length === 0) return
     world.at(world.nowMs + this.everyMs * 2 * this.#random(), () => {
       if (!this.#active) return
-      this.#strike(seededRandom(forkSeed(this.#random)))
+      this.#inject(seededRandom(forkSeed(this.#random)))
       this.#plan()
     })
   }
 
-  #strike(random: Random): void {
+  #inject(random: Random): void {
     const { log } = this
     const world = this.#world
     const number = log.next()

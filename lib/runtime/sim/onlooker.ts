@@ -116,7 +116,7 @@ export class Observation {
     this.#onlooker.record({ what: 'clock', atUs: this.#nowUs, clusterMs: cluster.at(this.#nowUs), scale: cluster.rate })
   }
 
-  inflicted(fault: Fault): void {
+  injected(fault: Fault): void {
     const targets = ['actor', 'thread', 'machine', 'from'].flatMap(name => (name in fault ? [String((fault as never)[name])] : []))
     const deed = 'from' in fault ? `${fault.fault}Way` : fault.fault
     this.#onlooker.record({ what: 'deed', atUs: this.#nowUs, deed, text: faultSentence(fault), targets, isHarm: isHarmful(fault) })

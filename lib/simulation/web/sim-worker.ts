@@ -59,7 +59,7 @@ class Teller {
   }
 
   flush(nowUs: number): void {
-    scope.postMessage({ type: 'batch', records: this.#records, nowUs, turn: 0 })
+    scope.postMessage({ type: 'batch', records: this.#records, nowUs, branch: 0 })
     this.#records = []
   }
 }

@@ -18,10 +18,10 @@ import { loadCast, machinesOf } from './world-cast.js'
 
 const scope = self as unknown as WorkerScope<ToWorld, FromWorld>
 
-const turnMsMax = 40 // Then the page is told, and asked.
+const advanceMsMax = 40 // Then the page is told, and asked.
 const passedMsMax = 100 // A tab that was asleep goes on where it stood.
 
-let turn = 0
+let branch = 0
 let conductor: Conductor | undefined
 
 async function begin(piece: Piece): Promise<void> {
@@ -34,13 +34,13 @@ async function begin(piece: Piece): Promise<void> {
     if (frame === undefined || early.some(({ type }) => type !== 'taken')) return
     shown++
     if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
-    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, turn })
+    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
   }, frameMs)
   const cast = { ...(await loadCast().finally(() => clearInterval(showing))), machines: machinesOf(playgroundShape) }
   let isKnown = false
   const tell = (message: FromWorld): void => void (isKnown || scope.postMessage(message))
   conductor = new Conductor(cast, piece, {
-    batch: (records, nowUs) => tell({ type: 'batch', records, nowUs, turn }),
+    batch: (records, nowUs) => tell({ type: 'batch', records, nowUs, branch }),
     paced: speed => tell({ type: 'paced', speed }),
     told: text => tell({ type: 'told', text }),
     did: deeds => tell({ type: 'did', deeds }),
@@ -56,7 +56,7 @@ async function begin(piece: Piece): Promise<void> {
 function play(own: Conductor, lastMs: number): void {
   const nowMs = performance.now()
   try {
-    own.advance(Math.min(passedMsMax, nowMs - lastMs), () => performance.now() - nowMs > turnMsMax)
+    own.advance(Math.min(passedMsMax, nowMs - lastMs), () => performance.now() - nowMs > advanceMsMax)
   } catch (error) {
     return fail(error)
   }
@@ -72,7 +72,7 @@ function take(own: Conductor, message: ToWorld): void {
     case 'perform':
       return own.perform(message.id, message.deed)
     case 'goOnFrom':
-      turn = message.turn
+      branch = message.branch
       return own.goOnFrom(message.us)
     case 'taken':
       return own.taken()

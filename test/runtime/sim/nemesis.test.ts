@@ -34,15 +34,15 @@ const outside = ({ number, atMs, kind, lastsMs }: Injection): unknown => ({ numb
 t.test('leaving out strikes changes no other, and a choice of all is the whole run', async t => {
   for (let seed = 0; seed < 10; seed++) {
     const whole = raged(seed)
-    const strikes = whole.nemesis.log.inflicted
+    const strikes = whole.nemesis.log.injected
     t.ok(strikes.length > 2, `seed ${seed}: ${strikes.length} strikes`)
     const numbers = strikes.map(({ number }) => number)
     t.equal(raged(seed, numbers).world.trace.hash, whole.world.trace.hash, 'all of them')
     const every = numbers.filter((_, at) => at % 3 === 0)
-    const some = raged(seed, every).nemesis.log.inflicted
+    const some = raged(seed, every).nemesis.log.injected
     t.strictSame(some.map(outside), strikes.filter(({ number }) => some.some(other => other.number === number)).map(outside))
     t.ok(some.every(({ number }) => every.includes(number)))
-    t.strictSame(raged(seed, []).nemesis.log.inflicted, [])
+    t.strictSame(raged(seed, []).nemesis.log.injected, [])
   }
 })
 
@@ -51,7 +51,7 @@ t.test('who is left behind stays away, and the others run again; then all do', a
   for (let seed = 0; seed < 12; seed++) {
     const { world, nemesis, left } = raged(seed, undefined, ['m2'])
     t.strictSame(left, ['m2'])
-    const kind = nemesis.log.inflicted.at(-1)?.faults[0]?.fault ?? ''
+    const kind = nemesis.log.injected.at(-1)?.faults[0]?.fault ?? ''
     kinds.add(kind)
     world.run(world.nowMs + 2000)
     if (kind !== 'cut') t.notOk(answers(world, 'm2'), `seed ${seed}: ${kind}`)

@@ -57,7 +57,7 @@ t.test('whatever happens, what was acknowledged is kept, what was refused is not
   const faults = new Set<string>()
   for (const seed of seeds) {
     const { world, nemesis, told, refused } = battle(seed)
-    t.ok(nemesis.log.inflicted.length > 0, 'something happened')
+    t.ok(nemesis.log.injected.length > 0, 'something happened')
     for (const [event] of world.trace.counts()) faults.add(event)
     const [before, not] = [[...told], [...refused]] // Writers go on while we read.
     for (const address of ledgers) {

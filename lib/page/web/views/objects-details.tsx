@@ -57,7 +57,7 @@ export function ObjectDetails({ play, objects, name, us }: DetailsProps) {
         {goneUs === undefined ? [health.text, reason].filter(Boolean).join(': ') : `deleted at ${moment(goneUs)}`}
       </p>
       {goneUs === undefined && <Reason play={play} objects={objects} name={name} />}
-      <Deeds play={play} name={name} object={object} isGone={goneUs !== undefined} />
+      <Actions play={play} name={name} object={object} isGone={goneUs !== undefined} />
       <Traits play={play} objects={objects} object={object} />
       <Conditions play={play} object={object} us={us} />
       <Events play={play} objects={objects} object={object} us={us} />
@@ -96,19 +96,19 @@ function lastOf(versions: readonly ObjectRecord[], us: number): { readonly objec
 
 // What one may do ------------------------------------------------------------------------------------------
 
-interface DeedsProps {
+interface ActionsProps {
   readonly play: Play
   readonly name: string
   readonly object: TracedObject
   readonly isGone: boolean
 }
 
-function Deeds({ play, name, object, isGone }: DeedsProps) {
+function Actions({ play, name, object, isGone }: ActionsProps) {
   const isEditing = useSignal(false)
   const mayAct = play.source.perform !== undefined
   return (
     <>
-      <div class="deeds">
+      <div class="actions">
         <button
           type="button"
           onClick={() => {

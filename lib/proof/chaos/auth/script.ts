@@ -98,20 +98,20 @@ export class AuthScript {
   }
 
   *administer(): Flow<void> {
-    yield* this.#turns(this.#demand.administratorThinkMs, () => this.#decide(pick(this.#random, this.#kinds)))
+    yield* this.#repeat(this.#demand.administratorThinkMs, () => this.#decide(pick(this.#random, this.#kinds)))
   }
 
   *use(): Flow<void> {
-    yield* this.#turns(this.#demand.thinkMs, () => (this.#random() < meddleShare ? this.#meddle() : this.#touch()))
+    yield* this.#repeat(this.#demand.thinkMs, () => (this.#random() < meddleShare ? this.#meddle() : this.#touch()))
   }
 
-  *#turns(thinkMs: number, turn: () => Flow<unknown>): Flow<void> {
+  *#repeat(thinkMs: number, step: () => Flow<unknown>): Flow<void> {
     while (!this.#running.stopping) {
       yield* sleep('real', -Math.log(1 - this.#random()) * thinkMs)
       if (--this.#running.operationsLeft < 0) return
       this.#session.roam()
       if (this.#session.needsLogin && this.#random() < 0.9) yield* this.#session.logIn()
-      else yield* turn()
+      else yield* step()
     }
   }
 

@@ -1,4 +1,4 @@
-// Cluster strikes: what a person breaks on the journey, drawn from the seed: each strike finds its target by what it is.
+// ClusterFaults: what a person breaks on the journey, drawn from the seed: each fault finds its target by what it is.
 //
 // They run beside the nemesis of lib/runtime/sim, which knows machines and actors but not what they are for; when it heals, they end too.
 
@@ -10,7 +10,7 @@ const longDownMs = { min: 17_000, max: 28_000 } // Longer than a node's grace an
 const shortDownMs = { min: 200, max: 6_000 }
 const longShare = 0.9
 
-interface Blow {
+interface DrawnFaults {
   readonly faults: readonly Fault[]
   readonly ends: readonly Fault[]
   readonly lastsMs: number
@@ -47,7 +47,7 @@ export class ClusterFaults {
     const next = (): void => {
       this.#world.at(this.#world.nowMs + journeyEveryMs * 2 * this.#random(), () => {
         if (!this.#active) return
-        this.#strike(kinds[this.#count++ % kinds.length] as JourneyTrouble, seededRandom(forkSeed(this.#random)))
+        this.#inject(kinds[this.#count++ % kinds.length] as JourneyTrouble, seededRandom(forkSeed(this.#random)))
         next()
       })
     }
@@ -58,11 +58,11 @@ export class ClusterFaults {
     this.#active = false
   }
 
-  #strike(kind: JourneyTrouble, random: Random): void {
+  #inject(kind: JourneyTrouble, random: Random): void {
     const world = this.#world
     const number = this.#log.next()
     if (!this.#log.isChosen(number)) return
-    const { faults, ends, lastsMs } = this.#blow(kind, random)
+    const { faults, ends, lastsMs } = this.#draw(kind, random)
     if (faults.length === 0) return
     this.#log.add({ number, atMs: world.nowMs, kind, faults, lastsMs })
     for (const fault of faults) inject(world, fault)
@@ -72,7 +72,7 @@ export class ClusterFaults {
     })
   }
 
-  #blow(kind: JourneyTrouble, random: Random): Blow {
+  #draw(kind: JourneyTrouble, random: Random): DrawnFaults {
     switch (kind) {
       case 'killStoreLeader':
         return this.#kill(random, address => address === this.leader)
@@ -105,7 +105,7 @@ export class ClusterFaults {
   }
 
   /** Who supervises it starts it again. */
-  #kill(random: Random, is: (address: string) => boolean): Blow {
+  #kill(random: Random, is: (address: string) => boolean): DrawnFaults {
     const actor = chosen(random, [...this.#world.addresses()].filter(is))
     const fault: Fault[] =
       actor === undefined ? [] : [random() < 0.5 ? { fault: 'crashActor', actor } : { fault: 'crashThread', thread: actor }]
@@ -113,7 +113,12 @@ export class ClusterFaults {
   }
 }
 
-function crash(random: Random, machine: string | undefined, power: boolean, downMs: { readonly min: number; readonly max: number }): Blow {
+function crash(
+  random: Random,
+  machine: string | undefined,
+  power: boolean,
+  downMs: { readonly min: number; readonly max: number }
+): DrawnFaults {
   if (machine === undefined) return { faults: [], ends: [], lastsMs: 0 }
   const torn: Fault[] = power && random() < 0.5 ? [{ fault: 'tearDisk', machine }] : []
   return {

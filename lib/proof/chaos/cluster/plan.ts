@@ -189,7 +189,7 @@ function drawMix(random: Random, seed: number): UserMix {
     get: pick(random, [0, 20, 40]),
     // Not of the same source: what else a seed says stays as it is.
     dependent: pick(seededRandom(seed ^ 0x4f776e73), [0, 10, 40]),
-    upkeep: pick(seededRandom(seed ^ 0x4b656570), [0, 10, 40]),
+    managed: pick(seededRandom(seed ^ 0x4b656570), [0, 10, 40]),
     ...drawLaws(seededRandom(seed ^ 0x4c617773))
   }
 }

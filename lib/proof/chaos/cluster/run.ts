@@ -55,7 +55,7 @@ export class ClusterRun {
   readonly #usersDone: (() => boolean)[] = []
   readonly #watchers: WatchScript[] = []
   readonly #holders: readonly Holder[]
-  readonly #strikes: ClusterFaults
+  readonly #faults: ClusterFaults
   readonly #kinds: readonly KindOfUser[]
   readonly #nemesis: Nemesis
   readonly #leaders: LeaderFact[] = []
@@ -97,7 +97,7 @@ export class ClusterRun {
     for (const machine of machines) this.#start(machine, cast)
     const names = machines.map(({ name }) => name).filter(name => name !== rootMachine)
     const log = new InjectionLog(plan.strikes)
-    this.#strikes = new ClusterFaults(this.#world, plan, seededRandom(forkSeed(random)), log)
+    this.#faults = new ClusterFaults(this.#world, plan, seededRandom(forkSeed(random)), log)
     this.#nemesis = new Nemesis(this.#world, {
       log,
       seed: forkSeed(random),
@@ -126,9 +126,9 @@ export class ClusterRun {
     this.#startHolders()
     this.#startEvictors()
     this.#startDefiner()
-    this.#strikes.start()
+    this.#faults.start()
     this.#nemesis.rage(Math.max(0, plan.forMs - plan.calmMs - world.nowMs))
-    this.#strikes.stop()
+    this.#faults.stop()
     this.#running.stopping = true
     const majority = this.#healMajority()
     const healedMs = world.nowMs
@@ -141,7 +141,7 @@ export class ClusterRun {
     this.#checkHolders(converged)
     this.#violations.push(...checkCluster({ leaders: this.#leaders, states }))
     const result = this.#result(converged, recoveredMs)
-    const strikes = isFailing(result) ? this.#nemesis.log.inflicted : []
+    const strikes = isFailing(result) ? this.#nemesis.log.injected : []
     return { result: { ...result, strikes }, history: undefined, api: this.#recorder, isQuiet: converged, compactsByItself: false }
   }
 
@@ -190,7 +190,7 @@ export class ClusterRun {
       unknown: undefined,
       events: Object.fromEntries(this.#counts),
       troubles: [...this.#plan.journey, ...this.#plan.troubles],
-      inflicted: kindsOf(this.#nemesis.log.inflicted),
+      inflicted: kindsOf(this.#nemesis.log.injected),
       strikes: [],
       clients: this.#plan.users,
       watchers: this.#watchers.length,
@@ -254,7 +254,7 @@ export class ClusterRun {
   /** Where users make budgets; two, since budgets are about those who want the same at once. */
   #startEvictors(): void {
     const { seed, evictEveryMs, mix } = this.#plan
-    if (evictEveryMs === 0 || (mix.upkeep ?? 0) === 0) return
+    if (evictEveryMs === 0 || (mix.managed ?? 0) === 0) return
     for (const at of [0, 1]) {
       const random = seededRandom(seed ^ (0x45766963 + at))
       const actor = this.#world.newClient(`${rootMachine}/evictor-${at}`)
@@ -279,7 +279,7 @@ export class ClusterRun {
   #heard({ atUs, address, event, fields }: LogRecord): void {
     switch (event) {
       case 'became leader':
-        this.#strikes.leader = address
+        this.#faults.leader = address
         return void this.#leaders.push({ term: Number(fields.term), member: address, atUs })
       case 'snapshot installed':
         return this.#count('follower snapshot')

@@ -6,7 +6,7 @@ import type { ManagedKind } from './managed/index.js'
 
 /** Relative frequencies. */
 export const userMix = { deployment: 40, service: 20, own: 40, count: 45, share: 30, list: 25, get: 20 }
-type Rare = 'dependent' | 'gear' | 'quota' | 'role' | 'upkeep'
+type Rare = 'dependent' | 'gear' | 'quota' | 'role' | 'managed'
 export type Action = keyof typeof userMix | Rare
 export type UserMix = Readonly<Record<keyof typeof userMix, number>> & Readonly<Partial<Record<Rare, number>>>
 

@@ -114,8 +114,8 @@ export class UserScript {
         return this.#quota()
       case 'role':
         return this.#role()
-      case 'upkeep':
-        return this.#upkeep()
+      case 'managed':
+        return this.#managed()
       case 'list':
         return this.#list()
       case 'get':
@@ -139,7 +139,7 @@ export class UserScript {
   }
 
   /** One of each kind that controllers keep. */
-  #upkeep(): ApiCall {
+  #managed(): ApiCall {
     const { resource, name: what, make, patch, isLeft } = this.#pick(this.#options.kept ?? managedKinds)
     const name = `${this.name}-${what}`
     if (!this.#known.has(this.#key(resource, name)))

@@ -13,16 +13,16 @@ export interface LeaseDemand {
   readonly clients: number
   readonly ttlSecondsMax: number
   readonly thinkMs: number
-  /** Of turns: how often a lease is revoked by its owner. */
+  /** The share of steps in which a lease is revoked by its owner. */
   readonly revoke: number
   /** Of leases: those that nobody renews from some time on. */
   readonly neglect: number
-  /** Of turns: how often a client waits for the last moment to renew. */
+  /** The share of steps in which a client waits for the last moment to renew. */
   readonly lastMoment: number
   readonly checkpointEveryMs: number
   /** Clients that only look, mostly at the leases granted last, and stay where they are answered: they see what a deposed leader tells. */
   readonly onlookers: number
-  /** Of turns: with leases of anybody's. */
+  /** The share of steps that use anybody's lease. */
   readonly meddle: number
 }
 
@@ -30,7 +30,7 @@ interface Held {
   readonly id: number
   readonly ttlSeconds: number
   readonly isNeglected: boolean
-  turnsLeft: number
+  stepsLeft: number
   keys: number
   /** On the client's clock. */
   endsUs: number
@@ -40,8 +40,8 @@ const keyPrefix = 'l/'
 const keyEnd = '~' // After every digit.
 const encoder = new TextEncoder()
 const sharedMax = 20
-const turnsMax = 40
-const afterwards = 4 // Turns with a lease that is gone.
+const stepsMax = 40
+const afterwards = 4 // Steps with a lease that is gone.
 const pauseMs = 20
 const aroundMs = 100
 
@@ -98,7 +98,7 @@ export class LeaseClient {
       yield* sleep('real', -Math.log(1 - this.#random()) * this.#demand.thinkMs)
       if (--this.#running.operationsLeft < 0) return
       if (this.#random() > 0.9) this.#member = this.#anyMember()
-      if (held === undefined || held.turnsLeft <= 0) held = yield* this.#grant()
+      if (held === undefined || held.stepsLeft <= 0) held = yield* this.#grant()
       else if (this.#random() < this.#demand.meddle) yield* this.#meddle()
       else yield* this.#tend(held)
     }
@@ -133,11 +133,11 @@ export class LeaseClient {
     const isNeglected = this.#random() < this.#demand.neglect
     if (!outcome.ok) return undefined
     const granted = outcome.value.ttlSeconds // The store may give more than was asked for.
-    return { id, ttlSeconds: granted, isNeglected, turnsLeft: turnsMax, keys: 0, endsUs: this.#log.nowUs + granted * 1e6 }
+    return { id, ttlSeconds: granted, isNeglected, stepsLeft: stepsMax, keys: 0, endsUs: this.#log.nowUs + granted * 1e6 }
   }
 
   *#tend(held: Held): Flow<void> {
-    held.turnsLeft--
+    held.stepsLeft--
     const { id } = held
     const chance = this.#random()
     if (held.keys < 3 && chance < 0.3) return yield* this.#attach(id, ++held.keys)
@@ -145,10 +145,10 @@ export class LeaseClient {
     if (chance < 0.6) return yield* this.#read(id)
     if (chance < 0.6 + this.#demand.revoke) return yield* this.#revoke(held)
     if (chance > 1 - this.#demand.lastMoment) yield* this.#waitForEnd(held)
-    if (held.isNeglected && held.turnsLeft < turnsMax / 2) return yield* this.#read(id)
+    if (held.isNeglected && held.stepsLeft < stepsMax / 2) return yield* this.#read(id)
     const outcome = yield* this.#keepAlive(id)
     if (outcome.ok) held.endsUs = this.#log.nowUs + outcome.value.ttlSeconds * 1e6
-    if (outcome.ok && outcome.value.ttlSeconds === 0) held.turnsLeft = Math.min(held.turnsLeft, afterwards)
+    if (outcome.ok && outcome.value.ttlSeconds === 0) held.stepsLeft = Math.min(held.stepsLeft, afterwards)
   }
 
   /** Until some time before the lease ends, or about when it does: what comes then meets its revocation, or comes just in time. */
@@ -183,7 +183,7 @@ export class LeaseClient {
 
   *#revoke(held: Held): Flow<void> {
     const { id } = held
-    held.turnsLeft = Math.min(held.turnsLeft, afterwards)
+    held.stepsLeft = Math.min(held.stepsLeft, afterwards)
     yield* this.#record({ kind: 'revoke', ...this.#asked(id) }, () => ask(this.#member, this.#timeoutMs, 'revokeLease', { id }))
   }
 

@@ -53,13 +53,13 @@ export class LeaseRun implements SideRun {
     this.#world.runUntil(() => pending.done, this.#world.nowMs + lookMs)
   }
 
-  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Injection[]): SideVerdict {
-    const leases = this.#history(steadyUs, leaders, strikes)
+  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], injections: readonly Injection[]): SideVerdict {
+    const leases = this.#history(steadyUs, leaders, injections)
     return { violations: checkLeases(leases), seen: { leases } }
   }
 
-  #history(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Injection[]): LeaseHistory {
-    const jumps = strikes.flatMap(({ atMs, faults }) =>
+  #history(steadyUs: number | undefined, leaders: readonly LeaderFact[], injections: readonly Injection[]): LeaseHistory {
+    const jumps = injections.flatMap(({ atMs, faults }) =>
       faults.flatMap(fault => (fault.fault === 'jump' ? [{ atUs: atMs * 1000, byUs: fault.byMs * 1000 }] : []))
     )
     const led = leaders.at(-1)?.atUs ?? 0

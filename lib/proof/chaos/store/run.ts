@@ -112,11 +112,11 @@ export class StoreRun {
     world.run(world.nowMs + quietMs)
     if (recovered) this.#checkRemoved()
     this.#violations.push(...checkCluster({ leaders: this.#leaders, states, logs: this.#logs.facts }))
-    const side = this.#side?.judge(steadyUs, this.#leaders, this.#nemesis.log.inflicted)
+    const side = this.#side?.judge(steadyUs, this.#leaders, this.#nemesis.log.injected)
     this.#violations.push(...(side?.violations ?? []))
     const result = this.#result(recovered, recoveredMs, side?.unknown)
     return {
-      result: isFailing(result) ? { ...result, strikes: this.#nemesis.log.inflicted } : result,
+      result: isFailing(result) ? { ...result, strikes: this.#nemesis.log.injected } : result,
       history: this.#recorder,
       ...side?.seen,
       compactsByItself: 'compactEveryMs' in this.#plan.args
@@ -144,7 +144,7 @@ export class StoreRun {
       unknown: unknown ?? verdict.unknown,
       events,
       troubles: this.#nemesis.on,
-      inflicted: kindsOf(this.#nemesis.log.inflicted),
+      inflicted: kindsOf(this.#nemesis.log.injected),
       strikes: [],
       clients: this.#clients.length,
       watchers: this.#watchers.length - this.#plan.members.length,

@@ -11,7 +11,7 @@ export interface SideRun {
   /** All has recovered, and nobody else asks any more: what is left to be looked at. */
   finish(): void
   /** `steadyUs`: everything had recovered by then; undefined: that was never so. */
-  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], strikes: readonly Injection[]): SideVerdict
+  judge(steadyUs: number | undefined, leaders: readonly LeaderFact[], injections: readonly Injection[]): SideVerdict
   readonly operations: readonly unknown[]
   events(leaders: readonly LeaderFact[]): Partial<Record<StoreEventName, number>>
   /** Revisions come about that no client claims. */

@@ -1,4 +1,4 @@
-// Upkept: a kind that users leave to its controller: what they ask for, and what there has to be once all is calm. Pure.
+// ManagedKind: a kind that users leave to its controller: what they ask for, and what there has to be once all is calm. Pure.
 
 import type { Resource } from '../../../../kubernetes/client/index.js'
 import type { Node, PersistentVolume, Pod } from '../../../../kubernetes/kinds/index.js'
