@@ -142,7 +142,7 @@ store
   .action(async (file, options) => (await import('./commands/store/backup.js')).restoreStore(file, options))
 
 const chaos = async (action: ChaosParams['action'], targets: readonly string[], options: CommandOptions): Promise<void> =>
-  (await import('./commands/chaos.js')).chaos(action, targets, options)
+  (await import('./commands/chaos/chaos.js')).chaos(action, targets, options)
 const breaking = program.command('chaos').description('break an actor, a thread, a machine, or the links between machines')
 const target = '<actor|thread|machine>'
 breaking
@@ -230,7 +230,7 @@ breaking
 const run = breaking
   .command('run')
   .description('break random parts of a cluster for a while, then heal them; starts a cluster if none runs')
-if (isCalled('chaos')) (await import('./commands/chaos-run/definition.js')).define(run)
+if (isCalled('chaos')) (await import('./commands/chaos/run-definition.js')).define(run)
 
 const sim = program.command('sim').description('run workloads in the simulator, with faults drawn from a seed, and check what they promise')
 if (isCalled('sim')) (await import('./commands/sim/definition.js')).define(sim)

@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { type LiveFaultKind, liveFaultKinds } from '../../../lib/proof/chaos/index.js'
 import { count, dataDir, filePath, length, output } from '../../arguments.js'
-import { type ChaosRunOptions, chaosRun } from './chaos-run.js'
+import { type ChaosRunOptions, chaosRun } from './run.js'
 
 const faultKinds = (text: string): readonly LiveFaultKind[] =>
   text.split(',').map(name => {

@@ -1,7 +1,7 @@
 // kabuki chaos: breaks a part of the running cluster.
 
-import type { ChaosParams } from '../../lib/cluster/index.js'
-import { type CommandOptions, call, print } from './call.js'
+import type { ChaosParams } from '../../../lib/cluster/index.js'
+import { type CommandOptions, call, print } from '../call.js'
 
 interface ChaosOptions extends CommandOptions {
   readonly for?: number
