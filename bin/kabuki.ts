@@ -2,25 +2,11 @@
 // kabuki: the command. What a command does is loaded when it is called: all of it takes longer than any command needs.
 
 import { readFileSync } from 'node:fs'
-import { Argument, Command, Option } from 'commander'
-import type { ChaosParams, MembersParams } from '../lib/cluster/index.js'
+import { Command, Option } from 'commander'
 import { refuseWindows } from '../lib/cluster/index.js'
-import {
-  advanceMsMax,
-  count,
-  dataDir,
-  duration,
-  filePath,
-  length,
-  memberAddress,
-  memberAddresses,
-  newMembers,
-  odd,
-  output,
-  scale,
-  shutdownGraces
-} from './arguments.js'
-import type { CommandOptions } from './commands/call.js'
+import { advanceMsMax, count, dataDir, duration, filePath, output, scale } from './arguments.js'
+import { define as defineChaos } from './commands/chaos/definition.js'
+import { define as defineStore } from './commands/store/definition.js'
 import { define as defineUp } from './commands/up/definition.js'
 import { helpLayout, pointToHelp } from './format/help.js'
 import { fail, forgiveReaders, usageFault, writeError } from './output.js'
@@ -83,31 +69,7 @@ program
   .addOption(output())
   .action(async (file, options) => (await import('./commands/trace.js')).saveTrace(file, options))
 
-const storeMembers = async (params: MembersParams, options: CommandOptions): Promise<void> =>
-  (await import('./commands/store/members.js')).storeMembers(params, options)
-const store = program.command('store').description('the store of a cluster: its members, backups, and new clusters from backups')
-const storeCommand = (name: string, description: string): Command =>
-  store.command(name).description(description).addOption(dataDir()).addOption(output())
-
-storeCommand('members', 'show the members of the store').action(options => storeMembers({ action: 'list' }, options))
-storeCommand('add', 'start a machine with a new member; an address is used only once')
-  .argument('[address]', 'a machine; default: the next control-N', memberAddress)
-  .option('--learner', 'it gets the log and has no vote until it is promoted', false)
-  .action((address, { learner, ...options }) => storeMembers({ action: 'add', address, isLearner: learner }, options))
-for (const [action, description] of [
-  ['promote', 'make a learner that has caught up a voter'],
-  ['remove', 'remove a member for good: its address is not used again'],
-  ['move-leader', 'make that member the leader']
-] as const)
-  storeCommand(action, description)
-    .argument('<address>', 'a member: its machine, control-1, or control-1/store', memberAddress)
-    .action((address, options) => storeMembers({ action, address }, options))
-
-storeCommand('replace', 'replace members by new ones in one step, while the store serves; all of them, to move it to other machines')
-  .option('--remove <members>', 'members to remove, with commas between: control-0,control-1', memberAddresses)
-  .option('--add <members>', 'new members, or how many; default: as many as are removed, on the next machines', newMembers)
-  .addOption(length('--timeout <duration>', 'how long new members may take to catch up', 10 * 60_000))
-  .action(async options => (await import('./commands/store/members.js')).replaceStoreMembers(options))
+defineStore(program.command('store').description('the store of a cluster: its members, backups, and new clusters from backups'))
 
 program
   .command('demo')
@@ -124,109 +86,8 @@ program
   .helpOption(false)
   .action(async (args, options) => (await import('./commands/kubectl.js')).kubectl(args, options))
 
-store
-  .command('save')
-  .description('write a backup of the store, of a running or a stopped cluster; volumes are not in it')
-  .argument('<file>', 'where it goes', filePath)
-  .option('--accept-loss', 'if members of a stopped store have lost files, save what is left')
-  .addOption(dataDir())
-  .addOption(output())
-  .action(async (file, options) => (await import('./commands/store/backup.js')).saveStore(file, options))
-store
-  .command('restore')
-  .description('make a new cluster’s data directory from a backup; revisions go on from there')
-  .argument('<file>', 'what `store save` or `etcdctl snapshot save` wrote', filePath)
-  .addOption(dataDir())
-  .option('--stores <n>', 'members of the new store: an odd number', odd, 3)
-  .addOption(output())
-  .action(async (file, options) => (await import('./commands/store/backup.js')).restoreStore(file, options))
-
-const chaos = async (action: ChaosParams['action'], targets: readonly string[], options: CommandOptions): Promise<void> =>
-  (await import('./commands/chaos/chaos.js')).chaos(action, targets, options)
 const breaking = program.command('chaos').description('break an actor, a thread, a machine, or the links between machines')
-const target = '<actor|thread|machine>'
-breaking
-  .command('kill')
-  .argument(target)
-  .description('end it at once; its supervisor brings it back')
-  .option('--for <duration>', 'bring it back after that long', duration())
-  .option('--stay-down', 'bring it back only on `chaos resume`')
-  .option('--power', 'cut its power: nobody is told, and what its disk had not synced is lost')
-  .addOption(dataDir())
-  .addOption(output())
-  .action((name, options) => chaos('kill', [name], options))
-breaking
-  .command('pause')
-  .argument(target)
-  .description('hold it still')
-  .option('--for <duration>', 'let it go on after that long', duration())
-  .addOption(dataDir())
-  .addOption(output())
-  .action((name, options) => chaos('pause', [name], options))
-breaking
-  .command('resume')
-  .argument('[actor|thread|machine]', 'default: all that were broken so')
-  .description('let it go on, or start it again if it was to stay down')
-  .addOption(dataDir())
-  .addOption(output())
-  .action((name, options) => chaos('resume', name === undefined ? [] : [name], options))
-breaking
-  .command('cut')
-  .argument('<machine>')
-  .argument('[machine]', 'default: all others')
-  .description('cut the link between two machines, both ways')
-  .addOption(dataDir())
-  .addOption(output())
-  .action((a, b, options) => chaos('cut', b === undefined ? [a] : [a, b], options))
-breaking
-  .command('slow')
-  .argument('<machine>')
-  .argument('[machine]', 'default: all others')
-  .description('slow the messages between two machines, both ways; not connections of pods')
-  .addOption(length('--by <duration>', 'what is sent arrives that much later', 50))
-  .addOption(dataDir())
-  .addOption(output())
-  .action((a, b, options) => chaos('slow', b === undefined ? [a] : [a, b], options))
-breaking
-  .command('exhaust')
-  .argument('<node>')
-  .addArgument(new Argument('<resource>').choices(['memory', 'disk', 'pids']))
-  .description('use up a resource of a node, so that its kubelet evicts pods')
-  .option('--for <duration>', 'give it back after that long', duration())
-  .addOption(dataDir())
-  .addOption(output())
-  .action((node, resource, options) => chaos('exhaust', [node, resource], options))
-breaking
-  .command('shutdown')
-  .argument('<node>')
-  .description('shut a node down gracefully: its pods end first, by priority')
-  .option('--grace <times>', 'how long pods have to end, from which priority on; default: 0=20s,2000000000=10s', shutdownGraces)
-  .option('--for <duration>', 'turn it on again after that long', duration())
-  .addOption(dataDir())
-  .addOption(output())
-  .action((node, options) => chaos('shutdown', [node], options))
-breaking
-  .command('terminate')
-  .argument('<node>')
-  .description('end the instance of a node for good, as a cloud does (--zones); its node is deleted')
-  .addOption(dataDir())
-  .addOption(output())
-  .action((node, options) => chaos('terminate', [node], options))
-breaking
-  .command('heal')
-  .argument('[machine]', 'default: all machines')
-  .argument('[other]')
-  .description('mend links that are cut or slow, and give resources back')
-  .addOption(dataDir())
-  .addOption(output())
-  .action((a, b, options) =>
-    chaos(
-      'heal',
-      [a, b].filter((name): name is string => name !== undefined),
-      options
-    )
-  )
-
+defineChaos(breaking)
 const run = breaking
   .command('run')
   .description('break random parts of a cluster for a while, then heal them; starts a cluster if none runs')

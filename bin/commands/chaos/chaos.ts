@@ -13,15 +13,7 @@ interface ChaosOptions extends CommandOptions {
 
 export async function chaos(action: ChaosParams['action'], targets: readonly string[], options: ChaosOptions): Promise<void> {
   const { for: forMs, stayDown, power, by: delayMs, grace: graces } = options
-  const params: ChaosParams = {
-    action,
-    targets,
-    ...(forMs === undefined ? {} : { forMs }),
-    ...(stayDown === undefined ? {} : { stayDown }),
-    ...(power === undefined ? {} : { power }),
-    ...(delayMs === undefined ? {} : { delayMs }),
-    ...(graces === undefined ? {} : { graces })
-  }
-  const answer = await call<{ done: string }>(options, 'chaos', params)
+  // The request is JSON, which leaves out what is undefined.
+  const answer = await call<{ done: string }>(options, 'chaos', { action, targets, forMs, stayDown, power, delayMs, graces })
   print(options, answer, answer.done)
 }
