@@ -15,12 +15,13 @@ import { readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
 import { Chaos } from './faults/chaos.js'
 import { NodeFaults } from './faults/node-faults.js'
-import { Ground } from './ground.js'
+import { claimGround, type Ground } from './ground.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
-import { certifyServer, type Pki, writeKubeconfig } from './pki/index.js'
+import { writeKubeconfig } from './pki/kubeconfig.js'
+import { certifyServer, type Pki } from './pki/pki.js'
 import { Entrance } from './start/entrance.js'
 import { untilReady } from './start/until-ready.js'
 import { readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
@@ -155,7 +156,7 @@ export class Cluster {
     const made = new Promise<Cluster>(resolve => {
       exists = resolve
     })
-    const ground = await Ground.claim({
+    const ground = await claimGround({
       dataDir: options.dataDir,
       port: options.port ?? portDefault,
       isPortFixed: options.isPortFixed === true,
@@ -271,8 +272,7 @@ export class Cluster {
     if (failure === undefined) return this.#served()
     if (failure.kind === 'store') throw new Error(`${failure.text} ${storeAdvice(this.dataDir, this.#stored)}`)
     if (failure.kind === 'refused') throw new Error(failure.text)
-    this.#ground.keepLogs()
-    throw new Error(`${failure.text}; the logs are in ${this.#ground.logs}`)
+    throw new Error(`${failure.text}; the logs are in ${this.#ground.keepLogs()}`)
   }
 
   /** From now on a founder without files has lost them. */

@@ -24,76 +24,47 @@ export interface GroundOptions {
 
 type Release = () => unknown
 
-export class Ground {
+export interface Ground {
   readonly dataDir: string
   readonly port: number
   readonly pagePort: number | undefined
   readonly addresses: ClaimedAddresses
-  readonly #temporary: TemporaryDirectory | undefined
-  readonly #held: readonly Release[]
-
-  private constructor(
-    dataDir: string,
-    { port, pagePort }: Pick<Ground, 'port' | 'pagePort'>,
-    addresses: ClaimedAddresses,
-    temporary: TemporaryDirectory | undefined,
-    held: readonly Release[]
-  ) {
-    this.dataDir = dataDir
-    this.port = port
-    this.pagePort = pagePort
-    this.addresses = addresses
-    this.#temporary = temporary
-    this.#held = held
-  }
-
-  /** Throws an Error that says what to do, and then holds nothing. */
-  static async claim({
-    dataDir: asked,
-    port: first,
-    isPortFixed,
-    pagePort: firstOfPage,
-    etcdPorts,
-    answer
-  }: GroundOptions): Promise<Ground> {
-    const held: Release[] = []
-    try {
-      const temporary = asked === undefined ? new TemporaryDirectory() : undefined
-      if (temporary !== undefined) held.push(() => temporary.remove())
-      const dataDir = temporary?.path ?? (asked as string)
-      held.push(await holdDataDir(dataDir, answer))
-      const addresses = await claimAddresses({ dataDir, startAt: Math.random() })
-      held.push(() => addresses.release())
-      const { port, release } = isPortFixed ? { port: first, release: await claimOnly(first) } : await claimFreePort(first)
-      held.push(release)
-      const page = firstOfPage === undefined ? undefined : await claimFreePort(firstOfPage)
-      if (page !== undefined) held.push(page.release)
-      for (const etcdPort of etcdPorts) held.push(await claimEtcdPort(etcdPort, etcdPorts))
-      return new Ground(path.resolve(dataDir), { port, pagePort: page?.port }, addresses, temporary, held)
-    } catch (error) {
-      await releaseAll(held)
-      throw error
-    }
-  }
-
-  get logs(): string {
-    return path.join(this.dataDir, 'logs')
-  }
-
-  /** Also of a temporary directory: somebody was told to look there. */
-  keepLogs(): void {
-    fs.mkdirSync(this.logs, { recursive: true })
-    if (this.#temporary !== undefined) this.#temporary.kept = path.basename(this.logs)
-  }
-
-  /** What was claimed last first: once nobody answers for the directory, the rest is free. */
-  release(): Promise<void> {
-    return releaseAll(this.#held)
-  }
+  /** Keeps the logs even of a temporary directory, and returns their folder: the user is told to look there. */
+  keepLogs(): string
+  /** Releases in the reverse order of the claims: once nobody answers for the directory, the rest is free. */
+  release(): Promise<void>
 }
 
-async function releaseAll(held: readonly Release[]): Promise<void> {
-  for (const release of [...held].reverse()) await release()
+/** Throws an Error that says what to do, and then holds nothing. */
+export async function claimGround(options: GroundOptions): Promise<Ground> {
+  const { port: first, isPortFixed, etcdPorts } = options
+  const held: Release[] = []
+  const release = async (): Promise<void> => {
+    for (const one of held.toReversed()) await one()
+  }
+  try {
+    const temporary = options.dataDir === undefined ? new TemporaryDirectory() : undefined
+    if (temporary !== undefined) held.push(() => temporary.remove())
+    const dataDir = temporary?.path ?? (options.dataDir as string)
+    held.push(await holdDataDir(dataDir, options.answer))
+    const addresses = await claimAddresses({ dataDir, startAt: Math.random() })
+    held.push(() => addresses.release())
+    const api = isPortFixed ? { port: first, release: await claimOnly(first) } : await claimFreePort(first)
+    held.push(api.release)
+    const page = options.pagePort === undefined ? undefined : await claimFreePort(options.pagePort)
+    if (page !== undefined) held.push(page.release)
+    for (const etcdPort of etcdPorts) held.push(await claimEtcdPort(etcdPort, etcdPorts))
+    const logs = path.resolve(dataDir, 'logs')
+    const keepLogs = (): string => {
+      fs.mkdirSync(logs, { recursive: true })
+      if (temporary !== undefined) temporary.kept = path.basename(logs)
+      return logs
+    }
+    return { dataDir: path.resolve(dataDir), port: api.port, pagePort: page?.port, addresses, keepLogs, release }
+  } catch (error) {
+    await release()
+    throw error
+  }
 }
 
 async function claimOnly(port: number): Promise<Release> {

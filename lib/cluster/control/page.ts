@@ -10,7 +10,7 @@ import type { Ref } from '../../runtime/actor/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
 import type { Cluster } from '../cluster.js'
 import type { ChaosParams } from '../faults/faults.js'
-import type { Pki } from '../pki/index.js'
+import type { Pki } from '../pki/pki.js'
 
 const dashboard: Ref<DashboardProtocol> = dashboardAddress
 const tokenLength = 32

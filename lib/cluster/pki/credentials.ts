@@ -5,7 +5,7 @@
 
 import * as path from 'node:path'
 import { createSecureContext } from 'node:tls'
-import { ensurePki, type Pki } from './index.js'
+import { ensurePki, type Pki } from './pki.js'
 
 export interface BroughtCredentials {
   /** What the API shows instead of a certificate of the cluster's: --tls-cert-file and --tls-private-key-file. */

@@ -18,15 +18,8 @@ interface Waiting {
 }
 
 /** Resolves with nothing once the cluster is ready, or the signal is aborted. */
-export function untilReady({
-  board,
-  machines,
-  knownMembers,
-  stores,
-  onProgress,
-  timeoutMs,
-  signal
-}: Waiting): Promise<Obstacle | undefined> {
+export function untilReady(waiting: Waiting): Promise<Obstacle | undefined> {
+  const { board, machines, knownMembers, stores, onProgress, timeoutMs, signal } = waiting
   const startedMs = performance.now()
   const factsOf: FactsOf = address => board.of(address)
   const children = machines.flatMap(machine => machine.children)

@@ -1,5 +1,5 @@
 // stream: what a running cluster sends to the browsers that look at it, and what they make of it.
 
 export { fairShare } from './fair-share.js'
-export { History, type HistoryLimits, type ObjectText, type Piece } from './history.js'
+export { History, type ObjectText } from './history.js'
 export { markLine, StreamReader, type Whole } from './stream-reader.js'

@@ -1,6 +1,6 @@
 // views: what the page says of a chronicle: pure, so that a table can test it. How it is drawn stands in `web`.
 
-export type { Health, Item, Level, Problem } from '../../kubernetes/health/index.js'
+export type { Problem } from '../../kubernetes/health/index.js'
 export { type Acquaintance, acquaint, fieldsInWords } from './acquaintance.js'
 export { type Chain, chainOf } from './chain.js'
 export {
@@ -22,37 +22,27 @@ export {
   type Wish,
   wisher
 } from './diagram.js'
-export { type Difference, differences } from './differences.js'
+export { differences } from './differences.js'
 export { type Ballot, type Campaign, campaignsIn, type Round } from './election.js'
-export { type Lesson, lessonAt, type Offer, type Progress } from './introduction.js'
+export { lessonAt, type Offer, type Progress } from './introduction.js'
 export { type Lane, lanesOf, othersInWords, othersKey } from './lanes.js'
-export { type Leading, leadersAt } from './leaders.js'
-export { amount, type Chart, type Load, loadOf, type Mark, type Unit } from './load.js'
+export { leadersAt } from './leaders.js'
+export { amount, type Chart, loadOf, type Mark } from './load.js'
 export { type Member, membersAt, type Reign, reignsOf } from './members.js'
 export { saying, type Topic, topicOf, topics } from './message-words.js'
 export { actorIn, brief, byNumber, counted, duration, isOutside, listed, machineOf, moment, spoken } from './naming.js'
 export { countsOf, type Grouping, type Row, rowsOf } from './object-rows.js'
 export { Objects } from './objects.js'
-export { agoUs, type Change, conditionsOf, historyOf, isWhole, statedOf, traitsOf } from './portrait.js'
+export { agoUs, conditionsOf, historyOf, isWhole, statedOf, traitsOf } from './portrait.js'
 export { healthOf, problemsAt, quorum, troubleOf } from './problems.js'
 export { makerOf } from './revisions.js'
-export { type Account, accountOf, type Candidate, lastScheduled, type PluginResult, type PluginRow, type Scheduled } from './scheduling.js'
+export { type Account, accountOf, type Candidate, lastScheduled, type PluginResult, type PluginRow } from './scheduling.js'
 export type { Sentence } from './sentences.js'
 export { isClients } from './short-names.js'
-export {
-  haltedAt,
-  isRemarkable,
-  isUnserved,
-  type Machine,
-  type Part,
-  type Pod,
-  podsInWords,
-  type StageModel,
-  stageAt
-} from './stage.js'
-export { type Step, stepsOf, type Told } from './steps.js'
+export { haltedAt, isRemarkable, isUnserved, type Machine, type Part, type Pod, podsInWords, stageAt } from './stage.js'
+export { type Step, stepsOf } from './steps.js'
 export { Story } from './story.js'
 export { currentAt, marksIn, sentenceBeside, snapped, type TimeWindow, windowWith } from './time-marks.js'
-export { type Answered, type Wait, waitsOf } from './waits.js'
-export { isStuck, type ServerProgress, type Watched, type Watcher, type Watches, watchesAt } from './watches.js'
+export { type Answered, waitsOf } from './waits.js'
+export { isStuck, type Watched, type Watcher, watchesAt } from './watches.js'
 export { yamlOf } from './yaml.js'

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { ensurePki } from '../../../lib/cluster/pki/index.js'
+import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
 

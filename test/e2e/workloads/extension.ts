@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { KubeConfig } from '@kubernetes/client-node'
-import { ensurePki } from '../../../lib/cluster/pki/index.js'
+import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import { until } from '../cluster.js'
 import type { Topic } from './topic.js'
 

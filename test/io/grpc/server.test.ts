@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as grpcJs from '@grpc/grpc-js'
 import t from 'tap'
-import { ensurePki } from '../../../lib/cluster/pki/index.js'
+import { ensurePki } from '../../../lib/cluster/pki/pki.js'
 import {
   frameHeaderBytes,
   type GrpcCall,

@@ -32,4 +32,4 @@ const ofOne = ({ name }: ManagedKind, objects: readonly ApiObject[]): readonly A
   objects.filter(({ metadata }) => metadata.name?.endsWith(`-${name}`))
 
 export { completions, isComplete } from './jobs.js'
-export type { Calm, ManagedKind } from './managed-kind.js'
+export type { ManagedKind } from './managed-kind.js'

@@ -31,4 +31,3 @@ export const checkHistory = (history: Changes, facts: ControllerFacts): readonly
 
 export { keepOwned, mayLive, owned } from './owners.js'
 export { asMany, keepReplicas } from './pod-counts.js'
-export type { ControllerFacts } from './promise.js'
