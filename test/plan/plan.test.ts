@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { Readiness } from '../../lib/cluster/start/readiness.js'
-import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/plan/plan.js'
+import { type ClusterShape, defaultShape, plan, simulatedGround } from '../../lib/plan/index.js'
 import type { Facts } from '../../lib/runtime/actor/index.js'
 
 const planned = (shape: Partial<ClusterShape>, hasThreads = true) =>
