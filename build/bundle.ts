@@ -12,6 +12,7 @@ import { besideTheBundles, bundleLibraries } from './bundles/libraries.js'
 import { writeLicenses } from './bundles/licenses.js'
 import { cacheName, loaderOf } from './bundles/loader.js'
 import { warmCaches } from './bundles/warm.js'
+import { doorsFor } from './page/doors.js'
 import { buildPage } from './page/page.js'
 
 const root = fileURLToPath(new URL('../', import.meta.url))
@@ -73,7 +74,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}lib/simulation/node/cluster-seed.js`, out: 'cluster-seed' }
     ],
     outdir,
-    plugins: [...common.plugins, compiledUp],
+    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/bin\/.*\.js$/)], // A command loads only what it calls.
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }

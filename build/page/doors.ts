@@ -5,12 +5,12 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Plugin } from 'esbuild'
 
-export const doors: Plugin = {
+/** `filter`: the modules whose imports are led past the doors. */
+export const doorsFor = (filter: RegExp): Plugin => ({
   name: 'doors',
-  setup({ onLoad }) {
-    onLoad({ filter: /\/dist\/(lib|actors)\/.*\.js$/ }, ({ path }) => ({ contents: behindDoors(path) }))
-  }
-}
+  setup: ({ onLoad }) => onLoad({ filter }, ({ path }) => ({ contents: behindDoors(path) }))
+})
+export const doors = doorsFor(/\/dist\/(lib|actors)\/.*\.js$/)
 
 /** The text of a module that names files instead of doors. */
 function behindDoors(path: string): string {
