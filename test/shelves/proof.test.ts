@@ -1,3 +1,3 @@
 import { shelf } from './shelf.js'
 
-await shelf(['proof/'])
+await shelf(['proof/'], { without: ['proof/search/'] })

@@ -1,3 +1,3 @@
 import { shelf } from './shelf.js'
 
-await shelf(['runtime/sim/'])
+await shelf(['runtime/sim/', 'proof/search/'])
