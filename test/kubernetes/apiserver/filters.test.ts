@@ -1,0 +1,103 @@
+// The chain of filters: what a new filter sees and can do, however the request came; and authorizers that have to wait.
+
+import t from 'tap'
+import { filters } from '../../../lib/kubernetes/apiserver/filters/chain.js'
+import type { Exchange, Filter } from '../../../lib/kubernetes/apiserver/filters/filter.js'
+import { errors } from '../../../lib/kubernetes/object/index.js'
+import { type Flow, sleep } from '../../../lib/runtime/actor/index.js'
+import { TestCluster } from './fixture-cluster.js'
+import { overHttps } from './fixture-https.js'
+
+const seen: string[] = []
+let faulty: 'before' | 'after' | undefined
+let isHeld = false
+
+function* step(hook: typeof faulty, { incoming, attributes: { verb, resource, name }, response }: Exchange): Flow<void> {
+  seen.push(`${hook} ${incoming.user?.name} ${verb} ${resource}/${name} ${response}`)
+  if (faulty !== hook) return
+  while (isHeld) yield* sleep('real', 1)
+  throw errors.serviceUnavailable(`fault ${hook}`)
+}
+
+const fault: Filter = { before: one => step('before', one), after: one => step('after', one), end: () => void seen.push('end') }
+const list = filters as unknown as unknown[]
+list.push([() => fault, ['http', 'message', 'watch']])
+
+const cluster = await TestCluster.start({ listen: true })
+list.pop() // Other test files may run in this process.
+t.teardown(() => cluster.close())
+const path = '/api/v1/namespaces/default/configmaps'
+
+for (const [by, user, post] of [
+  ['http', 'kubernetes-admin', (body: object) => overHttps(cluster, { path, body })],
+  ['message', 'system:root', (body: object) => cluster.post(path, body)]
+] as const)
+  for (const hook of ['before', 'after'] as const)
+    t.test(`a filter holds and refuses a request by ${by} ${hook} it is served`, async t => {
+      const name = `${by}-${hook}`
+      ;[faulty, isHeld, seen.length] = [hook, true, 0]
+      const answer = post({ metadata: { name } })
+      await cluster.until('it is held', () => seen.at(-1)?.startsWith(hook) === true)
+      await cluster.settle()
+      t.equal(seen.at(-1), `${hook} ${user} create configmaps/ answer`)
+      isHeld = false
+      t.hasStrict(await answer, { status: 503, body: { message: `fault ${hook}` } })
+      t.equal(seen.at(-1), 'end')
+      faulty = undefined
+      t.equal((await cluster.get(`${path}/${name}`)).status, hook === 'after' ? 200 : 404)
+    })
+
+t.test('a filter sees and refuses watches, logs and connections', async t => {
+  ;[faulty, seen.length] = ['before', 0]
+  const watching = cluster.watch(`${path}?watch=true&fieldSelector=metadata.name=a`)
+  await cluster.until('it is refused', () => watching.refused !== undefined)
+  t.equal(watching.refused?.status, 503)
+  for (const rest of ['configmaps?watch=true', 'pods/a/log', 'pods/a/exec'])
+    t.equal((await overHttps(cluster, { path: `/api/v1/namespaces/default/${rest}` })).status, 503)
+  faulty = undefined
+  t.strictSame(
+    seen.filter(line => line !== 'end'),
+    [
+      'before system:root watch configmaps/a watch',
+      'before kubernetes-admin watch configmaps/ watch',
+      'before kubernetes-admin get pods/a log',
+      'before kubernetes-admin get pods/a connection'
+    ]
+  )
+})
+
+t.test('the expressions of a policy get the answers of an authorizer that waits, each asked once', async t => {
+  const asked: string[] = []
+  function* verdict(verb: string): Flow<object> {
+    asked.push(verb)
+    yield* sleep('real', 1)
+    return { decision: verb === 'yes' ? 'allow' : verb === 'no' ? 'deny' : 'no opinion' }
+  }
+  const decide = (_user: unknown, { resource, verb }: { resource: string; verb: string }) =>
+    resource === 'slow' ? verdict(verb) : { decision: 'no opinion' }
+  const authorization = cluster.servers[0]?.parts.authorization
+  Object.assign(authorization as object, { authorizers: [{ name: 'Slow', decide }, ...(authorization?.authorizers ?? [])] })
+  const may = (verb: string): string => `authorizer.group("").resource("slow").check(${verb}).allowed()`
+  const registration = '/apis/admissionregistration.k8s.io/v1'
+  const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['configmaps'] }]
+  const validations = [{ expression: `${may('"yes"')} ? ${may('object.metadata.name')} : ${may('"never"')}` }]
+  const metadata = { name: 'slow' }
+  await cluster.post(`${registration}/validatingadmissionpolicies`, {
+    metadata,
+    spec: { matchConstraints: { resourceRules }, validations }
+  })
+  await cluster.post(`${registration}/validatingadmissionpolicybindings`, {
+    metadata,
+    spec: { policyName: 'slow', validationActions: ['Deny'] }
+  })
+  await cluster.get(path) // The cache has them now.
+  // Without an opinion the next authorizer is asked, which lets an administrator do everything.
+  for (const [name, status, questions] of [
+    ['yes', 201, ['yes']],
+    ['no', 422, ['yes', 'no']],
+    ['other', 201, ['yes', 'other']]
+  ] as const) {
+    t.equal((await cluster.post(path, { metadata: { name } })).status, status, name)
+    t.strictSame(asked.splice(0), questions)
+  }
+})
