@@ -12,13 +12,11 @@ import { resourcesPort } from '../lib/io/resources/index.js'
 import { socketsPort } from '../lib/io/sockets/index.js'
 import {
   ApiServer,
-  type ApiserverSettings,
   awaitFamilyFault,
   bodyBytesMax,
-  type KubeletClient,
-  type ListedToken,
   type NameServer,
   type ServerContext,
+  type ServerOptions,
   type ServerProtocol,
   type ServerTimer,
   type ServiceRanges
@@ -31,8 +29,8 @@ import type { SupervisorProtocol } from './supervisor.js'
 
 export type ApiserverRef = Ref<ServerProtocol>
 
-export interface ApiserverArgs {
-  readonly stores: readonly StoreRef[]
+/** The key that signs tokens is that of the serving certificate, unless one is given. */
+export interface ApiserverArgs extends Omit<ServerOptions, 'kinds' | 'gates' | 'findStores' | 'ranges' | 'clientCaPem'> {
   /** Knows which stores there are by now, where members come and go. */
   readonly supervisor?: string
   /** Absent: by message only. Port 0: any free one. It is shown, with `ready` once requests are served, and `complete` once all is there that it makes itself. */
@@ -44,28 +42,14 @@ export interface ApiserverArgs {
   /** The address that its Service names. Default: where it listens. */
   readonly advertised?: string
   readonly ranges?: ServiceRanges
-  /** The certificate that it shows to kubelets. */
-  readonly kubeletClient?: KubeletClient
-  /** The certificate that it shows to servers of other API groups. */
-  readonly frontProxy?: KubeletClient
   /** Who answers the names of the cluster. Default: nobody, and there is no Service `kube-dns`. */
   readonly nameServers?: readonly NameServer[]
+  /** The authority by which clients know it. */
+  readonly rootCaPem?: string | undefined
   /** Default: there are some, or will be. */
-  readonly rootCaPem?: string | undefined // By which clients know it.
   readonly hasNodes?: boolean
-  /** Users who show a token of a file, which `parseTokenFile` reads. */
-  readonly listedTokens?: readonly ListedToken[]
-  /** Upstream's --enable-admission-plugins, besides those that are always there. */
-  readonly admissionPlugins?: readonly string[]
-  readonly disabledAdmissionPlugins?: readonly string[]
-  readonly settings?: ApiserverSettings | undefined
   /** The features of Kubernetes that are on. Default: those that upstream has on. */
   readonly gates?: readonly GateName[]
-  /** Upstream's authorization mode AlwaysAllow, after the others. */
-  readonly allowsAll?: boolean
-  /** Of the tokens of accounts. Default: the key of the serving certificate, and upstream's usual name. */
-  readonly signingKeyPem?: string | undefined
-  readonly issuers?: readonly string[] | undefined
 }
 
 export const rangesDefault: ServiceRanges = { serviceCidrs: ['10.96.0.0/16'], nodePortFirst: 30000, nodePortLast: 32767 }
@@ -86,30 +70,11 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
   mailboxMax: 65_536,
   ports: [httpPort, processPort, resourcesPort, socketsPort, cryptoPort, namedFilesPort, localGrpcPort],
   init(ctx, args) {
-    const { stores, supervisor, ranges = rangesDefault, signingKeyPem = args.listen?.tls?.keyPem } = args
+    const { supervisor, ranges = rangesDefault, signingKeyPem = args.listen?.tls?.keyPem } = args
     const findStores = supervisor === undefined ? undefined : () => storesPlaced(supervisor as Ref<SupervisorProtocol>)
-    const { listedTokens, admissionPlugins, disabledAdmissionPlugins, allowsAll, issuers, settings } = args
-    const rights = {
-      kubeletClient: args.kubeletClient,
-      frontProxy: args.frontProxy,
-      clientCaPem: args.listen?.tls?.clientCaPem,
-      signingKeyPem,
-      issuers,
-      listedTokens,
-      admissionPlugins,
-      disabledAdmissionPlugins,
-      settings,
-      allowsAll
-    }
+    const clientCaPem = args.listen?.tls?.clientCaPem
     const gates = args.gates === undefined ? defaultGates : new Set(args.gates)
-    const server = new ApiServer(ctx, {
-      kinds: kindsWith(gates),
-      gates,
-      stores,
-      findStores,
-      ranges,
-      ...rights
-    })
+    const server = new ApiServer(ctx, { ...args, kinds: kindsWith(gates), gates, findStores, ranges, signingKeyPem, clientCaPem })
     server.start()
     ctx.timer('expiry', 'cluster', expireEveryMs)
     ctx.run(start(ctx, server, args))

@@ -15,6 +15,7 @@ import type { Place } from '../remote/service-place.js'
 import type { Reply } from '../request/call.js'
 import type { Marks } from '../request/heads.js'
 import type { Incoming } from '../request/incoming.js'
+import { plainError } from '../request/presentation.js'
 import type { Remote, Remotes } from './remotes.js'
 
 const unavailable = 'service unavailable'
@@ -37,7 +38,7 @@ export interface Relayed {
 
 /** Sends it on over HTTP; an answer may be of any length, and an upgrade. */
 export function* relayRemote(aggregation: Aggregating, remote: Remote, incoming: Incoming, id: number, marks: Marks): Flow<Relayed> {
-  const refused = (why: string): Relayed => ({ reply: plain(503, why), isSent: false })
+  const refused = (why: string): Relayed => ({ reply: plainError(503, why), isSent: false })
   if (!remote.isAvailable) return refused(unavailable)
   let place: Place
   try {
@@ -120,14 +121,6 @@ function trustOf({ frontProxy }: Aggregating, { service, spec: { caBundle = '', 
   const serverName = `${service.name}.${service.namespace}.svc`
   return { serverName, ...(insecureSkipTLSVerify !== true && { caPem: atob(caBundle) }), ...(frontProxy && { client: frontProxy }) }
 }
-
-/** As Go answers what is no object. */
-const plain = (status: number, text: string): Reply => ({
-  status,
-  contentType: 'text/plain; charset=utf-8',
-  headers: { 'x-content-type-options': 'nosniff' },
-  body: encoder.encode(`${text}\n`)
-})
 
 // Who asks ---------------------------------------------------------------------------------------------
 

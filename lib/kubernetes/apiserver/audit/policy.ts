@@ -5,6 +5,7 @@
 import { dns1123SubdomainFaults, Fields } from '../../object/index.js'
 import type { User } from '../authentication/user.js'
 import type { Attributes } from '../authorization/authorizer.js'
+import { coversUrl } from '../authorization/rbac/rule-match.js'
 
 export const levels = ['None', 'Metadata', 'Request', 'RequestResponse'] as const
 export type Level = (typeof levels)[number]
@@ -119,11 +120,8 @@ function fits(rule: Rule, user: User | undefined, attributes: Attributes): boole
     if (path !== undefined || (namespaces.length > 0 && !namespaces.includes(attributes.namespace))) return false
     return resources.length === 0 || resources.some(one => covers(one, attributes))
   }
-  return nonResourceURLs.length === 0 || (path !== undefined && nonResourceURLs.some(url => isUnder(path, url)))
+  return nonResourceURLs.length === 0 || (path !== undefined && nonResourceURLs.some(url => coversUrl(url, path)))
 }
-
-const isUnder = (path: string, url: string): boolean =>
-  url === '*' || url === path || (url.endsWith('*') && path.startsWith(url.replace(/\*+$/, '')))
 
 function covers({ group, resources, resourceNames }: GroupResources, asked: Attributes): boolean {
   if (group !== asked.group) return false

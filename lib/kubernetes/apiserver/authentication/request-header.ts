@@ -2,7 +2,7 @@
 // that `--requestheader-client-ca-file` names (apiserver, pkg/authentication/request/headerrequest).
 
 import type { HttpRequest } from '../../../io/http/index.js'
-import { fieldValues } from '../../../io/sockets/index.js'
+import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
 import { percentDecoded } from '../../../runtime/std/index.js'
 import type { User } from './user.js'
 
@@ -18,20 +18,28 @@ export interface ProxySettings {
 
 /** Undefined: no proxy that counts speaks for anybody. */
 export function proxiedUser(settings: ProxySettings, request: HttpRequest): User | undefined {
-  const { proxy, headers } = request
+  const { proxy } = request
   if (proxy === undefined || (settings.allowedNames.length > 0 && !settings.allowedNames.includes(proxy))) return undefined
-  const valuesOf = (name: string): readonly string[] => fieldValues(request, name.toLowerCase()).filter(value => value !== '')
-  const first = (names: readonly string[]): string => names.flatMap(valuesOf)[0] ?? ''
+  const first = (names: readonly string[]): string => names.flatMap(one => valuesOf(request, one))[0] ?? ''
   const name = first(settings.userHeaders)
   if (name === '') return undefined
-  const groups = settings.groupHeaders.flatMap(valuesOf)
+  const groups = settings.groupHeaders.flatMap(one => valuesOf(request, one))
   const uid = first(settings.uidHeaders)
-  const extra: Record<string, readonly string[]> = {}
-  for (const prefix of settings.extraPrefixes.map(one => one.toLowerCase()))
-    for (const header of Object.keys(headers))
-      if (header.startsWith(prefix)) extra[unescaped(header.slice(prefix.length))] = valuesOf(header)
-  return { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) }
+  const extra = extraOf(request, settings.extraPrefixes)
+  return { name, groups, ...(uid !== '' && { uid }), ...(extra !== undefined && { extra }) }
 }
 
-/** As upstream, a name that is not well escaped is kept as it is. */
-const unescaped = (key: string): string => percentDecoded(key) ?? key
+export const valuesOf = (fields: HeaderFields, name: string): readonly string[] =>
+  fieldValues(fields, name.toLowerCase()).filter(value => value !== '')
+
+/** The extra fields of a user, from the headers with these prefixes. As upstream, a name that is not well escaped is kept as it is. */
+export function extraOf(fields: HeaderFields, prefixes: readonly string[]): User['extra'] {
+  let extra: Record<string, readonly string[]> | undefined
+  for (const prefix of prefixes)
+    for (const header of Object.keys(fields.headers).filter(one => one.startsWith(prefix.toLowerCase()))) {
+      const key = header.slice(prefix.length)
+      extra ??= {}
+      extra[percentDecoded(key) ?? key] = valuesOf(fields, header)
+    }
+  return extra
+}

@@ -2,6 +2,7 @@
 // pkg/authentication/token/union). One is a file, and a line in `token-authenticators.ts`.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { decodeBase64Url } from '../../../runtime/std/index.js'
 import type { CacheReader } from '../storage/storage.js'
 import type { AuthenticationConfiguration } from './configuration.js'
 import type { ProxySettings } from './request-header.js'
@@ -48,4 +49,14 @@ export interface TokenAuthenticator {
 export function holderFor({ issuers }: Authenticating, user: User | undefined, audiences: readonly string[]): Holder | undefined {
   const meant = audiences.filter(one => issuers.includes(one))
   return user !== undefined && meant.length > 0 ? { ...user, audiences: meant } : undefined
+}
+
+/** Reads the header or the claims of a JWT. Undefined: it is no JSON object. */
+export function jwtPartOf<Part>(text: string): Part | undefined {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder().decode(decodeBase64Url(text)))
+    return typeof value === 'object' && value !== null ? (value as Part) : undefined
+  } catch {
+    return undefined
+  }
 }

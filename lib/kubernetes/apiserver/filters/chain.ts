@@ -19,23 +19,21 @@ const clients = ['http', 'message', 'watch'] as const
 const all = [...clients, 'loopback'] as const
 
 /** Each filter, and the requests that it sees. Then `dispatch` hands a request to its verb: 5. Decode, 6. Admit, 7. Validate, 8. Store. */
-const filters = [
+export const filters = [
   [readiness, ['http']],
   [authentication, all], // 1. Authenticate.
   [audit, clients],
   [impersonation, ['http']],
   [requestInfo, all],
   [flowControl, clients], // 2. Wait for a seat.
-  [metrics, ['message']],
+  [metrics, ['message']], // A message counts as in flight while it is authorized and routed; a request over HTTP does not.
   [authorization, all], // 3. Authorize.
   [routing, all], // 4. Route.
   [metrics, ['http']]
 ] as const
 
 /** Each filter declares what it needs of the server; the chain needs what any of them does. */
-export type ChainParts = (typeof filters)[number][0] | typeof dispatch extends (parts: infer Needs, ...more: never[]) => unknown
-  ? Needs
-  : never
+type ChainParts = (typeof filters)[number][0] | typeof dispatch extends (parts: infer Needs, ...more: never[]) => unknown ? Needs : never
 
 type Hooks = { readonly [Name in keyof Filter]-?: readonly NonNullable<Filter[Name]>[] }
 
@@ -86,6 +84,7 @@ export class Chain {
       isSeatless && origin.by === 'http'
         ? { reply: error.reply, warnings: [], form: 'forwarded' }
         : { reply: errorReply(ctx, error), warnings: [] }
+    // The audit log has only the arrival of a message that found no seat.
     if (!isSeatless || origin.by !== 'message') incoming.audited?.answers(answer.reply)
     if (origin.by !== 'http') return answer
     if (origin.stream.hasBegun) origin.stream.abort()

@@ -2,17 +2,16 @@
 //
 // Whoever asks must be allowed to `impersonate` each thing it claims: the user, its groups, uid and extra fields. From there on it is that user.
 
-import { fieldValues, type HeaderFields } from '../../../io/sockets/index.js'
+import { fieldValues } from '../../../io/sockets/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
-import { percentDecoded } from '../../../runtime/std/index.js'
 import { errors } from '../../object/index.js'
+import { extraOf, valuesOf } from '../authentication/request-header.js'
 import { anonymous, authenticated, serviceAccount, type User, unauthenticated } from '../authentication/user.js'
 import { type Attributes, type Authorizing, requireAllowed } from '../authorization/authorizer.js'
 import type { Incoming } from '../request/incoming.js'
 import type { Filter } from './filter.js'
 
 const prefix = 'impersonate-'
-const extraPrefix = 'impersonate-extra-'
 const accountName = /^system:serviceaccount:([^:]+):([^:]+)$/
 
 export const impersonation = ({ authorization }: { authorization: Authorizing }): Filter => ({
@@ -26,7 +25,7 @@ function* impersonate(authorization: Authorizing, user: User, incoming: Incoming
   const [name = ''] = fieldValues(incoming, 'impersonate-user')
   const [uid = ''] = fieldValues(incoming, 'impersonate-uid')
   const groups = valuesOf(incoming, 'impersonate-group')
-  const extra = extraOf(incoming)
+  const extra = extraOf(incoming, ['impersonate-extra-'])
   if (name === '') {
     if (uid === '' && groups.length === 0 && extra === undefined) return
     throw errors.internalError('a request that impersonates groups, a uid or extra fields must impersonate a user, too (Impersonate-User)')
@@ -60,18 +59,3 @@ function withLogin(name: string, groups: readonly string[]): readonly string[] {
   if (name === anonymous.name) return groups.includes(unauthenticated) ? groups : [...groups, unauthenticated]
   return groups.includes(authenticated) || groups.includes(unauthenticated) ? groups : [...groups, authenticated]
 }
-
-function extraOf(fields: HeaderFields): Record<string, readonly string[]> | undefined {
-  let extra: Record<string, readonly string[]> | undefined
-  for (const name of Object.keys(fields.headers)) {
-    if (!name.startsWith(extraPrefix)) continue
-    extra ??= {}
-    extra[unescaped(name.slice(extraPrefix.length))] = valuesOf(fields, name)
-  }
-  return extra
-}
-
-const valuesOf = (fields: HeaderFields, name: string): readonly string[] => fieldValues(fields, name).filter(value => value !== '')
-
-/** As upstream, a name that is not well escaped is kept as it is. */
-const unescaped = (key: string): string => percentDecoded(key) ?? key

@@ -2,8 +2,7 @@
 
 import { errors, StatusError } from '../../object/index.js'
 import type { Reply } from '../request/call.js'
-
-const encoder = new TextEncoder()
+import { plainError } from '../request/presentation.js'
 
 export class TooManyRequests extends StatusError {
   /** Over HTTP. Components get the Status. */
@@ -12,11 +11,6 @@ export class TooManyRequests extends StatusError {
   constructor(headers: Readonly<Record<string, string>>, retryAfterSeconds: number) {
     const { status } = errors.tooManyRequests(undefined, retryAfterSeconds)
     super(status)
-    this.reply = {
-      status: 429,
-      contentType: 'text/plain; charset=utf-8',
-      headers: { ...headers, 'retry-after': String(retryAfterSeconds), 'x-content-type-options': 'nosniff' },
-      body: encoder.encode(`${status.message}\n`)
-    }
+    this.reply = plainError(429, status.message ?? '', { ...headers, 'retry-after': String(retryAfterSeconds) })
   }
 }

@@ -240,3 +240,11 @@ export const jsonReply = (value: Json | object, status = 200): Reply => ({
   contentType: jsonType,
   body: encoder.encode(writeJson(value))
 })
+
+/** An error that is no Status, as Go's http.Error writes it. */
+export const plainError = (status: number, text: string, headers?: Reply['headers']): Reply => ({
+  status,
+  contentType: 'text/plain; charset=utf-8',
+  headers: { ...headers, 'x-content-type-options': 'nosniff' },
+  body: encoder.encode(`${text}\n`)
+})

@@ -3,11 +3,10 @@
 // Guarantee: nothing that a token says counts before its signature is known to be its issuer's.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import { decodeBase64Url } from '../../../../runtime/std/index.js'
 import type { ServerContext } from '../../context/context.js'
 import type { IssuerSettings } from '../configuration.js'
 import type { Authenticating, AuthenticatorSettings } from '../token-authenticator.js'
-import { type Holder, holderFor, type TokenAuthenticator } from '../token-authenticator.js'
+import { type Holder, holderFor, jwtPartOf, type TokenAuthenticator } from '../token-authenticator.js'
 import { type Claims, userOfClaims } from './claims.js'
 import { Issuer } from './issuer.js'
 
@@ -34,8 +33,8 @@ export class OidcAuthenticator implements TokenAuthenticator {
   *holderOf(authentication: Authenticating, token: string, audiences: readonly string[]): Flow<Holder | undefined> {
     if (this.#issuers.size === 0 || token.length > tokenLengthMax) return undefined
     const [head = '', body = '', signature = '', ...more] = token.split('.')
-    const header = decoded(head)
-    const claims = decoded(body)
+    const header = jwtPartOf<Claims>(head)
+    const claims = jwtPartOf<Claims>(body)
     const { settings, issuer } = this.#issuers.get(String(claims?.iss)) ?? {}
     if (header === undefined || claims === undefined || settings === undefined || issuer === undefined || more.length > 0) return undefined
     const parts = { text: `${head}.${body}`, signature, algorithm: String(header.alg), keyId: header.kid as string | undefined }
@@ -50,14 +49,5 @@ export class OidcAuthenticator implements TokenAuthenticator {
       this.#ctx.log('token refused', { issuer: settings.url, why: (error as Error).message })
       return undefined
     }
-  }
-}
-
-function decoded(text: string): Claims | undefined {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder().decode(decodeBase64Url(text)))
-    return typeof value === 'object' && value !== null ? (value as Claims) : undefined
-  } catch {
-    return undefined
   }
 }

@@ -4,15 +4,16 @@
 // A token is as good as what it is bound to: when its account, pod, secret or node is gone, it is nobody's.
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
-import { decodeBase64Url, encodeBase64Url } from '../../../../runtime/std/index.js'
+import { encodeBase64Url } from '../../../../runtime/std/index.js'
 import { clusterDomain, type Pod } from '../../../kinds/index.js'
 import { type ApiObject, parseTime } from '../../../object/index.js'
 import { keyOf } from '../../resources/catalogue.js'
 import { makeUid } from '../../resources/uid.js'
+import { oncePerEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
-import type { Authenticating, TokenAuthenticator } from '../token-authenticator.js'
+import { type Authenticating, jwtPartOf, type TokenAuthenticator } from '../token-authenticator.js'
 import { serviceAccount, type User } from '../user.js'
 
 /** Unless the server is told another. */
@@ -71,7 +72,7 @@ export const accountTokens: TokenAuthenticator = {
     const { ctx, signingKey } = authentication
     if (signingKey === undefined || token.length > tokenLengthMax || !form.test(token)) return undefined
     if (!(yield* signingKey.isGenuine(token))) return undefined
-    const claims = decoded(token.split('.')[1] ?? '')
+    const claims = jwtPartOf<Claims>(token.split('.')[1] ?? '')
     if (claims === undefined || !isCurrent(claims, authentication.issuers, ctx.clusterMs / 1000)) return undefined
     const meant = audiences.filter(one => claims.aud.includes(one))
     if (meant.length === 0 || !(yield* stands(authentication, claims['kubernetes.io']))) return undefined
@@ -126,17 +127,11 @@ const isOver = ({ deletionTimestamp }: Head, nowMs: number): boolean =>
 
 type Head = Pick<ApiObject['metadata'], 'uid' | 'deletionTimestamp'>
 
-const heads = new WeakMap<Entry, Head>()
-
 /** Kept, since every request with a token asks for those of its account and pod. */
-function headOf(entry: Entry): Head {
-  const known = heads.get(entry)
-  if (known !== undefined) return known
+const headOf = oncePerEntry((entry): Head => {
   const { uid, deletionTimestamp } = entry.object().metadata
-  const head = { ...(uid !== undefined && { uid }), ...(deletionTimestamp !== undefined && { deletionTimestamp }) }
-  heads.set(entry, head)
-  return head
-}
+  return { ...(uid !== undefined && { uid }), ...(deletionTimestamp !== undefined && { deletionTimestamp }) }
+})
 
 function entryOf({ catalogue, cache }: CacheReader, plural: string, namespace: string, name: string): Entry | undefined {
   const resource = catalogue.get('', 'v1', plural)
@@ -151,11 +146,3 @@ export function nodeOf(reader: CacheReader, { spec }: Pod): Reference | undefine
 }
 
 const encoded = (value: object): string => encodeBase64Url(new TextEncoder().encode(JSON.stringify(value)))
-
-function decoded(text: string): Claims | undefined {
-  try {
-    return JSON.parse(new TextDecoder().decode(decodeBase64Url(text))) as Claims
-  } catch {
-    return undefined
-  }
-}

@@ -19,7 +19,7 @@ export function allowsObject(
 export const allowsPath = ({ verbs = none, nonResourceURLs = none }: ReadonlyRule, verb: string, path: string): boolean =>
   has(verbs, verb) && nonResourceURLs.some(url => coversUrl(url, path))
 
-const coversUrl = (url: string, path: string): boolean =>
+export const coversUrl = (url: string, path: string): boolean =>
   url === path || (url.endsWith('*') && path.startsWith(url.replace(/(?<!\*)\*+$/, '')))
 
 /** What `rules` ask for and `owned` do not allow, in rules of one verb and one resource each. */
