@@ -59,9 +59,15 @@ t.test('what a request needs', async t => {
 })
 
 t.test('the logs of a node, as files', async t => {
-  const view = (name: string) =>
-    name === 'app' ? ({ run: { id: 'kabuki://b2', attempt: 1 }, last: { id: 'kabuki://a1', attempt: 0 } } as never) : undefined
-  const files = logFiles([{ pod: podWith({}), view }])
+  // As a PodWorker's, its `view` is a method that needs its object.
+  const worker = {
+    pod: podWith({}),
+    app: { run: { id: 'kabuki://b2', attempt: 1 }, last: { id: 'kabuki://a1', attempt: 0 } } as never,
+    view(name: string) {
+      return name === 'app' ? this.app : undefined
+    }
+  }
+  const files = logFiles([worker])
   t.strictSame(Object.fromEntries(files), {
     'pods/default_web_u1/app/0.log': 'kabuki://a1',
     'containers/web_default_app-a1.log': 'kabuki://a1',

@@ -19,10 +19,11 @@ const idPrefix = 'kabuki://'
 /** The path of each file below /var/log, and the run of a container whose log it is. */
 export function logFiles(pods: Iterable<Logged>): ReadonlyMap<string, string> {
   const files = new Map<string, string>()
-  for (const { pod, view } of pods) {
+  for (const logged of pods) {
+    const { pod } = logged
     const { namespace = '', name = '', uid = '' } = pod.metadata
     for (const container of containersOf(pod)) {
-      const { run, last } = view(container.name) ?? {}
+      const { run, last } = logged.view(container.name) ?? {}
       for (const { id, attempt } of [last, run].flatMap(one => one ?? [])) {
         files.set(`pods/${namespace}_${name}_${uid}/${container.name}/${attempt}.log`, id)
         files.set(`containers/${name}_${namespace}_${container.name}-${id.slice(idPrefix.length)}.log`, id)
