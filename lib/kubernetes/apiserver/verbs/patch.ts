@@ -1,4 +1,4 @@
-// Patch: a change of an object that the client describes in one of three ways. The fourth, apply, is a verb of its own (apply/apply.ts).
+// Patch: a change of an object that the client describes in one of three ways. The fourth, apply, is a verb of its own (apply.ts).
 //
 // As k8s.io/apiserver/pkg/endpoints/handlers/patch.go: what is wrong with the patch is a bad request, what is wrong with the object it
 // makes is an invalid one.
