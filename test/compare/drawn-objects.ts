@@ -2,10 +2,11 @@
 //
 // Nothing that was drawn is stored, so no server calls an address that was drawn. A real server calls the webhooks it has: give it none.
 
-import { type Kind, kindOf } from '../../lib/kubernetes/kinds/index.js'
+import type { Kind } from '../../lib/kubernetes/kinds/index.js'
 import type { ApiObject } from '../../lib/kubernetes/object/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
 import { bases, Mutator } from '../kubernetes/kinds/drawn.js'
+import { kindOf } from '../kubernetes/kinds/kind-of.js'
 import type { Report } from './report.js'
 import { onBoth, type Pair, type Server } from './server.js'
 import { briefly, collectionOf } from './stage.js'

@@ -1,7 +1,6 @@
 // The registry: every kind by its names. A new kind is one file and one line here.
 
 import type { GateName, Gates } from '../gates/index.js'
-import { apiVersionOf } from '../object/index.js'
 import { mutatingAdmissionPolicyKind } from './admissionregistration/mutating-admission-policy.js'
 import { mutatingAdmissionPolicyBindingKind } from './admissionregistration/mutating-admission-policy-binding.js'
 import { mutatingWebhookConfigurationKind } from './admissionregistration/mutating-webhook-configuration.js'
@@ -161,13 +160,3 @@ const placeOf = ({ group, plural }: Kind): string => `${group} ${plural}`
 
 /** In the order of discovery: by group, then by name. */
 export const kinds: readonly Kind[] = [...served].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
-
-const byResource = new Map(kinds.map(kind => [`${kind.group}/${kind.version}/${kind.plural}`, kind]))
-const byKind = new Map(kinds.map(kind => [`${apiVersionOf(kind)}/${kind.kind}`, kind]))
-
-/** The kind of `/apis/apps/v1/deployments`. The core group is ''. */
-export const kindOfResource = (group: string, version: string, plural: string): Kind | undefined =>
-  byResource.get(`${group}/${version}/${plural}`)
-
-/** The kind of `apps/v1`, `Deployment`. */
-export const kindOf = (apiVersion: string, kind: string): Kind | undefined => byKind.get(`${apiVersion}/${kind}`)

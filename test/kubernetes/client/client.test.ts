@@ -9,10 +9,11 @@ import {
   watchEvents,
   watchHeads
 } from '../../../lib/kubernetes/client/index.js'
-import { type ConfigMap, type Event, kindOfResource } from '../../../lib/kubernetes/kinds/index.js'
+import type { ConfigMap, Event } from '../../../lib/kubernetes/kinds/index.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { World } from '../../../lib/runtime/sim/index.js'
 import { integerBelow } from '../../../lib/runtime/std/index.js'
+import { kindOfResource } from '../kinds/kind-of.js'
 import { fakeApiserver, History, type HistoryEvent } from './fake-api.js'
 
 const servers = ['control-0/apiserver', 'control-1/apiserver'] as unknown as ApiRef[]

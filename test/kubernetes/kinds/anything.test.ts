@@ -8,7 +8,6 @@ import {
   beforeStatusUpdate,
   beforeUpdate,
   type Kind,
-  kindOf,
   kinds,
   selectableFields,
   settleFamilies,
@@ -18,6 +17,7 @@ import {
 import { type ApiObject, cloneJson, createValidators, errors, StatusError } from '../../../lib/kubernetes/object/index.js'
 import { integerBelow, type Random, seededRandom } from '../../../lib/runtime/std/index.js'
 import { bases, Mutator, models } from './drawn.js'
+import { kindOf } from './kind-of.js'
 
 const firstSeed = Number(process.env.KABUKI_KINDS_SEED ?? 1)
 const trials = Number(process.env.KABUKI_KINDS_TRIALS ?? 100 * kinds.length)

@@ -14,8 +14,6 @@ import {
   endpointSliceKind,
   type Kind,
   keepAllButFinalizers,
-  kindOf,
-  kindOfResource,
   kinds,
   namespaceKind,
   type Pod,
@@ -31,6 +29,7 @@ import {
 import { type ApiObject, cloneJson, field, parseTime } from '../../../lib/kubernetes/object/index.js'
 import { podQuality } from '../../../lib/kubernetes/usage/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
+import { kindOf, kindOfResource } from './kind-of.js'
 
 /** An object of that kind as a user writes it. */
 function written<T extends ApiObject>(kind: Kind<T>, body: object, meta: object = {}): T {
