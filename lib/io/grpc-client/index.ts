@@ -2,7 +2,6 @@
 
 export {
   type GrpcClientProtocol,
-  type GrpcConnectionState,
   type GrpcConnectOptions,
   type GrpcUnaryCall,
   grpcCallsMax,

@@ -1,3 +1,3 @@
 // local-grpc: the port that speaks gRPC over Unix sockets.
 
-export { type LocalGrpcCall, type LocalGrpcProtocol, type LocalSocket, localAnswerBytesMax, localGrpcPort } from './protocol.js'
+export { type LocalGrpcProtocol, type LocalSocket, localAnswerBytesMax, localGrpcPort } from './protocol.js'

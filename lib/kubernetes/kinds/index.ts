@@ -2,7 +2,7 @@
 // `registry.ts`. Pure.
 
 export { apiVersionOf } from '../object/index.js'
-export type { MatchCondition, MatchResources, NamedRule as MatchRule } from './admissionregistration/match-rules.js'
+export type { MatchCondition, NamedRule as MatchRule } from './admissionregistration/match-rules.js'
 export { type MutatingAdmissionPolicy, mutatingAdmissionPolicyKind } from './admissionregistration/mutating-admission-policy.js'
 export {
   type MutatingAdmissionPolicyBinding,
@@ -23,10 +23,10 @@ export { customResourceDefinitionKind } from './apiextensions/custom-resource-de
 export { type CustomResourceDefinition, cleanupFinalizer, isServed, servedVersions, withCondition } from './apiextensions/definition.js'
 export { customKinds } from './apiextensions/objects/custom-kind.js'
 export { type ApiService, type ApiServiceSpec, apiServiceKind } from './apiregistration/api-service.js'
-export { type ControllerRevision, controllerRevisionKind } from './apps/controller-revision.js'
+export type { ControllerRevision } from './apps/controller-revision.js'
 export type { DaemonSet, DaemonSetStatus } from './apps/daemon-set.js'
-export { type Deployment, type DeploymentSpec, type DeploymentStatus, type DeploymentStrategy, deploymentKind } from './apps/deployment.js'
-export { type ReplicaSet, type ReplicaSetSpec, type ReplicaSetStatus, replicaSetKind } from './apps/replica-set.js'
+export { type Deployment, type DeploymentStatus, deploymentKind } from './apps/deployment.js'
+export { type ReplicaSet, type ReplicaSetStatus, replicaSetKind } from './apps/replica-set.js'
 export type { StatefulSet, StatefulSetStatus } from './apps/stateful-set.js'
 export type {
   HorizontalPodAutoscaler,
@@ -41,37 +41,37 @@ export { type Scale, scaleTable } from './autoscaling/scale.js'
 export type { CronJob } from './batch/cron-job.js'
 export type { Job, JobSpec, JobStatus, PodFailurePolicyRule } from './batch/job.js'
 export { parseSchedule, type Schedule } from './batch/schedule.js'
-export { type CertificateSigningRequest, certificateSigningRequestKind } from './certificates/certificate-signing-request.js'
+export type { CertificateSigningRequest } from './certificates/certificate-signing-request.js'
 export { parseRequest } from './certificates/request.js'
 export { type Lease, type LeaseSpec, leaseKind } from './coordination/lease.js'
 export { type ComponentStatus, componentStatusKind } from './core/component-status.js'
 export { type ConfigMap, configMapKind } from './core/config-map.js'
 export { type EndpointAddress, type EndpointSubset, type Endpoints, endpointsKind } from './core/endpoints.js'
-export { type Event, type EventSeries, type EventSource, eventKind, eventTtlSeconds } from './core/event.js'
+export { type Event, eventKind } from './core/event.js'
 export { type LimitRange, type LimitRangeItem, limitRangeKind } from './core/limit-range.js'
 export { keepAllButFinalizers, type Namespace, namespaceKind } from './core/namespace.js'
-export { type Node, type NodeSpec, type NodeStatus, type NodeSystemInfo, nodeKind, type Taint } from './core/node.js'
+export { type Node, type NodeSpec, type NodeStatus, nodeKind, type Taint } from './core/node.js'
 export { type PersistentVolume, persistentVolumeKind, type SecretReference } from './core/persistent-volume.js'
 export { classOf, type PersistentVolumeClaim } from './core/persistent-volume-claim.js'
 export { podKind } from './core/pod.js'
-export { type BindingResult, bindPod } from './core/pod-binding.js'
+export { bindPod } from './core/pod-binding.js'
 export { summarize as summarizePod } from './core/pod-columns.js'
-export { defaultPodTemplate, defaultTolerations } from './core/pod-defaults.js'
+export { defaultTolerations } from './core/pod-defaults.js'
 export type * from './core/pod-spec.js'
 export type * from './core/pod-status.js'
 export type { ReplicationController } from './core/replication-controller.js'
-export { type ResourceQuota, resourceQuotaKind, type ScopeRequirement } from './core/resource-quota.js'
+export { type ResourceQuota, resourceQuotaKind } from './core/resource-quota.js'
 export { isToRestart } from './core/restarts.js'
 export { type Secret, secretKind } from './core/secret.js'
-export { clusterDomain, type LoadBalancerStatus, type Service, type ServicePort, type ServiceSpec, serviceKind } from './core/service.js'
+export { clusterDomain, type LoadBalancerStatus, type Service, type ServicePort, serviceKind } from './core/service.js'
 export { type ServiceAccount, serviceAccountKind } from './core/service-account.js'
 export { settleFamilies } from './core/service-families.js'
-export { defineKind, type KindDefinition, scaleSubresource, statusSubresource } from './definition.js'
-export { type Endpoint, type EndpointPort, type EndpointSlice, endpointSliceKind, endpointsMax } from './discovery/endpoint-slice.js'
-export { type EventsEvent, eventsEventKind, toCoreEvent, toEventsEvent } from './events/event.js'
+export { defineKind, statusSubresource } from './definition.js'
+export { type Endpoint, type EndpointPort, type EndpointSlice, endpointSliceKind } from './discovery/endpoint-slice.js'
+export { eventsEventKind, toCoreEvent, toEventsEvent } from './events/event.js'
 export { type FlowSchema, flowSchemaKind, type PolicyRules } from './flowcontrol/flow-schema.js'
 export { type PriorityLevelConfiguration, priorityLevelConfigurationKind } from './flowcontrol/priority-level-configuration.js'
-export type { Ending, Kind, Part, ScaleMapping, Subresource, Verb, View } from './kind.js'
+export type { Ending, Kind, Part, Subresource, Verb, View } from './kind.js'
 export type { Ingress } from './networking/ingress.js'
 export type { IngressClass } from './networking/ingress-class.js'
 export { ingressClassKind } from './networking/ingress-class.js'
@@ -99,13 +99,4 @@ export type { CSIStorageCapacity } from './storage/csi-storage-capacity.js'
 export { type StorageClass, standardStorageClass, storageClassKind } from './storage/storage-class.js'
 export type { VolumeAttachment } from './storage/volume-attachment.js'
 export type { VolumeAttributesClass } from './storage/volume-attributes-class.js'
-export {
-  beforeCreate,
-  beforeStatusUpdate,
-  beforeUpdate,
-  type Creation,
-  selectableFields,
-  toScale,
-  warningsOf,
-  wipeSystemFields
-} from './strategy.js'
+export { beforeCreate, beforeStatusUpdate, beforeUpdate, selectableFields, toScale, warningsOf, wipeSystemFields } from './strategy.js'

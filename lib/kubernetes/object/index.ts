@@ -18,18 +18,10 @@ export { Fields } from './configuration.js'
 export { conversionText } from './conversion-text.js'
 export { age, humanDuration, shortHumanDuration } from './duration.js'
 export { readJson, writeJson } from './exact-json.js'
-export type { FieldError, FieldErrorReason } from './field.js'
+export type { FieldError } from './field.js'
 export * as field from './field.js'
-export {
-  everyField,
-  exactField,
-  type FieldRequirement,
-  type FieldSelector,
-  type FieldSelectorResult,
-  matchesFields,
-  parseFieldSelector
-} from './fields.js'
-export { generateName, nameAlphabet, randomSuffix, safeEncode } from './generate-name.js'
+export { everyField, exactField, type FieldSelector, matchesFields, parseFieldSelector } from './fields.js'
+export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
 export { goText, goType } from './go-text.js'
 export { jsonFault, parseJson } from './json-fault.js'
 export {
@@ -42,12 +34,10 @@ export {
   nothing,
   parseLabelSelector,
   type Selector,
-  type SelectorResult,
   selectorInGo,
   selectorOf,
   selectorOfMap,
-  validateLabelSelector,
-  validateLabels
+  validateLabelSelector
 } from './labels.js'
 export {
   changesOf,
@@ -72,7 +62,6 @@ export {
   immutableFault,
   isBeingDeleted,
   isMap,
-  type MetadataRule,
   objectKey,
   semanticEqual,
   setOwn,
@@ -83,19 +72,11 @@ export {
 } from './meta.js'
 export * from './names.js'
 export { controllerOf, controllerReference, isControlledBy, isTied } from './owner-references.js'
-export {
-  applyJsonPatch,
-  applyMergePatch,
-  applyStrategicMergePatch,
-  type PatchResult,
-  patchCopyBytesMax,
-  patchDepthMax,
-  patchOperationsMax
-} from './patch/index.js'
+export { applyJsonPatch, applyMergePatch, applyStrategicMergePatch, type PatchResult } from './patch/index.js'
 export * from './quantity.js'
 export type { Schema, Schemas } from './schema.js'
 export { nestingMax, sizeFault, valuesMax } from './size.js'
-export type { DeniedRequest, GroupKind, GroupResource, Status, StatusCause, StatusDetails, StatusReason } from './status.js'
+export type { GroupKind, GroupResource, Status } from './status.js'
 export * as errors from './status.js'
 export { StatusError } from './status.js'
 export { difference, type FieldSet, hasPath, intersection, isEmptySet, pathTexts } from './structured-merge/index.js'

@@ -2,10 +2,10 @@
 // the server those of kinds that come while it runs.
 
 export { type CustomKind, customDocuments, type Machinery, machineryOf, partOfKind } from './custom.js'
-export { type ServedOperation, serve } from './documents.js'
+export { serve } from './documents.js'
 export { type Part, partOfOther } from './joining.js'
-export { closure, type DocumentedKind, type Json, type Model, type Models } from './model.js'
-export type { Method, Operation, Parameter } from './operation.js'
+export { closure, type Json, type Model, type Models } from './model.js'
+export type { Method, Operation } from './operation.js'
 export { OpenApiEncoder } from './protobuf.js'
 export { buildSwagger } from './version-2.js'
 export { buildDocuments, buildIndex, documentOf } from './version-3.js'

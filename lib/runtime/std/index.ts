@@ -1,10 +1,10 @@
 // std: what the language lacks. Imports nothing of ours.
 
-export { AssertionError, assert, unreachable } from './assert.js'
+export { assert, unreachable } from './assert.js'
 export { binaryOfBase64, decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url } from './base64.js'
 export { binaryText, compareBytes, concatBytes, equalBytes, hexOf } from './bytes.js'
 export { Chain, type ChainMember, unlink } from './chain.js'
-export { compacted, expanded, expandedLength } from './compact.js'
+export { compacted, expanded } from './compact.js'
 export { crc32c } from './crc32c.js'
 export { type Der, derTags, readDer } from './der.js'
 export { formatDuration, parseDuration } from './duration.js'
@@ -12,7 +12,6 @@ export { Durations, expositionType, type Family, formatFamilies, type Labels, ty
 export { goDurationMs, parseGoDuration } from './go-duration.js'
 export { Heap, type HeapMember } from './heap.js'
 export {
-  type Cidr,
   familyOf,
   formatIp,
   type Ip,

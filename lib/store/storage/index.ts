@@ -15,14 +15,12 @@ export type {
 } from './store-auth.js'
 export {
   alarmNames,
-  refusalCodes,
   type StorageProtocol,
   type StoreAlarm,
   type StoreAlarmRequest,
   type StoreAlarmType,
   type StoreAuthProtocol,
   type StoreCompare,
-  type StoreDelete,
   type StoreEvent,
   type StoreKeyValue,
   type StoreLease,

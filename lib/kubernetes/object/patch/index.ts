@@ -2,5 +2,5 @@
 
 export { applyJsonPatch } from './json-patch.js'
 export { applyMergePatch } from './merge-patch.js'
-export { type PatchResult, patchCopyBytesMax, patchDepthMax, patchOperationsMax } from './result.js'
+export type { PatchResult } from './result.js'
 export { applyStrategicMergePatch } from './strategic-merge-patch.js'
