@@ -40,16 +40,38 @@ const portsOf = ({ ports: own = {} }: RosterModule): PortTable => ({
 export const runClusterWorker = (roster: RosterModule | Promise<RosterModule>): void => runWorker(roster, portsOf)
 
 /** A roster's own ports were released with the network among their services. */
-type ReleasedServices = PortServices & { readonly addresses: AddressTable; readonly fences: Firewall }
+type ReleasedServices = PortServices & {
+  readonly addresses: AddressTable
+  readonly fences: Firewall
+  readonly directory: { fence(firewall: Firewall): Promise<void> }
+}
 
 function asReleased(load: PortLoader<ReleasedServices>): PortLoader {
   const loader = async () => {
     const make = await load()
-    return (services: PortServices) => {
-      const network = new Network(services)
-      Object.defineProperty(services, 'fences', { get: () => network.firewall, configurable: true })
-      return make(Object.assign(services, { addresses: network.addresses }) as ReleasedServices)
-    }
+    return (services: PortServices) => make(releasedServices(services))
   }
   return Object.assign(loader, load) // With `isImmediate`.
+}
+
+function releasedServices(services: PortServices): ReleasedServices {
+  const { dataDir, published, portMemory, clock, directory } = services
+  const network = new Network(services)
+  return {
+    ...{ dataDir, published, portMemory, clock, addresses: network.addresses },
+    journal: owner => services.journal(owner),
+    onFaults: changed => services.onFaults(changed),
+    log: (address, event, fields) => services.log(address, event, fields),
+    directory: {
+      publish: (name, value) => directory.publish(name, value),
+      recollect: progress => directory.recollect(progress),
+      fence: firewall => setFirewall(directory, firewall)
+    },
+    get faults() {
+      return services.faults
+    },
+    get fences() {
+      return network.firewall
+    }
+  }
 }

@@ -1,5 +1,6 @@
 // The released Runtime: the ports of all its threads share one table of addresses and one firewall. Nothing is dialled.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { Runtime } from '../../lib/index.js'
 
@@ -17,4 +18,8 @@ t.test('what ports share reaches the threads that run, and those that start late
 
   await runtime.fence({ gates: [], pods: {}, services: {} })
   t.strictSame(await look('worker-1/asker'), ['worker-1', []])
+
+  await runtime.call('worker-1/asker', 30_000, 'fence', { gates: [], pods: { '127.9.1.6': { into: [] } }, services: {} })
+  for (let tries = 0; tries < 3000 && (await look('root/asker'))[1].length === 0; tries++) await sleep(20)
+  t.strictSame(await look('root/asker'), ['worker-1', ['127.9.1.6']], 'a port sets the firewall too')
 })

@@ -11,6 +11,9 @@ const asker: AnyActor = {
   on: {
     *look(ctx) {
       return yield* ask(ctx.port(kind), 10_000, 'look')
+    },
+    *fence(ctx, _state, firewall) {
+      return yield* ask(ctx.port(kind), 10_000, 'fence', firewall)
     }
   }
 }
@@ -21,6 +24,9 @@ export const ports: RosterModule['ports'] = {
   own: async () => services => () => ({
     name: kind.name,
     init: () => undefined,
-    on: { look: () => [services.addresses.machineOf('127.9.1.5'), Object.keys(services.fences.pods)] }
+    on: {
+      look: () => [services.addresses.machineOf('127.9.1.5'), Object.keys(services.fences.pods)],
+      fence: (_ctx, _state, firewall) => void services.directory.fence(firewall)
+    }
   })
 }
