@@ -138,7 +138,7 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
   const problem = yield* awaitFamilyFault(server.parts.bootstrap)
   if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
   const { rootCaPem, nameServers = [], hasNodes = true, advertised } = args
-  const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, isPlain: args.settings?.isPlain === true }
+  const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised }
   yield* server.bootstrap({ ...surroundings, endpoint: endpoint ?? { address: '127.0.0.1', port: 6443 } })
   ctx.show({ ...endpoint, ready: true })
   yield* server.bootstrapRoles() // Clients do not wait for them.

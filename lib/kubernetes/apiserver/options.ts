@@ -1,4 +1,4 @@
-// Options: all that can be set of an apiserver. Only the assembly reads them, and hands each part its share.
+// Options: all that can be set of an apiserver. No subfolder imports them: the assembly hands each part its share.
 
 import type { StoreRef } from '../../store/storage/index.js'
 import type { Gates } from '../gates/index.js'

@@ -110,7 +110,7 @@ export class ApiServer {
 
   /** Makes what every cluster has; `address` is where this server is reached. */
   *bootstrap(surroundings: Surroundings): Flow<void> {
-    yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.#send, this.parts.bootstrap.serviceCidrs, surroundings))
+    yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, surroundings))
     yield* repairAddresses(this.parts.bootstrap, this.#send)
     this.#loaded.hasBegun = true
   }

@@ -1,4 +1,4 @@
-// schedule: one pod, the cluster as it is, and the node it goes to, or why there is none. Pure but for the draw among equals.
+// Schedule: filters and scores the nodes for one pod, in the cluster as it is. Pure but for the draw among equals.
 
 import type { Random } from '../../runtime/std/index.js'
 import type { Cluster } from './cache/cluster.js'
@@ -9,18 +9,12 @@ import type { PodInfo } from './framework/pod-info.js'
 import { defaultPlugins } from './plugins/index.js'
 
 export interface ScheduleOptions {
-  readonly random: Random
   /** Where in the order of nodes to begin: go on where the last pod's search ended, so that all nodes have the same chance. */
   readonly start: number
   readonly plugins?: readonly Plugin[]
   /** How many nodes are enough to choose from; 0: upstream's rule, 50 % less one for each 125 nodes. */
   readonly percentageOfNodesToScore?: number
 }
-
-export type Schedule = { readonly visited: number } & (
-  | { readonly node: NodeInfo; readonly diagnosis?: undefined }
-  | { readonly node?: undefined; readonly diagnosis: Diagnosis }
-)
 
 const feasibleNodesMin = 100 // In smaller clusters all nodes are looked at.
 const percentageMin = 5
@@ -32,14 +26,7 @@ export interface Found {
   diagnosis(): Diagnosis
 }
 
-export function schedule(pod: PodInfo, cluster: Cluster, options: ScheduleOptions): Schedule {
-  const { visited, nodes, diagnosis } = findNodes(pod, cluster, options)
-  const [first] = nodes
-  if (first === undefined) return { visited, diagnosis: diagnosis() }
-  return { visited, node: nodes.length === 1 ? first : best(pod, cluster, nodes, options.plugins ?? defaultPlugins, options.random) }
-}
-
-export function findNodes(pod: PodInfo, cluster: Cluster, options: Omit<ScheduleOptions, 'random'>): Found {
+export function findNodes(pod: PodInfo, cluster: Cluster, options: ScheduleOptions): Found {
   const plugins = options.plugins ?? defaultPlugins
   const started = startFilters(pod, cluster, plugins)
   const nodesTotal = cluster.nodes.length
@@ -200,9 +187,6 @@ export class Search {
 // Scoring ------------------------------------------------------------------------------------------
 
 /** The node of the highest sum of weighted scores; chance decides among equals. */
-const best = (pod: PodInfo, cluster: Cluster, nodes: readonly NodeInfo[], plugins: readonly Plugin[], random: Random): NodeInfo =>
-  highest(nodes, scoreNodes(pod, cluster, nodes, plugins), random)
-
 export function highest(nodes: readonly NodeInfo[], totals: readonly number[], random: Random): NodeInfo {
   let chosen = 0
   let equals = 1

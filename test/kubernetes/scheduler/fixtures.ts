@@ -2,7 +2,8 @@
 
 import type { Node, NodeSpec, Pod, PodSpec, PodStatus, ResourceList } from '../../../lib/kubernetes/kinds/index.js'
 import type { ObjectMeta } from '../../../lib/kubernetes/object/index.js'
-import { Cluster, type PodInfo, podInfo } from '../../../lib/kubernetes/scheduler/index.js'
+import { Cluster, defaultPlugins, type PodInfo, podInfo } from '../../../lib/kubernetes/scheduler/index.js'
+import { findNodes, highest, scoreNodes } from '../../../lib/kubernetes/scheduler/schedule.js'
 
 export interface PodParts {
   readonly metadata?: ObjectMeta
@@ -51,3 +52,9 @@ export function clusterOf(nodes: readonly Node[], pods: Readonly<Record<string, 
 }
 
 export const info = (object: Pod): PodInfo => podInfo(object)
+
+/** The node that the default plugins choose, and how many were looked at. */
+export function schedule(wanted: PodInfo, cluster: Cluster, { random, start }: { random: () => number; start: number }) {
+  const { visited, nodes } = findNodes(wanted, cluster, { start })
+  return { visited, node: nodes.length <= 1 ? nodes[0] : highest(nodes, scoreNodes(wanted, cluster, nodes, defaultPlugins), random) }
+}

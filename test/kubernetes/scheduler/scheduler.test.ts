@@ -8,11 +8,10 @@ import {
   feasibleNodesToFind,
   Scheduler,
   SchedulingQueue,
-  schedule,
   type UnschedulableDecision
 } from '../../../lib/kubernetes/scheduler/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
-import { clusterOf, info, node, type PodParts, pod } from './fixtures.js'
+import { clusterOf, info, node, type PodParts, pod, schedule } from './fixtures.js'
 
 const newScheduler = (seed = 1): Scheduler => new Scheduler({ random: seededRandom(seed) })
 const tainted = (name: string, key: string): Node => node(name, { spec: { taints: [{ key, effect: 'NoSchedule', value: 'v' }] } })

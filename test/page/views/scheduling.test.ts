@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import type { Pod } from '../../../lib/kubernetes/kinds/index.js'
-import { defaultPlugins, explain, Scheduler, schedule } from '../../../lib/kubernetes/scheduler/index.js'
+import { defaultPlugins, explain, Scheduler } from '../../../lib/kubernetes/scheduler/index.js'
 import { accountOf, lastScheduled } from '../../../lib/page/views/index.js'
 import type { ObjectRecord, TracedObject } from '../../../lib/runtime/trace/index.js'
-import { clusterOf, info, node, pod } from '../../kubernetes/scheduler/fixtures.js'
+import { clusterOf, info, node, pod, schedule } from '../../kubernetes/scheduler/fixtures.js'
 import { chronicleOf, keyOf, stored } from './records.js'
 
 const traced = (one: object): TracedObject => one as TracedObject

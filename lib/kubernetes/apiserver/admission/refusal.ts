@@ -7,8 +7,8 @@ import type { Admission } from './plugin.js'
 export const admittedName = ({ metadata }: ApiObject): string => metadata.name || metadata.generateName || 'Unknown'
 
 /** The name in the path counts first: what is sent to a subresource may have none. */
-export const refusedName = ({ call, object }: Pick<Admission, 'call' | 'object'>): string =>
-  call.target.name || (object === undefined ? '' : admittedName(object))
+export const refusal = ({ call: { resource, target }, object }: Pick<Admission, 'call' | 'object'>, why: string): StatusError =>
+  errors.forbidden(resource.groupResource, target.name || (object === undefined ? '' : admittedName(object)), why)
 
 export const refusedPod = (pod: ApiObject, why: string): StatusError =>
   errors.forbidden({ group: '', resource: 'pods' }, admittedName(pod), why)

@@ -35,7 +35,6 @@ export interface Surroundings {
   readonly nameServers: readonly NameServer[]
   /** Else no claim would ever get a volume, and there is no class of them. */
   readonly hasNodes: boolean
-  readonly isPlain: boolean
 }
 
 /** Who answers the names of the cluster, on each node. */
@@ -46,7 +45,7 @@ export interface NameServer {
 
 const dnsPort = 53
 
-export function* bootstrap(send: Send, serviceCidrs: readonly string[], around: Surroundings): Flow<void> {
+export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
   const [serviceCidr = ''] = serviceCidrs
   const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServers, hasNodes } = around
   for (const name of systemNamespaces)
@@ -57,7 +56,7 @@ export function* bootstrap(send: Send, serviceCidrs: readonly string[], around: 
   }
   const standard = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...standardStorageClass }
   if (hasNodes) yield* ensure(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
-  yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs, around.isPlain))
+  yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs, isPlain))
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   const clusterIP = addressAt(parseCidr(serviceCidr), 1)
   yield* ensure(send, 'POST', '/api/v1/namespaces/default/services', {

@@ -8,7 +8,8 @@ import type { ApiObject } from '../../object/index.js'
 import { defaultPolicy, isOfController, plainPolicy } from '../authorization/rbac/default-policy.js'
 import { type Correction, correctedBinding, correctedRole } from '../authorization/rbac/reconciliation.js'
 import type { Send } from '../context/loopback.js'
-import { keyOf, type Resource } from '../resources/catalogue.js'
+import type { Resource } from '../resources/catalogue.js'
+import { cachedEntry } from '../storage/lookup.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
 import type { BootstrapContext } from './bootstrap.js'
 import { type Default as Created, createAll, defaultsOf } from './first-write.js'
@@ -36,20 +37,17 @@ export function* bootstrapRoles(context: BootstrapContext, send: Send): Flow<voi
   }
 }
 
-function* reconcile({ ctx, cache }: BootstrapContext, send: Send, all: readonly Default[]): Flow<void> {
+function* reconcile(context: BootstrapContext, send: Send, all: readonly Default[]): Flow<void> {
   let left = all
   for (let tries = 1; left.length > 0 && tries <= triesMax; tries++) {
     if (tries > 1) yield* sleep('real', retryMs)
-    const fresh = yield* ask(ctx.self, freshTimeoutMs, 'fresh')
+    const fresh = yield* ask(context.ctx.self, freshTimeoutMs, 'fresh')
     if (!fresh.ok) continue
     const failed: Default[] = []
     for (const one of left) {
       const { resource, object, correct } = one
-      const { name = '', namespace = '' } = object.metadata
-      const existing = cache
-        .cacherOf(resource.stored)
-        .get(keyOf(resource, namespace, name))
-        ?.object()
+      const { name = '', namespace } = object.metadata
+      const existing = cachedEntry(context, resource.stored, name, namespace)?.object()
       const correction = existing === undefined ? undefined : correct(existing as never, object as never)
       if (existing !== undefined && correction === undefined) continue
       const status = yield* write(send, resource, correction, object)

@@ -20,15 +20,8 @@ export function* expireEvents(storage: Storage): Flow<void> {
       return old.length < deletionsPerRound
     })
     for (const { key, revision } of old) {
-      yield* store.txn(
-        {
-          compares: [{ key, target: 'mod', result: 'equal', operand: revision }],
-          success: [{ type: 'delete', key }],
-          failure: []
-        },
-        ctx.nowMs + deadlineMs,
-        true
-      )
+      const unchanged = { key, target: 'mod', result: 'equal', operand: revision } as const
+      yield* store.txn({ compares: [unchanged], success: [{ type: 'delete', key }], failure: [] }, ctx.nowMs + deadlineMs, true)
     }
   }
 }

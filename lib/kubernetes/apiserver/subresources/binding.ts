@@ -6,7 +6,7 @@ import { type ApiObject, errors, field, formatTime } from '../../object/index.js
 import type { Call, Reply } from '../request/call.js'
 import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
-import { change } from '../verbs/change.js'
+import { change, preconditionFault } from '../verbs/change.js'
 import { receive } from '../verbs/create.js'
 import type { SubresourceRegistry } from './handlers.js'
 
@@ -26,18 +26,12 @@ export function* bind(registry: SubresourceRegistry, call: Call): Flow<Reply> {
   yield* registry.admission.validate(admission)
   const bindingResource = { group: '', resource: 'pods/binding' }
   const node = binding.target?.name ?? ''
-  const changed = yield* change(registry, call, dryRun, function* ({ object, revision }) {
-    const pod = object as Pod
+  const changed = yield* change(registry, call, dryRun, function* (found) {
+    const pod = found.object as Pod
     const conflict = (why: string) => errors.conflict(bindingResource, target.name, why)
     const { uid, resourceVersion, annotations, labels } = binding.metadata
-    if (uid && uid !== pod.metadata.uid) {
-      throw conflict(`Precondition failed: UID in precondition: ${uid}, UID in object meta: ${pod.metadata.uid}`)
-    }
-    if (resourceVersion && resourceVersion !== String(revision)) {
-      throw conflict(
-        `Precondition failed: ResourceVersion in precondition: ${resourceVersion}, ResourceVersion in object meta: ${revision}`
-      )
-    }
+    const fault = preconditionFault(found, uid || undefined, resourceVersion || undefined)
+    if (fault !== undefined) throw conflict(fault)
     if (pod.metadata.deletionTimestamp !== undefined) throw conflict(`pod ${target.name} is being deleted, cannot be assigned to a host`)
     if (pod.spec.nodeName) throw conflict(`pod ${target.name} is already assigned to node ${JSON.stringify(pod.spec.nodeName)}`)
     if ((pod.spec.schedulingGates ?? []).length > 0) throw conflict(`pod ${target.name} has non-empty .spec.schedulingGates`)

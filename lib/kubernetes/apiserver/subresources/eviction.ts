@@ -24,7 +24,7 @@ import type { Expected } from '../request/decoding.js'
 import { statusReply } from '../request/presentation.js'
 import { keyOf } from '../resources/catalogue.js'
 import { entriesOf } from '../storage/lookup.js'
-import { change, type Decision, readEntry } from '../verbs/change.js'
+import { change, type Decision, preconditionFault, readEntry } from '../verbs/change.js'
 import { receive } from '../verbs/create.js'
 import { checkedOptions } from '../verbs/delete-options.js'
 import { removeAdmitted } from '../verbs/deletion.js'
@@ -89,15 +89,11 @@ const isGuarded = (pod: Pod): boolean => !isOver(pod) && pod.status?.phase !== '
 /** Says on the pod why it goes. Answers its revision. */
 function* tell(registry: Registry, call: Call, { preconditions }: DeleteOptions): Flow<number | undefined> {
   const { clusterMs } = registry.ctx
-  const changed = yield* change(registry, call, false, function* ({ object, revision }) {
-    const pod = object as Pod
-    const refuse = (what: string, wanted: string, is: string) =>
-      errors.conflict(call.resource.groupResource, call.target.name, `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is}`) // biome-ignore format: one sentence
-    const { uid, resourceVersion } = preconditions ?? {}
-    if (uid !== undefined && uid !== pod.metadata.uid) throw refuse('UID', uid, pod.metadata.uid ?? '')
-    if (resourceVersion !== undefined && resourceVersion !== String(revision)) {
-      throw refuse('ResourceVersion', resourceVersion, String(revision))
-    }
+  // biome-ignore lint/correctness/useYield: a decision may wait; this one need not.
+  const changed = yield* change(registry, call, false, function* (found) {
+    const pod = found.object as Pod
+    const fault = preconditionFault(found, preconditions?.uid, preconditions?.resourceVersion)
+    if (fault !== undefined) throw errors.conflict(call.resource.groupResource, call.target.name, fault)
     const reason = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI', message: 'Eviction API: evicting' }
     pod.status = { ...pod.status, conditions: [...setCondition(pod.status?.conditions, reason, clusterMs)] }
     return { kind: 'store', object: pod }

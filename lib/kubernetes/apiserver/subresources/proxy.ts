@@ -54,7 +54,7 @@ export function* proxy(registry: Registry, call: Call, incoming: Incoming): Flow
   return replyOf(fetched.value, prefix)
 }
 
-/** Of a request that asks to go on in another protocol. */
+/** A request that asks to go on in another protocol. */
 export function* connectProxy(registry: Registry, call: Call, { url }: Incoming): Flow<Way> {
   const [, , path = '', query = ''] = addressed.exec(url) ?? []
   yield* awaitRevision(registry, '', call.deadlineMs)

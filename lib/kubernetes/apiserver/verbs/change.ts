@@ -135,3 +135,11 @@ function same(a: Entry, b: Entry): boolean {
   }
   return isSame || (sum === 0 && squares === 0 && deepEqual(a.object(), b.object()))
 }
+
+/** Why an object is not the one that a client means, in the words of upstream's storage. Undefined: it is. */
+export function preconditionFault({ object, revision }: Found, uid: string | undefined, version: string | undefined): string | undefined {
+  const failed = (what: string, wanted: string, is: unknown) =>
+    `Precondition failed: ${what} in precondition: ${wanted}, ${what} in object meta: ${is ?? ''}`
+  if (uid !== undefined && uid !== object.metadata.uid) return failed('UID', uid, object.metadata.uid)
+  return version === undefined || version === String(revision) ? undefined : failed('ResourceVersion', version, revision)
+}

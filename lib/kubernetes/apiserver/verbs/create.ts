@@ -52,11 +52,10 @@ export function* receive(registry: Registry, call: Call, expected: Expected, pre
   return admission
 }
 
-function placeNew({ resource, target }: Call, { metadata }: ApiObject): void {
-  if (!resource.kind.namespaced) delete metadata.namespace
-  else if (target.namespace === '') throw errors.badRequest('an empty namespace may not be set during creation')
-  else if (metadata.namespace && metadata.namespace !== target.namespace) throw namespaceMismatch()
-  else metadata.namespace = target.namespace
+function placeNew(call: Call, object: ApiObject): void {
+  if (call.resource.kind.namespaced && call.target.namespace === '')
+    throw errors.badRequest('an empty namespace may not be set during creation')
+  checkNamespace(call, object)
 }
 
 /** Of an object that has its namespace, defaults and entries: one that was posted, or that PUT or an application found missing. */
@@ -141,4 +140,11 @@ function nameTaken({ resource: { groupResource } }: Call, { metadata }: ApiObjec
   return error
 }
 
-const namespaceMismatch = () => errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')
+export function checkNamespace({ target, resource }: Call, object: ApiObject): void {
+  const { namespace } = object.metadata
+  if (!resource.kind.namespaced) delete object.metadata.namespace
+  else if (namespace === undefined || namespace === '') object.metadata.namespace = target.namespace
+  else if (namespace !== target.namespace) {
+    throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')
+  }
+}

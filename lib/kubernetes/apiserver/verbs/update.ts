@@ -11,7 +11,7 @@ import { type Call, type Reply, warn } from '../request/call.js'
 import { decodeObject, expectedOf, fieldValidationOf, isDryRun } from '../request/decoding.js'
 import { keyOf } from '../resources/catalogue.js'
 import { change, type Decision, type Found } from './change.js'
-import { createObject } from './create.js'
+import { checkNamespace, createObject } from './create.js'
 import { entryReply } from './reading.js'
 import type { Registry } from './registry.js'
 
@@ -168,13 +168,4 @@ export function checkNames(call: Call, object: ApiObject): void {
     throw errors.badRequest(`the name of the object (${name}) does not match the name on the URL (${target.name})`)
   }
   checkNamespace(call, object)
-}
-
-function checkNamespace({ target, resource }: Call, object: ApiObject): void {
-  const { namespace } = object.metadata
-  if (!resource.kind.namespaced) delete object.metadata.namespace
-  else if (namespace === undefined || namespace === '') object.metadata.namespace = target.namespace
-  else if (namespace !== target.namespace) {
-    throw errors.badRequest('the namespace of the provided object does not match the namespace sent on the request')
-  }
 }

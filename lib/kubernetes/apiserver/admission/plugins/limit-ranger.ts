@@ -11,12 +11,12 @@ import {
   type Pod,
   type ResourceList
 } from '../../../kinds/index.js'
-import { compareQuantities, errors, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
+import { compareQuantities, formatQuantity, type Quantity, quantity } from '../../../object/index.js'
 import { podLimits, podRequests } from '../../../usage/index.js'
 import { entriesOf } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 
 export const limitRanger: Plugin = {
   name: 'LimitRanger',
@@ -38,11 +38,7 @@ export const limitRanger: Plugin = {
       )
       const texts = [...new Set(faults)]
       if (texts.length === 0) continue
-      throw errors.forbidden(
-        call.resource.groupResource,
-        admittedName(object),
-        texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`
-      )
+      throw refusal(admission, texts.length === 1 ? (texts[0] as string) : `[${texts.join(', ')}]`)
     }
   }
 }

@@ -10,7 +10,7 @@ import type { CacheReader } from '../../storage/storage.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, TxnPart } from '../plugin.js'
-import { refusedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 
 const immortal = ['default', 'kube-system', 'kube-public']
 
@@ -64,10 +64,9 @@ function check(admission: Admission, entry: Entry): void {
 }
 
 function terminating(admission: Admission): StatusError {
-  const { resource, target } = admission.call
-  const { namespace } = target
+  const { namespace } = admission.call.target
   const message = `unable to create new content in namespace ${namespace} because it is being terminated`
-  const error = errors.forbidden(resource.groupResource, refusedName(admission), message)
+  const error = refusal(admission, message)
   const details = error.status.details ?? {}
   error.status.details = {
     ...details,

@@ -3,13 +3,13 @@
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import type { Node, Pod } from '../../../kinds/index.js'
-import { type ApiObject, errors, type StatusError, semanticEqual } from '../../../object/index.js'
+import { type ApiObject, errors, semanticEqual } from '../../../object/index.js'
 import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
 import { coreObject } from '../../remote/service-place.js'
 import type { CacheReader } from '../../storage/storage.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin } from '../plugin.js'
-import { refusedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 
 const mirror = 'kubernetes.io/config.mirror'
 
@@ -114,6 +114,3 @@ function* judgeByPod(reader: CacheReader, admission: Admission, node: string): F
   if (isToken) throw refusal(admission, 'node requested token bound to a pod scheduled on a different node')
   throw refusal(admission, `node ${node} can only evict pods with spec.nodeName set to itself`)
 }
-
-const refusal = ({ call, object }: Admission, why: string): StatusError =>
-  errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)

@@ -8,12 +8,12 @@ import {
   mutatingAdmissionPolicyBindingKind,
   mutatingAdmissionPolicyKind
 } from '../../../kinds/index.js'
-import { type ApiObject, errors, type StatusError } from '../../../object/index.js'
+import type { ApiObject } from '../../../object/index.js'
 import { oncePerEntry } from '../../storage/lookup.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { evaluated, holds, subjectOf } from '../expressions.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
-import { refusedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
 import { replaced } from '../webhooks/mutating.js'
 import { type Mutations, mutated, readMutations } from './mutation.js'
@@ -93,13 +93,13 @@ function* changeOnce(context: PluginContext, attributes: Attributes, named: Name
 }
 
 /** Throws, unless the policy says that its own faults do not matter. */
-function refuse({ call, object }: Admission, { name, spec }: Mutations, binding: Binding | undefined, why: string): void {
+function refuse(admission: Admission, { name, spec }: Mutations, binding: Binding | undefined, why: string): void {
   if (spec.failurePolicy === 'Ignore') return
   const message =
     binding === undefined
       ? `policy ${JSON.stringify(name)} denied request: ${why}`
       : `policy '${name}' with binding '${binding.metadata.name}' denied request: ${why}`
-  const error: StatusError = errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)
+  const error = refusal(admission, why)
   Object.assign(error.status, { message, reason: 'Invalid', details: { ...error.status.details, causes: [{ message }] } })
   throw error
 }

@@ -3,12 +3,12 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import type { ValidatingAdmissionPolicyBinding } from '../../../kinds/index.js'
-import { errors, type StatusError } from '../../../object/index.js'
+import type { StatusError } from '../../../object/index.js'
 import { warn } from '../../request/call.js'
 import { type Attributes, attributesOf, isExempt, type Named } from '../attributes.js'
 import { evaluated, subjectOf } from '../expressions.js'
 import type { Admission, Plugin, PluginContext } from '../plugin.js'
-import { refusedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 import { shownTo } from '../webhooks/calling.js'
 import { type Objection, objectionsOf } from './judging.js'
 import { kindFault, parametersOf } from './parameters.js'
@@ -29,14 +29,14 @@ export const validatingPolicies: Plugin = {
 }
 
 function* judge(context: PluginContext, attributes: Attributes, policies: readonly BoundPolicy[]): Flow<void> {
-  let refusal: StatusError | undefined
+  let first: StatusError | undefined
   for (const { policy, bindings } of policies) {
     const named = yield* isFor(context, attributes, policy.spec.matchConstraints)
     if (named === undefined) continue
     const fault = kindFault(context, policy.spec.paramKind)
     if (fault !== undefined) {
       const message = `failed to configure policy: ${fault}`
-      if (policy.spec.failurePolicy !== 'Ignore') refusal ??= refusalOf(attributes.admission, policy, undefined, { message })
+      if (policy.spec.failurePolicy !== 'Ignore') first ??= refusalOf(attributes.admission, policy, undefined, { message })
       continue
     }
     const noted = new Map<string, Set<string>>() // Bindings may say different things.
@@ -48,12 +48,12 @@ function* judge(context: PluginContext, attributes: Attributes, policies: readon
         if (actions.includes('Audit')) noteFailure(attributes, binding, objection)
         if (actions.includes('Warn')) warn(attributes.admission.call, [warningOf(policy, binding, objection)])
         // What is wrong with the configuration itself refuses, whatever the binding wants.
-        if (actions.includes('Deny') || objection.isOfBinding) refusal ??= refusalOf(attributes.admission, policy, binding, objection)
+        if (actions.includes('Deny') || objection.isOfBinding) first ??= refusalOf(attributes.admission, policy, binding, objection)
       }
     }
     for (const [key, values] of noted) attributes.admission.call.audited?.annotate(`${policy.name}/${key}`, [...values].join(', '))
   }
-  if (refusal !== undefined) throw refusal
+  if (first !== undefined) throw first
 }
 
 interface Found extends Objection {
@@ -99,14 +99,14 @@ const warningOf = ({ name }: Policy, { metadata }: Binding, { message }: Objecti
 const codes: Readonly<Record<string, number>> = { Forbidden: 403, Unauthorized: 401, RequestEntityTooLarge: 413 }
 
 function refusalOf(
-  { call, object }: Admission,
+  admission: Admission,
   { name }: Policy,
   binding: Binding | undefined,
   { message, reason = 'Invalid' }: Objection
 ): StatusError {
   const bound = binding === undefined ? '' : ` with binding '${binding.metadata.name}'`
   const why = `ValidatingAdmissionPolicy '${name}'${bound} denied request: ${message}`
-  const error = errors.forbidden(call.resource.groupResource, refusedName({ call, object }), why)
+  const error = refusal(admission, why)
   const { status } = error
   Object.assign(status, { reason, code: codes[reason] ?? 422, details: { ...status.details, causes: [{ message: why }] } })
   return error
