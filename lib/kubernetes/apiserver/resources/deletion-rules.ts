@@ -9,7 +9,7 @@ import { type ApiObject, type DeleteOptions, errors, formatTime, parseTime } fro
 import type { Resource } from './catalogue.js'
 
 /** `shown`: its last state, as the client is to see it. */
-type Deletion =
+export type Outcome =
   | { readonly kind: 'store'; readonly object: ApiObject }
   | { readonly kind: 'remove'; readonly shown: ApiObject }
   | { readonly kind: 'keep' }
@@ -18,7 +18,7 @@ const orphan = 'orphan'
 const foreground = 'foregroundDeletion'
 
 /** `object`, stored at `revision`, is changed. */
-export function decideDeletion(resource: Resource, options: DeleteOptions, object: ApiObject, revision: number, nowMs: number): Deletion {
+export function decideDeletion(resource: Resource, options: DeleteOptions, object: ApiObject, revision: number, nowMs: number): Outcome {
   checkPreconditions(resource, options, object, revision)
   const meta = object.metadata
   const { ending } = resource.kind
@@ -108,7 +108,7 @@ function bumpGeneration({ metadata }: ApiObject): void {
   if ((metadata.generation ?? 0) > 0) metadata.generation = (metadata.generation ?? 0) + 1
 }
 
-function begun(ending: Ending, object: ApiObject, options: DeleteOptions, nowMs: number): Deletion {
+function begun(ending: Ending, object: ApiObject, options: DeleteOptions, nowMs: number): Outcome {
   object.metadata.deletionTimestamp = formatTime(nowMs)
   ending.begin(object, nowMs)
   const had = object.metadata.finalizers ?? []

@@ -10,6 +10,7 @@ import type { TxnPart } from '../admission/plugin.js'
 import type { Call } from '../request/call.js'
 import { entryAs, learn, prepare, storedAs } from '../request/conversion.js'
 import { keyOf } from '../resources/catalogue.js'
+import type { Outcome } from '../resources/deletion-rules.js'
 import { failureText } from '../storage/store-client.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import type { Registry } from './registry.js'
@@ -18,11 +19,7 @@ import { isTooLarge, tellRefused, write } from './writing.js'
 const roundsMax = 32
 
 /** What to make of the current state. `txnParts` go along in the transaction. */
-export type Decision =
-  | { readonly kind: 'store'; readonly object: ApiObject; readonly txnParts?: readonly TxnPart[] }
-  /** `shown`: its last state, as the client is to see it. */
-  | { readonly kind: 'remove'; readonly shown: ApiObject; readonly txnParts?: readonly TxnPart[] }
-  | { readonly kind: 'keep' }
+export type Decision = Outcome & { readonly txnParts?: readonly TxnPart[] }
 
 /** What there is, as a decision is given it. */
 export interface Found {
@@ -88,7 +85,7 @@ export function* change(
     }
     const removed = decision.kind === 'remove'
     if (dryRun) return { entry: shown, removed }
-    const txnParts = decision.kind === 'keep' ? undefined : decision.txnParts
+    const { txnParts } = decision
     const written = yield* write(registry, call, { key, expected: entry.revision, value: removed ? undefined : next, txnParts })
     if (written.ok) return { entry: shown.at(written.revision), removed }
     if (isTooLarge(call, written, object)) {

@@ -1,10 +1,9 @@
 // CertificateSubjectRestriction: nobody becomes an administrator by a certificate for clients of the API.
 
 import { type CertificateSigningRequest, parseRequest } from '../../../kinds/index.js'
-import { errors } from '../../../object/index.js'
 import { mastersGroup } from '../../authentication/user.js'
 import type { Plugin } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 
 const clientSigner = 'kubernetes.io/kube-apiserver-client'
 
@@ -16,7 +15,6 @@ export const certificateSubjectRestriction: Plugin = {
     if (request.spec.signerName !== clientSigner) return
     const parsed = parseRequest(request.spec.request)
     if (!parsed.ok || !parsed.organizations.includes(mastersGroup)) return
-    const why = `use of ${clientSigner} signer with ${mastersGroup} group is not allowed`
-    throw errors.forbidden(call.resource.groupResource, admittedName(request), why)
+    throw refusal({ call, object }, `use of ${clientSigner} signer with ${mastersGroup} group is not allowed`)
   }
 }

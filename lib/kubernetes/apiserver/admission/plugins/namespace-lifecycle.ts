@@ -75,6 +75,6 @@ function terminating(admission: Admission): StatusError {
   return error
 }
 
-function refuseImmortal({ call: { resource, target } }: Admission): void {
-  if (immortal.includes(target.name)) throw errors.forbidden(resource.groupResource, target.name, 'this namespace may not be deleted')
+function refuseImmortal(admission: Admission): void {
+  if (immortal.includes(admission.call.target.name)) throw refusal(admission, 'this namespace may not be deleted')
 }

@@ -2,11 +2,10 @@
 // from going, which a reference that blocks its deletion does.
 
 import type { Flow } from '../../../../runtime/actor/index.js'
-import { errors, semanticEqual } from '../../../object/index.js'
+import { semanticEqual } from '../../../object/index.js'
 import { type Attributes, decide } from '../../authorization/authorizer.js'
-
 import type { Plugin } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 
 export const ownerReferences: Plugin = {
   name: 'OwnerReferencesPermissionEnforcement',
@@ -17,7 +16,7 @@ export const ownerReferences: Plugin = {
     const before = old?.metadata.ownerReferences ?? []
     if (object === undefined || semanticEqual(refs, before)) return
     const { group, resource, namespace } = call.target
-    const refuse = (why: string): Error => errors.forbidden(call.resource.groupResource, admittedName(object), why)
+    const refuse = (why: string): Error => refusal({ call, object }, why)
     function* need(attributes: Attributes, what: string): Flow<void> {
       const { decision, reason = '' } = yield* decide(context.authorization, call.user, attributes)
       if (decision !== 'allow') throw refuse(`cannot set ${what}: ${reason}, <nil>`)

@@ -2,11 +2,10 @@
 
 import type { Flow } from '../../../../runtime/actor/index.js'
 import { defaultPreemptionPolicy, type Pod, type PriorityClass, priorityClassKind, systemPriorityClasses } from '../../../kinds/index.js'
-import { errors } from '../../../object/index.js'
 import { entriesOf, findEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
-import { refusedPod } from '../refusal.js'
+import { refusal, refusedPod } from '../refusal.js'
 
 const group = 'scheduling.k8s.io'
 
@@ -69,19 +68,14 @@ function fillIn(pod: Pod, found: Class | undefined): void {
 }
 
 /** Those of the system stay, and only one is the default. */
-function checkClass(reader: CacheReader, { operation, call, object }: Admission): void {
-  const { groupResource } = call.resource
+function checkClass(reader: CacheReader, admission: Admission): void {
+  const { operation, call, object } = admission
   if (operation === 'DELETE') {
-    const { name } = call.target
-    if (!systemPriorityClasses.some(({ metadata }) => metadata.name === name)) return
-    throw errors.forbidden(groupResource, name, 'this is a system priority class and cannot be deleted')
+    if (!systemPriorityClasses.some(({ metadata }) => metadata.name === call.target.name)) return
+    throw refusal(admission, 'this is a system priority class and cannot be deleted')
   }
   const { metadata, globalDefault } = object as PriorityClass
   const other = globalDefault === true ? defaultClass(reader)?.metadata.name : undefined
   if (other === undefined || (operation === 'UPDATE' && other === metadata.name)) return
-  throw errors.forbidden(
-    groupResource,
-    metadata.name ?? '',
-    `PriorityClass ${other} is already marked as default. Only one default can exist`
-  )
+  throw refusal(admission, `PriorityClass ${other} is already marked as default. Only one default can exist`)
 }

@@ -5,21 +5,13 @@
 
 import { ask, type Flow } from '../../../../runtime/actor/index.js'
 import { type ResourceQuota, resourceQuotaKind } from '../../../kinds/index.js'
-import {
-  type ApiObject,
-  addQuantities,
-  compareQuantities,
-  errors,
-  formatQuantity,
-  quantity,
-  subtractQuantities
-} from '../../../object/index.js'
+import { type ApiObject, addQuantities, compareQuantities, formatQuantity, quantity, subtractQuantities } from '../../../object/index.js'
 import { countsFor, type Usage, unstated, usageOf } from '../../../usage/index.js'
 import { entriesOf } from '../../storage/lookup.js'
 import type { Entry } from '../../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../../storage/watch-cache/feed.js'
 import type { Admission, Plugin, PluginContext, TxnPart } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 
 export const resourceQuota: Plugin = {
   name: 'ResourceQuota',
@@ -133,7 +125,7 @@ function check(quota: ResourceQuota, delta: Usage, admission: Admission): void {
   const { call, object } = admission
   const { hard = {}, used = {} } = quota.status ?? {}
   const name = quota.metadata.name ?? ''
-  const refuse = (why: string): Error => errors.forbidden(call.resource.groupResource, admittedName(object as ApiObject), why)
+  const refuse = (why: string): Error => refusal(admission, why)
   if (isNewPod(admission) && countsFor(quota, call.resource.kind, object as ApiObject)) {
     const faults = unstated(object as Parameters<typeof unstated>[0], Object.keys(hard))
     if (faults !== undefined) throw refuse(`failed quota: ${name}: must specify ${faults}`)

@@ -9,7 +9,7 @@ import { type Call, warn } from '../../request/call.js'
 import { entriesOf, findEntry } from '../../storage/lookup.js'
 import type { CacheReader } from '../../storage/storage.js'
 import type { Admission, Plugin } from '../plugin.js'
-import { admittedName } from '../refusal.js'
+import { refusal } from '../refusal.js'
 import { baselineChecks } from './baseline.js'
 import type { Check, Fault } from './check.js'
 import { formatStandard, isStricter, type Policy, policyOf, type Standard } from './policy.js'
@@ -52,7 +52,7 @@ function* checkPod(reader: CacheReader, call: Call, object: ApiObject, isPod: bo
     const faults = faultsOf(policy.enforce, pod)
     if (faults.length > 0) {
       const why = `violates PodSecurity ${JSON.stringify(formatStandard(policy.enforce))}: ${texts(faults)}`
-      throw errors.forbidden(call.resource.groupResource, admittedName(object), why)
+      throw refusal({ call, object }, why)
     }
   }
   const doubts = faultsOf(policy.warn, pod)
