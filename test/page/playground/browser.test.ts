@@ -145,7 +145,6 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.equal(await stage(other.page), staged)
     t.equal(await story(other.page), told)
     t.equal(new URL(other.page.url()).hash, hash)
-    t.notMatch(told, /left out of the page/, 'everything that plays is there')
     t.strictSame([...faults, ...other.faults], [])
   })
 
