@@ -55,7 +55,6 @@ export { type PersistentVolume, persistentVolumeKind, type SecretReference } fro
 export { classOf, type PersistentVolumeClaim } from './core/persistent-volume-claim.js'
 export { podKind } from './core/pod.js'
 export { bindPod } from './core/pod-binding.js'
-export { summarize as summarizePod } from './core/pod-columns.js'
 export { defaultTolerations } from './core/pod-defaults.js'
 export type * from './core/pod-spec.js'
 export type * from './core/pod-status.js'

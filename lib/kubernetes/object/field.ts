@@ -59,8 +59,6 @@ export const tooMany = (field: string, count: number, max: number): FieldError =
     max < 0 ? 'has too many items' : `must have at most ${max} ${max === 1 ? 'item' : 'items'}`
   )
 
-export const internal = (field: string, detail: string): FieldError => fieldError('InternalError', field, 'Internal error', detail)
-
 // A megabyte can have a million faults, and each may quote all of it. Upstream lists them all; nobody reads so many.
 const faultsMax = 1000
 const faultCharactersMax = 16 << 10

@@ -210,8 +210,6 @@ export function continueTooOld(token?: string): StatusError {
   return error
 }
 
-export const gone = (message: string): StatusError => failure(410, 'Gone', message)
-
 /** The client asks for a revision this server has not reached. */
 export function tooLargeResourceVersion(requested: number, current: number, retryAfterSeconds = 1): StatusError {
   const error = timeout(`Too large resource version: ${requested}, current: ${current}`, retryAfterSeconds)
