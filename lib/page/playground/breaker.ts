@@ -4,7 +4,7 @@
 // at once that nobody is there, unless it has no power: then there is only silence.
 
 import type { Ref } from '../../runtime/actor/index.js'
-import { type Client, type Fault, heal, inject, powerLost, rootMachine, type World } from '../../runtime/sim/index.js'
+import { type Client, heal, inject, powerLost, rootMachine, type World, type WorldChange } from '../../runtime/sim/index.js'
 import type { Action } from '../actions/index.js'
 import type { PlaygroundMachine } from './playground.js'
 
@@ -190,7 +190,7 @@ const machineIn = (target: string): string => target.split('/', 1)[0] ?? ''
 
 const managerOf = (controller: string): string => `${machineIn(controller)}/controller-manager`
 
-function faultOn(what: 'crash' | 'pause' | 'resume', part: Part, name: string): Fault {
+function faultOn(what: 'crash' | 'pause' | 'resume', part: Part, name: string): WorldChange {
   if (part === 'thread') return { fault: `${what}Thread`, thread: name }
   if (part === 'actor') return { fault: `${what}Actor`, actor: name }
   return what === 'crash' ? { fault: 'crashMachine', machine: name, power: false } : { fault: `${what}Machine`, machine: name }

@@ -1,8 +1,8 @@
 // sim: a cluster in one thread, under virtual time, from one seed: world, network, clocks, disks, faults.
 
-export { Client, type Pending } from './client.js'
+export { changeWorld, heal, inject, type WorldChange } from './change.js'
+export { Client, type ClientContext, type Pending } from './client.js'
 export { Disk, diskDefaults, Volume } from './disk.js'
-export { type Fault, heal, inject } from './fault.js'
 export { chosen, type Injection, InjectionLog } from './injection.js'
 export { isDamage, Nemesis, type Trouble, troubles } from './nemesis.js'
 export { detectionUs } from './network.js'

@@ -5,13 +5,13 @@
 // is chosen so that it is the same in both runs, if it is there in both.
 
 import { forkSeed, type Random } from '../std/index.js'
-import type { Fault } from './fault.js'
+import type { WorldChange } from './change.js'
 
 export interface Injection {
   readonly number: number
   readonly atMs: number
   readonly kind: string
-  readonly faults: readonly Fault[]
+  readonly faults: readonly WorldChange[]
   /** After this its end is injected; Infinity: it has none. */
   readonly lastsMs: number
 }

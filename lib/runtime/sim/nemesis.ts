@@ -5,8 +5,8 @@
 // same, would never let one fault go far enough.
 
 import { forkSeed, type Random, seededRandom } from '../std/index.js'
+import { heal, inject, type WorldChange } from './change.js'
 import { type Loss, losses } from './disk.js'
-import { type Fault, heal, inject } from './fault.js'
 import { chosen, InjectionLog } from './injection.js'
 import { rootMachine, type World } from './world.js'
 
@@ -68,12 +68,12 @@ export interface NemesisOptions {
 
 /** What may break, and what ends it. */
 interface Draw {
-  readonly faults: readonly Fault[]
-  readonly ends: readonly Fault[]
+  readonly faults: readonly WorldChange[]
+  readonly ends: readonly WorldChange[]
 }
 
 const nothing: Draw = { faults: [], ends: [] }
-const one = (fault: Fault, end?: Fault): Draw => ({ faults: [fault], ends: end === undefined ? [] : [end] })
+const one = (fault: WorldChange, end?: WorldChange): Draw => ({ faults: [fault], ends: end === undefined ? [] : [end] })
 const onShare = 0.5 // Of kinds in a run.
 
 export class Nemesis {
@@ -134,7 +134,7 @@ export class Nemesis {
       { fault: 'cut', from: machine, to: name } as const,
       { fault: 'cut', from: name, to: machine } as const
     ])
-    const faults: readonly Fault[] =
+    const faults: readonly WorldChange[] =
       chance < 0.3 ? [{ fault: 'pauseMachine', machine }] : chance < 0.6 ? cuts : [{ fault: 'crashMachine', machine, power: chance < 0.8 }]
     for (const fault of faults) inject(this.#world, fault)
     log.add({ number, atMs: this.#world.nowMs, kind: 'strand', faults, lastsMs: Number.POSITIVE_INFINITY })

@@ -2,8 +2,8 @@
 
 import type { Envelope, Facts, Occasion, Tracer } from '../actor/index.js'
 import { type ActorRecord, digest, type MessageRecord, type NetworkRecord, streamOf, type TraceRecord } from '../trace/index.js'
-import type { Fault } from './fault.js'
-import { faultSentence, isHarmful } from './fault-sentence.js'
+import type { WorldChange } from './change.js'
+import { changeSentence, isHarmful } from './change-sentence.js'
 import type { World } from './world.js'
 
 export interface Onlooker {
@@ -116,10 +116,10 @@ export class Observation {
     this.#onlooker.record({ what: 'clock', atUs: this.#nowUs, clusterMs: cluster.at(this.#nowUs), scale: cluster.rate })
   }
 
-  injected(fault: Fault): void {
+  injected(fault: WorldChange): void {
     const targets = ['actor', 'thread', 'machine', 'from'].flatMap(name => (name in fault ? [String((fault as never)[name])] : []))
     const deed = 'from' in fault ? `${fault.fault}Way` : fault.fault
-    this.#onlooker.record({ what: 'deed', atUs: this.#nowUs, deed, text: faultSentence(fault), targets, isHarm: isHarmful(fault) })
+    this.#onlooker.record({ what: 'deed', atUs: this.#nowUs, deed, text: changeSentence(fault), targets, isHarm: isHarmful(fault) })
   }
 
   /** After a fault, or the end of one: who is paused, which ways are cut or slow. */

@@ -2,7 +2,7 @@
 //
 // They run beside the nemesis of lib/runtime/sim, which knows machines and actors but not what they are for; when it heals, they end too.
 
-import { chosen, type Fault, type InjectionLog, inject, type World } from '../../../runtime/sim/index.js'
+import { chosen, type InjectionLog, inject, type World, type WorldChange } from '../../../runtime/sim/index.js'
 import { forkSeed, integerBelow, type Random, seededRandom, unreachable } from '../../../runtime/std/index.js'
 import type { ClusterRunPlan, JourneyTrouble } from './plan.js'
 
@@ -11,8 +11,8 @@ const shortDownMs = { min: 200, max: 6_000 }
 const longShare = 0.9
 
 interface DrawnFaults {
-  readonly faults: readonly Fault[]
-  readonly ends: readonly Fault[]
+  readonly faults: readonly WorldChange[]
+  readonly ends: readonly WorldChange[]
   readonly lastsMs: number
 }
 
@@ -107,7 +107,7 @@ export class ClusterFaults {
   /** Who supervises it starts it again. */
   #kill(random: Random, is: (address: string) => boolean): DrawnFaults {
     const actor = chosen(random, [...this.#world.addresses()].filter(is))
-    const fault: Fault[] =
+    const fault: WorldChange[] =
       actor === undefined ? [] : [random() < 0.5 ? { fault: 'crashActor', actor } : { fault: 'crashThread', thread: actor }]
     return { faults: fault, ends: [], lastsMs: Number.POSITIVE_INFINITY }
   }
@@ -120,7 +120,7 @@ function crash(
   downMs: { readonly min: number; readonly max: number }
 ): DrawnFaults {
   if (machine === undefined) return { faults: [], ends: [], lastsMs: 0 }
-  const torn: Fault[] = power && random() < 0.5 ? [{ fault: 'tearDisk', machine }] : []
+  const torn: WorldChange[] = power && random() < 0.5 ? [{ fault: 'tearDisk', machine }] : []
   return {
     faults: [...torn, { fault: 'crashMachine', machine, power }],
     ends: [{ fault: 'restartMachine', machine }],

@@ -1,7 +1,7 @@
-// Fault sentence: what a fault does, for somebody who watches.
+// Change sentence: what a change of a world does, for somebody who watches.
 
 import { unreachable } from '../std/index.js'
-import type { Fault } from './fault.js'
+import type { WorldChange } from './change.js'
 
 const lossTexts = { folder: 'a folder is deleted', missing: 'a file is deleted', cut: 'a file is cut short', emptied: 'a file is emptied' }
 const named = (machine: string): string => (machine === '*' ? 'all others' : machine)
@@ -9,7 +9,7 @@ const percent = (share: number): string => `${share < 0.01 ? Number((share * 100
 const times = (factor: number): string => `${Number(factor.toPrecision(2))} times`
 
 /** Some faults end what another began: they heal. */
-export function isHarmful(fault: Fault): boolean {
+export function isHarmful(fault: WorldChange): boolean {
   if ('factor' in fault) return fault.factor !== 1
   if ('share' in fault) return fault.share > 0
   if ('rate' in fault) return fault.rate !== 1
@@ -17,7 +17,7 @@ export function isHarmful(fault: Fault): boolean {
   return fault.fault === 'fullDisk' ? fault.full : !/^(restart|resume|heal)/.test(fault.fault)
 }
 
-export function faultSentence(fault: Fault): string {
+export function changeSentence(fault: WorldChange): string {
   switch (fault.fault) {
     case 'crashActor':
       return `${fault.actor} is killed`
@@ -49,7 +49,7 @@ export function faultSentence(fault: Fault): string {
 }
 
 type Rest = Extract<
-  Fault,
+  WorldChange,
   { from: string } | { fault: 'drift' | 'jump' | 'skew' | 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }
 >
 

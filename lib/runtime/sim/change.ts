@@ -1,4 +1,8 @@
-// Fault: one way of breaking a world, as a value. What lasts has a counterpart that ends it; `heal` ends everything.
+// World change: one change to the threads, lanes, clocks or disks of a world, as a value. What lasts has a counterpart that ends it; `heal`
+// ends everything.
+//
+// It is the world's own mechanism: the nemesis draws changes, and the faults that people ask for (lib/faults) are carried out by them. Its
+// tag is spelled `fault`, as in the JSON of `kabuki sim`, which was released.
 
 import { machineOf } from '../actor/index.js'
 import { unreachable } from '../std/index.js'
@@ -12,7 +16,7 @@ interface Way {
   readonly to: string
 }
 
-export type Fault =
+export type WorldChange =
   | { readonly fault: 'crashActor' | 'restartActor' | 'pauseActor' | 'resumeActor'; readonly actor: string }
   | { readonly fault: 'crashThread' | 'restartThread' | 'pauseThread' | 'resumeThread'; readonly thread: string }
   | { readonly fault: 'restartMachine' | 'pauseMachine' | 'resumeMachine'; readonly machine: string }
@@ -40,15 +44,20 @@ export type Fault =
   /** Of a machine that is down, one volume loses files: any, or the actor's. */
   | { readonly fault: 'loseFiles'; readonly machine: string; readonly loss: Loss; readonly actor?: string }
 
-/** Does that to the world, now. Machine `root` and links to it are exempt: asking for it is an error. */
-export function inject(world: World, fault: Fault): void {
+/** Makes that change, and tells the trace and the onlooker that it was made. */
+export function inject(world: World, fault: WorldChange): void {
   world.trace.log(world.timeline.nowUs, 'nemesis', fault.fault, { ...fault })
   world.observation?.injected(fault)
-  applyFault(world, fault)
+  changeWorld(world, fault)
+}
+
+/** Does that to the world, now. Machine `root` and links to it are exempt: asking for it is an error. */
+export function changeWorld(world: World, change: WorldChange): void {
+  apply(world, change)
   world.observation?.survey()
 }
 
-function applyFault(world: World, fault: Fault): void {
+function apply(world: World, fault: WorldChange): void {
   if ('actor' in fault && fault.actor !== undefined) refuseRoot(machineOf(fault.actor))
   if ('thread' in fault) refuseRoot(machineOf(fault.thread))
   if ('machine' in fault) refuseRoot(fault.machine)
@@ -116,9 +125,9 @@ export function heal(world: World, behind: readonly string[] = []): void {
   world.observation?.survey()
 }
 
-type NetworkFault = Extract<Fault, Way>
-type ClockFault = Extract<Fault, { readonly fault: 'drift' | 'jump' | 'skew' }>
-type DiskFault = Extract<Fault, { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }>
+type NetworkChange = Extract<WorldChange, Way>
+type ClockChange = Extract<WorldChange, { readonly fault: 'drift' | 'jump' | 'skew' }>
+type DiskChange = Extract<WorldChange, { readonly fault: 'slowDisk' | 'fullDisk' | 'failDisk' | 'tearDisk' | 'corruptDisk' | 'loseFiles' }>
 
 function refuseRoot(machine: string): void {
   if (machine === rootMachine) throw new Error(`machine ${rootMachine} is exempt from faults`)
@@ -146,7 +155,7 @@ function lanesOf(world: World, { from, to }: Way): Lane[] {
   return named(from).flatMap(a => named(to).flatMap(b => (a === b ? [] : [world.network.lane(a, b)])))
 }
 
-function disturb(world: World, lane: Lane, fault: NetworkFault): void {
+function disturb(world: World, lane: Lane, fault: NetworkChange): void {
   switch (fault.fault) {
     case 'cut':
       lane.cut = true
@@ -170,7 +179,7 @@ function disturb(world: World, lane: Lane, fault: NetworkFault): void {
   }
 }
 
-function shiftClock(world: World, fault: ClockFault): void {
+function shiftClock(world: World, fault: ClockChange): void {
   const machine = world.machine(fault.machine)
   if (fault.fault === 'drift') machine.real.run(fault.rate, world.timeline.nowUs)
   else if (fault.fault === 'jump') machine.real.jump(fault.byMs)
@@ -178,7 +187,7 @@ function shiftClock(world: World, fault: ClockFault): void {
   for (const thread of machine.threads.values()) thread.clocksChanged()
 }
 
-function breakDisk(world: World, fault: DiskFault): void {
+function breakDisk(world: World, fault: DiskChange): void {
   const { disk } = world.machine(fault.machine)
   switch (fault.fault) {
     case 'slowDisk':
