@@ -18,6 +18,7 @@ import {
   addressesOfName,
   answerTo,
   Balancer,
+  callService,
   Decisions,
   type Explanation,
   hasZoneHints,
@@ -29,9 +30,11 @@ import {
   type NodeView,
   type ProxyMode,
   pathOf,
+  probedRule,
   type Rule,
   ruleName,
   rulesOf,
+  type ServiceCall,
   type ServiceListener,
   serviceNameLabel,
   statusAnswer,
@@ -58,6 +61,8 @@ export interface KubeProxyProtocol extends SocketsHearer {
   resolve(query: { readonly name: string }): { readonly addresses: readonly string[] }
   /** What the cluster DNS has of a name. Refused like `resolve`. */
   question(question: DnsQuestion): DnsAnswer
+  /** Calls a Service as a client on this node would. `why` it was not answered is empty if it was. */
+  callService(call: ServiceCall): { readonly why: string }
 }
 
 export interface ProxiedConnection {
@@ -164,6 +169,13 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
         return why === undefined ? [] : [{ service, why }]
       })
       return { node: args.node, mode: args.mode ?? 'userspace', rules: found, decisions: latest, others }
+    },
+    *callService(ctx, { args, services, byService }, call) {
+      const key = `${call.namespace}/${call.name}`
+      const service = services.store.get(key)
+      if (service === undefined) return { why: 'there is no such Service' }
+      const rule = probedRule(byService.get(key) ?? [], call.port, withoutRules(service))
+      return { why: typeof rule === 'string' ? rule : yield* callService(ctx.port(socketsPort), args.names.address, rule, call) }
     },
     listeners: (_ctx, state) => listenersOf(state),
     servedAt(_ctx, { rules, services, recorder }, { listener, at }) {

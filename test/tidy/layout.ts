@@ -186,13 +186,15 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
+  'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
   'lib/proof/chaos': {
     imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
   },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/live': {
-    imports: [...base, ...api, ...of('kubernetes', 'health client'), ...of('proof', 'check chaos')],
+    imports: [...base, ...api, ...of('kubernetes', 'health client'), ...of('proof', 'probe check chaos')],
+    types: ['lib/runtime/trace'],
     node: true
   },
 
@@ -262,6 +264,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'wal member'),
       ...of('kubernetes', 'gates health network network/ingress-router/node'),
       ...of('containers', 'shell/node module/node'),
+      'lib/proof/probe',
       'lib/page/actions',
       'lib/plan'
     ],
@@ -288,7 +291,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/control/node',
       ...of('kubernetes', 'health yaml apiserver scheduler'),
       'lib/containers/images',
-      ...of('proof', 'check chaos search live'),
+      ...of('proof', 'probe check chaos search live'),
       ...of('page', 'chronicle playground'),
       'lib/plan',
       'lib/simulation/node',

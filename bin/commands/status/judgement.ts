@@ -1,54 +1,9 @@
-// Judgement: the status of a cluster with what is wrong with it. The objects are read here, as any client reads them: a cluster that
-// nobody asks judges nothing.
+// Judgement: the status of a cluster with what is wrong with it. The command judges, so a cluster that nobody asks judges nothing.
 
-import { type Resource, resourcePath, resources } from '../../../lib/kubernetes/client/index.js'
 import type { ClusterStatus, JudgedStatus } from '../../../lib/kubernetes/health/index.js'
 import { problemsOf, type Seen } from '../../../lib/kubernetes/health/index.js'
-import { Connection, credentialsOf } from '../../../lib/proof/live/index.js'
-import type { TracedObject } from '../../../lib/runtime/trace/index.js'
-import { failureText } from '../../output.js'
-
-const timeoutMs = 10_000
-const { nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events } = resources
-const kinds = [nodes, pods, deployments, replicaSets, statefulSets, daemonSets, replicationControllers, jobs, cronJobs, events]
 
 export function judged(status: ClusterStatus, objects: Seen['objects']): JudgedStatus {
   const parts = status.actors.map(line => ({ address: line.address, actor: line.actor, state: line.state, facts: line }))
   return { ...status, problems: problemsOf({ parts, cuts: status.cuts, slowMs: status.slowMs ?? {}, objects }) }
-}
-
-/** Reads the objects of a cluster, again and again on one connection. */
-export class ObjectReader {
-  #connection: Connection | undefined
-
-  /** Never rejects: what cannot be read is a problem, too. */
-  async read(status: ClusterStatus): Promise<Seen['objects']> {
-    const isServed = status.actors.some(({ actor, state, ready }) => actor === 'apiserver' && state === 'running' && ready === true)
-    if (!isServed) return 'No apiserver serves.'
-    try {
-      this.#connection ??= new Connection(credentialsOf(status), 'HTTP/2')
-      const lists = []
-      // One after the other: only the first opens the connection, and an API that is silent is waited for once.
-      for (const resource of kinds) lists.push(await list(this.#connection, resource))
-      return lists.flat()
-    } catch (error) {
-      return failureText(error)
-    }
-  }
-
-  close(): void {
-    this.#connection?.close()
-  }
-}
-
-async function list(connection: Connection, resource: Resource): Promise<Exclude<Seen['objects'], string>> {
-  // Version 0 is served from the watch cache, which needs no quorum.
-  const path = `${resourcePath(resource)}?resourceVersion=0${resource === events ? '&fieldSelector=type%3DWarning' : ''}`
-  const answer = await connection.request({ method: 'GET', path }, timeoutMs)
-  if (!answer.ok && answer.error.code === 404) return [] // Its group is switched off.
-  if (!answer.ok) throw new Error(`The API does not list ${resource.plural}: ${answer.error.message}`)
-  return (answer.value as { readonly items: readonly TracedObject[] }).items.map(item => {
-    const key = [resource.plural, item.metadata.namespace, item.metadata.name].filter(Boolean).join('/')
-    return { key, object: { ...item, kind: resource.kind }, atUs: 0 }
-  })
 }

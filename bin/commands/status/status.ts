@@ -1,10 +1,11 @@
 // kabuki status: who leads, what is wrong, what runs where; with --all every thread and actor.
 
 import type { ClusterStatus } from '../../../lib/kubernetes/health/index.js'
+import { ObjectReader } from '../../../lib/proof/live/index.js'
 import { renderOverview } from '../../format/overview.js'
 import { renderStatus } from '../../format/status.js'
 import { type CommandOptions, call, print } from '../call.js'
-import { judged, ObjectReader } from './judgement.js'
+import { judged } from './judgement.js'
 
 export async function status(options: CommandOptions & { readonly all?: boolean; readonly watch?: boolean }): Promise<void> {
   if (options.watch === true) return (await import('./watch.js')).watchStatus(options)

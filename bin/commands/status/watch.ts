@@ -5,13 +5,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { clusterStops } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import type { ClusterStatus, JudgedStatus } from '../../../lib/kubernetes/health/index.js'
+import { ObjectReader } from '../../../lib/proof/live/index.js'
 import { printable } from '../../../lib/runtime/std/index.js'
 import { changesBetween } from '../../format/changes.js'
 import { fitted } from '../../format/lines.js'
 import { renderOverview } from '../../format/overview.js'
 import { write } from '../../output.js'
 import { type CommandOptions, call } from '../call.js'
-import { judged, ObjectReader } from './judgement.js'
+import { judged } from './judgement.js'
 
 /** Who shows it. */
 interface Teller {

@@ -1,6 +1,7 @@
 // Control: what a running cluster answers on its control socket.
 
 import type { ControlRequest } from '../../io/control/node/index.js'
+import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
 import { type ChaosParams, injectFault } from '../faults/faults.js'
@@ -44,6 +45,8 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return cluster.certify()
     case 'past':
       return pastOf(cluster, params as PastParams)
+    case 'probe':
+      return (await import('./probe.js')).probeService(cluster, params as Probe)
     case 'route':
       return explainRoute(cluster, params as { readonly target: string })
     case 'clock':

@@ -2,6 +2,8 @@
 
 export { Connection } from './connection.js'
 export { credentialsOf } from './credentials.js'
+export { ObjectReader } from './object-reader.js'
+export { Prober } from './prober.js'
 export type { Round } from './round.js'
 export { LiveRun } from './run.js'
 export type { Target } from './target.js'

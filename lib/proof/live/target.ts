@@ -8,7 +8,7 @@ import type { ControlCall, LiveTargets } from '../chaos/index.js'
 const comesAndGoes = ['controller', 'container']
 
 export interface Target {
-  call(call: ControlCall | { readonly method: 'status'; readonly params: object }): Promise<unknown>
+  call(call: ControlCall | { readonly method: 'status' | 'probe' | 'faults' | 'targets'; readonly params: object }): Promise<unknown>
   stop(): Promise<void>
 }
 

@@ -1,0 +1,24 @@
+// Probe: one call of a Service from inside the cluster. The kube-proxy of a node makes it, so it needs neither a pod nor the API.
+
+import type { KubeProxyProtocol } from '../../../actors/roster.js'
+import { callersOf, type Probe, type ProbeAnswer, probeTimeoutMs } from '../../proof/probe/index.js'
+import type { Ref } from '../../runtime/actor/index.js'
+import type { Cluster } from '../cluster.js'
+
+/** A kube-proxy that does not answer a question so soon is passed over: it is paused, or has no power. */
+const aliveMs = 300
+const callersMax = 8
+
+export async function probeService({ runtime, plan }: Cluster, { namespace, name, port, path }: Probe): Promise<ProbeAnswer> {
+  const nodes = plan.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kube-proxy')).map(machine => machine.name)
+  if (nodes.length === 0) throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service')
+  const proxyOf = (node: string) => `${node}/kube-proxy` as Ref<KubeProxyProtocol>
+  const running = nodes.filter(node => runtime.where.of(proxyOf(node))?.paused === false && !runtime.where.isSilent(proxyOf(node)))
+  for (const node of callersOf(running, runtime.faults.cut).slice(0, callersMax)) {
+    if (!(await runtime.call(proxyOf(node), aliveMs, 'resolve', { name: '' })).ok) continue
+    const call = { namespace, name, port, path, timeoutMs: probeTimeoutMs }
+    const answer = await runtime.call(proxyOf(node), 2 * probeTimeoutMs, 'callService', call)
+    if (answer.ok) return { isAnswered: answer.value.why === '', why: answer.value.why }
+  }
+  return { isAnswered: false, why: 'no node runs that could call it' }
+}

@@ -1,0 +1,61 @@
+// Prober: calls a Service of a running cluster at a steady pace. A call does not wait for the one before it, so the share of the calls
+// that were answered is the share of the time in which the Service answered.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Probe, type ProbeAnswer, ProbeTally, probeEveryMs } from '../probe/index.js'
+import type { Target } from './target.js'
+
+/** With so many calls under way, the cluster's control does not answer: that says nothing of the Service. */
+const underWayMax = 100
+
+export class Prober {
+  readonly probe: Probe
+  readonly tally = new ProbeTally()
+  readonly #target: Pick<Target, 'call'>
+  readonly #nowMs: () => number
+  #timer: NodeJS.Timeout | undefined
+  #told: Promise<void> = Promise.resolve()
+  #underWay = 0
+
+  /** `nowMs`: the time since the run began. */
+  constructor(target: Pick<Target, 'call'>, probe: Probe, nowMs: () => number) {
+    this.probe = probe
+    this.#target = target
+    this.#nowMs = nowMs
+  }
+
+  /** Resolves when a call is answered, and rejects with the reason if none is in that time. These calls are not counted. */
+  async answers(withinMs: number, signal?: AbortSignal): Promise<void> {
+    for (const untilMs = performance.now() + withinMs; signal?.aborted !== true; await sleep(probeEveryMs)) {
+      const { isAnswered, why } = await this.#call()
+      if (isAnswered) return
+      if (performance.now() > untilMs) throw new Error(`${this.probe.text} does not answer: ${why}`)
+    }
+  }
+
+  start(): void {
+    this.#timer ??= setInterval(() => this.#count(), probeEveryMs)
+  }
+
+  /** Resolves when the calls that are under way are counted. */
+  stop(): Promise<void> {
+    clearInterval(this.#timer)
+    this.#timer = undefined
+    return this.#told
+  }
+
+  #call(): Promise<ProbeAnswer> {
+    return this.#target.call({ method: 'probe', params: { ...this.probe } }) as Promise<ProbeAnswer>
+  }
+
+  #count(): void {
+    if (this.#underWay >= underWayMax) return
+    this.#underWay++
+    const atMs = this.#nowMs()
+    const answer = this.#call().catch((error: Error) => ({ isAnswered: false, why: error.message }))
+    this.#told = this.#told.then(async () => {
+      this.tally.called(atMs, await answer)
+      this.#underWay--
+    })
+  }
+}

@@ -1,0 +1,115 @@
+// Probe tally: the calls of a probe as outages, each with the fault behind it. All times are milliseconds since the run began.
+//
+// An outage lasts from the first call that failed to the next that was answered. Its fault is found by time alone: it is the one that
+// began last of those in force, or else the one that ended last. A fault of nodes or pods goes before one of the control plane, since
+// pods serve without a control plane.
+
+import { type ProbeAnswer, probeEveryMs } from './probe.js'
+
+export interface Outage {
+  readonly atMs: number
+  readonly lastedMs: number
+  readonly calls: number
+  /** Why its first call failed. */
+  readonly why: string
+  /** False: no call was answered after it. */
+  readonly isOver: boolean
+  /** Null: no fault had begun. */
+  readonly fault: string | null
+  /** All faults that were in force when it began. */
+  readonly inForce: readonly string[]
+}
+
+export interface ProbeReport {
+  readonly calls: number
+  readonly answered: number
+  /** From 0 to 1; 0 without a call. */
+  readonly share: number
+  readonly longestOutageMs: number
+  readonly outageCount: number
+  /** In the order of time; of very many, the longest. */
+  readonly outages: readonly Outage[]
+}
+
+interface Strike {
+  readonly text: string
+  atMs: number
+  readonly isOfControlPlane: boolean
+  untilMs: number
+}
+
+const outagesMax = 1_000
+const faultsMax = 1_000
+/** A call takes time, so a fault that begins just after it may still meet it. */
+const underWayMs = probeEveryMs / 2
+/** What a fault killed is this long on its way back, though the fault itself is over. */
+const lingersMs = 2_000
+
+export class ProbeTally {
+  #calls = 0
+  #answered = 0
+  #outageCount = 0
+  #open: Outage | undefined
+  readonly #outages: Outage[] = []
+  readonly #faults: Strike[] = []
+
+  /** Notes that a fault began. Call the result when it ends, or with `never` if it was refused. */
+  fault({
+    text,
+    atMs,
+    isOfControlPlane = false
+  }: {
+    text: string
+    atMs: number
+    isOfControlPlane?: boolean
+  }): (untilMs: number | 'never') => void {
+    const strike: Strike = { text, atMs, isOfControlPlane, untilMs: Number.POSITIVE_INFINITY }
+    if (this.#faults.push(strike) > faultsMax) this.#faults.shift()
+    return untilMs => {
+      if (untilMs === 'never') strike.atMs = Number.POSITIVE_INFINITY
+      else strike.untilMs = Math.min(strike.untilMs, untilMs)
+    }
+  }
+
+  /** Calls are told in the order in which they began. */
+  called(atMs: number, { isAnswered, why }: ProbeAnswer): void {
+    this.#calls++
+    const open = this.#open
+    if (isAnswered) {
+      this.#answered++
+      this.#open = undefined
+      if (open !== undefined) this.#keep({ ...open, lastedMs: Math.round(atMs - open.atMs), isOver: true })
+      return
+    }
+    if (open === undefined) this.#outageCount++
+    const outage = open ?? { atMs: Math.round(atMs), lastedMs: 0, calls: 0, why, isOver: false, ...this.#blame(atMs) }
+    this.#open = { ...outage, calls: outage.calls + 1, lastedMs: Math.round(atMs - outage.atMs) + probeEveryMs }
+  }
+
+  report(): ProbeReport {
+    const outages = this.#open === undefined ? [...this.#outages] : [...this.#outages, this.#open]
+    return {
+      calls: this.#calls,
+      answered: this.#answered,
+      share: this.#calls === 0 ? 0 : this.#answered / this.#calls,
+      longestOutageMs: Math.max(0, ...outages.map(({ lastedMs }) => lastedMs)),
+      outageCount: this.#outageCount,
+      outages
+    }
+  }
+
+  #keep(outage: Outage): void {
+    if (this.#outages.push(outage) <= outagesMax) return
+    const shortestMs = Math.min(...this.#outages.map(({ lastedMs }) => lastedMs))
+    const at = this.#outages.findIndex(({ lastedMs }) => lastedMs === shortestMs)
+    this.#outages.splice(at, 1)
+  }
+
+  #blame(atMs: number): Pick<Outage, 'fault' | 'inForce'> {
+    const begun = this.#faults.filter(fault => fault.atMs <= atMs + underWayMs)
+    const inForce = begun.filter(({ untilMs }) => untilMs >= atMs)
+    const near = begun.findLast(({ untilMs, isOfControlPlane }) => !isOfControlPlane && untilMs + lingersMs >= atMs)
+    const behind = near ?? inForce.at(-1) ?? begun.toSorted((a, b) => a.untilMs - b.untilMs).at(-1)
+    return { fault: behind?.text ?? null, inForce: inForce.map(({ text }) => text) }
+  }
+}
