@@ -31,6 +31,7 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
   on: {
     started: (ctx, state) => state.started(() => ctx.defer()),
     stop: (_ctx, state, { signal }) => state.stop(signal),
+    crash: (_ctx, state, { exitCode }) => state.crash(exitCode),
     *exec(_ctx, state, command) {
       if (!state.isRunning) return notRunning(state)
       const outcome = yield* state.shell.exec(command)

@@ -48,6 +48,8 @@ import {
   nodePace,
   ObjectWatches,
   PodAddresses,
+  type PodFault,
+  PodFaults,
   PodWorkers,
   quickPace,
   Services,
@@ -70,7 +72,7 @@ import {
   type Stream,
   sleep
 } from '../lib/runtime/actor/index.js'
-import type { SupervisorProtocol } from './supervisor.js'
+import type { Breakable, SupervisorProtocol } from './supervisor.js'
 
 export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
   readonly apiservers: readonly ApiRef[]
@@ -85,6 +87,8 @@ export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePa
   readonly tls?: NonNullable<HttpListenOptions['tls']>
   /** Starts the containers actor when it is first needed. Default: `root/<machine>`. */
   readonly supervisor?: string
+  /** Those in force when it starts; its supervisor adds them. */
+  readonly faults?: readonly PodFault[]
 }
 
 export interface LogQuery extends LogOptions {
@@ -103,7 +107,7 @@ export interface ExecQuery {
   readonly timeoutMs: number
 }
 
-export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner {
+export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, Breakable<readonly PodFault[]> {
   /** A container's log as pods/log sends it. Refused `not found` (no such pod here), `bad request` (no such run, or it has not begun). */
   logs(query: LogQuery): Stream<Uint8Array>
   /** What the node and its pods use now. */
@@ -112,6 +116,8 @@ export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner {
   exhaust(what: { readonly resources: readonly StarvedResource[] }): Record<string, never>
   /** The machine is about to be turned off: pods end, in that order. True: they have. Asked again until then; without `graces` it stays on after all. */
   shutDown(how: { readonly graces: readonly ShutdownGrace[] | undefined }): boolean
+  /** Kills the pod's containers that run, or one of them, and answers their names. Refused `not found` (no such pod here). */
+  killPod(pod: { readonly namespace: string; readonly name: string; readonly container?: string }): readonly string[]
   /** One command, without a terminal, to its end. */
   exec(command: ExecQuery): ExecResult
 }
@@ -204,6 +210,12 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       shutdown.cancel()
       return false
     },
+    setFaults(_ctx, { workers }, { faults }) {
+      workers.setFaults(faults)
+      return {}
+    },
+    killPod: (_ctx, { workers }, { namespace, name, container }) =>
+      workers.find(namespace, name)?.containers.kill(container) ?? notHere(name),
     grpcCall: (_ctx, { plugins }, call) => plugins?.called(call),
     grpcMessage: () => undefined, // All calls have one message.
     grpcHalfClosed: () => undefined,
@@ -270,6 +282,7 @@ function surroundingsOf(ctx: KubeletContext, client: ApiClient, args: KubeletArg
     addresses: new PodAddresses(args.podPrefix),
     objects: new ObjectWatches(ctx as ClientContext, client),
     services: new Services(ctx as ClientContext, client),
+    faults: new PodFaults(args.faults),
     crashPace: args.gates?.includes('ReduceDefaultCrashLoopBackOffDecay') === true ? quickPace : usualPace
   }
 }
@@ -343,13 +356,15 @@ function newRuntime(ctx: KubeletContext, args: KubeletArgs, state: () => Kubelet
   })
 }
 
+const notHere = (pod: string): Refusal => refuse('not found', `pod ${JSON.stringify(pod)} does not run here`)
+
 function logOf(
   state: KubeletState,
   { namespace, pod, container }: Pick<LogQuery, 'namespace' | 'pod' | 'container'>,
   previous: boolean
 ): Ref<LogKeeper> | Refusal {
   const worker = state.workers.find(namespace, pod)
-  if (worker === undefined) return refuse('not found', `pod ${JSON.stringify(pod)} does not run here`)
+  if (worker === undefined) return notHere(pod)
   if (state.runtime.logOf === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
   const run = logRun(worker.pod, container, worker.view(container), previous)
   return 'id' in run ? state.runtime.logOf(run.id) : refuse('bad request', run.fault)

@@ -14,6 +14,7 @@ import {
   type Flow,
   machineOf,
   noDeaths,
+  type Outcome,
   type Ref,
   type RestartPolicy,
   restartPolicyDefault,
@@ -38,10 +39,18 @@ export interface Keeper {
   keepDown(held: { readonly addresses: readonly string[] }): Record<string, never>
 }
 
+/** A child that brings about faults itself. Each life of it finds those in force in its arguments, as `faults`. */
+export interface Breakable<Faults = unknown> {
+  /** From now on these are in force, and no others. */
+  setFaults(inForce: { readonly faults: Faults | undefined }): Record<string, never>
+}
+
 export interface SupervisorProtocol {
   /** Those children are not restarted until released. */
   hold(held: Held): void
   release(held: Held): void
+  /** For a child that is `Breakable`, in this life and all later ones. Undefined: it has none. */
+  setFaults(of: { readonly address: string; readonly faults: unknown }): void
   children(): readonly ChildStatus[]
   /** Starts a child that is started on demand, if it was not yet. */
   need(child: { readonly address: string }): void
@@ -68,6 +77,7 @@ interface Child {
   state: 'up' | 'down' | 'given up'
   held: boolean
   heldBelow: readonly string[]
+  faults: unknown
   upSinceMs: number
   dueMs: number // When it is to be started, while down.
   deaths: Deaths
@@ -83,8 +93,8 @@ interface SupervisorState {
 }
 
 const unneeded = Number.POSITIVE_INFINITY
-const keeperTimeoutMs = 10_000
-const keeperRetryMs = 20
+const childTimeoutMs = 10_000
+const childRetryMs = 20
 const placesMax = 10_000 // Addresses, those of removed members too.
 const ownThread = 'root/main' // Of all supervisors.
 const supervisorAddress = (address: string): string => `root/${machineOf(address)}`
@@ -96,9 +106,8 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
   const start = (ctx: SupervisorContext, child: Child): void => {
     child.state = 'up'
     child.upSinceMs = ctx.nowMs
-    const { address, actor, args, thread } = child.spec
-    const { heldBelow: keptDown } = child
-    ctx.spawn(address, find(actor) as never, keptDown.length === 0 ? args : { ...(args as object), keptDown }, { thread })
+    const { address, actor, thread } = child.spec
+    ctx.spawn(address, find(actor) as never, argsOf(child), { thread })
   }
 
   const startDue = (ctx: SupervisorContext, state: SupervisorState): void => {
@@ -122,6 +131,7 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
     },
     on: {
       hold,
+      setFaults,
       release(ctx, state, held) {
         release(ctx, state, held)
         startDue(ctx, state)
@@ -215,12 +225,18 @@ const newChild = (spec: ChildSpec): Child => ({
   state: 'down',
   held: false,
   heldBelow: [],
+  faults: undefined,
   upSinceMs: 0,
   dueMs: spec.onDemand === true ? unneeded : 0,
   deaths: noDeaths,
   restarts: 0,
   lastDeath: ''
 })
+
+function argsOf({ spec: { args }, heldBelow: keptDown, faults }: Child): unknown {
+  if (keptDown.length === 0 && faults === undefined) return args
+  return { ...(args as object), ...(keptDown.length > 0 && { keptDown }), ...(faults !== undefined && { faults }) }
+}
 
 function chosen(state: SupervisorState, addresses: readonly string[] | undefined): Child[] {
   return [...state.children.values()].filter(child => addresses === undefined || addresses.includes(child.spec.address))
@@ -247,12 +263,18 @@ function release(ctx: SupervisorContext, state: SupervisorState, { addresses, pa
 
 function keepDown(ctx: SupervisorContext, child: Child, addresses: readonly string[]): void {
   child.heldBelow = addresses
-  ctx.run(tellKeeper(child))
+  const keeper = child.spec.address as Ref<Keeper>
+  ctx.run(untilHeard(child, () => ask(keeper, childTimeoutMs, 'keepDown', { addresses: child.heldBelow })))
 }
 
-/** Until it has heard: it may be starting, or paused. */
-function* tellKeeper(child: Child): Flow<void> {
-  const keeper = child.spec.address as Ref<Keeper>
-  while (child.state === 'up' && !(yield* ask(keeper, keeperTimeoutMs, 'keepDown', { addresses: child.heldBelow })).ok)
-    yield* sleep('real', keeperRetryMs)
+function setFaults(ctx: SupervisorContext, state: SupervisorState, of: { readonly address: string; readonly faults: unknown }): void {
+  const child = state.children.get(of.address)
+  if (child === undefined || child.faults === of.faults) return
+  child.faults = of.faults
+  ctx.run(untilHeard(child, () => ask(of.address as Ref<Breakable>, childTimeoutMs, 'setFaults', { faults: child.faults })))
+}
+
+/** The child may be starting, or paused. */
+function* untilHeard(child: Child, tell: () => Flow<Outcome<unknown>>): Flow<void> {
+  while (child.state === 'up' && !(yield* tell()).ok) yield* sleep('real', childRetryMs)
 }

@@ -158,7 +158,19 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/kubernetes/kubelet': {
     imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')],
     parts: [
-      ...['runtime', 'container-view', 'crash-back-off', 'plan', 'pod-host', 'status', 'inputs', 'probes', 'static-pods', 'node'],
+      ...[
+        'runtime',
+        'container-view',
+        'crash-back-off',
+        'plan',
+        'pod-faults',
+        'pod-host',
+        'status',
+        'inputs',
+        'probes',
+        'static-pods',
+        'node'
+      ],
       ...['admission', 'eviction', 'plugins', 'volumes', 'containers', 'pods', 'server']
     ],
     partsShareTypes: true // `PodHost` names all that the kubelet lends to its pods.

@@ -97,6 +97,8 @@ export class SimulatedRuntime implements ContainerRuntime {
   *start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
     if (this.#options.startDelayMs > 0) yield* sleep('cluster', this.#options.startDelayMs)
     const report: ContainerReport = { config, phase: 'running', startedAtMs: this.#ctx.clusterMs, notes: [] }
+    if (config.crashCode !== undefined)
+      return { ok: true, value: { ...report, phase: 'exited', exit: { atMs: report.startedAtMs, exitCode: config.crashCode } } }
     this.#containers.set(config.id, report)
     if (config.script !== undefined) this.#ctx.run(this.#play(config.id, config.script))
     return { ok: true, value: report }
@@ -105,6 +107,10 @@ export class SimulatedRuntime implements ContainerRuntime {
   stop(id: string, signal: SignalName | undefined): void {
     const number = signal === undefined ? undefined : signalNumbers[signal]
     this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode: number === undefined ? 0 : 128 + number })
+  }
+
+  crash(id: string, exitCode: number): void {
+    this.#exit(id, { atMs: this.#ctx.clusterMs, exitCode })
   }
 
   remove(id: string): void {

@@ -111,12 +111,16 @@ export class ActorRuntime implements ContainerRuntime {
 
   // Asked, not told: a signal that got lost would cost a whole grace period.
   stop(id: string, signal: SignalName | undefined): void {
-    this.#ctx.run(this.#signal(id, signal))
+    this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'stop', { signal })))
   }
 
-  *#signal(id: string, signal: SignalName | undefined): Flow<void> {
+  crash(id: string, exitCode: number): void {
+    this.#ctx.run(this.#insist(() => ask(this.#address(id), signalTimeoutMs, 'crash', { exitCode })))
+  }
+
+  *#insist(once: () => Flow<Outcome<unknown>>): Flow<void> {
     for (let tries = 1; tries <= signalTriesMax; tries++) {
-      const outcome = yield* ask(this.#address(id), signalTimeoutMs, 'stop', { signal })
+      const outcome = yield* once()
       if (outcome.ok) return
       yield* sleep('real', betweenTriesMs)
     }

@@ -128,6 +128,7 @@ export class StandInContainer {
 
   *#begin(): Flow<void> {
     const { config } = this.args
+    if (config.crashCode !== undefined) return this.crash(config.crashCode)
     const isSimulated = this.#image.repositories.length === 0
     const program = yield* this.programs.begin(this.#argv, exitCode => this.finish({ exitCode }))
     if (this.#phase !== 'starting') return
@@ -247,6 +248,12 @@ export class StandInContainer {
       ctx.tell(ctx.port(modulePort), 'signal', { name: signal })
       if (signal === 'SIGKILL') this.finish(killed)
     } else if (signal === 'SIGKILL' || !this.programs.signal(signal)) this.finish(killed)
+  }
+
+  crash(exitCode: number): void {
+    this.write('stderr', `exit ${exitCode}: a fault of \`kabuki chaos\` is in force\n`)
+    if (this.#moduleRuns) this.#ctx.tell(this.#ctx.port(modulePort), 'signal', { name: 'SIGKILL' })
+    this.finish({ exitCode })
   }
 
   shellExited({ id, code, signal, isOutOfMemory, lastWords }: ShellExit): void {

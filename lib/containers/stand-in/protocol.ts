@@ -22,6 +22,8 @@ export interface ContainerProtocol extends LogKeeper {
   /** Answered once it runs, or has exited at once. */
   started(): ContainerReport
   stop(how: { readonly signal: SignalName | undefined }): void // Undefined: the image's own stop signal.
+  /** A fault has it exit at once. */
+  crash(how: { readonly exitCode: number }): void
   exec(command: ExecCommand): ExecResult
   /** Its one item tells how the command ended. Whoever closes it ends the command. */
   converse(talk: ContainerTalk): Stream<TalkEnd>

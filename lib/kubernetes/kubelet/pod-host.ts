@@ -14,6 +14,7 @@ import type { NodeFacts } from './node/status.js'
 import type { CsiDrivers } from './plugins/csi/csi-drivers.js'
 import type { DevicePlugins } from './plugins/device-plugins/device-plugins.js'
 import type { DraDrivers } from './plugins/dra/dra-drivers.js'
+import type { PodFaults } from './pod-faults.js'
 import type { PodAddresses } from './pods/addresses.js'
 import type { ResizeRefusal } from './pods/resize.js'
 import type { ProbeTally } from './probes/tally.js'
@@ -39,6 +40,7 @@ export interface PodHost {
   readonly devicePlugins?: DevicePlugins | undefined
   /** How long containers wait that crash. */
   readonly crashPace: BackOffPace
+  readonly faults: PodFaults
   /** What admitted pods take of the node; who is over is taken off. */
   readonly load: NodeLoad
   /** When this life of the kubelet began, on the cluster's clock. */

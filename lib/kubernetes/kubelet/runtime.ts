@@ -55,6 +55,8 @@ export interface ContainerConfig {
   readonly terminationMessagePolicy: string // File, FallbackToLogsOnError
   /** Of a simulated container: when it exits by itself, and how. */
   readonly script: ExitScript | undefined
+  /** A fault has it exit with this code before its program begins. */
+  readonly crashCode?: number
   /** Of a simulated container: its kubelet's own, by which an API server knows for whom it speaks. */
   readonly kubeletCertificate?: KeyPair | undefined
 }
@@ -239,6 +241,8 @@ export interface ContainerRuntime {
   pull(image: string): Pull
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>>
   stop(id: string, signal: SignalName | undefined): void
+  /** A fault has it exit at once, with that code. */
+  crash(id: string, exitCode: number): void
   remove(id: string): void
 
   // Containers that run.

@@ -33,6 +33,7 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
   const { metadata, spec } = pod
   const hostname = hostnameOf(pod, host.facts.name) ?? ''
   const sight = sightOf(pod, container.name)
+  const crashCode = host.faults.crashCode(pod, container)
   const { namespace = '', name = '', uid = '' } = metadata
   return {
     id: newContainerId(host.ctx.random),
@@ -74,6 +75,7 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
     terminationMessagePath: container.terminationMessagePath ?? '/dev/termination-log',
     terminationMessagePolicy: container.terminationMessagePolicy ?? 'File',
     script: isSidecar(container) ? undefined : scriptOf(pod, init),
+    ...(crashCode !== undefined && { crashCode }),
     ...(pulled.simulated && pulled.kubeletCertificate && { kubeletCertificate: pulled.kubeletCertificate })
   }
 }

@@ -1,6 +1,7 @@
 // ImagePull: an image is brought to the node, or why not, in upstream's reasons, words and events: that of a container, or of a volume.
 
 import { type BackOffEntry, retryAtMs, tried } from '../crash-back-off.js'
+import { byFault } from '../pod-faults.js'
 import { type PodHost, type Subject, subjectOf } from '../pod-host.js'
 import type { Pull } from '../runtime.js'
 
@@ -39,7 +40,7 @@ export function pullImage(host: PodHost, request: PullRequest): Pulled {
   const own = backOff?.image === image ? backOff : undefined
   const dueMs = own === undefined ? 0 : retryAtMs(own.entry, own.failedAtMs)
   if (dueMs > nowMs) return backedOff(host, request, dueMs)
-  const pulled = runtime.pull(image)
+  const pulled = pull(host, request)
   if (pulled.ok) {
     if (runtime.kind === 'simulated') return pulled
     if (policy !== 'Always') recorder.event(subject, 'Normal', 'Pulled', `Container image "${image}" already present on machine`)
@@ -68,11 +69,21 @@ export function pullImage(host: PodHost, request: PullRequest): Pulled {
   return { ok: false, reason, message, retryAtMs: nowMs + backOffShownMs, pullBackOff }
 }
 
-function backedOff({ recorder, runtime }: PodHost, { subject, image }: PullRequest, dueMs: number): PullFailure {
+/** Under a fault the node does not have the image, and its registry is down. */
+function pull({ runtime, faults }: PodHost, { subject: { pod, container }, image }: PullRequest): Pull {
+  const pulled = runtime.pull(image)
+  if (!pulled.ok || container === undefined || !faults.failsPull(pod, container)) return pulled
+  const message = `failed to pull and unpack image "${pulled.image}": 503 Service Unavailable: ${byFault}`
+  return { ok: false, reason: 'ErrImagePull', message }
+}
+
+function backedOff(host: PodHost, request: PullRequest, dueMs: number): PullFailure {
+  const { recorder } = host
+  const { subject, image } = request
   const about = subjectOf(subject)
   recorder.event(about, 'Normal', 'BackOff', `Back-off pulling image "${image}"`)
   recorder.event(about, 'Warning', 'Failed', 'Error: ImagePullBackOff')
-  const pulled = runtime.pull(image)
+  const pulled = pull(host, request)
   const why = pulled.ok ? '' : `: ErrImagePull: ${pulled.message}`
   return { ok: false, reason: 'ImagePullBackOff', message: `Back-off pulling image "${image}"${why}`, retryAtMs: dueMs }
 }

@@ -80,6 +80,7 @@ export class PodContainers {
   /** Sends the signals and runs the probes that are due. Answers when to look again. */
   run(view: PodView, nowMs: number): number {
     const records = [...this.#records.values()]
+    if (!this.#host.faults.isEmpty) for (const { container } of records) this.#crash(container)
     return Math.min(this.#stops.run(records, view, nowMs), this.#probes.run(records, nowMs, this.#owner.ending !== undefined))
   }
 
@@ -144,6 +145,23 @@ export class PodContainers {
     if (id === undefined) return
     this.set(name, { busy: 'stopping', unhealthy: undefined })
     this.#stops.begin(this.#records.get(name) as ContainerRecord, why, id, this.#owner.ending)
+  }
+
+  /** Sends SIGKILL to those that run, or to the one of that name, as somebody on the node would. Answers their names. */
+  kill(only: string | undefined): string[] {
+    const running = [...this.views].flatMap(([name, { run }]) =>
+      run?.phase === 'running' && (only ?? name) === name ? [{ name, id: run.id }] : []
+    )
+    for (const { id } of running) this.#host.runtime.stop(id, 'SIGKILL')
+    return running.map(({ name }) => name)
+  }
+
+  /** Ends a run that began before its fault did. Later runs are told in their config. */
+  #crash(container: Container): void {
+    const run = this.views.get(container.name)?.run
+    if (run?.phase !== 'running') return
+    const exitCode = this.#host.faults.crashCode(this.#pod, container)
+    if (exitCode !== undefined) this.#host.runtime.crash(run.id, exitCode)
   }
 
   exited(report: ContainerReport): void {

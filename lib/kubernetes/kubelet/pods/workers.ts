@@ -7,6 +7,7 @@ import { PodAdmission, type Verdict } from '../admission/pod-admission.js'
 import { preemption } from '../admission/preemption.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
+import type { PodFault } from '../pod-faults.js'
 import type { PodHost } from '../pod-host.js'
 import { ProbeTally } from '../probes/tally.js'
 import type { ContainerReport } from '../runtime.js'
@@ -122,6 +123,11 @@ export class PodWorkers {
 
   exited(report: ContainerReport): void {
     this.#workers.get(report.config.pod.uid)?.containers.exited(report)
+  }
+
+  setFaults(faults: readonly PodFault[] | undefined): void {
+    this.#host.faults.set(faults)
+    for (const worker of [...this.#workers.values()]) worker.sync()
   }
 
   /** Every container of the node is over. */

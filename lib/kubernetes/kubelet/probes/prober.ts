@@ -5,6 +5,7 @@ import { utf8Text } from '../../../runtime/std/index.js'
 import type { Container, Handler, Pod, Probe } from '../../kinds/index.js'
 import type { IntOrString } from '../../object/index.js'
 import { goDuration } from '../crash-back-off.js'
+import { byFault } from '../pod-faults.js'
 import type { PodHost } from '../pod-host.js'
 import type { ExecResult } from '../runtime.js'
 import { probeGrpc } from './grpc.js'
@@ -25,6 +26,7 @@ const notFoundCode = 127
 const fine: HandlerOutcome = { result: 'success', output: '' }
 
 export function* runProbe(host: PodHost, target: HandlerTarget, kind: ProbeKind, probe: Probe): Flow<HandlerOutcome> {
+  if (host.faults.failsProbe(target.pod, target.container, kind)) return { result: 'failure', output: byFault }
   if (isSimulated(host, target.container)) return simulatedOutcome(target.pod, target.container.name, kind)
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000
   if (probe.grpc === undefined) return yield* runHandler(host, target, probe, timeoutMs, 'probe')

@@ -1,0 +1,110 @@
+// Faults of pods, on both runtimes: what the kubelet makes of each, and of its end.
+
+import t from 'tap'
+import type { SupervisorProtocol } from '../../../actors/supervisor.js'
+import type { PodFault } from '../../../lib/kubernetes/kubelet/index.js'
+import type { Ref } from '../../../lib/runtime/actor/index.js'
+import { inject } from '../../../lib/runtime/sim/index.js'
+import { Cluster, kubeletAddress } from './cluster.js'
+
+const image = 'registry.k8s.io/pause:3.10'
+const main = { name: 'main', image, imagePullPolicy: 'IfNotPresent' }
+const side = { ...main, name: 'side' }
+const web = { labels: { app: 'web' } }
+const byLabel = { namespace: 'default', selector: 'app=web' }
+const byName = { namespace: 'default', names: ['a'] }
+
+function setFaults(cluster: Cluster, ...faults: PodFault[]): void {
+  const supervisor = 'root/worker-1' as Ref<SupervisorProtocol>
+  cluster.world.client.tell(supervisor, 'setFaults', { address: kubeletAddress, faults: faults.length === 0 ? undefined : faults })
+  cluster.pass(100)
+}
+
+const waits = (cluster: Cluster, name: string, reason: string): void =>
+  cluster.until(`${name}: ${reason}`, () => cluster.status(name)?.state?.waiting?.reason === reason)
+
+for (const runtime of ['simulated', 'stand-in'] as const) {
+  const clusterOf = (): Cluster => new Cluster({ args: runtime === 'simulated' ? { runtime } : { unknownImages: 'simulate' } })
+
+  t.test(`${runtime}: a killed container is restarted, or fails its pod`, async t => {
+    const cluster = clusterOf()
+    cluster.create('a', { containers: [main, side] })
+    cluster.create('once', { containers: [main], restartPolicy: 'Never' })
+    cluster.until('ready', () => cluster.ready('a') && cluster.ready('once'))
+    const kill = (name: string, only = {}) =>
+      cluster.world.client.call(kubeletAddress, 1000, 'killPod', { namespace: 'default', name, ...only })
+    t.strictSame(kill('a', { container: 'side' }), { ok: true, value: ['side'] })
+    cluster.until('restarted', () => cluster.status('a', 1)?.restartCount === 1 && cluster.ready('a'))
+    t.hasStrict(cluster.status('a', 1)?.lastState, { terminated: { exitCode: 137, reason: 'Error' } })
+    t.equal(cluster.status('a')?.restartCount, 0)
+    kill('once')
+    cluster.until('failed', () => cluster.pod('once')?.status?.phase === 'Failed')
+    t.strictSame(kill('once'), { ok: true, value: [] })
+    t.hasStrict(kill('nobody'), { ok: false, error: { code: 'not found' } })
+  })
+
+  t.test(`${runtime}: a crash by label holds for later pods and a new kubelet`, async t => {
+    const cluster = clusterOf()
+    cluster.create('a', { containers: [main] }, web)
+    cluster.create('other', { containers: [main] })
+    cluster.until('ready', () => cluster.ready('a') && cluster.ready('other'))
+    setFaults(cluster, { effect: 'crash', exitCode: 3, pods: byLabel })
+    waits(cluster, 'a', 'CrashLoopBackOff')
+    t.hasStrict(cluster.status('a')?.lastState, { terminated: { exitCode: 3, reason: 'Error' } })
+    t.ok(cluster.events('a').some(event => event.startsWith('BackOff: Back-off restarting failed container main')))
+    const restarts = cluster.status('a')?.restartCount ?? 0
+    inject(cluster.world, { fault: 'crashThread', thread: kubeletAddress })
+    cluster.create('later', { containers: [main] }, web)
+    let wasReady = false
+    cluster.until('both crash', () => {
+      wasReady ||= cluster.ready('a') || cluster.ready('later')
+      return (cluster.status('a')?.restartCount ?? 0) > restarts && cluster.status('later')?.state?.waiting?.reason === 'CrashLoopBackOff'
+    })
+    t.equal(wasReady, false)
+    t.hasStrict(cluster.status('other'), { ready: true, restartCount: 0 })
+    setFaults(cluster)
+    cluster.until('healed', () => cluster.ready('a') && cluster.ready('later'))
+  })
+
+  t.test(`${runtime}: each probe fails with its own consequence`, async t => {
+    const probe = { tcpSocket: { port: 80 }, periodSeconds: 1, failureThreshold: 2 }
+    const probed = { ...main, image: 'example.com/unknown:1', readinessProbe: probe, livenessProbe: probe, startupProbe: probe }
+    const cluster = clusterOf()
+    cluster.create('a', { containers: [probed], terminationGracePeriodSeconds: 1 })
+    cluster.until('ready', () => cluster.ready('a'))
+    setFaults(cluster, { effect: 'probe', probe: 'readiness', pods: byName })
+    cluster.pass(5_000)
+    t.hasStrict(cluster.status('a'), { ready: false, restartCount: 0 })
+    setFaults(cluster, { effect: 'probe', probe: 'liveness', pods: byName }, { effect: 'probe', probe: 'startup', pods: byName })
+    waits(cluster, 'a', 'CrashLoopBackOff')
+    const told = cluster.events('a').filter(event => /^(Unhealthy|Killing)/.test(event))
+    t.strictSame(told.sort(), [
+      'Killing: Container main failed liveness probe, will be restarted',
+      'Killing: Container main failed startup probe, will be restarted',
+      ...['Liveness', 'Readiness', 'Startup'].map(kind => `Unhealthy: ${kind} probe failed: a fault of \`kabuki chaos\` is in force`)
+    ])
+    setFaults(cluster)
+    cluster.until('healed', () => cluster.ready('a'))
+  })
+
+  t.test(`${runtime}: pulls fail, and what runs goes on`, async t => {
+    const cluster = clusterOf()
+    cluster.create('a', { containers: [main] }, web)
+    cluster.until('ready', () => cluster.ready('a'))
+    setFaults(cluster, { effect: 'pull', pods: byLabel })
+    cluster.create('later', { containers: [main] }, web)
+    waits(cluster, 'later', 'ErrImagePull')
+    waits(cluster, 'later', 'ImagePullBackOff')
+    cluster.pass(1_000)
+    t.strictSame(cluster.events('later').sort(), [
+      `BackOff: Back-off pulling image "${image}"`,
+      'Failed: Error: ErrImagePull',
+      'Failed: Error: ImagePullBackOff',
+      `Failed: Failed to pull image "${image}": failed to pull and unpack image "${image}": 503 Service Unavailable: a fault of \`kabuki chaos\` is in force`,
+      `Pulling: Pulling image "${image}"`
+    ])
+    t.ok(cluster.ready('a'))
+    setFaults(cluster)
+    cluster.until('healed', () => cluster.ready('later'))
+  })
+}
