@@ -42,4 +42,13 @@ export { type JoinProtocol, Joins } from './joins.js'
 export { attempt, portOf } from './port.js'
 export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } from './shell.js'
 export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault } from './supervision.js'
-export { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment, sectorBytes, someMark } from './volume.js'
+export {
+  type DiskCondition,
+  type FilePart,
+  filePartBytesMax,
+  isFileName,
+  type Mark,
+  type Segment,
+  sectorBytes,
+  someMark
+} from './volume.js'

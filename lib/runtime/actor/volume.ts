@@ -19,6 +19,16 @@ export interface FilePart {
   readonly fileBytes: number // Of the whole file.
 }
 
+/** What is wrong with a machine's disk, for all volumes on it. */
+export interface DiskCondition {
+  /** Each save, and each answer of the disk port, comes this much later. */
+  readonly delayMs?: number
+  /** Nothing more can be set aside or written. What was set aside before can be used. */
+  readonly isFull?: boolean
+  /** The share of syncs that fail, of 1. */
+  readonly failShare?: number
+}
+
 /** The most that one message carries: a disk of 100 MB/s takes 40 ms for it, while a whole file would make its owner silent. */
 export const filePartBytesMax = 4 << 20
 

@@ -3,7 +3,7 @@
 // Guarantee: what was synced stays as it was, unless `corrupt` or `lose` is called. A power loss may keep any part of what
 // was not synced, whole sectors lost in between and zeros in their place.
 
-import { type Mark, type Segment, sectorBytes } from '../actor/index.js'
+import { type DiskCondition, type Mark, type Segment, sectorBytes } from '../actor/index.js'
 import { concatBytes, integerBelow, type Random } from '../std/index.js'
 
 export interface DiskOptions {
@@ -29,6 +29,7 @@ export class Disk {
   readonly #volumes = new Map<string, Volume>()
   #usedBytes = 0
   slow = 1 // Times the time a sync takes.
+  delayMs = 0 // Added to it.
   full = false
   failing = 0 // Share of syncs that fail.
   torn = false // The next power loss tears what is under way, rather than losing it whole.
@@ -61,7 +62,7 @@ export class Disk {
   syncUs(): number {
     const chance = this.#random()
     const times = chance > 1 - tailShare ? 20 : 0.5 + chance
-    return 1 + Math.min(syncUsMax, Math.floor(this.#options.syncUs * times * this.slow))
+    return 1 + Math.min(syncUsMax, Math.floor(this.#options.syncUs * times * this.slow)) + Math.floor(this.delayMs * 1000)
   }
 
   fits(bytes: number): boolean {
@@ -94,10 +95,15 @@ export class Disk {
     return volumes[integerBelow(this.#random, volumes.length)]
   }
 
+  setCondition({ delayMs = 0, isFull = false, failShare = 0 }: DiskCondition = {}): void {
+    this.delayMs = delayMs
+    this.full = isFull
+    this.failing = failShare
+  }
+
   mend(): void {
+    this.setCondition()
     this.slow = 1
-    this.full = false
-    this.failing = 0
     this.torn = false
   }
 }

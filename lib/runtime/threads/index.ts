@@ -2,8 +2,10 @@
 
 export { ClusterClock, scaleMax } from './clocks/clock.js'
 export { type NetworkFaults, noFaults, type ThreadReport } from './directory.js'
+export { setDisks } from './disk/disk-faults.js'
 export { isFull, Journal, syncedBytes, undoUnsynced } from './disk/journal.js'
 export { markFileOf, marksFolder, readMark } from './disk/journal-mark.js'
+export { corruptDisk } from './disk/journals.js'
 export { removeScratch, scratchIn } from './disk/scratch.js'
 export { launchEnv, launchOptions, launchText } from './launch.js'
 export { Codec } from './links/codec.js'

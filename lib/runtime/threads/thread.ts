@@ -67,6 +67,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     this.#control = new Int32Array(options.control)
     this.#journals = new Journals(
       options.journalRoot,
+      this.published,
       (...opened) => void options.directory.journalOpened(...opened).catch(() => undefined)
     )
     this.#maySpin = options.maySpin
@@ -101,11 +102,11 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     return this.#network.send(envelope)
   }
 
-  save(address: string, _life: number, bytes: Uint8Array, segment: number): boolean {
+  save(address: string, life: number, bytes: Uint8Array, segment: number): boolean {
     this.#leave() // What was told before leaves first.
-    this.journal(address).append(bytes, segment)
+    const isSaved = this.#journals.save(address, bytes, segment, () => this.#batch(() => this.dispatcher.saved(address, life)))
     this.tracer?.nowUs() // What is told after it leaves now.
-    return true
+    return isSaved
   }
 
   spawn(parent: string, { address, actor, args }: SpawnEffect, thread: string): void {

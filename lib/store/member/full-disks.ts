@@ -20,6 +20,9 @@ const wordHoldsMs = 5_000
 export const roomHandlers = {
   hasRoom: (_ctx: unknown, { replica }: { readonly replica: Replica | undefined }): boolean | Refusal =>
     replica === undefined ? refuse('no leader', 'this member is recovering') : !replica.room.isFull,
+  checkRoom(_ctx: unknown, { replica }: { readonly replica: Replica | undefined }): void {
+    if (replica !== undefined) replica.room.wantedBytes ||= 1 // One that recovers asks anyway.
+  },
   roomFound(
     ctx: Turn<StoreMemberProtocol, any, any>,
     { replica }: { readonly replica: Replica | undefined },

@@ -27,6 +27,8 @@ export interface StoreMemberProtocol extends StoreProtocol {
   freshSnapshot(request?: StoreAsked): { readonly index: number }
   /** Whether its disk has room for writes. */
   hasRoom(): boolean
+  /** Its disk may have filled up: it asks for room now, and not only when half of what it has is used. */
+  checkRoom(): void
   /** A member's disk is full, said again and again while it is so; or is not any more, said once. */
   roomFound(room: { readonly isFull: boolean }): void
   /** A write passed on by a member that does not lead; never passed on again. */

@@ -1,8 +1,8 @@
 // Disk conformance: what lib/io/disk/protocol.ts promises, as one suite for every implementation.
 
 import t from 'tap'
-import { type DiskProtocol, invalid, noSpace } from '../../../lib/io/disk/index.js'
-import type { Outcome } from '../../../lib/runtime/actor/index.js'
+import { type DiskProtocol, invalid, ioError, noSpace } from '../../../lib/io/disk/index.js'
+import type { DiskCondition, Outcome } from '../../../lib/runtime/actor/index.js'
 import { filePartBytesMax } from '../../../lib/runtime/actor/index.js'
 
 /** A keeper (keeper.ts) with a disk of its own, empty at first. */
@@ -14,6 +14,9 @@ export interface DiskHarness {
   crash(power: boolean): Promise<void>
   /** Lets no more bytes be written, or again. A host that cannot do this leaves it out. */
   readonly fill?: (full: boolean) => Promise<void>
+  /** As a fault does. */
+  setCondition(condition: DiskCondition): Promise<void>
+  nowMs(): number
   close(): Promise<void>
 }
 
@@ -66,6 +69,29 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(await mark(), { sequence: 1, length: 3 }, 'an empty segment does not move it')
     await h.save(bytes('four'))
     t.strictSame(await mark(), { sequence: 2, length: 4 })
+  },
+
+  async 'a fault fills it, fails it or slows it, and it heals'(t, h) {
+    const file = { name: 'meta', bytes: bytes('x') }
+    const room = { bytes: 1000 }
+    await h.save(bytes('one '))
+    await must(h.call('reserve', room))
+    await h.setCondition({ isFull: true })
+    await h.save(bytes('two '))
+    t.ok((await must(h.call('reserve', room))).bytes < room.bytes, 'what was set aside is used, and nothing is added')
+    t.hasStrict(await h.call('writeFile', file), { error: { code: noSpace } })
+    await h.setCondition({ delayMs: 50 })
+    const beganMs = h.nowMs()
+    await h.save(bytes('three'))
+    t.strictSame(await must(h.call('reserve', room)), room)
+    t.ok(h.nowMs() - beganMs >= 95, 'both have waited')
+    await h.setCondition({ failShare: 1 })
+    t.hasStrict(await h.call('writeFile', file), { error: { code: ioError } })
+    await t.rejects(h.save(bytes('!')))
+    await h.setCondition({})
+    await h.crash(false)
+    t.match((await reopen(h))[1], /^one two three!?$/)
+    await must(h.call('writeFile', file))
   },
 
   async 'an empty disk has no journal and no files'(t, h) {

@@ -1,6 +1,7 @@
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
-import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
+import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/index.js'
+import { setDisks } from '../../../lib/runtime/threads/index.js'
 import { bundle } from '../../runtime/threads/bundle.js'
 import { type DiskHarness, diskConformance } from './conformance.js'
 import type { KeeperProtocol } from './keeper.js'
@@ -38,6 +39,14 @@ class HostDisk implements DiskHarness {
       await this.#runtime.cutPower([address])
     } else await this.#runtime.killActor(address, 'killed')
     await this.start()
+  }
+
+  setCondition(condition: DiskCondition): Promise<void> {
+    return setDisks(this.#runtime, { m: condition })
+  }
+
+  nowMs(): number {
+    return performance.now()
   }
 
   start(): Promise<void> {

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { DiskProtocol } from '../../../lib/io/disk/index.js'
 import { storePorts } from '../../../lib/io/simulated/index.js'
-import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
+import type { DiskCondition, Outcome, Ref } from '../../../lib/runtime/actor/index.js'
 import { Disk, diskDefaults } from '../../../lib/runtime/sim/disk.js'
 import { inject, World } from '../../../lib/runtime/sim/index.js'
 import { seededRandom } from '../../../lib/runtime/std/index.js'
@@ -40,6 +40,14 @@ class SimDisk implements DiskHarness {
 
   async fill(full: boolean): Promise<void> {
     inject(this.#world, { fault: 'fullDisk', machine: 'm', full })
+  }
+
+  async setCondition(condition: DiskCondition): Promise<void> {
+    this.#world.machine('m').disk.setCondition(condition)
+  }
+
+  nowMs(): number {
+    return this.#world.nowMs
   }
 
   async close(): Promise<void> {}

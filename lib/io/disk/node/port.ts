@@ -1,12 +1,12 @@
 // disk: the real implementation of lib/io/disk/protocol.ts, over the journal of the owner.
 
-import { type Actor, type AnyActor, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
+import { type Actor, type AnyActor, type Flow, type PortFactory, type Refusal, refuse, sleep } from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import { isFull, type Journal } from '../../../runtime/threads/index.js'
 import { type DiskProtocol, invalid, ioError, noSpace } from '../index.js'
 
 /** Turns what the file system says into the refusals of the protocol. */
-function attempt<T>(body: () => T): T | Refusal {
+function outcomeOf<T>(body: () => T): T | Refusal {
   try {
     return body()
   } catch (error) {
@@ -16,26 +16,39 @@ function attempt<T>(body: () => T): T | Refusal {
   }
 }
 
+function* late<T>(delayMs: number, answer: T): Flow<T> {
+  yield* sleep('real', delayMs)
+  return answer
+}
+
+/** A slow disk does the work at once and answers late, so that requests keep their order when it heals. */
+function attempt<T>(journal: Journal, body: () => T): T | Refusal | Flow<T | Refusal> {
+  const delayMs = journal.condition()?.delayMs
+  return delayMs === undefined ? outcomeOf(body) : late(delayMs, outcomeOf(body))
+}
+
 const diskOf = (journal: Journal): Actor<DiskProtocol, void, null> => ({
   name: 'disk',
   init: () => null,
   on: {
-    recover: () => attempt(() => journal.recover()),
-    readSegment: (_ctx, _state, { sequence }) => attempt(() => journal.readSegment(sequence)),
+    recover: () => attempt(journal, () => journal.recover()),
+    readSegment: (_ctx, _state, { sequence }) => attempt(journal, () => journal.readSegment(sequence)),
     repair: (_ctx, _state, { sequence, length }) =>
-      attempt(() => (journal.repair(sequence, length) ? undefined : refuse(invalid, `segment ${sequence} has no place ${length}`))),
-    rotate: () => attempt(() => ({ sequence: journal.rotate() })),
-    release: (_ctx, _state, { before }) => attempt(() => journal.release(before)),
-    reserve: (_ctx, _state, { bytes }) => attempt(() => ({ bytes: journal.reserve(bytes) })),
-    writeFile: (_ctx, _state, { name, bytes }) => attempt(() => journal.writeFile(name, bytes)),
-    beginFile: (_ctx, _state, { name }) => attempt(() => journal.beginFile(name)),
-    appendFile: (_ctx, _state, { name, offset, bytes }) => attempt(() => journal.appendFile(name, offset, bytes)),
-    commitFile: (_ctx, _state, { name, length }) => attempt(() => journal.commitFile(name, length)),
-    abandonFile: (_ctx, _state, { name }) => attempt(() => journal.abandonFile(name)),
-    files: () => attempt(() => ({ files: journal.files() })),
-    readFile: (_ctx, _state, { name }) => attempt(() => journal.readFile(name)),
-    readPart: (_ctx, _state, { name, offset, length }) => attempt(() => journal.readPart(name, offset, length)),
-    removeFile: (_ctx, _state, { name }) => attempt(() => journal.removeFile(name))
+      attempt(journal, () =>
+        journal.repair(sequence, length) ? undefined : refuse(invalid, `segment ${sequence} has no place ${length}`)
+      ),
+    rotate: () => attempt(journal, () => ({ sequence: journal.rotate() })),
+    release: (_ctx, _state, { before }) => attempt(journal, () => journal.release(before)),
+    reserve: (_ctx, _state, { bytes }) => attempt(journal, () => ({ bytes: journal.reserve(bytes) })),
+    writeFile: (_ctx, _state, { name, bytes }) => attempt(journal, () => journal.writeFile(name, bytes)),
+    beginFile: (_ctx, _state, { name }) => attempt(journal, () => journal.beginFile(name)),
+    appendFile: (_ctx, _state, { name, offset, bytes }) => attempt(journal, () => journal.appendFile(name, offset, bytes)),
+    commitFile: (_ctx, _state, { name, length }) => attempt(journal, () => journal.commitFile(name, length)),
+    abandonFile: (_ctx, _state, { name }) => attempt(journal, () => journal.abandonFile(name)),
+    files: () => attempt(journal, () => ({ files: journal.files() })),
+    readFile: (_ctx, _state, { name }) => attempt(journal, () => journal.readFile(name)),
+    readPart: (_ctx, _state, { name, offset, length }) => attempt(journal, () => journal.readPart(name, offset, length)),
+    removeFile: (_ctx, _state, { name }) => attempt(journal, () => journal.removeFile(name))
   }
 })
 

@@ -6,8 +6,9 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
-import { JournalMark } from './journal-mark.js'
+import { type DiskCondition, type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
+import { throwIfFailing, throwIfFull } from './disk-faults.js'
+import { JournalMark, readMark } from './journal-mark.js'
 
 const aheadBytes = 1 << 20
 const zeros = new Uint8Array(aheadBytes)
@@ -24,6 +25,8 @@ export const syncedBytes = 8
 
 export class Journal {
   readonly directory: string
+  /** What a fault does to its disk now. */
+  readonly condition: () => DiskCondition | undefined
   readonly #synced: Int32Array
   readonly #mark: JournalMark | undefined
   #descriptor = -1
@@ -34,8 +37,9 @@ export class Journal {
   #promised = 0 // What was said to be reserved and is not used yet.
   readonly #begun = new Map<string, { readonly descriptor: number; length: number }>()
 
-  constructor(directory: string, synced: SharedArrayBuffer, markFile?: string) {
+  constructor(directory: string, synced: SharedArrayBuffer, markFile?: string, condition: Journal['condition'] = () => undefined) {
     this.directory = directory
+    this.condition = condition
     this.#mark = markFile === undefined ? undefined : new JournalMark(markFile)
     this.#synced = new Int32Array(synced)
     fs.mkdirSync(directory, { recursive: true, mode: 0o700 })
@@ -114,7 +118,8 @@ export class Journal {
       if (!isFull(error)) throw error
     }
     const next = this.#spare === 0 && this.#position < youngBytes ? ahead() : this.#spare
-    this.#promised = Math.min(bytes, ahead(), next)
+    // A disk that a fault has filled grants less than is asked: what was allocated ahead would hide the fault for a megabyte of saves.
+    this.#promised = Math.min(this.condition()?.isFull === true ? bytes - 1 : bytes, ahead(), next)
     return this.#promised
   }
 
@@ -129,7 +134,9 @@ export class Journal {
     const file = this.#begun.get(name)
     if (file === undefined || file.length !== offset) throw new Error(`${name} was not begun, or does not end at ${offset}`)
     refuseLarge(bytes.length)
+    throwIfFull(this.condition())
     writeAll(file.descriptor, bytes, offset)
+    throwIfFailing(this.condition())
     fs.fdatasyncSync(file.descriptor)
     file.length += bytes.length
   }
@@ -138,6 +145,7 @@ export class Journal {
     const file = this.#begun.get(name)
     if (file === undefined || file.length !== length) throw new Error(`${name} was not begun, or is not of ${length} bytes`)
     const target = this.#fileOf(name)
+    throwIfFailing(this.condition())
     fs.fsyncSync(file.descriptor)
     fs.renameSync(temporaryOf(target), target)
     this.#begun.delete(name)
@@ -179,7 +187,9 @@ export class Journal {
     const temporary = temporaryOf(target)
     const descriptor = fs.openSync(temporary, 'w', 0o600)
     try {
+      throwIfFull(this.condition())
       fs.writeFileSync(descriptor, bytes)
+      throwIfFailing(this.condition())
       fs.fsyncSync(descriptor)
     } finally {
       fs.closeSync(descriptor)
@@ -267,6 +277,7 @@ export class Journal {
   }
 
   #allocate(needed: number): void {
+    throwIfFull(this.condition())
     const until = Math.max(this.#allocated + aheadBytes, this.#position + needed)
     while (this.#allocated < until) {
       const size = Math.min(aheadBytes, until - this.#allocated)
@@ -276,6 +287,7 @@ export class Journal {
   }
 
   #growSpare(bytes: number): void {
+    throwIfFull(this.condition())
     const descriptor = fs.openSync(path.join(this.directory, spareName), 'a', 0o600)
     try {
       let length = this.#spare
@@ -293,6 +305,7 @@ export class Journal {
   }
 
   #sync(): void {
+    throwIfFailing(this.condition())
     fs.fdatasyncSync(this.#descriptor)
     this.#publish()
   }
@@ -349,4 +362,21 @@ export function undoUnsynced(directory: string, synced: SharedArrayBuffer): numb
   }
   for (const name of fs.readdirSync(directory)) if (name.endsWith('.tmp')) fs.unlinkSync(path.join(directory, name))
   return lost
+}
+
+/** Changes one byte in the middle of what the last segment has synced. False: it has synced nothing, or the segment is gone. */
+export function corruptJournal(directory: string, markFile: string): boolean {
+  const mark = readMark(markFile)
+  const file = mark && path.join(directory, segmentName(mark.sequence))
+  if (mark === undefined || file === undefined || sizeOf(file) < mark.length) return false
+  const descriptor = fs.openSync(file, 'r+')
+  try {
+    const byte = new Uint8Array(1)
+    fs.readSync(descriptor, byte, 0, 1, mark.length >> 1)
+    // Never to zero, which may pass for the end of a torn save, and never back to what it was before an earlier call.
+    writeAll(descriptor, Uint8Array.of(((byte[0] as number) % 255) + 1), mark.length >> 1)
+    return true
+  } finally {
+    fs.closeSync(descriptor)
+  }
 }

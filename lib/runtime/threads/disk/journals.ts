@@ -1,16 +1,23 @@
 // Journals: those of the actors of one thread, each opened when it is first written.
 
 import * as path from 'node:path'
-import { Journal, syncedBytes } from './journal.js'
+import { diskConditionOf } from './disk-faults.js'
+import { corruptJournal, Journal, syncedBytes } from './journal.js'
 import { markFileOf } from './journal-mark.js'
 
 export class Journals {
   readonly #root: string
+  readonly #published: ReadonlyMap<string, unknown>
   readonly #opened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
   readonly #journals = new Map<string, Journal>()
 
-  constructor(root: string, opened: (owner: string, directory: string, synced: SharedArrayBuffer) => void) {
+  constructor(
+    root: string,
+    published: ReadonlyMap<string, unknown>,
+    opened: (owner: string, directory: string, synced: SharedArrayBuffer) => void
+  ) {
     this.#root = root
+    this.#published = published
     this.#opened = opened
   }
 
@@ -18,10 +25,20 @@ export class Journals {
     const known = this.#journals.get(owner)
     if (known !== undefined) return known
     const synced = new SharedArrayBuffer(syncedBytes)
-    const journal = new Journal(path.join(this.#root, owner), synced, markFileOf(path.dirname(this.#root), owner))
+    const condition = () => diskConditionOf(this.#published, owner)
+    const journal = new Journal(path.join(this.#root, owner), synced, markFileOf(path.dirname(this.#root), owner), condition)
     this.#journals.set(owner, journal)
     this.#opened(owner, journal.directory, synced)
     return journal
+  }
+
+  /** True: the owner may go on. False: its disk is slow, and `saved` is called when it may. */
+  save(owner: string, bytes: Uint8Array, segment: number, saved: () => void): boolean {
+    const journal = this.of(owner)
+    journal.append(bytes, segment)
+    const delayMs = journal.condition()?.delayMs
+    if (delayMs !== undefined) setTimeout(saved, delayMs).unref()
+    return delayMs === undefined
   }
 
   end(owner: string): void {
@@ -33,3 +50,7 @@ export class Journals {
     for (const journal of this.#journals.values()) journal.close()
   }
 }
+
+/** Damages what that actor has saved. It finds out when it next reads its journal. False: it has saved nothing. */
+export const corruptDisk = (dataDir: string, owner: string): boolean =>
+  corruptJournal(path.join(dataDir, 'disks', owner), markFileOf(dataDir, owner))
