@@ -77,7 +77,6 @@ interface Child {
   state: 'up' | 'down' | 'given up'
   held: boolean
   heldBelow: readonly string[]
-  faults: unknown
   upSinceMs: number
   dueMs: number // When it is to be started, while down.
   deaths: Deaths
@@ -89,6 +88,7 @@ interface SupervisorState {
   readonly policy: RestartPolicy
   readonly children: Map<string, Child>
   readonly places: Map<string, string | null> // Which actor was placed, by address; null: displaced, and never placed again.
+  readonly faults: Map<string, unknown> // By address: they also hold for a child that is dropped and added again.
   stopping: boolean
 }
 
@@ -103,16 +103,16 @@ type SupervisorContext = Context<SupervisorProtocol, 'restart'>
 
 /** Actors are named in its arguments; `find` knows them. */
 export const supervisorOf = (find: (name: string) => AnyActor): Actor<SupervisorProtocol, SupervisorArgs, SupervisorState, 'restart'> => {
-  const start = (ctx: SupervisorContext, child: Child): void => {
+  const start = (ctx: SupervisorContext, state: SupervisorState, child: Child): void => {
     child.state = 'up'
     child.upSinceMs = ctx.nowMs
     const { address, actor, thread } = child.spec
-    ctx.spawn(address, find(actor) as never, argsOf(child), { thread })
+    ctx.spawn(address, find(actor) as never, argsOf(child, state.faults.get(address)), { thread })
   }
 
   const startDue = (ctx: SupervisorContext, state: SupervisorState): void => {
     for (const child of state.children.values()) {
-      if (child.state === 'down' && !child.held && child.dueMs <= ctx.nowMs) start(ctx, child)
+      if (child.state === 'down' && !child.held && child.dueMs <= ctx.nowMs) start(ctx, state, child)
     }
     schedule(ctx, state)
   }
@@ -124,9 +124,10 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
         policy: { ...restartPolicyDefault, ...policy },
         children: new Map(children.map(spec => [spec.address, newChild(spec)])),
         places: new Map(),
+        faults: new Map(),
         stopping: false
       }
-      for (const child of state.children.values()) if (child.spec.onDemand !== true) start(ctx, child)
+      for (const child of state.children.values()) if (child.spec.onDemand !== true) start(ctx, state, child)
       return state
     },
     on: {
@@ -170,20 +171,21 @@ export const supervisorOf = (find: (name: string) => AnyActor): Actor<Supervisor
 }
 
 /** Children that come and go while it runs. */
-const growing = (start: (ctx: SupervisorContext, child: Child) => void) => ({
+const growing = (start: (ctx: SupervisorContext, state: SupervisorState, child: Child) => void) => ({
   placed: (_ctx: SupervisorContext, { places }: SupervisorState, { actor }: { readonly actor: string }): readonly string[] =>
     [...places].flatMap(([address, name]) => (name === actor ? [address] : [])),
   add(ctx: SupervisorContext, state: SupervisorState, spec: ChildSpec): void {
     if (state.stopping || state.children.has(spec.address)) return
     const child = newChild(spec)
     state.children.set(spec.address, child)
-    if (spec.onDemand !== true) start(ctx, child)
+    if (spec.onDemand !== true) start(ctx, state, child)
   },
   drop(ctx: SupervisorContext, state: SupervisorState, { address }: { readonly address: string }): void {
     const child = state.children.get(address)
     if (child === undefined) return
     state.children.delete(address)
     if (child.state === 'up') ctx.stopActor(address, 'no longer wanted')
+    child.state = 'down' // Nobody goes on telling it.
   },
   place(ctx: SupervisorContext, state: SupervisorState, spec: ChildSpec): void {
     const { address } = spec
@@ -193,7 +195,7 @@ const growing = (start: (ctx: SupervisorContext, child: Child) => void) => ({
     if (state.children.has(machine)) return ctx.tell(machine as Ref<SupervisorProtocol>, 'add', spec)
     const child = newChild({ address: machine, actor: 'supervisor', args: { children: [spec] }, thread: ownThread })
     state.children.set(machine, child)
-    start(ctx, child)
+    start(ctx, state, child)
   },
   displace(ctx: SupervisorContext, state: SupervisorState, { address }: { readonly address: string }): void {
     const machine = supervisorAddress(address)
@@ -225,7 +227,6 @@ const newChild = (spec: ChildSpec): Child => ({
   state: 'down',
   held: false,
   heldBelow: [],
-  faults: undefined,
   upSinceMs: 0,
   dueMs: spec.onDemand === true ? unneeded : 0,
   deaths: noDeaths,
@@ -233,7 +234,7 @@ const newChild = (spec: ChildSpec): Child => ({
   lastDeath: ''
 })
 
-function argsOf({ spec: { args }, heldBelow: keptDown, faults }: Child): unknown {
+function argsOf({ spec: { args }, heldBelow: keptDown }: Child, faults: unknown): unknown {
   if (keptDown.length === 0 && faults === undefined) return args
   return { ...(args as object), ...(keptDown.length > 0 && { keptDown }), ...(faults !== undefined && { faults }) }
 }
@@ -268,10 +269,11 @@ function keepDown(ctx: SupervisorContext, child: Child, addresses: readonly stri
 }
 
 function setFaults(ctx: SupervisorContext, state: SupervisorState, of: { readonly address: string; readonly faults: unknown }): void {
-  const child = state.children.get(of.address)
-  if (child === undefined || child.faults === of.faults) return
-  child.faults = of.faults
-  ctx.run(untilHeard(child, () => ask(of.address as Ref<Breakable>, childTimeoutMs, 'setFaults', { faults: child.faults })))
+  const { address, faults } = of
+  if (faults === undefined) state.faults.delete(address)
+  else state.faults.set(address, faults)
+  const tell = () => ask(address as Ref<Breakable>, childTimeoutMs, 'setFaults', { faults: state.faults.get(address) })
+  for (const child of chosen(state, [address])) ctx.run(untilHeard(child, tell))
 }
 
 /** The child may be starting, or paused. */
