@@ -21,7 +21,12 @@ import { controller } from './controller.js'
 import type { Keeper } from './supervisor.js'
 
 /** All else is asked of it through the API. */
-export type ControllerManagerProtocol = Keeper
+export interface ControllerManagerProtocol extends Keeper {
+  /** The addresses of all that it would start. */
+  controllers(): readonly string[]
+  /** Starts one now, if it leads: a fault is to hit it. */
+  need(controller: { readonly address: string }): void
+}
 
 export interface ControllerManagerArgs {
   readonly apiservers: readonly ApiRef[]
@@ -77,6 +82,13 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     return state
   },
   on: {
+    controllers: (ctx, { selected }) => selected.map(definition => addressOf(ctx, definition)),
+    need(ctx, state, { address }) {
+      const definition = state.selected.find(one => addressOf(ctx, one) === address)
+      if (definition === undefined || !state.elector.leading) return
+      state.lazyStart.started(definition)
+      start(ctx, state, definition)
+    },
     keepDown(ctx, state, { addresses }) {
       const released = [...state.needed].filter(definition => state.held.includes(addressOf(ctx, definition)))
       state.held = addresses

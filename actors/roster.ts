@@ -5,6 +5,7 @@ import type { AnyActor } from '../lib/runtime/actor/index.js'
 import type { pluginHostOf } from './plugin-host.js'
 
 // The protocols of the actors that the launcher talks to.
+export type { ControllerManagerProtocol } from './controller-manager.js'
 export type { DashboardProtocol } from './dashboard.js'
 export type { KubeProxyProtocol } from './kube-proxy.js'
 export type { KubeletProtocol } from './kubelet.js'

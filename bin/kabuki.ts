@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs'
 import { Command, Option } from 'commander'
 import { refuseWindows } from '../lib/cluster/index.js'
 import { advanceMsMax, count, dataDir, duration, filePath, output, scale } from './arguments.js'
-import { define as defineChaos } from './commands/chaos/definition.js'
 import { define as defineStore } from './commands/store/definition.js'
 import { define as defineUp } from './commands/up/definition.js'
 import { helpLayout, pointToHelp } from './format/help.js'
@@ -86,12 +85,8 @@ program
   .helpOption(false)
   .action(async (args, options) => (await import('./commands/kubectl.js')).kubectl(args, options))
 
-const breaking = program.command('chaos').description('break an actor, a thread, a machine, or the links between machines')
-defineChaos(breaking)
-const run = breaking
-  .command('run')
-  .description('break random parts of a cluster for a while, then heal them; starts a cluster if none runs')
-if (isCalled('chaos')) (await import('./commands/chaos/run-definition.js')).define(run)
+const chaos = program.command('chaos').description('break actors, machines, links or pods by name or by role, and heal them')
+if (isCalled('chaos')) await (await import('./commands/chaos/definition.js')).define(chaos)
 
 const sim = program.command('sim').description('run workloads in the simulator, with faults drawn from a seed, and check what they promise')
 if (isCalled('sim')) (await import('./commands/sim/definition.js')).define(sim)

@@ -1,6 +1,7 @@
 // kabuki: what programs import: a cluster for tests, its client, and the verdict on it.
 
 export * from './deprecated.js'
+export type { Fault, Fault as ChaosParams, FaultList, FaultRecord, Injected } from './faults/index.js'
 export type { Plugin as SchedulerPlugin } from './kubernetes/scheduler/index.js'
 export {
   ApiError,

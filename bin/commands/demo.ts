@@ -1,7 +1,8 @@
 // kabuki demo: a temporary cluster, and what it does when it is used and broken, step by step. It ends by itself.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { answerControl, type ChaosParams, Cluster } from '../../lib/cluster/index.js'
+import { answerControl, Cluster } from '../../lib/cluster/index.js'
+import type { Fault } from '../../lib/faults/index.js'
 import { Client, type KubernetesObject } from '../../lib/testing/index.js'
 import { Interruption } from '../interruption.js'
 import { asStarted, write } from '../output.js'
@@ -102,7 +103,7 @@ async function timed(what: string, body: () => Promise<void>): Promise<void> {
   say(`  ${what} (after ${Math.round(performance.now() - startedMs)} ms)`)
 }
 
-async function wreak(cluster: Cluster, params: ChaosParams): Promise<void> {
+async function wreak(cluster: Cluster, params: Fault): Promise<void> {
   const { done } = (await answerControl(cluster, { method: 'chaos', params })) as { done: string }
   say(`  ${done}`)
 }

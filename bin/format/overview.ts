@@ -9,6 +9,7 @@ import { fitted, folded, listed } from './lines.js'
 const labelWidth = 13
 const machinesMax = 12 // Of more, those that are alike share a line.
 const wrongMax = 20 // `--all` shows more.
+const faultsMax = 8
 const detailLengthMax = 180
 const indent = '  '
 const mib = 1 << 20
@@ -30,6 +31,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
   ]
   return [
     ...lines.filter(([, words]) => words.length > 0).map(([label, words]) => listed(label.padEnd(labelWidth), words, width)),
+    ...faultLines(status, width - labelWidth).map((text, at) => (at === 0 ? 'faults' : '').padEnd(labelWidth) + text),
     ...(wrong.length === 0 ? ['wrong        nothing'] : wrong.map((text, at) => (at === 0 ? 'wrong' : '').padEnd(labelWidth) + text)),
     '',
     ...machineLines(status, width)
@@ -41,6 +43,11 @@ const movedIn = ({ actors }: ClusterStatus): string[] =>
   [...new Set(actors.flatMap(({ moved }) => (typeof moved === 'string' && moved !== '' ? moved.split(', ') : [])))].slice(0, movedShownMax)
 
 const nameIn = (address: string): string => address.slice(address.indexOf('/') + 1)
+
+function faultLines({ faults = [] }: ClusterStatus, width: number): string[] {
+  const lines = faults.slice(0, faultsMax).map(({ id, text }) => fitted(printableLine(`${id}: ${text}`), width))
+  return faults.length <= faultsMax ? lines : [...lines, `and ${faults.length - faultsMax} more: \`kabuki chaos list\``]
+}
 
 // What is wrong --------------------------------------------------------------------------------------
 

@@ -19,7 +19,8 @@ export function renderStatus(status: JudgedStatus): string {
       `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
       `leaders      ${Object.entries(leaders)
         .map(([component, address]) => `${component} ${address}`)
-        .join(', ')}`
+        .join(', ')}`,
+      ...(status.faults ?? []).map(({ id, text }) => `fault        ${printableLine(`${id}: ${text}`)}`)
     ].join('\n'),
     table(
       ['MACHINE', 'STATE', 'THREADS'],

@@ -1,20 +1,18 @@
 // Cluster: a whole cluster in this process: addresses, certificates, clock, plan and supervisors put together.
 
 import * as path from 'node:path'
-import type { KubeletProtocol } from '../../actors/roster.js'
 import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
 import { serviceAddress } from '../kubernetes/network/index.js'
-import { type ChildSpec, type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, plan } from '../plan/index.js'
-import { machineOf, type Ref } from '../runtime/actor/index.js'
+import { type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, plan } from '../plan/index.js'
+import { machineOf } from '../runtime/actor/index.js'
 import { answerControl } from './control/control.js'
 import { ActionLog, pageToken } from './control/page.js'
 import type { Remembered } from './control/reset.js'
 import { storesOf } from './control/store-members.js'
 import { readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
-import { Chaos } from './faults/chaos.js'
-import { NodeFaults } from './faults/node-faults.js'
+import type { FaultDriver } from './faults/driver.js'
 import { claimGround, type Ground } from './ground.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
@@ -69,8 +67,6 @@ export class Cluster {
   /** The real etcd that keeps it, and where in it; empty: stores of its own do. */
   readonly keptIn: string
   readonly runtime: ClusterRuntime
-  readonly chaos: Chaos
-  readonly nodeFaults: NodeFaults
   readonly plan: ClusterPlan
   readonly actions = new ActionLog()
   /** What `reset` goes back to. */
@@ -81,6 +77,7 @@ export class Cluster {
   readonly #stopping: AbortController
   readonly #entrance: Entrance
   #stored: StoredCluster
+  #faults: FaultDriver | undefined
   #stopped: Promise<void> | undefined
   #ended: () => void = () => undefined
   /** Resolves when the cluster has stopped, for whatever reason. */
@@ -96,7 +93,6 @@ export class Cluster {
     keptIn: string
     runtime: ClusterRuntime
     plan: ClusterPlan
-    isInCloud: boolean
     stopping: AbortController
   }) {
     const { dataDir, port, pagePort } = parts.ground
@@ -114,19 +110,18 @@ export class Cluster {
     this.#stopping = parts.stopping
     this.#entrance = new Entrance(parts.runtime, parts.plan)
     parts.stopping.signal.addEventListener('abort', () => void this.stop())
-    const components = parts.plan.machines.flatMap(machine => machine.children)
-    const addresses = new Set(components.map(({ address }) => address))
-    this.chaos = new Chaos({
-      runtime: parts.runtime,
-      machines: parts.plan.machines.map(machine => machine.name).filter(name => name !== 'root'),
-      supervisorOf: machine => `root/${machine}`,
-      components
-    })
-    const kubeletOf = (machine: string): Ref<KubeletProtocol> | undefined =>
-      addresses.has(`${machine}/kubelet`) ? (`${machine}/kubelet` as string as Ref<KubeletProtocol>) : undefined
-    const instanceOf = (machine: string): readonly ChildSpec[] | undefined =>
-      parts.isInCloud ? parts.plan.machines.find(({ name }) => name === machine)?.children : undefined
-    this.nodeFaults = new NodeFaults({ runtime: parts.runtime, chaos: this.chaos, kubeletOf, instanceOf })
+  }
+
+  /** Loads what breaks a cluster at its first use, so that no start pays for it. */
+  async faults(): Promise<FaultDriver> {
+    const { FaultDriver } = await import('./faults/driver.js')
+    this.#faults ??= new FaultDriver(this)
+    return this.#faults
+  }
+
+  /** Undefined: nobody has asked for a fault yet. */
+  get faultsIfAny(): FaultDriver | undefined {
+    return this.#faults
   }
 
   get isStopping(): boolean {
@@ -231,7 +226,7 @@ export class Cluster {
     for (const place of made.places) runtime.addresses.place(place)
     if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
     const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
-    return new Cluster({ stored, ground, pki, token, keptIn, runtime, plan: made, isInCloud: shape.zones.length > 0, stopping })
+    return new Cluster({ stored, ground, pki, token, keptIn, runtime, plan: made, stopping })
   }
 
   async #begin(): Promise<void> {
@@ -264,7 +259,7 @@ export class Cluster {
    * Rejects at once if a component knows that it cannot start. Gives up after `timeoutMs` without progress: many clusters that start at once are slow, not stuck.
    */
   async ready(onProgress: (step: string) => void = () => undefined, timeoutMs = readyTimeoutMs): Promise<void> {
-    const machines = this.plan.machines.filter(({ name }) => !this.nodeFaults.isGone(name))
+    const machines = this.plan.machines.filter(({ name }) => this.#faults?.host.nodes.isGone(name) !== true)
     const { knownMembers } = this.#stored
     const waiting = { board: this.runtime.facts, machines, knownMembers, stores: () => storesOf(this), onProgress, timeoutMs }
     const failure = await untilReady({ ...waiting, signal: this.#stopping.signal })
@@ -312,8 +307,7 @@ export class Cluster {
   }
 
   async #stop(): Promise<void> {
-    this.chaos.stop()
-    this.nodeFaults.stop()
+    this.#faults?.host.stop()
     this.#entrance.close()
     this.#tryToKeepFacts()
     await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')

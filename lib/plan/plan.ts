@@ -78,6 +78,8 @@ export interface ChildSpec {
 
 export interface MachinePlan {
   readonly name: string
+  /** Present if a cloud runs it. */
+  readonly zone?: string
   readonly children: readonly ChildSpec[]
 }
 
@@ -143,7 +145,11 @@ export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
   const controls = Math.max(storesOf(shape).length, shape.apiservers, shape.controllerManagers, shape.schedulers)
   const machines: MachinePlan[] = [
     ...upTo(controls).map(index => ({ name: control(index), children: controlPlane(shape, ground, index) })),
-    ...upTo(shape.nodes).map(index => ({ name: worker(index), children: workerMachine(shape, ground, index) }))
+    ...upTo(shape.nodes).map(index => ({
+      name: worker(index),
+      ...(shape.zones.length > 0 && { zone: shape.zones[index % shape.zones.length] as string }),
+      children: workerMachine(shape, ground, index)
+    }))
   ]
   return { machines: [...machines, { name: 'root', children: root(shape, ground) }], places: placesOf(shape, ground) }
 }

@@ -5,11 +5,13 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
-import type { ChaosParams, PastReply } from '../cluster/index.js'
+import type { PastReply } from '../cluster/index.js'
 import { advance, processUrl, refuseWindows } from '../cluster/index.js'
+import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { ClusterShape } from '../plan/index.js'
 import { launchEnv, launchOptions } from '../runtime/threads/index.js'
+import { type ChaosMethods, chaosMethods } from './chaos.js'
 import { type CheckOptions, judge, type Verdict } from './check.js'
 import { Client } from './client.js'
 import { type CrdFile, crdFilesIn } from './crd-files.js'
@@ -66,9 +68,8 @@ export class RunningCluster {
   }
 
   /** Breaks a part of it, or mends it, as `kabuki chaos` does: `break({ action: 'kill', targets: ['control-0/store'] })`. Says what was done. */
-  async break(what: ChaosParams): Promise<string> {
-    const { done } = (await this.#ask('chaos', what)) as { done: string }
-    return done
+  async break(what: Fault): Promise<string> {
+    return (await this.chaos.inject(what)).done
   }
 
   /** `reset` goes back to how it is now: what all tests need has been made. */
@@ -95,23 +96,13 @@ export class RunningCluster {
    * `chaos` broke, and waits until the cluster has become what was asked for. `assert.ok(verdict.ok, verdict.text)`
    */
   async check(options: CheckOptions = {}): Promise<Verdict> {
-    await this.chaos.heal()
-    await this.chaos.resume()
+    await this.chaos.heal({ all: true })
     await this.#ask('ready', {})
     return judge(params => this.#ask('past', params) as Promise<PastReply>, options, this.client.sightings.all)
   }
 
-  /** The buttons for faults, each by the names of actors, threads or machines. */
-  readonly chaos = {
-    kill: (target: string, options: Pick<ChaosParams, 'forMs' | 'stayDown' | 'power'> = {}) =>
-      this.break({ action: 'kill', targets: [target], ...options }),
-    pause: (target: string, options: { readonly forMs?: number } = {}) => this.break({ action: 'pause', targets: [target], ...options }),
-    /** Without a name: all that is paused or stays down. */
-    resume: (target?: string) => this.break({ action: 'resume', targets: target === undefined ? [] : [target] }),
-    cut: (...targets: readonly string[]) => this.break({ action: 'cut', targets }),
-    slow: (delayMs: number, ...targets: readonly string[]) => this.break({ action: 'slow', targets, delayMs }),
-    heal: (...targets: readonly string[]) => this.break({ action: 'heal', targets })
-  }
+  /** A method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */
+  readonly chaos: ChaosMethods = chaosMethods((method, params) => this.#ask(method, params))
 
   readonly clock = {
     advance: (advanceMs: number) => this.advance(advanceMs),

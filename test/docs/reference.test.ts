@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { readStartOptions } from '../../bin/commands/up/start-options.js'
+import { camelCase, catalogue } from '../../lib/faults/index.js'
 import { defaultShape } from '../../lib/plan/index.js'
 import { RunningCluster } from '../../lib/testing/start-cluster.js'
 import { commandsPage } from './commands.js'
@@ -65,7 +66,10 @@ t.test('docs/in-a-test.md has every member of the cluster and of its client', as
     ['chaos', 'clock'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
   )
   const named = (heading: string) => sorted(rowsOf(inATest, heading).flatMap(([cell]) => found(cell, /`([\w.]+)[^`]*`/g)))
-  t.strictSame(named('The cluster'), sorted([...fields, ...methodsOf(cluster)]))
+  // One row stands for the methods of all faults.
+  const ofFaults = catalogue.map(({ name }) => `chaos.${camelCase(name)}`)
+  const folded = (names: string[]) => sorted(names.map(name => (ofFaults.includes(name) ? 'chaos.FAULT' : name)))
+  t.strictSame(folded(named('The cluster')), folded([...fields, ...methodsOf(cluster)]))
   t.strictSame(named('The client'), sorted(methodsOf(cluster.client)))
 })
 

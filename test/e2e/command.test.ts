@@ -246,7 +246,10 @@ t.test('a cluster, chaos and names; another beside it, its clock', { timeout: 60
     await cluster.kabukiOk('chaos', 'resume', 'root/worker-3')
     t.equal((await actorOf(cluster, 'root/worker-3'))?.state, 'running')
     const nobody = await cluster.kabuki('chaos', 'kill', 'nobody')
-    t.match(nobody, { code: 1, stderr: /there is no actor, thread or machine "nobody": `kabuki status --data-dir [^`]+` lists them/ })
+    t.match(nobody, {
+      code: 1,
+      stderr: /there is no actor, thread or machine "nobody": the nearest .+; `kabuki chaos list --data-dir [^`]+` shows all/
+    })
     t.match(await cluster.kabuki('chaos', 'cut', 'worker-9'), { code: 1, stderr: /there is no machine "worker-9": control-0/ })
   })
 

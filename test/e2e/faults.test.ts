@@ -4,7 +4,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import type { ChaosParams } from '../../lib/cluster/index.js'
+import type { ChaosParams } from '../../lib/index.js'
 import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
 import type { ClusterStatus, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import type { RunningCluster, StartOptions } from '../../lib/testing/index.js'
@@ -128,8 +128,8 @@ t.test('a controller stays down, and what has no power is silent', { timeout }, 
     [{ action: 'kill' }, ['root/cluster'], /keeps the others alive/],
     [{ action: 'pause' }, ['root/main'], /breaks and mends the others/],
     [{ action: 'cut' }, ['worker-1', 'worker-1'], /has no link to itself/],
-    [{ action: 'cut' }, [controller], /there is no machine/],
-    [{ action: 'cut', forMs: 1 }, ['worker-1'], /cut has no option forMs/],
+    [{ action: 'cut' }, ['worker-7'], /there is no machine/],
+    [{ action: 'cut', power: true }, ['worker-1'], /cut has no option power/],
     [{ action: 'kill', forMs: 2 ** 31 }, ['worker-1'], /at most 24 days/],
     [{ action: 'kill' }, ['worker-1', 'control-0'], /one target at most/],
     [{ action: 'exhaust' }, ['control-0', 'disk'], /is no node/],

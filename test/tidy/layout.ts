@@ -23,7 +23,7 @@ const of = (district: string, names: string): string[] => names.match(/\S+/g)?.m
 
 /** From the bottom up. The rows of `layout` keep this order, so no import runs upward between districts. */
 export const districts: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'proof', 'page', 'plan'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'proof', 'page', 'plan'].map(name => `lib/${name}`),
   'actors',
   ...['simulation', 'cluster', 'testing'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
@@ -198,6 +198,8 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
+  'lib/faults': { imports: [...base, 'lib/kubernetes/object'], types: ['lib/kubernetes/kubelet'] },
+
   'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
   'lib/proof/chaos': {
@@ -276,24 +278,33 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'wal member'),
       ...of('kubernetes', 'gates health network network/ingress-router/node'),
       ...of('containers', 'shell/node module/node'),
+      'lib/faults',
       'lib/proof/probe',
-      'lib/page/actions',
       'lib/plan'
     ],
-    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'apiserver kubelet proxy'), 'actors'],
+    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],
     parts: 'command-line claim addresses free-port data-dir stored-cluster ground pki start faults control backup'.split(' '),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
     packages: ['nanoid'],
     node: true
   },
   'lib/testing': {
-    imports: [...base, 'lib/runtime/threads', 'lib/io/control/node', 'lib/kubernetes/yaml', 'lib/proof/check', 'lib/plan', 'lib/cluster'],
+    imports: [
+      ...base,
+      'lib/runtime/threads',
+      'lib/io/control/node',
+      'lib/kubernetes/yaml',
+      'lib/faults',
+      'lib/proof/check',
+      'lib/plan',
+      'lib/cluster'
+    ],
     node: true
   },
   // What programs import.
   lib: {
     imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/cluster', 'lib/testing'],
-    types: ['lib/kubernetes/scheduler'],
+    types: ['lib/kubernetes/scheduler', 'lib/faults'],
     node: true
   },
   bin: {
@@ -303,6 +314,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/io/control/node',
       ...of('kubernetes', 'health yaml apiserver scheduler'),
       'lib/containers/images',
+      'lib/faults',
       ...of('proof', 'probe check chaos search live'),
       ...of('page', 'chronicle playground'),
       'lib/plan',

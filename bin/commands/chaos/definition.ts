@@ -1,38 +1,60 @@
-// The faults of `kabuki chaos`, with their arguments and options.
+// The commands of `kabuki chaos`: one for each entry of the catalogue, with its arguments and flags; `list`; and `run`.
 
-import { Argument, type Command, Option } from 'commander'
-import type { ChaosParams } from '../../../lib/cluster/index.js'
-import { dataDir, duration, length, output, shutdownGraces } from '../../arguments.js'
+import { Argument, type Command, InvalidArgumentError, Option } from 'commander'
+import {
+  camelCase,
+  catalogue,
+  defaultOf,
+  FaultError,
+  type FaultKind,
+  type FaultOption,
+  formatOption,
+  optionsOf,
+  readFault,
+  readOption,
+  slotsOf
+} from '../../../lib/faults/index.js'
+import { dataDir, output } from '../../arguments.js'
 
-const target = new Argument('<actor|thread|machine>')
-const node = new Argument('<node>')
-const link = [new Argument('<machine>'), new Argument('[machine]', 'default: all others')]
-const lasting = (description: string): Option => new Option('--for <duration>', description).argParser(duration())
+export async function define(chaos: Command): Promise<void> {
+  chaos
+    .command('list')
+    .description('show what can be hit, and which faults are in force')
+    .addOption(dataDir())
+    .addOption(output())
+    .action(async options => (await import('./list.js')).list(options))
+  for (const kind of catalogue) defineFault(chaos.command(kind.name).description(kind.summary), kind)
+  const run = chaos.command('run').description('break random parts of a cluster for a while, then heal them; starts a cluster if none runs')
+  if (process.argv.includes('run')) (await import('./run-definition.js')).define(run)
+}
 
-export function define(chaos: Command): void {
-  /** The arguments that are given are the fault's targets. */
-  const fault = (action: ChaosParams['action'], description: string, targets: readonly Argument[], ...options: Option[]): void => {
-    const command = chaos.command(action).description(description)
-    for (const argument of targets) command.addArgument(argument)
-    for (const option of [...options, dataDir(), output()]) command.addOption(option)
-    command.action(async () => (await import('./chaos.js')).chaos(action, command.args, command.opts()))
+function defineFault(command: Command, kind: FaultKind): void {
+  for (const { name, help, isRequired, choices } of slotsOf(kind)) {
+    const argument = new Argument(isRequired ? `<${name}>` : `[${name}]`, help)
+    command.addArgument(choices === undefined ? argument : argument.choices(choices))
   }
-  const stayDown = new Option('--stay-down', 'bring it back only on `chaos resume`')
-  const power = new Option('--power', 'cut its power: nobody is told, and what its disk had not synced is lost')
-  fault('kill', 'end it at once; its supervisor brings it back', [target], lasting('bring it back after that long'), stayDown, power)
-  fault('pause', 'hold it still', [target], lasting('let it go on after that long'))
-  const halted = new Argument('[actor|thread|machine]', 'default: all that were broken so')
-  fault('resume', 'let it go on, or start it again if it was to stay down', [halted])
-  fault('cut', 'cut the link between two machines, both ways', link)
-  const by = length('--by <duration>', 'what is sent arrives that much later', 50)
-  fault('slow', 'slow the messages between two machines, both ways; not connections of pods', link, by)
-  const resource = new Argument('<resource>').choices(['memory', 'disk', 'pids'])
-  const until = lasting('give it back after that long')
-  fault('exhaust', 'use up a resource of a node, so that its kubelet evicts pods', [node, resource], until)
-  const grace = new Option('--grace <times>', 'how long pods have to end, from which priority on; default: 0=20s,2000000000=10s')
-  const down = [grace.argParser(shutdownGraces), lasting('turn it on again after that long')]
-  fault('shutdown', 'shut a node down gracefully: its pods end first, by priority', [node], ...down)
-  fault('terminate', 'end the instance of a node for good, as a cloud does (--zones); its node is deleted', [node])
-  const machines = [new Argument('[machine]', 'default: all machines'), new Argument('[other]')]
-  fault('heal', 'mend links that are cut or slow, and give resources back', machines)
+  const options = Object.entries(optionsOf(kind))
+  for (const option of [...options.map(([, option]) => flagOf(option)), dataDir(), output()]) command.addOption(option)
+  command.action(async () => {
+    const fields = Object.fromEntries(options.map(([field, { flag }]) => [field, command.getOptionValue(camelCase(flag))]))
+    const fault = readFault({ action: kind.name, targets: command.args, ...fields })
+    await (await import('./chaos.js')).chaos(fault, command.opts())
+  })
+}
+
+function flagOf(option: FaultOption): Option {
+  if (option.type === 'flag') return new Option(`--${option.flag}`, option.help)
+  const placeholders = { duration: 'duration', integer: 'n', number: 'number', share: 'share', choice: 'word', text: 'name' }
+  const flag = new Option(`--${option.flag} <${option.type === 'other' ? option.placeholder : placeholders[option.type]}>`, option.help)
+  const usual = defaultOf(option)
+  if (usual !== undefined) flag.default(usual, formatOption(option, usual))
+  flag.makeOptionMandatory(option.isRequired === true)
+  if (option.type === 'choice') return flag.choices(option.choices)
+  return flag.argParser(text => {
+    try {
+      return readOption(option, text)
+    } catch (error) {
+      throw error instanceof FaultError ? new InvalidArgumentError(error.message) : error
+    }
+  })
 }

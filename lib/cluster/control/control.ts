@@ -1,10 +1,10 @@
 // Control: what a running cluster answers on its control socket.
 
+import type { Wanted } from '../../faults/index.js'
 import type { ControlRequest } from '../../io/control/node/index.js'
 import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
-import { type ChaosParams, injectFault } from '../faults/faults.js'
 import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
 import { remember, reset } from './reset.js'
@@ -30,7 +30,12 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       if (cluster.isStopping) throw new Error(clusterStops)
       return statusOf(cluster)
     case 'chaos':
-      return { done: await injectFault(cluster, params as ChaosParams) }
+      if (cluster.isStopping) throw new Error(clusterStops)
+      return (await cluster.faults()).inject(params)
+    case 'faults':
+      return (await cluster.faults()).list()
+    case 'targets':
+      return (await cluster.faults()).topology({ pods: false, ...(params as Partial<Wanted>) })
     case 'page':
       return openPage(cluster)
     case 'deeds':

@@ -4,12 +4,11 @@ import { createHmac } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { nanoid } from 'nanoid'
 import type { DashboardProtocol, SupervisorProtocol } from '../../../actors/roster.js'
-import { readAction, sentenceOf } from '../../page/actions/index.js'
+import type { FaultRecord } from '../../faults/index.js'
 import { dashboard as dashboardAddress, rootSupervisor } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import type { ActionRecord } from '../../runtime/trace/index.js'
 import type { Cluster } from '../cluster.js'
-import type { ChaosParams } from '../faults/faults.js'
 import type { Pki } from '../pki/pki.js'
 
 const dashboard: Ref<DashboardProtocol> = dashboardAddress
@@ -46,25 +45,15 @@ export async function openPage({ runtime, pageUrl }: Cluster): Promise<Opened> {
 type Done = Omit<ActionRecord, 'what' | 'atUs'>
 
 const actionsMax = 100
-/** Sentences for the faults that the page itself does not offer. */
-const nodeSentences: Partial<Record<ChaosParams['action'], (target?: string, other?: string) => string>> = {
-  exhaust: (target, other) => `You take the last ${other} of ${target}`,
-  shutdown: target => `You shut ${target} down`,
-  terminate: target => `You terminate ${target}`
-}
 
 /** What was done to a cluster on purpose, by whomever, so that everybody who looks sees it, also if they come later. */
 export class ActionLog {
   readonly #actions: { readonly done: Done; readonly beganMs: number }[] = []
   #isAsked = false
 
-  /** `beganMs`: by `performance.now()`. */
-  add({ runtime }: Cluster, { action, targets, ...how }: ChaosParams, beganMs: number): void {
-    const [target, other] = targets
-    const read = readAction({ deed: action, target, other, ...how })
-    const text = typeof read === 'string' ? nodeSentences[action]?.(target, other) : sentenceOf(read)
-    if (text === undefined) return
-    const done: Done = { deed: action, text, targets, isHarm: action !== 'heal' && action !== 'resume' }
+  add({ runtime }: Cluster, { fault, sentence: text, targets, sinceMs }: FaultRecord, isHarm: boolean): void {
+    const done: Done = { deed: fault.action, text, targets, isHarm }
+    const beganMs = performance.now() - (Date.now() - sinceMs)
     this.#actions.push({ done, beganMs })
     if (this.#actions.length > actionsMax) this.#actions.shift()
     if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', { ...done, agoMs: performance.now() - beganMs })

@@ -37,6 +37,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
     })),
     actors,
     leaders: leadersOf(actors),
+    faults: cluster.faultsIfAny?.injector.inForce ?? [],
     cuts: runtime.faults.cut,
     slowMs: runtime.faults.slowMs
   }
@@ -69,7 +70,7 @@ function machineStatuses({ plan }: Cluster, threads: readonly ThreadStatus[], ac
   }))
 }
 
-function actorsOf({ runtime, plan, chaos }: Cluster, threads: readonly ThreadStatus[]): ActorLine[] {
+function actorsOf({ runtime, plan, faultsIfAny }: Cluster, threads: readonly ThreadStatus[]): ActorLine[] {
   const lines = new Map<string, ActorLine>()
   for (const thread of threads) {
     for (const actor of thread.actors) {
@@ -92,7 +93,7 @@ function actorsOf({ runtime, plan, chaos }: Cluster, threads: readonly ThreadSta
     const role = runtime.facts.lastRoleOf(address) === 'learner' ? { role: 'learner' } : {}
     if (!lines.has(address)) lines.set(address, { address, actor, thread, state, ...none, ...role, ...facts })
   }
-  const held = new Map(chaos.held.map(part => [part.address, part]))
+  const held = new Map(faultsIfAny?.host.chaos.held.map(part => [part.address, part]))
   for (const child of plan.machines.flatMap(machine => machine.children))
     miss(child, held.has(child.address) ? 'held' : 'down', child.onDemand && { onDemand: true })
   for (const part of held.values()) miss(part, 'held')

@@ -20,7 +20,7 @@ export interface KillOptions {
 }
 
 /** Stands for one fault, whose timer ends only what no later fault has taken over. */
-type Fault = symbol
+type Fault = string | symbol
 
 /** After a loss of power. Longer than the store waits for its leader, as every real boot is. */
 const bootMs = 1_000
@@ -29,8 +29,8 @@ const startMsMax = 3_000
 const lookMs = 10
 
 export class Chaos {
+  readonly targets: Targets
   readonly #cast: Cast
-  readonly #targets: Targets
   readonly #held = new Map<string, { readonly part: Part; readonly fault: Fault }>() // What is to stay down, by address.
   readonly #pausedThreads = new Map<string, Fault>()
   readonly #pausedActors = new Map<string, Fault>()
@@ -39,7 +39,7 @@ export class Chaos {
 
   constructor(cast: Cast) {
     this.#cast = cast
-    this.#targets = new Targets(cast)
+    this.targets = new Targets(cast)
   }
 
   /** What is to stay down. */
@@ -47,12 +47,40 @@ export class Chaos {
     return [...this.#held.values()].map(({ part }) => part)
   }
 
+  isHeld(address: string): boolean {
+    return this.#held.has(address)
+  }
+
+  /** Whether that actor is paused alone. Its thread knows whether that is. */
+  isPaused(address: string): boolean {
+    return this.#pausedActors.has(address)
+  }
+
+  /** Whether that fault still keeps something down or paused. */
+  holds(fault: Fault): boolean {
+    const holders = [...this.#pausedThreads.values(), ...this.#pausedActors.values()]
+    return holders.includes(fault) || [...this.#held.values()].some(held => held.fault === fault)
+  }
+
+  async release(fault: Fault): Promise<void> {
+    await Promise.all([this.#goOn((_name, its) => its === fault), this.#release(held => held.fault === fault)])
+  }
+
+  /** Throws if `kill` would refuse. `isComing`: it will be started first. */
+  async toKill(name: string, lasts: boolean, power: boolean, isComing: boolean): Promise<void> {
+    this.#refuseKill(lasts || isComing ? this.#reachable(name) : await this.#running(name), lasts, power)
+  }
+
+  /** Throws if `pause` would refuse. */
+  async toPause(name: string, isComing: boolean): Promise<void> {
+    await this.#refusePause(isComing ? this.#reachable(name) : await this.#running(name))
+  }
+
   /** What was done, in words. */
-  async kill(name: string, { forMs, stayDown = false, power = false }: KillOptions): Promise<string> {
+  async kill(name: string, { forMs, stayDown = false, power = false }: KillOptions, fault: Fault = Symbol()): Promise<string> {
     const lasts = stayDown || forMs !== undefined
     const target = lasts ? this.#reachable(name) : await this.#running(name)
     this.#refuseKill(target, lasts, power)
-    const fault = Symbol()
     if (lasts || power) this.#hold(lasts ? target.kept : target.kept.filter(({ address }) => !this.#held.has(address)), fault)
     const lost = power ? `, ${await this.#cutPower(target)} unsaved bytes lost` : ''
     if (!power) await this.#end(target, 'killed')
@@ -61,11 +89,10 @@ export class Chaos {
     return `killed ${target.kind} ${name}${lost}; ${returnOf(target, stayDown, downMs)}`
   }
 
-  async pause(name: string, forMs: number | undefined): Promise<string> {
+  async pause(name: string, forMs: number | undefined, fault: Fault = Symbol()): Promise<string> {
     const { runtime } = this.#cast
     const target = await this.#running(name)
     await this.#refusePause(target)
-    const fault = Symbol()
     const actors = target.actors.filter(actor => !runtime.where.isSilent(actor))
     // At once: who resumes it meanwhile resumes all of it.
     for (const thread of target.threads) this.#pausedThreads.set(thread, fault)
@@ -93,6 +120,8 @@ export class Chaos {
     return 'resumed everything'
   }
 
+  // `cut`, `slow` and `heal` are for programs with a runtime of their own: the links of a cluster follow its conditions (host.ts).
+
   /** Between two machines, or, without the second, between one and all others. Both ways. */
   async cut(a: string, b: string | undefined): Promise<string> {
     const { runtime } = this.#cast
@@ -110,7 +139,7 @@ export class Chaos {
 
   async heal(a: string | undefined, b: string | undefined): Promise<string> {
     const { runtime } = this.#cast
-    const ways = a === undefined ? undefined : new Set(this.#targets.ways(a, b))
+    const ways = a === undefined ? undefined : new Set(this.targets.ways(a, b))
     const stays = (way: string): boolean => ways !== undefined && !ways.has(way)
     const slowMs = Object.fromEntries(Object.entries(runtime.faults.slowMs).filter(([way]) => stays(way)))
     await runtime.setFaults({ cut: runtime.faults.cut.filter(stays), slowMs })
@@ -128,7 +157,7 @@ export class Chaos {
   /** A thread that holds still does nothing to one of its actors either. */
   #reachable(name: string): Target {
     const { where } = this.#cast.runtime
-    const target = this.#targets.named(name)
+    const target = this.targets.named(name)
     if (name === mainThread) throw new Error(`${name} is the thread that breaks and mends the others: name one of them`)
     const still = target.actors.find(actor => where.of(actor)?.paused === true && !where.isSilent(actor))
     const thread = still === undefined ? undefined : where.threadOf(still)
@@ -150,7 +179,7 @@ export class Chaos {
   #refuseKill({ name, parts, kept }: Target, lasts: boolean, power: boolean): void {
     if (parts.some(({ thread }) => thread === mainThread))
       throw new Error(`${name} keeps the others alive and cannot be killed: name a machine or one of its parts`)
-    if (power && !kept.some(part => this.#targets.isComponent(part)))
+    if (power && !kept.some(part => this.targets.isComponent(part)))
       throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` cuts that of its machine`)
     if (lasts && kept.length === 0)
       throw new Error(
@@ -168,7 +197,7 @@ export class Chaos {
   }
 
   #links(a: string, b: string | undefined): string[] {
-    const ways = this.#targets.ways(a, b)
+    const ways = this.targets.ways(a, b)
     if (ways.length === 0) throw new Error(`${a} has no link to ${b === undefined ? 'another machine: it is the only one' : 'itself'}`)
     return ways
   }
@@ -190,7 +219,9 @@ export class Chaos {
     const isMeant = (address: string): boolean => reason !== powerLost || where.isSilent(address)
     const alone = actors.filter(isMeant)
     const whole = threads.filter(thread => parts.some(part => part.thread === thread && isMeant(part.address)))
-    for (const actor of alone) this.#pausedActors.delete(actor)
+    // What dies is paused no more.
+    for (const { address, thread } of parts) if (alone.includes(address) || whole.includes(thread)) this.#pausedActors.delete(address)
+    for (const thread of whole) this.#pausedThreads.delete(thread)
     await Promise.all([
       ...alone.map(actor => this.#onceStarted(actor, () => runtime.killActor(actor, reason))),
       ...whole.map(thread => runtime.killThread(thread, reason))
@@ -249,7 +280,7 @@ export class Chaos {
   #later(ms: number, body: () => Promise<void>): void {
     const timer = setTimeout(() => {
       this.#timers.delete(timer)
-      void body()
+      void body().then(this.#cast.released)
     }, ms)
     this.#timers.add(timer)
   }

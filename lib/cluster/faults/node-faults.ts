@@ -4,119 +4,112 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { KubeletProtocol, SupervisorProtocol } from '../../../actors/roster.js'
-import type { ShutdownGrace, StarvedResource } from '../../kubernetes/kubelet/index.js'
+import type { Conditions } from '../../faults/index.js'
+import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import type { ChildSpec } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
-import type { Runtime } from '../../runtime/threads/index.js'
+import type { Cluster } from '../cluster.js'
 import type { Chaos } from './chaos.js'
 
-export interface NodeFaultsOptions {
-  readonly runtime: Runtime
-  readonly chaos: Chaos
-  readonly kubeletOf: (machine: string) => Ref<KubeletProtocol> | undefined
-  /** What runs on each machine of a cloud; undefined: no cloud has it. */
-  readonly instanceOf: (machine: string) => readonly ChildSpec[] | undefined
+interface ShutdownHow {
+  readonly graces: readonly ShutdownGrace[]
+  readonly forMs?: number | undefined
 }
 
-export interface ShutdownHow {
-  readonly graces?: readonly ShutdownGrace[]
-  readonly forMs?: number
-}
-
-export const scarceNames: readonly StarvedResource[] = ['memory', 'disk', 'pids']
-
-/** As upstream's documentation has it: 30 s, of which 10 are for critical pods. */
-const gracesDefault: readonly ShutdownGrace[] = [
-  { priority: 0, seconds: 20 },
-  { priority: 2_000_000_000, seconds: 10 }
-]
 const tellMs = 1_000
 const tellTimeoutMs = 5_000
 const lookMs = 100
 const marginMs = 5_000 // Beyond the time of its pods: then a machine goes off whatever its kubelet says.
 
-const supervisorOf = (machine: string): Ref<SupervisorProtocol> => `root/${machine}` as string as Ref<SupervisorProtocol>
+const supervisorOf = (machine: string) => `root/${machine}` as Ref<SupervisorProtocol>
+const kubeletOf = (machine: string) => `${machine}/kubelet` as Ref<KubeletProtocol>
+const silence = (machine: string): string =>
+  `the kubelet of ${machine} does not answer: \`kabuki chaos kill ${machine}\` turns it off at once`
 
 export class NodeFaults {
-  readonly #options: NodeFaultsOptions
-  readonly #exhausted = new Map<string, Map<StarvedResource, symbol>>() // By machine, each with the last fault that took it.
-  readonly #leaving = new Set<string>()
-  readonly #gone = new Set<string>()
+  readonly #cluster: Cluster
+  readonly #chaos: Chaos
+  readonly #leaving = new Map<string, string>() // The id of its fault, by machine.
+  readonly #gone = new Map<string, string>() // The same.
+  #exhausted: Conditions['exhausted'] = {}
   #timer: NodeJS.Timeout | undefined
 
-  constructor(options: NodeFaultsOptions) {
-    this.#options = options
+  constructor(cluster: Cluster, chaos: Chaos) {
+    this.#cluster = cluster
+    this.#chaos = chaos
   }
 
-  /** What was done, in words. */
-  async exhaust(machine: string, resource: string | undefined, forMs: number | undefined): Promise<string> {
-    const name = scarceNames.find(one => one === resource)
-    if (name === undefined) throw new Error(`exhaust what of ${machine}? ${scarceNames.join(', ')}`)
-    this.#kubeletOf(machine)
-    const names = this.#exhausted.get(machine) ?? new Map<StarvedResource, symbol>()
-    const fault = Symbol()
-    this.#exhausted.set(machine, names.set(name, fault))
-    await this.#tell(machine)
-    this.#timer ??= setInterval(() => void Promise.all([...this.#exhausted.keys()].map(one => this.#tell(one))), tellMs).unref()
-    const end = (): unknown => names.get(name) === fault && this.#relieveOf(machine, name)
-    if (forMs !== undefined) void sleep(forMs, undefined, { ref: false }).then(end)
-    const until = forMs === undefined ? `until \`kabuki chaos heal ${machine}\`` : `for ${formatDuration(forMs)}`
-    return `${machine} is short of ${name} ${until}; \`kubectl describe node ${machine}\` shows what its kubelet does`
+  /** From now on these machines are short of these resources, and no others. */
+  async exhaust(exhausted: Conditions['exhausted']): Promise<void> {
+    const before = this.#exhausted
+    this.#exhausted = exhausted
+    clearInterval(this.#timer)
+    const machines = Object.keys(exhausted)
+    if (machines.length > 0) this.#timer = setInterval(() => void this.#tell(machines), tellMs).unref()
+    await this.#tell(Object.keys({ ...before, ...exhausted }).filter(machine => String(before[machine]) !== String(exhausted[machine])))
   }
 
-  /** Pods end first, by their priority; then the machine goes off. */
-  async shutDown(machine: string, { graces = gracesDefault, forMs }: ShutdownHow): Promise<string> {
-    const { runtime } = this.#options
-    const begun = await runtime.call(this.#kubeletOf(machine), tellTimeoutMs, 'shutDown', { graces })
-    if (!begun.ok) throw new Error(`the kubelet of ${machine} does not answer: \`kabuki chaos kill ${machine}\` turns it off at once`)
-    this.#leaving.add(machine)
+  shutdownRefusal(machine: string): string | undefined {
+    const { where } = this.#cluster.runtime
+    const kubelet = kubeletOf(machine)
+    return this.#chaos.isHeld(kubelet) || this.#chaos.isPaused(kubelet) || where.of(kubelet)?.paused === true ? silence(machine) : undefined
+  }
+
+  /** Pods end first, by their priority; then the machine goes off. Returns what was done, in words. */
+  async shutDown(machine: string, how: ShutdownHow, id: string): Promise<string> {
+    const { runtime } = this.#cluster
+    const { graces, forMs } = how
+    const begun = await runtime.call(kubeletOf(machine), tellTimeoutMs, 'shutDown', { graces })
+    if (!begun.ok) throw new Error(silence(machine))
+    this.#leaving.set(machine, id)
     const seconds = graces.reduce((sum, grace) => sum + grace.seconds, 0)
-    void this.#turnOff(machine, graces, runtime.clock.nowMs() + seconds * 1000 + marginMs, forMs)
+    void this.#turnOff(machine, how, runtime.clock.nowMs() + seconds * 1000 + marginMs, id)
     const back = forMs === undefined ? `until \`kabuki chaos resume ${machine}\`` : `for ${formatDuration(forMs)}`
     return `shutting down ${machine}: its pods have ${seconds} s to end, then it stays down ${back}`
   }
 
-  /** Its instance ends with its disk, and the cloud does not know it any more. */
-  async terminate(machine: string): Promise<string> {
-    const { chaos, runtime, instanceOf } = this.#options
-    this.#kubeletOf(machine)
-    const children = instanceOf(machine)
-    if (children === undefined) throw new Error(`no cloud runs ${machine}: start the cluster with --zones`)
-    await chaos.kill(machine, { stayDown: true })
-    for (const { address } of children) await runtime.call(supervisorOf(machine), tellTimeoutMs, 'drop', { address })
-    runtime.wipe(machine)
-    this.#gone.add(machine)
-    return `terminated ${machine}: its node is deleted once it counts as NotReady; \`kabuki chaos resume ${machine}\` starts a new instance`
+  terminationRefusal(machine: string): string | undefined {
+    const isInCloud = this.#cluster.plan.machines.some(({ name, zone }) => name === machine && zone !== undefined)
+    return isInCloud ? undefined : `no cloud runs ${machine}: start the cluster with --zones`
   }
 
-  isNode(machine: string): boolean {
-    return this.#options.kubeletOf(machine) !== undefined
+  /** Its instance ends with its disk, and the cloud does not know it any more. */
+  async terminate(machine: string, forMs: number | undefined, id: string): Promise<string> {
+    const { runtime } = this.#cluster
+    this.#leaving.delete(machine)
+    await this.#chaos.kill(machine, { stayDown: true }, id)
+    for (const { address } of this.#instanceOf(machine)) await runtime.call(supervisorOf(machine), tellTimeoutMs, 'drop', { address })
+    runtime.wipe(machine)
+    this.#gone.set(machine, id)
+    const next =
+      forMs === undefined ? `\`kabuki chaos resume ${machine}\` starts a new instance` : `a new instance starts in ${formatDuration(forMs)}`
+    return `terminated ${machine}: its node is deleted once it counts as NotReady; ${next}`
   }
 
   isGone(machine: string): boolean {
     return this.#gone.has(machine)
   }
 
-  /** Undefined: of all machines. */
-  async heal(machine: string | undefined): Promise<void> {
-    const machines = machine === undefined ? [...this.#exhausted.keys()] : [machine]
-    for (const one of machines) for (const name of [...(this.#exhausted.get(one)?.keys() ?? [])]) await this.#relieveOf(one, name)
+  holds(id: string): boolean {
+    return this.#heldBy(id).length > 0
+  }
+
+  async release(id: string): Promise<void> {
+    await Promise.all(this.#heldBy(id).map(machine => this.resume(machine)))
   }
 
   /** A machine that is being shut down stays on after all; one that is gone has another in its place. */
   async resume(machine: string): Promise<void> {
+    const { runtime } = this.#cluster
+    if (this.#leaving.delete(machine)) await runtime.call(kubeletOf(machine), tellTimeoutMs, 'shutDown', { graces: undefined })
     if (this.#gone.delete(machine))
-      for (const child of this.#options.instanceOf(machine) ?? [])
-        await this.#options.runtime.call(supervisorOf(machine), tellTimeoutMs, 'add', child)
-    const kubelet = this.#options.kubeletOf(machine)
-    if (this.#leaving.delete(machine) && kubelet !== undefined)
-      await this.#options.runtime.call(kubelet, tellTimeoutMs, 'shutDown', { graces: undefined })
+      for (const child of this.#instanceOf(machine)) await runtime.call(supervisorOf(machine), tellTimeoutMs, 'add', child)
   }
 
   /** All that are being shut down stay on. */
   async resumeAll(): Promise<void> {
-    for (const machine of [...this.#leaving]) await this.resume(machine)
+    await Promise.all([...this.#leaving.keys()].map(machine => this.resume(machine)))
   }
 
   stop(): void {
@@ -124,36 +117,32 @@ export class NodeFaults {
     this.#leaving.clear()
   }
 
-  async #relieveOf(machine: string, name: StarvedResource): Promise<void> {
-    const names = this.#exhausted.get(machine)
-    if (names?.delete(name) !== true) return
-    await this.#tell(machine)
-    if (names.size === 0) this.#exhausted.delete(machine)
-    if (this.#exhausted.size > 0) return
-    clearInterval(this.#timer)
-    this.#timer = undefined
+  #heldBy(id: string): string[] {
+    return [...this.#leaving, ...this.#gone].flatMap(([machine, its]) => (its === id ? [machine] : []))
   }
 
-  async #tell(machine: string): Promise<void> {
-    const resources = [...(this.#exhausted.get(machine)?.keys() ?? [])]
-    await this.#options.runtime.call(this.#kubeletOf(machine), tellTimeoutMs, 'exhaust', { resources })
+  #instanceOf(machine: string): readonly ChildSpec[] {
+    return this.#cluster.plan.machines.find(({ name }) => name === machine)?.children ?? []
   }
 
-  async #turnOff(machine: string, graces: readonly ShutdownGrace[], untilMs: number, forMs: number | undefined): Promise<void> {
-    const { runtime, chaos } = this.#options
-    while (this.#leaving.has(machine)) {
-      const ended = await runtime.call(this.#kubeletOf(machine), tellTimeoutMs, 'shutDown', { graces })
+  /** A kubelet that is paused hears it when it goes on: nobody waits long for that. */
+  async #tell(machines: readonly string[]): Promise<void> {
+    const { runtime } = this.#cluster
+    await Promise.all(
+      machines.map(machine => runtime.call(kubeletOf(machine), tellMs, 'exhaust', { resources: this.#exhausted[machine] ?? [] }))
+    )
+  }
+
+  async #turnOff(machine: string, { graces, forMs }: ShutdownHow, untilMs: number, id: string): Promise<void> {
+    const { runtime } = this.#cluster
+    const isLeaving = (): boolean => this.#leaving.get(machine) === id
+    while (isLeaving()) {
+      const ended = await runtime.call(kubeletOf(machine), tellTimeoutMs, 'shutDown', { graces })
       const isDue = (ended.ok && ended.value) || runtime.clock.nowMs() > untilMs
       // A node in a thread that is paused goes off when that goes on.
-      const off = (): Promise<unknown> => chaos.kill(machine, forMs === undefined ? { stayDown: true } : { forMs })
-      if (isDue && this.#leaving.delete(machine)) await off().catch(() => this.#leaving.add(machine))
+      const off = (): Promise<unknown> => this.#chaos.kill(machine, forMs === undefined ? { stayDown: true } : { forMs }, id)
+      if (isDue && isLeaving() && this.#leaving.delete(machine)) await off().catch(() => this.#leaving.set(machine, id))
       await sleep(lookMs, undefined, { ref: false })
     }
-  }
-
-  #kubeletOf(machine: string): Ref<KubeletProtocol> {
-    const kubelet = this.#options.kubeletOf(machine)
-    if (kubelet === undefined) throw new Error(`${machine} is no node: \`kubectl get nodes\` lists them`)
-    return kubelet
   }
 }

@@ -5,12 +5,14 @@ import type { Part, Runtime } from '../../runtime/threads/index.js'
 
 export interface Cast {
   readonly runtime: Runtime
-  /** Those that there are at first: the store adds others. */
+  /** Those that are planned now: the store adds others. */
   readonly machines: readonly string[]
   /** The supervisor of a machine. */
   readonly supervisorOf: (machine: string) => string
-  /** What supervisors are to keep alive at first. */
+  /** What is planned for supervisors to keep alive. */
   readonly components: readonly Omit<Part, 'parent'>[]
+  /** Is called when a fault has ended by its time. */
+  readonly released?: () => void
 }
 
 export interface Target {
@@ -31,17 +33,16 @@ const someMax = 12
 export class Targets {
   readonly #cast: Cast
   readonly #lasting = new Map<string, Part>() // They have the same address in each life, as containers have not.
+  readonly #everPlanned = new Set<string>()
 
   constructor(cast: Cast) {
     this.#cast = cast
-    for (const { address, actor, thread } of cast.components)
-      this.#lasting.set(address, { address, actor, thread, parent: cast.supervisorOf(machineOf(address)) })
   }
 
   /** Throws if there is none. */
   named(name: string): Target {
     const { runtime } = this.#cast
-    const all = this.#parts()
+    const all = this.parts()
     const running = (parts: readonly Part[]): Part[] => parts.filter(({ address }) => runtime.where.of(address) !== undefined)
     const target = (kind: Target['kind'], parts: readonly Part[], isWhole: (thread: string) => boolean): Target => ({
       kind,
@@ -53,7 +54,7 @@ export class Targets {
     })
     const on = (matches: (part: Part) => boolean): Part[] => all.filter(matches)
     const own = on(({ address }) => machineOf(address) === name)
-    if (this.#machines().includes(name)) return target('machine', own, thread => machineOf(thread) === name)
+    if (this.machines().includes(name)) return target('machine', own, thread => machineOf(thread) === name)
     const within = on(({ thread }) => thread === name)
     if (within.length > 0) return target('thread', within, () => true)
     // A manager that hangs has no controllers that go on.
@@ -68,8 +69,8 @@ export class Targets {
 
   /** `from>to`, both ways, between two machines or between one and all others. Throws if one of them is none. */
   ways(a: string, b: string | undefined): string[] {
-    this.#parts()
-    const machines = this.#machines()
+    this.parts()
+    const machines = this.machines()
     for (const name of [a, b]) {
       if (name !== undefined && !machines.includes(name))
         throw new Error(`there is no machine ${JSON.stringify(name)}: ${someOf(machines)}`)
@@ -78,13 +79,25 @@ export class Targets {
     return others.flatMap(other => [`${a}>${other}`, `${other}>${a}`])
   }
 
-  #parts(): Part[] {
-    const running = this.#cast.runtime.where.parts
+  /** Controllers, which can be named before they have started. */
+  expect(parts: readonly Part[]): void {
+    for (const part of parts) this.#lasting.set(part.address, part)
+  }
+
+  /** All that runs, and all that is meant to. */
+  parts(): Part[] {
+    const { runtime, components, supervisorOf } = this.#cast
+    const planned = new Set(components.map(({ address }) => address))
+    for (const address of planned) this.#everPlanned.add(address)
+    for (const { address, actor, thread } of components)
+      if (!this.#lasting.has(address)) this.#lasting.set(address, { address, actor, thread, parent: supervisorOf(machineOf(address)) })
+    const running = runtime.where.parts
     for (const part of running) if (this.isComponent(part) || part.actor === 'controller') this.#lasting.set(part.address, part)
+    for (const address of this.#everPlanned) if (!planned.has(address)) this.#lasting.delete(address) // Its node was removed.
     return [...this.#lasting.values(), ...running.filter(({ address }) => !this.#lasting.has(address))]
   }
 
-  #machines(): string[] {
+  machines(): string[] {
     return [...new Set([...this.#cast.machines, ...[...this.#lasting.keys()].map(machineOf)])].filter(name => name !== 'root')
   }
 }

@@ -16,6 +16,7 @@ export interface ClusterStatus {
   readonly threads: readonly ThreadLine[]
   readonly actors: readonly ActorLine[]
   readonly leaders: Readonly<Record<string, string>> // Elected component -> the address of its leader.
+  readonly faults?: readonly FaultLine[] // Those in force. Absent: the cluster was started by an earlier release.
   readonly cuts: readonly string[] // `from>to`
   readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
 }
@@ -35,6 +36,15 @@ export interface Problem {
   readonly detail?: string
   /** What `kabuki chaos resume` has to be given to end it. */
   readonly resume?: string
+}
+
+export interface FaultLine {
+  readonly id: string
+  /** As the words of its command. */
+  readonly text: string
+  /** What was hit. */
+  readonly targets: readonly string[]
+  readonly untilMs?: number
 }
 
 export interface MachineStatus {

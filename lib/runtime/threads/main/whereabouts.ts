@@ -80,6 +80,10 @@ export class Whereabouts {
     return this.#silent.has(actor)
   }
 
+  hasStarted(actor: string): boolean {
+    return this.#starts.has(actor)
+  }
+
   restartsOf(actor: string): number {
     return Math.max(0, (this.#starts.get(actor) ?? 0) - 1)
   }

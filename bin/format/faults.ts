@@ -1,0 +1,60 @@
+// Faults: what `kabuki chaos list` shows: the targets of a cluster, and the faults in force.
+
+import { type FaultList, type FaultRecord, hitsInWords, namesOf, type PartInfo, type Topology } from '../../lib/faults/index.js'
+import { machineOf } from '../../lib/runtime/actor/index.js'
+import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
+import { folded, listed } from './lines.js'
+
+const labelWidth = 13
+const shownMax = 40 // Of machines and of pods; `-o json` has all.
+
+export function renderFaults({ faults, ended }: FaultList, topology: Topology, nowMs: number, width = 80): string {
+  const block = (label: string, lines: readonly string[]): string[] =>
+    lines.map((line, at) => (at === 0 ? label : '').padEnd(labelWidth) + line)
+  const linesOf = (record: FaultRecord): string[] => faultLines(record, nowMs, width - labelWidth)
+  const unfired = ended.filter(({ hits }) => hits === 0)
+  return [
+    ...targetLines(topology).flatMap(([label, words]) => (words.length === 0 ? [] : [listed(label.padEnd(labelWidth), words, width)])),
+    '',
+    ...block('in force', faults.length === 0 ? ['nothing'] : faults.flatMap(linesOf)),
+    ...block('ended', unfired.flatMap(linesOf))
+  ].join('\n')
+}
+
+const some = (words: readonly string[]): readonly string[] =>
+  words.length <= shownMax ? words : [...words.slice(0, shownMax), `and ${words.length - shownMax} more (-o json)`]
+
+function targetLines({ machines, parts, pods, podsProblem }: Topology): (readonly [label: string, words: readonly string[]])[] {
+  const own = parts.filter(({ address }) => machineOf(address) !== 'root')
+  const rolesOf = (its: readonly PartInfo[]): string[] => [...new Set(its.map(({ role }) => role))]
+  const components = own.filter(({ manager, role }) => manager === undefined && role !== 'container')
+  const podNames = pods.map(({ namespace, name }) => `pod/${namespace === 'default' ? '' : `${namespace}/`}${name}`)
+  return [
+    ['machines', some(machines.map(({ name }) => name))],
+    ['zones', [...new Set(machines.flatMap(({ zone }) => (zone === undefined ? [] : [`zone/${zone}`])))]],
+    ['roles', rolesOf(components).flatMap(role => roleWords(components.filter(part => part.role === role)))],
+    ['controllers', rolesOf(own.filter(({ manager }) => manager !== undefined)).sort()],
+    ['pods', podsProblem === undefined ? some(podNames) : ['not known: no apiserver lists them']]
+  ]
+}
+
+/** The names that are accepted as they stand, each with where it leads now. */
+function roleWords(parts: readonly PartInfo[]): string[] {
+  const { role, address, leads } = parts[0] as PartInfo
+  if (parts.length === 1) return [`${role} (${machineOf(address)})`]
+  if (leads === undefined) return [`'*/${role}' (${parts.length})`]
+  const leader = parts.find(part => part.leads === true)
+  return [`${role}:leader (${leader === undefined ? 'none' : machineOf(leader.address)})`, `${role}:follower`]
+}
+
+function faultLines({ id, text, targets, fault, untilMs, endedMs, hits, held = 0 }: FaultRecord, nowMs: number, width: number): string[] {
+  const isSaid = targets.every(target => fault.targets.includes(target))
+  const notes = [
+    ...(isSaid ? [] : [`hit ${namesOf(targets)}`]),
+    ...(hits === undefined ? [] : [hitsInWords(hits)]),
+    ...(held === 0 ? [] : [`holds ${held}`]),
+    ...(untilMs === undefined || endedMs !== undefined ? [] : [`ends in ${formatDuration(Math.max(0, untilMs - nowMs))}`])
+  ]
+  const [first = '', ...rest] = folded(printableLine([`${id}: ${text}`, ...notes].join('; ')), width - 2).split('\n')
+  return [first, ...rest.map(line => `  ${line}`)]
+}

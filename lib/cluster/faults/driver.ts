@@ -1,0 +1,81 @@
+// FaultDriver: runs the injector of lib/faults against a cluster on threads. It lives in the main thread, so it works whatever is broken.
+// A cluster loads it when it is first asked about faults.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  type Aimed,
+  type FaultList,
+  type Injected,
+  Injector,
+  kindOf,
+  NobodyLeads,
+  readFault,
+  type Steps,
+  type Topology,
+  type Wanted
+} from '../../faults/index.js'
+import type { Cluster } from '../cluster.js'
+import { ThreadsHost } from './host.js'
+
+/** So long a fault on a leader waits for an election. */
+const electionMsMax = 5_000
+const lookMs = 20
+
+export class FaultDriver {
+  readonly injector: Injector
+  readonly host: ThreadsHost
+  readonly #latest = new Map<string, Promise<unknown>>() // By action.
+
+  constructor(cluster: Cluster) {
+    this.host = new ThreadsHost(cluster, { run, released: () => this.injector.review() })
+    this.injector = new Injector(this.host)
+    this.injector.listen(({ type, record }) => {
+      if (type === 'began') cluster.actions.add(cluster, record, kindOf(record.fault).mends !== true)
+    })
+  }
+
+  /** Rejects with a FaultError if it is refused. */
+  async inject(value: unknown): Promise<Injected> {
+    const fault = readFault(value)
+    const inject = (): Promise<Injected> => onceLed(() => this.injector.inject(fault))
+    if (kindOf(fault).refusal === undefined) return inject()
+    // Two at a time would both be judged by a cluster that neither has broken yet.
+    const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)
+    this.#latest.set(fault.action, turn)
+    return turn
+  }
+
+  /** Refuses a fault as `inject` would, and does nothing. */
+  aim(value: unknown): Promise<Aimed> {
+    return onceLed(() => this.injector.aim(value))
+  }
+
+  list(): Promise<FaultList> {
+    return run(this.injector.list())
+  }
+
+  topology(wanted: Wanted): Promise<Topology> {
+    return this.host.topology(wanted)
+  }
+}
+
+async function onceLed<T>(steps: () => Steps<T>): Promise<T> {
+  for (const untilMs = performance.now() + electionMsMax; ; await sleep(lookMs)) {
+    try {
+      return await run(steps())
+    } catch (error) {
+      if (!(error instanceof NobodyLeads) || performance.now() > untilMs) throw error
+    }
+  }
+}
+
+/** All answers of a step are waited for, also after one has failed: what is undone then must not be under way still. */
+async function run<T>(steps: Steps<T>): Promise<T> {
+  let step = steps.next()
+  while (step.done !== true) {
+    const answers = await Promise.allSettled(step.value)
+    const failed = answers.find(answer => answer.status === 'rejected')
+    step = failed === undefined ? steps.next(await Promise.all(step.value)) : steps.throw(failed.reason)
+  }
+  return step.value
+}

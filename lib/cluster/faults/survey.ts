@@ -1,0 +1,138 @@
+// Survey: finds the topology of a cluster on threads. The main thread knows machines and parts; only pods and labels need the API.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ControllerManagerProtocol } from '../../../actors/roster.js'
+import { type PartInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
+import type { ApiRef } from '../../kubernetes/client/index.js'
+import { machineOf, type Ref } from '../../runtime/actor/index.js'
+import type { Part } from '../../runtime/threads/index.js'
+import type { Cluster } from '../cluster.js'
+import type { Chaos } from './chaos.js'
+import type { Targets } from './targets.js'
+
+interface Node {
+  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
+}
+
+const managerActor = 'controller-manager'
+const elected = ['store', 'scheduler', managerActor]
+const zoneLabel = 'topology.kubernetes.io/zone'
+const askMs = 1_000
+const listMs = 3_000
+const lookMs = 5
+const decoder = new TextDecoder()
+
+export class Survey {
+  readonly #cluster: Cluster
+  readonly #chaos: Chaos
+  readonly #targets: Targets
+  readonly #isGone: (machine: string) => boolean
+  readonly #asked = new Set<string>() // The managers that have named their controllers.
+
+  constructor(cluster: Cluster, chaos: Chaos, isGone: (machine: string) => boolean) {
+    this.#cluster = cluster
+    this.#chaos = chaos
+    this.#targets = chaos.targets
+    this.#isGone = isGone
+  }
+
+  async topology(wanted: Wanted): Promise<Topology> {
+    const [pods, nodes] = await Promise.all([
+      wanted.pods ? this.#list('pods') : [],
+      wanted.zones === true ? this.#list('nodes') : [],
+      this.#learnControllers()
+    ])
+    const parts = this.#parts()
+    const kubelets = new Set(parts.filter(({ role }) => role === 'kubelet').map(({ address }) => machineOf(address)))
+    // The plan knows the zones also while the API is down.
+    const zones = new Map(this.#cluster.plan.machines.map(({ name, zone }) => [name, zone]))
+    for (const { metadata } of typeof nodes === 'string' ? [] : (nodes as Node[]))
+      zones.set(metadata.name, metadata.labels?.[zoneLabel] ?? zones.get(metadata.name))
+    const machines = this.#targets.machines().map(name => {
+      const zone = zones.get(name)
+      return { name, isNode: kubelets.has(name), ...(zone !== undefined && { zone }), ...(this.#isGone(name) && { isGone: true }) }
+    })
+    return typeof pods === 'string' ? { machines, parts, pods: [], podsProblem: pods } : { machines, parts, pods: pods.map(podInfoOf) }
+  }
+
+  /** Whether it is a controller that nothing has needed yet, under a manager that can start it. */
+  canWake(address: string): boolean {
+    const { runtime } = this.#cluster
+    const manager = `${machineOf(address)}/${managerActor}`
+    const facts = runtime.facts.of(manager)
+    if (!this.#asked.has(manager) || facts?.leader !== true || runtime.where.of(address) !== undefined) return false
+    return (
+      !String(facts.down).split(' ').includes(address) &&
+      this.#targets.parts().some(part => part.address === address && part.parent === manager)
+    )
+  }
+
+  /** Starts such a controller. */
+  async wake(address: string): Promise<void> {
+    if (!this.canWake(address)) return
+    const { runtime } = this.#cluster
+    await runtime.call(`${machineOf(address)}/${managerActor}` as Ref<ControllerManagerProtocol>, askMs, 'need', { address })
+    for (const untilMs = performance.now() + askMs; runtime.where.of(address) === undefined && performance.now() < untilMs; )
+      await sleep(lookMs)
+  }
+
+  /** Their names are asked for: to load their code would cost this thread megabytes. */
+  async #learnControllers(): Promise<void> {
+    const { runtime, plan } = this.#cluster
+    const managers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
+    const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#stateOf(address) === 'running')
+    const learn = async ({ address: parent, thread }: Omit<Part, 'parent'>): Promise<void> => {
+      const answer = await runtime.call(parent as Ref<ControllerManagerProtocol>, askMs, 'controllers')
+      if (!answer.ok) return
+      this.#asked.add(parent)
+      this.#targets.expect(answer.value.map(address => ({ address, actor: 'controller', thread, parent })))
+    }
+    await Promise.all(unknown.map(learn))
+  }
+
+  #parts(): PartInfo[] {
+    const { facts } = this.#cluster.runtime
+    const all = this.#targets.parts()
+    const leaders = new Set(elected.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
+    return all.map(({ address, actor, thread, parent }) => {
+      const part = { address, role: actor, thread, state: this.#stateOf(address) }
+      if (actor === 'controller')
+        return { ...part, role: address.slice(address.indexOf('/') + 1), manager: parent, leads: leaders.has(parent) }
+      const standing = actor === 'store' ? facts.of(address)?.role : undefined
+      return { ...part, ...(elected.includes(actor) && { leads: leaders.has(address) }), ...(typeof standing === 'string' && { standing }) }
+    })
+  }
+
+  /** One that is paused or cut off may still think that it leads. */
+  #leaderOf(parts: readonly Part[]): string | undefined {
+    const { facts } = this.#cluster.runtime
+    const claims = parts.flatMap(({ address }) => {
+      const { role, leader, term = 0 } = facts.of(address) ?? {}
+      const state = this.#stateOf(address)
+      const isClaimed = (role === 'leader' || leader === true) && state !== 'down'
+      return isClaimed ? [{ address, rank: Number(term) * 2 + (state === 'running' ? 1 : 0) }] : []
+    })
+    return claims.sort((a, b) => b.rank - a.rank)[0]?.address
+  }
+
+  #stateOf(address: string): PartInfo['state'] {
+    const { where } = this.#cluster.runtime
+    if (where.threadOf(address) !== undefined)
+      return this.#chaos.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
+    return this.#chaos.isHeld(address) || where.hasStarted(address) ? 'down' : 'not started'
+  }
+
+  /** From a watch cache, which needs no quorum; or why not. */
+  async #list(resource: string): Promise<unknown[] | string> {
+    const { runtime, plan } = this.#cluster
+    const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
+    for (const { address } of servers.filter(({ address }) => this.#stateOf(address) === 'running')) {
+      const answer = await runtime.call(address as ApiRef, listMs, 'request', {
+        method: 'GET',
+        path: `/api/v1/${resource}?resourceVersion=0`
+      })
+      if (answer.ok && answer.value.status === 200) return (JSON.parse(decoder.decode(answer.value.body)) as { items: unknown[] }).items
+    }
+    return 'no apiserver lists them: `kabuki status` says what is wrong'
+  }
+}

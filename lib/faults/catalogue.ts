@@ -1,0 +1,44 @@
+// Catalogue: every fault there is. Commands, library, page, files and both hosts read it, so a new fault is one file in kinds/ and one line here.
+
+import type { FaultBase } from './fault.js'
+import type { FaultKind } from './kind.js'
+import { cut } from './kinds/cut.js'
+import { exhaust } from './kinds/exhaust.js'
+import { heal } from './kinds/heal.js'
+import { kill } from './kinds/kill.js'
+import { pause } from './kinds/pause.js'
+import { resume } from './kinds/resume.js'
+import { shutdown } from './kinds/shutdown.js'
+import { slow } from './kinds/slow.js'
+import { terminate } from './kinds/terminate.js'
+
+// biome-ignore format: one line each, so that the lines of several branches merge by themselves
+const kinds = [
+  kill,
+  pause,
+  cut,
+  slow,
+  exhaust,
+  shutdown,
+  terminate,
+  resume,
+  heal
+] as const
+
+type Kind = (typeof kinds)[number]
+type OptionsIn<K> = K extends FaultKind<string, infer Options> ? Options : never
+type AllOf<Union> = (Union extends unknown ? (one: Union) => void : never) extends (all: infer All) => void ? All : never
+
+export type FaultName = Kind['name']
+
+/** The options of the fault of that name. */
+export type OptionsOf<Name extends FaultName> = Partial<OptionsIn<Extract<Kind, { readonly name: Name }>>>
+
+/** One fault, as plain JSON. It has only the options that its `action` declares. */
+export type Fault = Omit<FaultBase, 'action'> & { readonly action: FaultName } & Partial<AllOf<OptionsIn<Kind>>>
+
+export const catalogue = kinds as readonly FaultKind<FaultName>[]
+
+export const kindNamed = (name: unknown): FaultKind<FaultName> | undefined => catalogue.find(kind => kind.name === name)
+
+export const kindOf = ({ action }: Pick<Fault, 'action'>): FaultKind<FaultName> => kindNamed(action) as FaultKind<FaultName>

@@ -1,0 +1,20 @@
+// formatFault: a fault as the words of its command, and as a sentence.
+
+import { type Fault, kindOf } from './catalogue.js'
+import { optionsOf } from './form.js'
+import { formatOption } from './options.js'
+
+const word = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`)
+
+/** What follows `kabuki chaos`: `cut worker-1 --one-way --for 10s`. */
+export function formatFault(fault: Fault): string {
+  const flags = Object.entries(optionsOf(kindOf(fault))).flatMap(([field, option]) => {
+    const value = (fault as Readonly<Record<string, unknown>>)[field]
+    if (value === undefined || value === false) return []
+    return option.type === 'flag' ? [`--${option.flag}`] : [`--${option.flag}`, formatOption(option, value)]
+  })
+  return [fault.action, ...fault.targets, ...flags].map(word).join(' ')
+}
+
+/** To somebody who did it: `You kill worker-1`. */
+export const sentenceOf = (fault: Fault): string => kindOf(fault).sentence(fault)

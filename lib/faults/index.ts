@@ -1,0 +1,16 @@
+// faults: one value for a fault, the catalogue of all faults, targets as people say them, and what injects a fault into any host. Pure.
+
+export { catalogue, type Fault, type FaultName, kindNamed, kindOf, type OptionsOf } from './catalogue.js'
+export { type Conditions, noConditions } from './conditions.js'
+export { type FaultBase, FaultError, type FieldPath, NobodyLeads } from './fault.js'
+export { optionsOf, type Slot, slotsOf } from './form.js'
+export { formatFault, sentenceOf } from './format-fault.js'
+export type { Act, FaultHost, Hits } from './host.js'
+export { type FaultEvent, type Injected, Injector } from './injector.js'
+export type { Aimed, FaultKind, Hit, Takes } from './kind.js'
+export { camelCase, defaultOf, type FaultOption, formatOption, readOption } from './options.js'
+export { readFault } from './read-fault.js'
+export { type FaultList, type FaultRecord, hitsInWords } from './record.js'
+export type { Answer, Later, Steps } from './steps.js'
+export { type MachineInfo, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from './targets/topology.js'
+export { namesOf } from './words.js'

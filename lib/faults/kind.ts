@@ -1,0 +1,81 @@
+// Kind: one entry of the catalogue. It declares a fault and says what the fault comes to, as data: the hosts do the rest.
+
+import type { Conditions } from './conditions.js'
+import type { FaultBase } from './fault.js'
+import type { Act } from './host.js'
+import type { FaultOption } from './options.js'
+import type { PodInfo, Topology } from './targets/topology.js'
+
+/** What the targets of a fault are, and so which lists of its `Hit` are filled. */
+export type Takes =
+  | 'part' // Machines, threads and actors.
+  | 'part or pod'
+  | 'part or nothing'
+  | 'machine' // A part stands for its machine.
+  | 'node' // Machines with a kubelet.
+  | 'link' // One or two groups of machines. The option `oneWay` leaves out the ways back.
+  | 'pod'
+  | 'future pod' // No pod needs to match yet.
+
+export interface FaultKind<Name extends string = string, Options = object> {
+  /** The fault's `action`, and its command. */
+  readonly name: Name
+  readonly summary: string
+  readonly takes: Takes
+  /** One more element of `targets`, which is one of these words. */
+  readonly word?: { readonly name: string; readonly choices: readonly string[] }
+  readonly options: { readonly [Field in keyof Options]-?: FaultOption }
+  /** It ends faults and is none: it needs no target, and takes no time. */
+  readonly mends?: true
+  /** The host counts how often it fires. */
+  readonly counts?: true
+  /** Throws a FaultError about options that do not go together. */
+  check?(fault: FaultBase & Options): void
+  /** Why it cannot have its effect in this cluster. */
+  refusal?(aimed: Aimed<Options>, topology: Topology): string | undefined
+  /** Adds its share to the conditions. The faults in force are asked in turn, the oldest first. */
+  impose?(conditions: Conditions, aimed: Aimed<Options>): void
+  /** Whether its conditions are in force; default: if it has any. A fault is also in force while the host holds something for it. */
+  lasts?(aimed: Aimed<Options>): boolean
+  /** After how long it is ended; default: `forMs`. */
+  endsAfterMs?(fault: FaultBase & Options): number | undefined
+  acts?(aimed: Aimed<Options>): readonly Act[]
+  /** A later fault of the same name and aspect takes what it hits from the earlier ones. */
+  aspect?(fault: FaultBase & Options, id: string): string
+  /** What was done, for the command. `said` has the host's answers to the acts, which are the default. */
+  done?(aimed: Aimed<Options>, said: readonly string[]): string
+  /** For the page: `You cut worker-1 off from all others`. */
+  sentence(fault: FaultBase & Options): string
+}
+
+export interface Aimed<Options = object> {
+  readonly id: string
+  readonly fault: FaultBase & Options
+  readonly hit: Hit
+}
+
+/** What the targets came to when the fault began. */
+export interface Hit {
+  readonly parts: readonly NamedPart[]
+  readonly machines: readonly string[]
+  /** `from>to` */
+  readonly ways: readonly string[]
+  /** The machines at the two ends of a link. The second list is empty for all others. */
+  readonly sides: readonly [readonly string[], readonly string[]]
+  readonly pods: readonly PodInfo[]
+  /** The pods for conditions, which also hit those that come later: a selector stays one, while globs and picks become names. */
+  readonly selections: readonly PodSelection[]
+}
+
+export interface NamedPart {
+  readonly kind: 'machine' | 'thread' | 'actor'
+  readonly name: string
+}
+
+export interface PodSelection {
+  readonly namespace: string
+  readonly name?: string
+  readonly selector?: string
+}
+
+export const noHit: Hit = { parts: [], machines: [], ways: [], sides: [[], []], pods: [], selections: [] }

@@ -1,0 +1,24 @@
+// cut: nothing passes between machines, and nobody is told, as when a cable is cut.
+
+import type { FaultKind } from '../kind.js'
+import { between, forOf, sidesOf } from '../words.js'
+import { oneWay } from './link-options.js'
+
+export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
+  name: 'cut',
+  summary: 'cut the links between machines, or between groups of them',
+  takes: 'link',
+  options: { oneWay },
+  impose({ links }, { hit }) {
+    for (const way of hit.ways) links[way] = { ...links[way], cut: true }
+  },
+  done({ fault, hit }) {
+    const [one, other] = sidesOf(hit)
+    return `${fault.oneWay === true ? `cut the way from ${one} to ${other}` : `cut ${one} off from ${other}`}${forOf(fault)}`
+  },
+  sentence(fault) {
+    const [one, other] = fault.targets
+    if (fault.oneWay === true) return `You cut the way from ${one} to ${other ?? 'all others'}`
+    return other === undefined ? `You cut ${one} off from all others` : `You cut the link between ${between(fault)}`
+  }
+}

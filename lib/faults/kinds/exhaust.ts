@@ -1,0 +1,25 @@
+// exhaust: something else on a node takes what is left of a resource, and its kubelet has to deal with that.
+
+import type { StarvedResource } from '../../kubernetes/kubelet/index.js'
+import type { FaultKind } from '../kind.js'
+import { linesOf, untilOf } from '../words.js'
+
+export const exhaust: FaultKind<'exhaust'> = {
+  name: 'exhaust',
+  summary: 'use up a resource of a node, so that its kubelet evicts pods',
+  takes: 'node',
+  word: { name: 'resource', choices: ['memory', 'disk', 'pids'] satisfies StarvedResource[] },
+  options: {},
+  aspect: ({ targets }) => targets[1] as string,
+  impose({ exhausted }, { fault, hit }) {
+    for (const machine of hit.machines) exhausted[machine] = [...(exhausted[machine] ?? []), fault.targets[1] as StarvedResource]
+  },
+  done(aimed) {
+    const lines = aimed.hit.machines.map(machine => {
+      const until = untilOf({ ...aimed, id: machine })
+      return `${machine} is short of ${aimed.fault.targets[1]} ${until}; \`kubectl describe node ${machine}\` shows what its kubelet does`
+    })
+    return linesOf(lines)
+  },
+  sentence: ({ targets: [machine, resource] }) => `You take the last ${resource} of ${machine}`
+}

@@ -1,0 +1,21 @@
+// heal: ends conditions, one fault by its id, or everything (mending.ts).
+
+import { FaultError } from '../fault.js'
+import type { FaultKind } from '../kind.js'
+import { between } from '../words.js'
+
+export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
+  name: 'heal',
+  summary: 'end faults; what is down or paused only by its id, or with --all',
+  takes: 'link',
+  mends: true,
+  options: { all: { type: 'flag', flag: 'all', help: 'end every fault: also start what is down, and let go on what is paused' } },
+  check({ all, targets }) {
+    if (all === true && targets.length > 0) throw new FaultError('heal takes a target or --all, not both', ['all'])
+  },
+  sentence(fault) {
+    const [target] = fault.targets
+    if (target === undefined) return 'You heal everything'
+    return target.includes('/') ? `You heal ${target}` : `You heal the link between ${between(fault)}`
+  }
+}

@@ -1,0 +1,47 @@
+// shutdown: a node ends its pods by their priority, and then goes off.
+
+import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
+import { parseDuration } from '../../runtime/std/index.js'
+import type { FaultKind } from '../kind.js'
+import { expected } from '../options.js'
+
+/** As upstream's documentation has it: 30 s, of which 10 are for critical pods. */
+const gracesDefault: readonly ShutdownGrace[] = [
+  { priority: 0, seconds: 20 },
+  { priority: 2_000_000_000, seconds: 10 }
+]
+const gracesMax = 64
+const secondsMax = 86_400
+
+export const shutdown: FaultKind<'shutdown', { readonly graces?: readonly ShutdownGrace[] }> = {
+  name: 'shutdown',
+  summary: 'shut a node down gracefully: its pods end first, by priority',
+  takes: 'node',
+  options: {
+    graces: {
+      type: 'other',
+      flag: 'grace',
+      placeholder: 'times',
+      help: 'how long pods have to end, from which priority on; default: 0=20s,2000000000=10s',
+      read: readGraces,
+      format: (graces: readonly ShutdownGrace[]) => graces.map(({ priority, seconds }) => `${priority}=${seconds}s`).join(',')
+    }
+  },
+  endsAfterMs: () => undefined, // The host counts from when the machine is off.
+  acts: ({ fault: { graces = gracesDefault, forMs }, hit }) => hit.machines.map(machine => ({ act: 'shutdown', machine, graces, forMs })),
+  sentence: ({ targets: [machine] }) => `You shut ${machine} down`
+}
+
+/** `0=20s,2000000000=10s`, or the list itself. */
+function readGraces(value: unknown): readonly ShutdownGrace[] {
+  const list: unknown = typeof value === 'string' ? value.split(',').map(graceOf) : value
+  const isGrace = ({ priority, seconds, ...more }: ShutdownGrace): boolean =>
+    Number.isInteger(priority) && typeof seconds === 'number' && seconds >= 0 && seconds <= secondsMax && Object.keys(more).length === 0
+  if (Array.isArray(list) && list.length > 0 && list.length <= gracesMax && list.every(one => isGrace(one ?? {}))) return list
+  return expected('priorities with durations such as 0=20s,1000000=1m')
+}
+
+function graceOf(text: string): ShutdownGrace {
+  const [, priority, time = ''] = /^(-?\d{1,10})=(.+)$/.exec(text) ?? []
+  return { priority: Number(priority), seconds: Math.ceil((parseDuration(time) ?? Number.NaN) / 1000) }
+}

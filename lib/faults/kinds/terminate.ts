@@ -1,0 +1,12 @@
+// terminate: the instance of a node is gone with its disk, and its cloud does not know it any more.
+
+import type { FaultKind } from '../kind.js'
+
+export const terminate: FaultKind<'terminate'> = {
+  name: 'terminate',
+  summary: 'end the instance of a node for good, as a cloud does (--zones); its node is deleted',
+  takes: 'node',
+  options: {},
+  acts: ({ fault: { forMs }, hit }) => hit.machines.map(machine => ({ act: 'terminate', machine, forMs })),
+  sentence: ({ targets: [machine] }) => `You terminate ${machine}`
+}

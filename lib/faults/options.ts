@@ -1,0 +1,92 @@
+// Options: the values that a fault takes beside its targets. Each is read from JSON and from the text of a command line.
+
+import { parseDuration } from '../runtime/std/index.js'
+import { FaultError } from './fault.js'
+
+export type FaultOption = {
+  /** Without its dashes: `one-way`. Files and objects write it in camel case. */
+  readonly flag: string
+  readonly help: string
+  readonly isRequired?: true
+} & (
+  | { readonly type: 'flag' }
+  | { readonly type: 'duration' | 'integer' | 'number'; readonly min: number; readonly max: number; readonly default?: number }
+  /** Above 0 and up to 1, written `0.1` or `10%`. */
+  | { readonly type: 'share'; readonly default?: number }
+  | { readonly type: 'choice'; readonly choices: readonly string[]; readonly default?: string }
+  | { readonly type: 'text' }
+  /** `read` takes text or JSON, and throws a FaultError that says what it expected. */
+  | { readonly type: 'other'; readonly placeholder: string; read(value: unknown): unknown; format?(value: never): string }
+)
+
+const dayMs = 86_400_000
+/** A timer for longer fires at once. */
+export const durationMsMax = 24 * dayMs
+export const textLengthMax = 256
+
+export const camelCase = (flag: string): string => flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
+
+export const defaultOf = (option: FaultOption): unknown => ('default' in option ? option.default : undefined)
+
+/** The value as a fault holds it. Throws a FaultError whose message completes "expected …". */
+export function readOption(option: FaultOption, value: unknown): unknown {
+  switch (option.type) {
+    case 'flag':
+      return typeof value === 'boolean' ? value : expected('true or false')
+    case 'duration':
+      return readDuration(value, option.min, option.max)
+    case 'integer':
+    case 'number': {
+      const number = numberOf(value)
+      const fits = number >= option.min && number <= option.max && (option.type === 'number' || Number.isInteger(number))
+      return fits ? number : expected(`a ${option.type === 'integer' ? 'whole ' : ''}number from ${option.min} to ${option.max}`)
+    }
+    case 'share': {
+      const share = typeof value === 'string' && value.endsWith('%') ? numberOf(value.slice(0, -1)) / 100 : numberOf(value)
+      return share > 0 && share <= 1 ? share : expected('a share above 0 and up to 100%, such as 10% or 0.1')
+    }
+    case 'choice':
+      return option.choices.find(choice => choice === value) ?? expected(`one of ${option.choices.join(', ')}`)
+    case 'text':
+      return typeof value === 'string' && value !== '' && value.length <= textLengthMax
+        ? value
+        : expected(`a text of 1 to ${textLengthMax} characters`)
+    case 'other':
+      return option.read(value)
+  }
+}
+
+/** As a command line has it. */
+export function formatOption(option: FaultOption, value: unknown): string {
+  if (option.type === 'duration') return exactDuration(value as number)
+  if (option.type === 'share') return percent(value as number)
+  return option.type === 'other' && option.format !== undefined ? option.format(value as never) : String(value)
+}
+
+export const percent = (share: number): string => `${Number((share * 100).toPrecision(12))}%`
+
+/** In the largest unit that loses nothing. */
+export function exactDuration(ms: number): string {
+  const units = [['d', dayMs] as const, ['h', 3_600_000] as const, ['m', 60_000] as const, ['s', 1_000] as const]
+  const [unit, size] = units.find(([, size]) => ms !== 0 && ms % size === 0) ?? ['ms', 1]
+  return `${ms / size}${unit}`
+}
+
+export function expected(what: string): never {
+  throw new FaultError(what)
+}
+
+const numberOf = (value: unknown): number =>
+  typeof value === 'number' ? value : typeof value === 'string' && /^-?(\d+\.?\d*|\.\d+)$/.test(value) ? Number(value) : Number.NaN
+
+function readDuration(value: unknown, minMs: number, maxMs: number): number {
+  const signed = (text: string): number => (text.startsWith('-') ? -1 : 1) * (parseDuration(text.replace(/^-/, '')) ?? Number.NaN)
+  const ms = typeof value === 'string' ? signed(value) : numberOf(value)
+  if (Number.isNaN(ms) || (ms < 0 && minMs >= 0)) expected('a duration such as 500ms, 30s, 5m or 1h30m')
+  const said = (limitMs: number): string =>
+    exactDuration(limitMs)
+      .replace(/^(-?1)d$/, '$1 day')
+      .replace(/d$/, ' days')
+  if (ms > maxMs) expected(`at most ${said(maxMs)}`)
+  return ms < minMs ? expected(`at least ${said(minMs)}`) : ms
+}

@@ -1,0 +1,100 @@
+// readFault: what came from elsewhere as a fault, or why it is none. It needs no cluster, so a file is judged before anything starts.
+
+import { catalogue, type Fault, kindNamed } from './catalogue.js'
+import { FaultError } from './fault.js'
+import { optionsOf, slotsOf } from './form.js'
+import type { FaultKind } from './kind.js'
+import { camelCase, defaultOf, type FaultOption, readOption } from './options.js'
+import { atTarget } from './targets/aim.js'
+import { parseTarget } from './targets/syntax.js'
+
+type Fields = Readonly<Record<string, unknown>>
+
+export const idLengthMax = 300
+const quotedLengthMax = 64
+
+/**
+ * Throws a FaultError. An option may be written as its field (`forMs: 10000`) or as its flag (`for: '10s'`). The result has only fields,
+ * with their defaults and without flags that are off, and reads as itself.
+ */
+export function readFault(value: unknown): Fault {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new FaultError('a fault is an object with an action')
+  const { action, targets = [], id, ...given } = value as Fields
+  const kind = kindNamed(action)
+  const names = catalogue.map(({ name }) => name).join(', ')
+  if (action === undefined) throw new FaultError(`a fault needs an action: ${names}`)
+  if (kind === undefined) throw new FaultError(`there is no fault ${quoted(action)}: ${names}`, ['action'])
+  const fault = { action, targets: readTargets(kind, targets), ...readOptions(kind, given), ...readId(id) } as Fault
+  if (!('seed' in kind.options) && fault.seed !== undefined && fault.pick === undefined)
+    throw new FaultError('a seed draws only what is picked: add pick, or leave the seed out', ['seed'])
+  if (fault.pick !== undefined && fault.targets.length === 0) throw new FaultError('there is no target to pick from', ['pick'])
+  kind.check?.(fault)
+  return fault
+}
+
+const quoted = (value: unknown): string => (typeof value === 'string' ? JSON.stringify(value.slice(0, quotedLengthMax)) : 'of that kind')
+
+function readId(id: unknown): { readonly id?: string } {
+  if (id === undefined) return {}
+  if (typeof id === 'string' && id.length <= idLengthMax && /^[a-z0-9][-\w./]*$/i.test(id)) return { id }
+  throw new FaultError(`id: expected at most ${idLengthMax} letters, digits and the signs - _ . /`, ['id'])
+}
+
+function readTargets(kind: FaultKind, targets: unknown): readonly string[] {
+  const { name, takes, mends } = kind
+  if (!Array.isArray(targets)) throw new FaultError('targets: expected a list of names', ['targets'])
+  const slots = slotsOf(kind)
+  if (targets.length > slots.length) {
+    const most = slots.length === 1 ? 'one target' : 'two targets'
+    throw new FaultError(`${name} takes ${most} at most: commas join several into one`, ['targets', slots.length])
+  }
+  for (const [at, { isRequired, choices, help }] of slots.entries()) {
+    const text: unknown = targets[at]
+    if (at >= targets.length && !isRequired) break
+    const path = at < targets.length ? ['targets', at] : ['targets']
+    if (choices?.some(choice => choice === text) === false)
+      throw new FaultError(`${name} what of ${targets[0]}? ${choices.join(', ')}`, path)
+    if (typeof text !== 'string') throw new FaultError(`${name} what? name ${help}`, path)
+    const isPod = atTarget(at, () => parseTarget(text)).of === 'pods'
+    if (isPod && !takes.includes('pod') && !(mends === true && targets.length === 1))
+      throw new FaultError(`${name} does not hit pods: name the node of ${text}, which \`kubectl get pods -o wide\` shows`, path)
+    if (!isPod && (takes === 'pod' || takes === 'future pod')) throw new FaultError(`${name} hits only pods: name ${help}`, path)
+  }
+  return [...targets]
+}
+
+/** Callers pass the flags of one fault to another, switched off. */
+const isFlagOfAny = (field: string): boolean => catalogue.some(kind => optionsOf(kind)[field]?.type === 'flag')
+
+function readOptions(kind: FaultKind, given: Fields): Fields {
+  const options = Object.entries(optionsOf(kind))
+  const read = new Map<string, unknown>()
+  for (const [key, value] of Object.entries(given)) {
+    const [field, option] = options.find(([field, { flag }]) => key === field || key === camelCase(flag)) ?? []
+    if (value === undefined || (value === false && option === undefined && isFlagOfAny(key))) continue
+    if (field === undefined || option === undefined) {
+      const known = options.map(([field, { flag }]) => (key.endsWith('Ms') ? field : camelCase(flag)))
+      const has = known.length === 0 ? '' : `: it has ${known.join(', ')}`
+      throw new FaultError(`${kind.name} has no option ${key.slice(0, quotedLengthMax)}${has}`, [key])
+    }
+    if (read.has(field)) throw new FaultError(`${camelCase(option.flag)} and ${field} say the same: leave one out`, [key])
+    read.set(field, readField(key, key === field, option, value))
+  }
+  const fields = options.map(([field, option]) => {
+    const value = read.get(field) ?? defaultOf(option)
+    if (value === undefined && option.isRequired === true)
+      throw new FaultError(`${kind.name} needs ${camelCase(option.flag)}: ${option.help}`)
+    return [field, value] as const
+  })
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined && value !== false))
+}
+
+function readField(key: string, isField: boolean, option: FaultOption, value: unknown): unknown {
+  try {
+    // A bare number says no unit, unless the name of its field does.
+    if (option.type === 'duration' && isField && typeof value !== 'number') throw new FaultError('a number of milliseconds')
+    return readOption(option, option.type === 'duration' && !isField && typeof value !== 'string' ? undefined : value)
+  } catch (error) {
+    throw error instanceof FaultError ? new FaultError(`${key}: expected ${error.message}`, [key, ...error.path]) : error
+  }
+}

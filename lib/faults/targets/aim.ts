@@ -1,0 +1,102 @@
+// Aim: what the targets of a fault come to in a cluster. The same topology and the same seed give the same hit.
+
+import { machineOf } from '../../runtime/actor/index.js'
+import { integerBelow, seededRandom } from '../../runtime/std/index.js'
+import { type FaultBase, FaultError } from '../fault.js'
+import { type FaultKind, type Hit, noHit } from '../kind.js'
+import { namesOf } from '../words.js'
+import { partsNamed } from './parts.js'
+import { podsNamed, selectionOf } from './pods.js'
+import { isGlob, type PodTerm, parseTarget } from './syntax.js'
+import type { Topology, Wanted } from './topology.js'
+
+/** Every thread is told of each. */
+export const waysMax = 100_000
+
+type Aiming = FaultBase & { readonly oneWay?: boolean }
+type Taking = Pick<FaultKind, 'takes' | 'mends'>
+
+export const wantedFor = ({ targets }: FaultBase): Wanted => ({
+  pods: targets.some(text => parseTarget(text).of === 'pods'),
+  zones: targets.some(text => /(^|,)zone\//.test(text))
+})
+
+/** Throws a FaultError. */
+export function aim(kind: Taking, fault: Aiming, topology: Topology): Hit {
+  if (fault.targets.length === 0) return noHit
+  const machinesAt = (at: number): string[] => atTarget(at, () => machinesNamed(kind, fault, at, topology))
+  if (kind.takes === 'link') return linkBetween(fault, machinesAt(0), fault.targets.length > 1 ? machinesAt(1) : [], topology)
+  if (kind.takes === 'machine' || kind.takes === 'node') return { ...noHit, machines: machinesAt(0) }
+  return atTarget(0, () => {
+    const target = parseTarget(fault.targets[0] as string)
+    if (target.of === 'pods') return podsHit(kind, fault, target.pods, topology)
+    const isMending = kind.mends === true
+    const parts = partsNamed(target.names, topology, {
+      isForAll: isMending || fault.pick !== undefined,
+      takesDown: isMending,
+      wantsMachines: false
+    })
+    return { ...noHit, parts: picked(fault, parts, ({ name }) => name) }
+  })
+}
+
+/** Gives refusals the path of that target. */
+export function atTarget<T>(at: number, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    if (error instanceof FaultError && error.path.length === 0) Object.assign(error, { path: ['targets', at] })
+    throw error
+  }
+}
+
+function podsHit({ takes }: Taking, fault: Aiming, terms: readonly PodTerm[], topology: Topology): Hit {
+  const named = podsNamed(terms, topology, takes === 'future pod' && fault.pick === undefined)
+  if (fault.pick === undefined) return { ...noHit, ...named }
+  const pods = picked(fault, named.pods, ({ namespace, name }) => `${namespace}/${name}`)
+  return { ...noHit, pods, selections: pods.map(selectionOf) }
+}
+
+function machinesNamed({ takes, mends }: Taking, fault: Aiming, at: number, topology: Topology): string[] {
+  const target = parseTarget(fault.targets[at] as string)
+  const names = target.of === 'parts' ? target.names : []
+  const isMending = mends === true
+  const isPicked = at === 0 && fault.pick !== undefined
+  const parts = partsNamed(names, topology, { isForAll: isMending || isPicked, takesDown: isMending, wantsMachines: true })
+  const known = new Map(topology.machines.map(machine => [machine.name, machine]))
+  const refusalOf = (name: string): string | undefined => {
+    const machine = known.get(name)
+    if (machine === undefined) return `${fault.targets[at]} is on no machine that can fail: ${namesOf([...known.keys()])}`
+    if (machine.isGone === true && !isMending) return `${name} was terminated: \`kabuki chaos resume ${name}\` starts a new instance`
+    return takes === 'node' && !machine.isNode ? `${name} is no node: \`kubectl get nodes\` lists them` : undefined
+  }
+  const found = [...new Set(parts.map(({ name }) => machineOf(name)))]
+  const fit = found.filter(name => refusalOf(name) === undefined)
+  // A glob passes over what does not fit.
+  const refusal = fit.length > 0 && names.every(isGlob) ? undefined : found.map(refusalOf).find(one => one !== undefined)
+  if (refusal !== undefined) throw new FaultError(refusal)
+  return isPicked ? picked(fault, fit, name => name) : fit
+}
+
+function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readonly string[], { machines }: Topology): Hit {
+  const inside = new Set(ones)
+  const ends = others.length > 0 ? others : machines.map(({ name }) => name).filter(name => !inside.has(name))
+  const count = ones.length * ends.length * (oneWay === true ? 1 : 2)
+  if (count > waysMax)
+    throw new FaultError(`that is ${count} ways between machines, and one fault takes ${waysMax}: name fewer`, ['targets'])
+  const ways = ones.flatMap(a => ends.flatMap(b => (a === b ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`])))
+  if (ways.length > 0) return { ...noHit, ways: [...new Set(ways)], sides: [ones, others] }
+  const why = others.length > 0 ? 'itself' : `another machine: ${ones.length === 1 ? 'it is the only one' : 'there is none'}`
+  throw new FaultError(`${namesOf(ones)} has no link to ${why}`, ['targets'])
+}
+
+/** Drawn in the order of their names, so that the order in which a host lists them does not count. A share is at least one. */
+function picked<T>({ pick, seed = 0, targets }: FaultBase, all: readonly T[], nameOf: (one: T) => string): T[] {
+  if (pick === undefined) return [...all]
+  const count = typeof pick === 'number' ? pick : Math.max(1, Math.round((Number.parseFloat(pick) * all.length) / 100))
+  if (count > all.length) throw new FaultError(`${count} cannot be picked: ${targets[0]} names ${all.length}`, ['pick'])
+  const left = all.toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
+  const random = seededRandom(seed)
+  const drawn = new Set(Array.from({ length: count }, () => left.splice(integerBelow(random, left.length), 1)[0]))
+  return all.filter(one => drawn.has(one))
+}

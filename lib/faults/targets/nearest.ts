@@ -1,0 +1,38 @@
+// Nearest: the names that somebody may have meant by one that is not there.
+
+const shownMax = 3
+/** The rest of a longer word is no slip of the hand, and costs time. */
+const comparedLengthMax = 64
+
+/** The best first. A name that has the word in it counts as near. */
+export function nearest(word: string, names: Iterable<string>): string[] {
+  const said = word.slice(0, comparedLengthMax).toLowerCase()
+  const scored = [...new Set(names)].map(name => {
+    const edits = distance(said, name.slice(0, comparedLengthMax))
+    return { name, score: name.includes(said) ? Math.min(edits, 1 + edits / comparedLengthMax) : edits }
+  })
+  scored.sort((a, b) => a.score - b.score)
+  const best = scored[0]?.score ?? 0
+  return scored.flatMap(({ name, score }) => (score <= best + 1 ? [name] : [])).slice(0, shownMax)
+}
+
+/** `the nearest are a, b` */
+export function nearestInWords(word: string, names: Iterable<string>): string {
+  const near = nearest(word, names)
+  return near.length === 0 ? 'there is none at all' : `the nearest ${near.length === 1 ? 'is' : 'are'} ${near.join(', ')}`
+}
+
+/** Levenshtein's. */
+function distance(a: string, b: string): number {
+  const row = Array.from({ length: b.length + 1 }, (_, at) => at)
+  for (let i = 1; i <= a.length; i++) {
+    let diagonal = i - 1
+    row[0] = i
+    for (let j = 1; j <= b.length; j++) {
+      const above = row[j] as number
+      row[j] = Math.min(above + 1, (row[j - 1] as number) + 1, diagonal + (a[i - 1] === b[j - 1] ? 0 : 1))
+      diagonal = above
+    }
+  }
+  return row[b.length] as number
+}

@@ -1,0 +1,110 @@
+// Parts: the machines, threads and actors that a name stands for: itself, a glob, a zone or a role.
+
+import { machineOf } from '../../runtime/actor/index.js'
+import { FaultError, NobodyLeads } from '../fault.js'
+import type { NamedPart } from '../kind.js'
+import { namesOf } from '../words.js'
+import { nearestInWords } from './nearest.js'
+import { isGlob, matchesGlob } from './syntax.js'
+import type { PartInfo, Topology } from './topology.js'
+
+export interface Search {
+  /** A role stands for all that have it, and not for one: they are drawn from, or mended. */
+  readonly isForAll: boolean
+  /** Globs and roles also find what is down. */
+  readonly takesDown: boolean
+  /** Only the machines of what is found count. */
+  readonly wantsMachines: boolean
+}
+
+const zonePrefix = 'zone/'
+const listing = '`kabuki chaos list` shows all'
+
+/** Each once, and without what lies within another. Throws a FaultError if a name stands for nothing. */
+export function partsNamed(names: readonly string[], topology: Topology, search: Search): NamedPart[] {
+  const found = new Set(names.flatMap(name => standsFor(name, topology, search)))
+  const machines = new Set(topology.machines.map(({ name }) => name))
+  const threads = new Set(topology.parts.map(({ thread }) => thread))
+  const within = new Map(topology.parts.map(({ address, thread, manager }) => [address, [thread, manager]]))
+  const isCovered = (name: string): boolean =>
+    [machineOf(name), ...(within.get(name) ?? [])].some(outer => outer !== undefined && outer !== name && found.has(outer))
+  return [...found]
+    .filter(name => !isCovered(name))
+    .map(name => ({ kind: machines.has(name) ? 'machine' : threads.has(name) ? 'thread' : 'actor', name }))
+}
+
+/** Whether it is the very name of a machine, a thread or an actor. */
+export const isOwnName = (name: string, { machines, parts }: Topology): boolean =>
+  machines.some(machine => machine.name === name) || parts.some(({ address, thread }) => address === name || thread === name)
+
+function standsFor(name: string, topology: Topology, search: Search): string[] {
+  if (isOwnName(name, topology)) return [name]
+  if (name.startsWith(zonePrefix)) return inZone(name.slice(zonePrefix.length), topology, search)
+  if (isGlob(name)) return matching(name, topology, search)
+  const [said = '', standing, ...more] = (name === 'leader' || name === 'follower' ? `store:${name}` : name).split(':')
+  const having = (role: string): PartInfo[] => topology.parts.filter(part => part.role === role)
+  const all = having(said).length > 0 ? having(said) : having(said.replace(/^kube-/, ''))
+  if (all.length === 0 || more.length > 0 || !['leader', 'follower', undefined].includes(standing)) throw unknown(name, topology, search)
+  return inRole(all, standing, search).map(({ address }) => address)
+}
+
+function inZone(zone: string, { machines }: Topology, { takesDown }: Search): string[] {
+  const zones = [...new Set(machines.flatMap(machine => machine.zone ?? []))]
+  if (zones.length === 0)
+    throw new FaultError('no node is in a zone: start the cluster with --zones, or label nodes topology.kubernetes.io/zone')
+  const found = machines.filter(machine => machine.zone !== undefined && matchesGlob(zone, machine.zone))
+  if (found.length === 0) throw new FaultError(`there is no zone ${JSON.stringify(zone)}: ${namesOf(zones)}`)
+  const left = found.filter(({ isGone }) => takesDown || isGone !== true)
+  return (left.length > 0 ? left : found).map(({ name }) => name)
+}
+
+const isUp = ({ state }: PartInfo): boolean => state === 'running' || state === 'paused'
+
+/** What is on `root` keeps the others alive, and is hit only by its own name. */
+function matching(glob: string, { machines, parts }: Topology, search: Search): string[] {
+  const all = parts.filter(({ address }) => machineOf(address) !== 'root')
+  const running = new Set(all.filter(isUp).flatMap(({ address }) => [address, machineOf(address)]))
+  const names = [...machines.map(({ name }) => name), ...all.map(({ address }) => address)]
+  const found = names.filter(name => matchesGlob(glob, name))
+  if (found.length === 0) throw new FaultError(`nothing matches ${JSON.stringify(glob)}: ${nearestInWords(glob, names)}; ${listing}`)
+  const left = found.filter(name => search.takesDown || search.wantsMachines || running.has(name))
+  if (left.length === 0) throw new FaultError(`nothing that matches ${JSON.stringify(glob)} runs: ${listing}`)
+  return left
+}
+
+function inRole(all: readonly PartInfo[], standing: string | undefined, search: Search): readonly PartInfo[] {
+  const { role, address, leads, manager } = all[0] as PartInfo
+  if (standing !== undefined && leads === undefined) throw new FaultError(`no ${role} is elected: name one, such as ${address}`)
+  if (standing === 'follower') {
+    const followers = all.filter(part => part.leads === false && isUp(part) && part.standing !== 'learner')
+    if (followers.length === 0) throw new FaultError(`no ${role} follows: ${all.length === 1 ? 'there is only one' : listing}`)
+    if (!all.some(part => part.leads === true)) throw new NobodyLeads(`no ${role} leads now, so none follows: name one, such as ${address}`)
+    return search.isForAll ? followers : followers.slice(0, 1)
+  }
+  if (standing === undefined && all.length === 1) return all
+  // Of a controller only the one under the leading manager runs.
+  if (standing === undefined && search.isForAll && (search.takesDown || manager === undefined))
+    return search.takesDown || !all.some(isUp) ? all : all.filter(isUp)
+  if (leads === undefined)
+    throw new FaultError(`${role} is on ${all.length} machines: name ${address}, or '*/${role}' for all, or add --pick 1`)
+  const leader = all.find(part => part.leads === true)
+  if (leader === undefined) throw new NobodyLeads(`no ${role} leads now: name one, such as ${address}`)
+  return [leader]
+}
+
+function unknown(name: string, { machines, parts }: Topology, { wantsMachines }: Search): FaultError {
+  const own = parts.filter(({ address }) => machineOf(address) !== 'root')
+  const elected = own.filter(({ leads, manager }) => leads !== undefined && manager === undefined)
+  const machineNames = machines.map(machine => machine.name)
+  const names = [
+    ...own.map(({ role }) => role),
+    ...elected.flatMap(({ role }) => [`${role}:leader`, `${role}:follower`, ...(role === 'store' ? ['leader'] : [])]),
+    ...machineNames,
+    ...machines.flatMap(({ zone }) => (zone === undefined ? [] : [zonePrefix + zone])),
+    ...(name.includes('/') ? own.map(({ address }) => address) : [])
+  ]
+  const near = nearestInWords(name, names)
+  return wantsMachines
+    ? new FaultError(`there is no machine ${JSON.stringify(name)}: ${namesOf(machineNames)}; ${near}`)
+    : new FaultError(`there is no actor, thread or machine ${JSON.stringify(name)}: ${near}; ${listing}`)
+}

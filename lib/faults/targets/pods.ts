@@ -1,0 +1,45 @@
+// Pods: the pods that a target stands for, by name, glob or label.
+
+import { matchesLabels } from '../../kubernetes/object/index.js'
+import { FaultError } from '../fault.js'
+import type { PodSelection } from '../kind.js'
+import { nearestInWords } from './nearest.js'
+import { isGlob, matchesGlob, type PodTerm } from './syntax.js'
+import type { PodInfo, Topology } from './topology.js'
+
+export interface PodsNamed {
+  readonly pods: readonly PodInfo[]
+  readonly selections: readonly PodSelection[]
+}
+
+/** Throws a FaultError if a term matches none, unless that pod `mayCome` later. */
+export function podsNamed(terms: readonly PodTerm[], { pods, podsProblem }: Topology, mayCome: boolean): PodsNamed {
+  if (podsProblem !== undefined) throw new FaultError(`the pods are not known: ${podsProblem}`)
+  const found = terms.map(term => {
+    const its = pods.filter(pod => isMeant(term, pod))
+    const isPattern = 'name' in term && isGlob(term.name)
+    if (its.length === 0 && (!mayCome || isPattern)) throw unknown(term, pods)
+    return { its, selections: isPattern ? its.map(selectionOf) : [selectionOf(term)] }
+  })
+  const selections = new Map(found.flatMap(one => one.selections).map(selection => [keyOf(selection), selection]))
+  return { pods: [...new Set(found.flatMap(({ its }) => its))], selections: [...selections.values()] }
+}
+
+export const isMeant = (term: PodTerm, { namespace, name, labels }: PodInfo): boolean =>
+  term.namespace === namespace && ('name' in term ? matchesGlob(term.name, name) : matchesLabels(term.parsed, labels))
+
+export const selectionOf = (term: PodTerm): PodSelection =>
+  'name' in term ? { namespace: term.namespace, name: term.name } : { namespace: term.namespace, selector: term.selector }
+
+/** As a target says it. */
+export const keyOf = ({ namespace, name, selector }: PodSelection): string => `pod/${namespace}/${name ?? selector}`
+
+function unknown(term: PodTerm, pods: readonly PodInfo[]): FaultError {
+  const written = (namespace: string, rest: string): string => `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
+  const names = pods.flatMap(({ namespace, name, labels }) =>
+    ('name' in term ? [name] : Object.entries(labels).map(label => label.join('='))).map(rest => written(namespace, rest))
+  )
+  const said = written(term.namespace, 'name' in term ? term.name : term.selector)
+  const elsewhere = pods.filter(pod => isMeant({ ...term, namespace: pod.namespace }, pod)).map(pod => written(pod.namespace, pod.name))
+  return new FaultError(`there is no ${said}: ${nearestInWords(said, elsewhere.length > 0 ? elsewhere : names)}`)
+}

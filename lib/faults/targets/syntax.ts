@@ -1,0 +1,67 @@
+// Syntax: what a target says, before anybody looks whether it is there. docs/faults.md has the forms.
+
+import { parseLabelSelector, type Selector } from '../../kubernetes/object/index.js'
+import { FaultError } from '../fault.js'
+
+/** The members of a group are all pods, or none is. */
+export type Target =
+  | { readonly of: 'parts'; readonly names: readonly string[] }
+  | { readonly of: 'pods'; readonly pods: readonly PodTerm[] }
+
+export type PodTerm =
+  | { readonly namespace: string; readonly name: string }
+  | { readonly namespace: string; readonly selector: string; readonly parsed: Selector }
+
+export const targetLengthMax = 4_096
+
+const podPrefix = /^pods?\//
+/** The prefix of a label's key has a dot mostly, which a namespace never has. */
+const namespacePrefix = /^([a-z0-9][-a-z0-9]*)\/(.*)$/s
+
+/** Throws a FaultError. */
+export function parseTarget(text: string): Target {
+  if (text.length > targetLengthMax) throw new FaultError(`a target has at most ${targetLengthMax} characters`)
+  if (podPrefix.test(text) && /[=!(]/.test(text)) return { of: 'pods', pods: [labelTerm(text)] }
+  const names = text.split(',')
+  if (!names.every(name => /^[!-~]+$/.test(name) && !name.endsWith('/')))
+    throw new FaultError(
+      `${JSON.stringify(text)} is no target: write scheduler, worker-1, zone/a or pod/web-0, or several with commas between`
+    )
+  const pods = names.filter(name => podPrefix.test(name))
+  if (pods.length === 0) return { of: 'parts', names: names.map(name => name.replace(/^nodes?\//, '')) }
+  if (pods.length < names.length) throw new FaultError(`${text} mixes pods with other targets: write pod/ before each, or make two faults`)
+  return { of: 'pods', pods: pods.map(inNamespace).map(([namespace, name]) => ({ namespace, name })) }
+}
+
+function inNamespace(text: string): readonly [namespace: string, rest: string] {
+  const rest = text.replace(podPrefix, '')
+  const [, namespace = 'default', within = rest] = namespacePrefix.exec(rest) ?? []
+  return [namespace, within]
+}
+
+function labelTerm(text: string): PodTerm {
+  const [namespace, selector] = inNamespace(text)
+  const read = parseLabelSelector(selector)
+  if (!read.ok) throw new FaultError(`${JSON.stringify(selector)} is no selector of labels: ${read.fault}`)
+  return { namespace, selector, parsed: read.selector }
+}
+
+export const isGlob = (name: string): boolean => /[*?]/.test(name)
+
+/** `*` and `?` do not match a slash. */
+export function matchesGlob(glob: string, name: string): boolean {
+  const [patterns, segments] = [glob.split('/'), name.split('/')]
+  return patterns.length === segments.length && patterns.every((pattern, at) => matchesSegment(pattern, segments[at] as string))
+}
+
+/** It goes back only to the last star: a regular expression would take ages over many stars. */
+function matchesSegment(pattern: string, text: string): boolean {
+  let [inPattern, inText, star, afterStar] = [0, 0, -1, 0]
+  while (inText < text.length) {
+    if (pattern[inPattern] === '*') [star, afterStar] = [inPattern++, inText]
+    else if (pattern[inPattern] === '?' || pattern[inPattern] === text[inText]) [inPattern, inText] = [inPattern + 1, inText + 1]
+    else if (star < 0) return false
+    else [inPattern, inText] = [star + 1, ++afterStar]
+  }
+  return /^\**$/.test(pattern.slice(inPattern))
+}

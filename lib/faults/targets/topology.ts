@@ -1,0 +1,82 @@
+// Topology: what can be hit in a cluster at one moment. Targets are resolved against it, so both hosts understand the same names.
+
+export interface Topology {
+  /** Without `root`, which cannot fail. */
+  readonly machines: readonly MachineInfo[]
+  /** Components, containers, and the controllers of each manager, also those that have not started. */
+  readonly parts: readonly PartInfo[]
+  /** Empty unless they were wanted. */
+  readonly pods: readonly PodInfo[]
+  /** Why the pods that were wanted are not known. */
+  readonly podsProblem?: string
+}
+
+/** What has to be read through the API, and so is left out unless a target needs it. */
+export interface Wanted {
+  readonly pods: boolean
+  readonly zones?: boolean
+}
+
+export interface MachineInfo {
+  readonly name: string
+  readonly isNode: boolean
+  readonly zone?: string
+  /** Its instance was terminated. */
+  readonly isGone?: boolean
+}
+
+export interface PartInfo {
+  readonly address: string
+  /** The name of its actor: `store`, `kubelet`. A controller has its own name here. */
+  readonly role: string
+  readonly thread: string
+  readonly state: 'running' | 'paused' | 'down' | 'not started'
+  /** Present in roles that elect a leader. A controller has that of its manager. */
+  readonly leads?: boolean
+  /** The address of a controller's manager. */
+  readonly manager?: string
+  /** What a member of the store says that it is: `leader`, `follower`, `learner`, `recovering`. */
+  readonly standing?: string
+}
+
+export interface PodInfo {
+  readonly namespace: string
+  readonly name: string
+  readonly uid: string
+  /** Empty until it is bound. */
+  readonly node: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly containers: readonly ContainerInfo[]
+}
+
+export interface ContainerInfo {
+  readonly name: string
+  readonly probes: readonly (typeof probes)[number][]
+  readonly isInit: boolean
+  readonly isRunning: boolean
+}
+
+const probes = ['readiness', 'liveness', 'startup'] as const
+
+type Container = { readonly name: string } & Readonly<Partial<Record<`${(typeof probes)[number]}Probe`, unknown>>>
+type Statuses = readonly { readonly name: string; readonly state?: { readonly running?: unknown } }[]
+
+interface Pod {
+  readonly metadata: Pick<PodInfo, 'namespace' | 'name' | 'uid'> & Partial<Pick<PodInfo, 'labels'>>
+  readonly spec: { readonly nodeName?: string; readonly containers: readonly Container[]; readonly initContainers?: readonly Container[] }
+  readonly status?: { readonly containerStatuses?: Statuses; readonly initContainerStatuses?: Statuses }
+}
+
+/** From a Pod as the API has it. */
+export function podInfoOf(pod: unknown): PodInfo {
+  const { metadata, spec, status } = pod as Pod
+  const { namespace, name, uid, labels = {} } = metadata
+  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+  const containers = [...(spec.initContainers ?? []), ...spec.containers].map(container => ({
+    name: container.name,
+    probes: probes.filter(probe => container[`${probe}Probe`] !== undefined),
+    isInit: !spec.containers.includes(container),
+    isRunning: statuses.some(({ name, state }) => name === container.name && state?.running !== undefined)
+  }))
+  return { namespace, name, uid, node: spec.nodeName ?? '', labels, containers }
+}

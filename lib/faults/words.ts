@@ -1,0 +1,35 @@
+// Words: the parts of what faults say of themselves.
+
+import { formatDuration } from '../runtime/std/index.js'
+import type { FaultBase } from './fault.js'
+import type { Aimed, Hit } from './kind.js'
+
+const someMax = 12
+
+/** Of a thousand names the first few tell how they are called. */
+export const namesOf = (names: readonly string[]): string =>
+  names.length <= someMax ? names.join(', ') : `${names.slice(0, someMax).join(', ')} and ${names.length - someMax} more`
+
+export const linesOf = (lines: readonly string[]): string =>
+  [...lines.slice(0, someMax), ...(lines.length > someMax ? [`and ${lines.length - someMax} more`] : [])].join('\n')
+
+export const sidesOf = ({ sides: [one, other] }: Hit): readonly [string, string] => [
+  namesOf(one),
+  other.length === 0 ? 'all others' : namesOf(other)
+]
+
+/** `for 10s`, or how it is ended. */
+export const untilOf = ({ id, fault: { forMs } }: Aimed): string =>
+  forMs === undefined ? `until \`kabuki chaos heal ${id}\`` : `for ${formatDuration(forMs)}`
+
+/** ` for 10s`, or nothing. */
+export const forOf = ({ forMs }: FaultBase): string => (forMs === undefined ? '' : ` for ${formatDuration(forMs)}`)
+
+/** The ends of a link, for a sentence. */
+export const between = ({ targets: [one, other = 'all others'] }: FaultBase): string => `${one} and ${other}`
+
+/** The names of what was hit, as targets would say them. Of a link they are those of its first end. */
+export function namesHit({ parts, machines, sides, pods, selections }: Hit): string[] {
+  const podsMeant = pods.length > 0 ? pods : selections.map(({ namespace, name, selector }) => ({ namespace, name: name ?? selector }))
+  return [...parts.map(({ name }) => name), ...machines, ...sides[0], ...podsMeant.map(({ namespace, name }) => `pod/${namespace}/${name}`)]
+}

@@ -1,0 +1,45 @@
+// Chaos: a method for each fault of the catalogue, as `kabuki chaos` has a command for each.
+
+import {
+  camelCase,
+  catalogue,
+  type Fault,
+  type FaultBase,
+  type FaultList,
+  type FaultName,
+  type Injected,
+  type OptionsOf
+} from '../faults/index.js'
+
+type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Rest}` ? `${Head}${Capitalize<CamelCase<Rest>>}` : Name
+type Options<Name extends FaultName> = OptionsOf<Name> & Omit<FaultBase, 'action' | 'targets'>
+type Targets = readonly (string | undefined)[]
+
+/** The targets, and then perhaps the options. Each resolves to what was done, in words. */
+type FaultMethods = {
+  readonly [Name in FaultName as CamelCase<Name>]: (...said: Targets | readonly [...Targets, Options<Name>]) => Promise<string>
+}
+
+export type ChaosMethods = FaultMethods & {
+  slow(delayMs: number, ...targets: Targets): Promise<string>
+  /** Any fault as a value. Resolves to its id and to what was hit, too. */
+  inject(fault: Fault): Promise<Injected>
+  /** The faults in force, and the latest that have ended. */
+  list(): Promise<FaultList>
+}
+
+export function chaosMethods(ask: (method: string, params: unknown) => Promise<unknown>): ChaosMethods {
+  const inject = (fault: object) => ask('chaos', fault) as Promise<Injected>
+  const methodOf =
+    (action: FaultName) =>
+    async (...said: readonly unknown[]): Promise<string> => {
+      const given = said.slice(0, said.findLastIndex(one => one !== undefined) + 1)
+      const options = typeof given.at(-1) === 'object' ? (given.pop() as object) : {}
+      // `slow` was released with its delay first.
+      const delay = action === 'slow' && typeof given[0] === 'number' ? { delayMs: given.shift() } : {}
+      while (given.length > 0 && given.at(-1) === undefined) given.pop()
+      return (await inject({ ...delay, ...options, action, targets: given })).done
+    }
+  const methods = Object.fromEntries(catalogue.map(({ name }) => [camelCase(name), methodOf(name)]))
+  return { ...methods, inject, list: () => ask('faults', {}) } as unknown as ChaosMethods
+}

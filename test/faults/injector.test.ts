@@ -1,0 +1,99 @@
+// Injector: which faults are in force after which steps, and what the host is asked for.
+
+import t from 'tap'
+import { noConditions } from '../../lib/faults/index.js'
+import { atOnce, NotingHost, topology } from './cluster.js'
+
+const cutsOf = ({ conditions: { links } }: NotingHost): string[] => Object.keys(links).filter(way => links[way].cut === true)
+
+t.test('a fault ends on time, and the later of two says when', async t => {
+  const host = new NotingHost()
+  const cut = { action: 'cut', targets: ['leader', 'worker-1'] }
+  t.strictSame(host.inject({ ...cut, for: '1s' }), {
+    done: 'cut control-1 off from worker-1 for 1.0s',
+    id: 'cut-1',
+    targets: ['control-1', 'worker-1']
+  })
+  host.inject({ action: 'slow', targets: ['leader', 'worker-1'] })
+  host.inject({ ...cut, oneWay: true, for: '3s' })
+  host.pass(1_000)
+  t.strictSame(cutsOf(host), ['control-1>worker-1'])
+  host.pass(2_000)
+  t.strictSame(cutsOf(host), [])
+  t.hasStrict(host.conditions.links, { 'control-1>worker-1': { delayMs: 50 } }, 'a fault of another kind stays')
+  t.hasStrict(atOnce(host.injector.list()), { faults: [{ id: 'slow-2' }], ended: [{ id: 'cut-1', endedMs: 1_000 }, { id: 'cut-3' }] })
+})
+
+t.test('what each way of healing ends', async t => {
+  const table: [object, string[]][] = [
+    [{ action: 'heal', all: true }, []],
+    [{ action: 'heal' }, ['pause-4', 'kill-5']],
+    [{ action: 'resume' }, ['cut-1', 'exhaust-2', 'exhaust-3']],
+    [{ action: 'heal', targets: ['kill-5'] }, ['cut-1', 'exhaust-2', 'exhaust-3', 'pause-4']],
+    [{ action: 'heal', targets: ['worker-1'] }, ['exhaust-3', 'pause-4', 'kill-5']],
+    [{ action: 'heal', targets: ['worker-2', 'worker-1'] }, ['cut-1', 'exhaust-2', 'exhaust-3', 'pause-4', 'kill-5']],
+    [{ action: 'resume', targets: ['worker-2'] }, ['cut-1', 'exhaust-2', 'exhaust-3', 'kill-5']],
+    [{ action: 'resume', targets: ['store:leader'] }, ['cut-1', 'exhaust-2', 'exhaust-3', 'pause-4']]
+  ]
+  for (const [mending, left] of table) {
+    const host = new NotingHost()
+    host.inject({ action: 'cut', targets: ['worker-1'] })
+    host.inject({ action: 'exhaust', targets: ['worker-1', 'disk'] })
+    host.inject({ action: 'exhaust', targets: ['zone/a', 'memory'] })
+    host.inject({ action: 'pause', targets: ['worker-2/kubelet'] })
+    host.inject({ action: 'kill', targets: ['store:leader'], stayDown: true })
+    host.seen = { ...topology, parts: topology.parts.map(part => ({ ...part, leads: part.address === 'control-2/store' })) }
+    host.inject(mending)
+    t.strictSame(host.ids, left, JSON.stringify(mending))
+    t.strictSame(host.conditions, host.injector.conditions, 'the host was told')
+    t.strictSame(
+      [...host.held.values()],
+      left.filter(id => /^(pause|kill)/.test(id))
+    )
+  }
+})
+
+t.test('a part of a fault is healed, and the rest stays', async t => {
+  const host = new NotingHost()
+  host.inject({ action: 'cut', targets: ['worker-1', 'control-0,control-1'] })
+  t.equal(host.inject({ action: 'heal', targets: ['control-0', 'worker-1'] }).done, 'healed control-0 and worker-1')
+  t.strictSame(cutsOf(host), ['worker-1>control-1', 'control-1>worker-1'])
+  t.equal(host.inject({ action: 'heal', targets: ['cut-1'] }).done, 'ended cut-1: cut worker-1 control-0,control-1')
+  t.equal(host.inject({ action: 'heal', targets: ['cut-1'] }).done, 'cut-1 has ended already')
+  t.throws(() => host.inject({ action: 'heal', targets: ['cut-2'] }), /there is no fault cut-2/)
+})
+
+t.test('a fault that is refused for one of its targets breaks none', async t => {
+  const host = new NotingHost()
+  t.throws(() => host.inject({ action: 'pause', targets: ['worker-1/kubelet,worker-4/kubelet'] }), /is down already/)
+  t.strictSame([host.performed, host.ids], [[], []])
+})
+
+t.test('a fault that is healed while it begins does not stay', async t => {
+  const host = new NotingHost()
+  const steps = host.injector.inject({ action: 'pause', targets: ['worker-1'] })
+  let step = steps.next()
+  while (host.performed.length === 0) step = steps.next(step.value as unknown[])
+  host.inject({ action: 'heal', all: true })
+  host.held.set('worker-1', 'pause-1') // The host was slow to do it.
+  while (step.done !== true) step = steps.next(step.value)
+  t.strictSame([host.held.size, host.ids], [0, []])
+})
+
+t.test('an id of one’s own makes it safe to ask twice', async t => {
+  const host = new NotingHost()
+  const fault = { action: 'pause', targets: ['worker-1'], id: 'mine' }
+  host.inject(fault)
+  t.match(host.inject(fault).done, /in force already/)
+  t.equal(host.performed.length, 1)
+  t.throws(() => host.inject({ ...fault, targets: ['worker-2'] }), /another fault is in force as mine/)
+})
+
+t.test('at the limit only healing works', async t => {
+  const host = new NotingHost()
+  host.holds = () => true
+  for (let at = 0; at < 1_000; at++) host.inject({ action: 'pause', targets: ['worker-1'] })
+  t.throws(() => host.inject({ action: 'pause', targets: ['worker-1'] }), /1000 faults are in force/)
+  host.inject({ action: 'heal', all: true })
+  t.strictSame([host.ids, host.conditions], [[], noConditions()])
+})

@@ -1,0 +1,78 @@
+// readFault: both ways to write a fault, and the path of each thing that can be wrong with one.
+
+import t from 'tap'
+import { catalogue, type FieldPath, formatFault, optionsOf, readFault } from '../../lib/faults/index.js'
+
+t.test('as people write it, as programs do, and as a command', async t => {
+  const table: [object, object, string][] = [
+    [{ action: 'slow', targets: ['a'], by: '1.5s', for: '2m' }, { delayMs: 1500, forMs: 120_000 }, 'slow a --by 1500ms --for 2m'],
+    [{ action: 'slow', targets: ['a'] }, { delayMs: 50 }, 'slow a --by 50ms'],
+    [
+      { action: 'pause', targets: ['w*'], stayDown: false, pick: '50%', seed: '7' },
+      { pick: '50%', seed: 7 },
+      "pause 'w*' --pick 50% --seed 7"
+    ],
+    [{ action: 'cut', targets: ['a,b', 'c'], oneWay: true, forMs: undefined }, { oneWay: true }, 'cut a,b c --one-way'],
+    [{ action: 'shutdown', targets: ['a'], grace: '0=1m' }, { graces: [{ priority: 0, seconds: 60 }] }, 'shutdown a --grace 0=60s'],
+    [{ action: 'heal', all: true }, { all: true }, 'heal --all']
+  ]
+  for (const [written, options, command] of table) {
+    const { action, targets: _, ...read } = readFault(written)
+    t.strictSame(read, options, action)
+    t.equal(formatFault(readFault(written)), command)
+    t.strictSame(readFault(readFault(written)), readFault(written))
+  }
+})
+
+t.test('what is wrong, and where', async t => {
+  const kill = { action: 'kill', targets: ['a'] }
+  const table: [unknown, FieldPath, RegExp][] = [
+    [null, [], /a fault is an object/],
+    [{}, [], /needs an action: kill/],
+    [{ action: 'constructor' }, ['action'], /there is no fault "constructor"/],
+    [{ action: 'kill' }, ['targets'], /kill what\?/],
+    [{ action: 'kill', targets: 'a' }, ['targets'], /a list of names/],
+    [{ action: 'kill', targets: ['a', 'b'] }, ['targets', 1], /one target at most/],
+    [{ action: 'cut', targets: ['a', 7] }, ['targets', 1], /cut what\?/],
+    [{ action: 'kill', targets: ['a,'] }, ['targets', 0], /is no target/],
+    [{ action: 'kill', targets: ['a'.repeat(5000)] }, ['targets', 0], /at most 4096 characters/],
+    [{ action: 'kill', targets: ['pod/a,b'] }, ['targets', 0], /mixes pods/],
+    [{ action: 'kill', targets: ['pod/a=(b'] }, ['targets', 0], /no selector of labels/],
+    [{ action: 'cut', targets: ['pod/a'] }, ['targets', 0], /name the node/],
+    [{ action: 'exhaust', targets: ['a', 'cpu'] }, ['targets', 1], /memory, disk, pids/],
+    [{ ...kill, colour: 'red' }, ['colour'], /kill has no option colour: it has stayDown/],
+    [{ ...kill, colour: false }, ['colour'], /no option/],
+    [{ ...kill, for: 10 }, ['for'], /a duration such as/],
+    [{ ...kill, forMs: '10s' }, ['forMs'], /a number of milliseconds/],
+    [{ ...kill, forMs: -1 }, ['forMs'], /a duration such as/],
+    [{ ...kill, for: '30d' }, ['for'], /at most 24 days/],
+    [{ ...kill, for: '1s', forMs: 1 }, ['forMs'], /say the same/],
+    [{ ...kill, power: 'yes' }, ['power'], /true or false/],
+    [{ ...kill, pick: '200%' }, ['pick'], /a share such as 50%/],
+    [{ ...kill, seed: 1 }, ['seed'], /add pick/],
+    [{ ...kill, id: 'a b' }, ['id'], /letters, digits/],
+    [{ action: 'shutdown', targets: ['a'], graces: [null] }, ['graces'], /priorities with durations/],
+    [{ action: 'heal', targets: ['a'], all: true }, ['all'], /not both/]
+  ]
+  for (const [value, path, message] of table) {
+    let error: any
+    try {
+      readFault(value)
+    } catch (thrown) {
+      error = thrown
+    }
+    t.match(error?.message, message)
+    t.strictSame(error?.path, path)
+  }
+})
+
+t.test('every fault takes a time, and a field has one type in all of them', async t => {
+  const types = new Map<string, string>()
+  for (const kind of catalogue) {
+    t.equal('forMs' in optionsOf(kind), kind.mends !== true, kind.name)
+    for (const [field, { type }] of Object.entries(optionsOf(kind))) {
+      t.equal(types.get(field) ?? type, type, `${field} of ${kind.name}`)
+      types.set(field, type)
+    }
+  }
+})

@@ -1,0 +1,91 @@
+// Targets: what each way of naming them comes to, and what is said of those that are not there.
+
+import t from 'tap'
+import type { Takes } from '../../lib/faults/index.js'
+import { aim } from '../../lib/faults/targets/aim.js'
+import { matchesGlob } from '../../lib/faults/targets/syntax.js'
+import { namesHit } from '../../lib/faults/words.js'
+import { topology } from './cluster.js'
+
+const hitOf = (takes: Takes, targets: string[], more = {}, seen = topology) => aim({ takes }, { action: 'any', targets, ...more }, seen)
+const named = (takes: Takes, target: string, more = {}): string => namesHit(hitOf(takes, [target], more)).join(' ')
+
+t.test('what a target stands for', async t => {
+  const table: [Takes, string, string][] = [
+    ['part', 'worker-1', 'worker-1'],
+    ['part', 'node/worker-1', 'worker-1'],
+    ['part', 'control-0/store', 'control-0/store'],
+    ['part', 'leader', 'control-1/store'],
+    ['part', 'store', 'control-1/store'],
+    ['part', 'store:follower', 'control-0/store'],
+    ['part', 'scheduler', 'control-1/scheduler'],
+    ['part', 'kube-scheduler:follower', 'control-0/scheduler'],
+    ['part', 'deployment-controller', 'control-0/deployment-controller'],
+    ['part', 'worker-*/kubelet', 'worker-1/kubelet worker-2/kubelet worker-3/kubelet'],
+    ['part', 'control-0/*', 'control-0/store control-0/apiserver control-0/scheduler control-0/controller-manager'],
+    ['part', 'zone/a', 'worker-1 worker-3'],
+    ['part', 'worker-1/kubelet,zone/a,leader', 'worker-1 worker-3 control-1/store'],
+    ['machine', 'store:leader,scheduler', 'control-1'],
+    ['node', '*', 'worker-1 worker-2 worker-3 worker-4'],
+    ['pod', 'pod/web-0', 'pod/default/web-0'],
+    ['pod', 'pod/shop/db-0,pod/web-?', 'pod/shop/db-0 pod/default/web-0 pod/default/web-1'],
+    ['pod', 'pod/app=web,example.com/tier!=front', 'pod/default/web-0'],
+    ['pod', 'pod/example.com/tier=front', 'pod/default/web-1'],
+    ['pod', 'pod/shop/app in (db,web)', 'pod/shop/db-0'],
+    ['future pod', 'pod/app=next', 'pod/default/app=next']
+  ]
+  for (const [takes, target, names] of table) t.equal(named(takes, target), names, target)
+  t.strictSame(hitOf('pod', ['pod/app=web']).selections, [{ namespace: 'default', selector: 'app=web' }], 'a label hits later pods too')
+  t.equal(hitOf('pod', ['pod/app=web'], { pick: 1 }).selections[0].selector, undefined, 'what was picked does not')
+})
+
+t.test('links: one way, to all others, between groups', async t => {
+  t.strictSame(hitOf('link', ['leader', 'worker-1']).ways, ['control-1>worker-1', 'worker-1>control-1'])
+  t.strictSame(hitOf('link', ['zone/a', 'control-0'], { oneWay: true }).ways, ['worker-1>control-0', 'worker-3>control-0'])
+  const { ways } = hitOf('link', ['zone/a'])
+  t.equal(ways.length, 2 * 5 * 2)
+  t.notOk(ways.includes('worker-1>worker-3'), 'a group stays whole')
+  const many = { ...topology, machines: Array.from({ length: 500 }, (_, at) => ({ name: `worker-${at}`, isNode: true })) }
+  t.throws(() => hitOf('link', ['*', '*'], {}, many), /one fault takes 100000/)
+})
+
+t.test('a seed draws the same, in whichever order a host lists its parts', async t => {
+  const reversed = { ...topology, parts: topology.parts.toReversed() }
+  const seeds = Array.from({ length: 20 }, (_, seed) => seed)
+  const drawn = (target: string, seen = topology) => seeds.map(seed => namesHit(hitOf('part', [target], { pick: 1, seed }, seen)).join())
+  t.strictSame(drawn('kubelet', reversed), drawn('kubelet'))
+  t.strictSame(new Set(drawn('kubelet').sort()), new Set(['worker-1/kubelet', 'worker-2/kubelet', 'worker-3/kubelet']))
+  t.strictSame(new Set(drawn('store:follower').sort()), new Set(['control-0/store', 'control-2/store']))
+  t.equal(hitOf('node', ['worker-*'], { pick: '50%' }).machines.length, 2)
+  t.equal(hitOf('node', ['worker-*'], { pick: '1%' }).machines.length, 1)
+})
+
+t.test('what is not there gets the nearest that are', async t => {
+  const table: [Takes, string, RegExp, object?][] = [
+    ['part', 'schedular', /"schedular": the nearest is scheduler;/],
+    ['part', 'deployment', /the nearest is deployment-controller/],
+    ['part', 'store:lead', /the nearest is store:leader/],
+    ['part', 'worker-1/kublet', /the nearest are worker-1\/kubelet/],
+    ['part', 'wroker-*', /nothing matches "wroker-\*": the nearest are worker-1/],
+    ['part', 'worker-4/*', /nothing that matches .* runs/],
+    ['part', 'apiserver', /is on 2 machines: name control-0\/apiserver, or '\*\/apiserver' for all/],
+    ['part', 'kubelet:leader', /no kubelet is elected/],
+    ['part', 'zone/c', /there is no zone "c": a, b/],
+    ['part', 'zone/a', /3 cannot be picked: zone\/a names 2/, { pick: 3 }],
+    ['machine', 'worker-9', /there is no machine "worker-9"/],
+    ['machine', 'fabric', /on no machine that can fail/],
+    ['node', 'leader', /control-1 is no node/],
+    ['pod', 'pod/db-0', /there is no pod\/db-0: the nearest .*pod\/shop\/db-0/],
+    ['pod', 'pod/app=wbe', /the nearest .*pod\/app=web/]
+  ]
+  for (const [takes, target, says, more] of table) t.throws(() => named(takes, target, more), says, target)
+  t.throws(() => hitOf('link', ['worker-1', 'nobody']), { path: ['targets', 1] })
+  const electing = { ...topology, parts: topology.parts.map(part => (part.leads === true ? { ...part, leads: false } : part)) }
+  t.throws(() => hitOf('part', ['leader'], {}, electing), /no store leads now/)
+})
+
+t.test('a glob of many stars takes no time', async t => {
+  t.notOk(matchesGlob(`${'*a'.repeat(100)}b`, 'a'.repeat(200)))
+  t.ok(matchesGlob('*-?*/k*t', 'worker-12/kubelet'))
+  t.notOk(matchesGlob('*', 'worker-1/kubelet'))
+})
