@@ -2,14 +2,21 @@
 
 import type { FaultBase } from './fault.js'
 import type { FaultKind } from './kind.js'
+import { corruptDisk } from './kinds/corrupt-disk.js'
+import { crash } from './kinds/crash.js'
 import { cut } from './kinds/cut.js'
 import { exhaust } from './kinds/exhaust.js'
+import { failDisk } from './kinds/fail-disk.js'
+import { failProbe } from './kinds/fail-probe.js'
+import { failPull } from './kinds/fail-pull.js'
+import { fillDisk } from './kinds/fill-disk.js'
 import { heal } from './kinds/heal.js'
 import { kill } from './kinds/kill.js'
 import { pause } from './kinds/pause.js'
 import { resume } from './kinds/resume.js'
 import { shutdown } from './kinds/shutdown.js'
 import { slow } from './kinds/slow.js'
+import { slowDisk } from './kinds/slow-disk.js'
 import { terminate } from './kinds/terminate.js'
 
 // biome-ignore format: one line each, so that the lines of several branches merge by themselves
@@ -21,6 +28,13 @@ const kinds = [
   exhaust,
   shutdown,
   terminate,
+  slowDisk,
+  fillDisk,
+  failDisk,
+  corruptDisk,
+  crash,
+  failProbe,
+  failPull,
   resume,
   heal
 ] as const

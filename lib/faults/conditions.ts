@@ -1,6 +1,7 @@
 // Conditions: what the faults in force come to together. A host is handed them whole and makes them so, and so healing is no act of its own.
 
-import type { StarvedResource } from '../kubernetes/kubelet/index.js'
+import type { PodFault, StarvedResource } from '../kubernetes/kubelet/index.js'
+import type { DiskCondition } from '../runtime/actor/index.js'
 
 export interface Conditions {
   /** By `from>to`. */
@@ -8,6 +9,11 @@ export interface Conditions {
 
   /** By machine. */
   readonly exhausted: Record<string, readonly StarvedResource[]>
+
+  /** By machine. */
+  readonly disks: Record<string, DiskCondition>
+  /** Every kubelet is told all of them. */
+  readonly pods: PodFault[]
 }
 
 export interface LinkCondition {
@@ -17,6 +23,9 @@ export interface LinkCondition {
 
 export const noConditions = (): Conditions => ({
   links: {},
+
+  disks: {},
+  pods: [],
 
   exhausted: {}
 })

@@ -14,6 +14,14 @@ export type Act =
       readonly stayDown: boolean
       readonly forMs?: number | undefined
     }
+  /** Its node's kubelet sends SIGKILL to its containers. */
+  | {
+      readonly act: 'killPod'
+      readonly node: string
+      readonly pod: { readonly namespace: string; readonly name: string; readonly container?: string }
+    }
+  /** Damages what that member of the store has saved. */
+  | { readonly act: 'corrupt'; readonly member: string }
   | { readonly act: 'pause'; readonly target: string }
   /** Without a target it means all that is paused or down, except what was terminated. */
   | { readonly act: 'resume'; readonly target?: string }

@@ -29,6 +29,8 @@ export interface FaultKind<Name extends string = string, Options = object> {
   readonly mends?: true
   /** The host counts how often it fires. */
   readonly counts?: true
+  /** Its refusal guards against a second of its kind, so a host takes one at a time. */
+  readonly isExclusive?: true
   /** Throws a FaultError about options that do not go together. */
   check?(fault: FaultBase & Options): void
   /** Why it cannot have its effect in this cluster. */

@@ -38,7 +38,7 @@ export class FaultDriver {
   async inject(value: unknown): Promise<Injected> {
     const fault = readFault(value)
     const inject = (): Promise<Injected> => onceLed(() => this.injector.inject(fault))
-    if (kindOf(fault).refusal === undefined) return inject()
+    if (kindOf(fault).isExclusive !== true) return inject()
     // Two at a time would both be judged by a cluster that neither has broken yet.
     const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)
     this.#latest.set(fault.action, turn)

@@ -6,7 +6,9 @@ import { machineOf } from '../../runtime/actor/index.js'
 import { unreachable } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
 import { Chaos } from './chaos.js'
+import { corrupt, imposeDisks } from './disk-faults.js'
 import { NodeFaults } from './node-faults.js'
+import { imposePods, killContainers } from './pod-faults.js'
 import { Survey } from './survey.js'
 
 interface Driver {
@@ -83,6 +85,10 @@ export class ThreadsHost implements FaultHost {
         if (!stayDown && forMs === undefined) await this.#survey.wake(target)
         return chaos.kill(target, { power, stayDown, ...(forMs !== undefined && { forMs }) }, id)
       }
+      case 'killPod':
+        return killContainers(this.#cluster.runtime, act)
+      case 'corrupt':
+        return corrupt(this.#cluster.runtime, act.member)
       case 'pause':
         await this.#survey.wake(act.target)
         return chaos.pause(act.target, undefined, id)
@@ -120,6 +126,9 @@ export class ThreadsHost implements FaultHost {
           slowMs: Object.fromEntries(Object.entries(links).flatMap(([way, { delayMs }]) => (delayMs === undefined ? [] : [[way, delayMs]])))
         })
       ),
+
+      told('disks', disks => imposeDisks(runtime, disks)),
+      told('pods', pods => imposePods(this.#cluster, pods)),
 
       told('exhausted', exhausted => this.nodes.exhaust(exhausted))
     ])

@@ -47,6 +47,8 @@ export interface PodInfo {
   readonly node: string
   readonly labels: Readonly<Record<string, string>>
   readonly containers: readonly ContainerInfo[]
+  /** It has succeeded or failed. */
+  readonly hasEnded?: true
 }
 
 export interface ContainerInfo {
@@ -64,7 +66,7 @@ type Statuses = readonly { readonly name: string; readonly state?: { readonly ru
 interface Pod {
   readonly metadata: Pick<PodInfo, 'namespace' | 'name' | 'uid'> & Partial<Pick<PodInfo, 'labels'>>
   readonly spec: { readonly nodeName?: string; readonly containers: readonly Container[]; readonly initContainers?: readonly Container[] }
-  readonly status?: { readonly containerStatuses?: Statuses; readonly initContainerStatuses?: Statuses }
+  readonly status?: { readonly phase?: string; readonly containerStatuses?: Statuses; readonly initContainerStatuses?: Statuses }
 }
 
 /** From a Pod as the API has it. */
@@ -78,5 +80,6 @@ export function podInfoOf(pod: unknown): PodInfo {
     isInit: !spec.containers.includes(container),
     isRunning: statuses.some(({ name, state }) => name === container.name && state?.running !== undefined)
   }))
-  return { namespace, name, uid, node: spec.nodeName ?? '', labels, containers }
+  const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed'
+  return { namespace, name, uid, node: spec.nodeName ?? '', labels, containers, ...(hasEnded && { hasEnded }) }
 }

@@ -1,0 +1,21 @@
+// PodFaults: brings the faults of pods to the kubelets on threads, by their supervisors, which keep them for each later life.
+
+import { type Act, type Conditions, killPod } from '../../faults/index.js'
+import type { Runtime } from '../../runtime/threads/index.js'
+import type { Cluster } from '../cluster.js'
+
+export function imposePods({ runtime, plan }: Cluster, pods: Conditions['pods']): void {
+  const faults = pods.length === 0 ? undefined : pods
+  for (const { name, children } of plan.machines) {
+    const address = children.find(({ actor }) => actor === 'kubelet')?.address
+    if (address === undefined) continue
+    const body = { address, faults }
+    runtime.deliver({ kind: 'tell', from: 'root/control', to: `root/${name}`, life: 0, id: 0, type: 'setFaults', body, count: 0, stamp: 0 })
+  }
+}
+
+export async function killContainers(runtime: Runtime, act: Extract<Act, { readonly act: 'killPod' }>): Promise<string> {
+  const said = await runtime.perform(() => killPod(act))
+  if (typeof said !== 'string') throw said
+  return said
+}

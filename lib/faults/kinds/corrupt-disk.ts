@@ -1,0 +1,45 @@
+// corrupt-disk: damages the log of a store member. Damage shows only when the log is read, so the member is killed too; with `forMs` it stays
+// down that long. No heal takes damage back: the member finds it, and fetches the state of the others (docs/store.md).
+//
+// Guarantee: without `acceptLoss` it is done only while a majority of all members is whole without those that it hits.
+
+import { machineOf } from '../../runtime/actor/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
+import type { Aimed, FaultKind } from '../kind.js'
+import type { PartInfo, Topology } from '../targets/topology.js'
+import { diskOf, diskRefusal, membersOf } from './disk-options.js'
+
+export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: boolean }> = {
+  name: 'corrupt-disk',
+  summary: 'damage the log of a store member, and restart the member',
+  takes: 'machine',
+  isExclusive: true,
+  options: { acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'also if the store may lose its data for good' } },
+  refusal: (aimed, topology) =>
+    diskRefusal(aimed, topology) ?? (aimed.fault.acceptLoss === true ? undefined : lossRefusal(aimed, topology)),
+  acts: ({ fault: { forMs }, hit }) =>
+    hit.machines.flatMap(machine => [
+      { act: 'corrupt', member: `${machine}/store` },
+      { act: 'kill', target: `${machine}/store`, power: false, stayDown: false, forMs }
+    ]),
+  done(aimed) {
+    const { forMs, acceptLoss } = aimed.fault
+    const when = forMs === undefined ? 'restarts' : `comes back in ${formatDuration(forMs)}`
+    const unless = acceptLoss === true ? ',\nif a majority is whole; if not, only `kabuki store restore` helps' : ''
+    return `corrupted ${diskOf(aimed)}\nits member ${when}, finds the damage and rejoins from the others${unless}`
+  },
+  sentence: ({ targets: [target] }) => `You corrupt the disk of ${target}`
+}
+
+/** One that is down may be damaged without knowing it yet. */
+const isWhole = ({ state, standing = '' }: PartInfo): boolean => state !== 'down' && ['leader', 'follower'].includes(standing)
+
+function lossRefusal({ hit }: Aimed, topology: Topology): string | undefined {
+  const members = membersOf(topology)
+  const whole = members.filter(member => isWhole(member) && !hit.machines.includes(machineOf(member.address))).length
+  if (2 * whole > members.length) return undefined
+  const canWait = 2 * (members.length - hit.machines.length) > members.length
+  const instead = canWait ? 'wait until the others run and vote' : members.length < 3 ? 'start a cluster with --stores 3' : 'name fewer'
+  const why = members.length === 1 ? 'it is the only member' : `${whole} of ${members.length} members would be known to be whole`
+  return `the store could lose acknowledged writes for good, since ${why}: ${instead}, or add --accept-loss`
+}

@@ -1,0 +1,27 @@
+// DiskOptions: what the faults of disks have in common. They hit what a member of the store keeps, and not the volumes of pods.
+
+import { type DiskCondition, machineOf } from '../../runtime/actor/index.js'
+import type { Conditions } from '../conditions.js'
+import type { Aimed } from '../kind.js'
+import type { PartInfo, Topology } from '../targets/topology.js'
+import { namesOf } from '../words.js'
+
+export const membersOf = ({ parts }: Topology): readonly PartInfo[] => parts.filter(({ role }) => role === 'store')
+
+export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefined {
+  const keepers = membersOf(topology).map(({ address }) => machineOf(address))
+  const other = hit.machines.find(machine => !keepers.includes(machine))
+  if (other === undefined) return undefined
+  const isNode = topology.machines.some(({ name, isNode }) => name === other && isNode)
+  const choices = [
+    ...(keepers.length > 0 ? [`name ${namesOf(keepers)}`] : []),
+    ...(isNode ? [`use \`kabuki chaos exhaust ${other} disk\``] : [])
+  ]
+  return `${other} keeps no member of the store on its disk${choices.length > 0 ? ': ' : ''}${choices.join('; or ')}`
+}
+
+export function imposeOnDisks({ disks }: Conditions, { hit }: Aimed, condition: DiskCondition): void {
+  for (const machine of hit.machines) disks[machine] = { ...disks[machine], ...condition }
+}
+
+export const diskOf = ({ hit }: Aimed): string => `the disk of ${namesOf(hit.machines)}`

@@ -1,0 +1,17 @@
+// fail-disk: the syncs of a store member fail with an I/O error. A save that fails ends the member, and its supervisor starts it again.
+
+import type { FaultKind } from '../kind.js'
+import { percent } from '../options.js'
+import { untilOf } from '../words.js'
+import { diskOf, diskRefusal, imposeOnDisks } from './disk-options.js'
+
+export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
+  name: 'fail-disk',
+  summary: 'make the syncs of a store member fail',
+  takes: 'machine',
+  options: { share: { type: 'share', flag: 'share', help: 'how many of them fail', default: 1 } },
+  refusal: diskRefusal,
+  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { failShare: aimed.fault.share }),
+  done: aimed => `${diskOf(aimed)} fails ${percent(aimed.fault.share)} of its syncs ${untilOf(aimed)}`,
+  sentence: ({ targets: [target] }) => `You make the disk of ${target} fail`
+}

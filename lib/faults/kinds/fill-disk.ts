@@ -1,0 +1,16 @@
+// fill-disk: a store member gets no more space. It raises the alarm NOSPACE, and hands over if it leads.
+
+import type { FaultKind } from '../kind.js'
+import { untilOf } from '../words.js'
+import { diskOf, diskRefusal, imposeOnDisks } from './disk-options.js'
+
+export const fillDisk: FaultKind<'fill-disk'> = {
+  name: 'fill-disk',
+  summary: 'leave no space on the disk of a store member',
+  takes: 'machine',
+  options: {},
+  refusal: diskRefusal,
+  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { isFull: true }),
+  done: aimed => `${diskOf(aimed)} is full ${untilOf(aimed)}`,
+  sentence: ({ targets: [target] }) => `You fill the disk of ${target}`
+}

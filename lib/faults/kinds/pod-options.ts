@@ -1,0 +1,53 @@
+// PodOptions: what the faults of pods have in common.
+
+import type { PodChoice, PodEffect } from '../../kubernetes/kubelet/index.js'
+import type { Conditions } from '../conditions.js'
+import type { Aimed, Hit } from '../kind.js'
+import type { FaultOption } from '../options.js'
+import type { ContainerInfo, PodInfo } from '../targets/topology.js'
+import { namesOf } from '../words.js'
+
+export interface OfContainer {
+  readonly container?: string
+}
+
+export const container: FaultOption = { type: 'text', flag: 'container', help: 'only the container of that name in each pod' }
+
+export const containersMeant = ({ containers }: PodInfo, { container }: OfContainer): readonly ContainerInfo[] =>
+  containers.filter(({ name }) => (container ?? name) === name)
+
+/** A pod as a target says it. */
+export const podText = (namespace: string, rest: string): string => `pod/${namespace === 'default' ? '' : `${namespace}/`}${rest}`
+
+/** `pod/web-0`, `container app of pod/app=web` */
+export function whomOf({ fault, hit }: Aimed<OfContainer>): string {
+  const pods = namesOf(hit.selections.map(({ namespace, name, selector }) => podText(namespace, name ?? selector ?? '')))
+  return fault.container === undefined ? pods : `container ${fault.container} of ${pods}`
+}
+
+/** A fault is judged by the pods that are there. It is enough that it can hit one of them. */
+export function podsRefusal({ fault, hit }: Aimed<OfContainer>): string | undefined {
+  const { pods, selections } = hit
+  if (pods.length === 0) return undefined
+  const whom = whomOf({ id: '', fault: { action: fault.action, targets: fault.targets }, hit })
+  if (selections.every(({ name }) => name !== undefined) && pods.every(({ hasEnded }) => hasEnded === true))
+    return `${whom} has ended, and none of its containers starts again`
+  if (pods.some(pod => containersMeant(pod, fault).length > 0)) return undefined
+  const names = new Set(pods.flatMap(({ containers }) => containers.map(({ name }) => name)))
+  return `${whom} has no container ${JSON.stringify(fault.container)}: it has ${namesOf([...names])}`
+}
+
+export function imposeOnPods({ pods }: Conditions, { fault: { container }, hit }: Aimed<OfContainer>, effect: PodEffect): void {
+  for (const choice of choicesOf(hit)) pods.push({ ...effect, pods: choice, ...(container !== undefined && { container }) })
+}
+
+/** All names of a namespace are one choice: every kubelet is told all of them. */
+function choicesOf({ selections }: Hit): PodChoice[] {
+  const named = new Map<string, string[]>()
+  const labelled: PodChoice[] = []
+  for (const { namespace, name, selector = '' } of selections) {
+    if (name === undefined) labelled.push({ namespace, selector })
+    else if (named.get(namespace)?.push(name) === undefined) named.set(namespace, [name])
+  }
+  return [...labelled, ...[...named].map(([namespace, names]) => ({ namespace, names }))]
+}

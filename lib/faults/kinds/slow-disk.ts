@@ -1,0 +1,20 @@
+// slow-disk: each save of a store member takes longer. Meanwhile the member does nothing else, so a slow leader may lose its place.
+
+import { formatDuration } from '../../runtime/std/index.js'
+import type { FaultKind } from '../kind.js'
+import { untilOf } from '../words.js'
+import { diskOf, diskRefusal, imposeOnDisks } from './disk-options.js'
+
+/** A save that has begun takes its time, whatever heals meanwhile. */
+const delayMsMax = 10_000
+
+export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {
+  name: 'slow-disk',
+  summary: 'slow the disk of a store member',
+  takes: 'machine',
+  options: { delayMs: { type: 'duration', flag: 'by', help: 'each sync takes that much longer', min: 1, max: delayMsMax, default: 100 } },
+  refusal: diskRefusal,
+  impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { delayMs: aimed.fault.delayMs }),
+  done: aimed => `slowed ${diskOf(aimed)} by ${formatDuration(aimed.fault.delayMs)} ${untilOf(aimed)}`,
+  sentence: ({ targets: [target], delayMs }) => `You slow the disk of ${target} by ${delayMs} ms`
+}

@@ -1,0 +1,77 @@
+// The faults of pods and disks: what they come to, and what they refuse.
+
+import t from 'tap'
+import type { PartInfo, PodInfo } from '../../lib/faults/index.js'
+import { NotingHost, topology } from './cluster.js'
+
+function withPod(change: Partial<PodInfo>): NotingHost {
+  const host = new NotingHost()
+  host.seen = { ...topology, pods: topology.pods.map(pod => (pod.name === 'web-0' ? { ...pod, ...change } : pod)) }
+  return host
+}
+
+/** `down`: it does not run, and was a follower. */
+function withStore(standings: string): NotingHost {
+  const host = new NotingHost()
+  const parts = standings.split(' ').map((standing, at): PartInfo => {
+    const member = { address: `control-${at}/store`, role: 'store', thread: `control-${at}/store` }
+    return standing === 'down' ? { ...member, state: 'down', standing: 'follower' } : { ...member, state: 'running', standing }
+  })
+  host.seen = { ...topology, parts }
+  return host
+}
+
+t.test('a label stays a label, and a glob becomes names', async t => {
+  const host = new NotingHost()
+  host.inject({ action: 'crash', targets: ['pod/app=web'], exitCode: 3, container: 'c' })
+  host.inject({ action: 'kill', targets: ['pod/web-*'], forMs: 1000 })
+  host.inject({ action: 'fail-pull', targets: ['pod/shop/later'] })
+  t.strictSame(host.conditions.pods, [
+    { effect: 'crash', exitCode: 3, pods: { namespace: 'default', selector: 'app=web' }, container: 'c' },
+    { effect: 'crash', exitCode: 137, pods: { namespace: 'default', names: ['web-0', 'web-1'] } },
+    { effect: 'pull', pods: { namespace: 'shop', names: ['later'] } }
+  ])
+  host.inject({ action: 'heal' })
+  host.inject({ action: 'kill', targets: ['pod/web-0'] })
+  t.strictSame(host.performed, [{ act: 'killPod', node: 'worker-1', pod: { namespace: 'default', name: 'web-0' } }])
+  t.strictSame([host.conditions.pods, host.ids], [[], []])
+})
+
+t.test('what cannot have its effect is refused', async t => {
+  const waiting = { name: 'c', probes: ['liveness'] as const, isInit: false, isRunning: false }
+  const rows: [Partial<PodInfo>, object, RegExp][] = [
+    [{}, { action: 'fail-probe' }, /^pod\/web-0 has no readiness probe: give it one/],
+    [{ containers: [waiting] }, { action: 'fail-probe', probe: 'startup' }, /has no startup probe: use --probe liveness$/],
+    [{}, { action: 'crash', container: 'x' }, /^pod\/web-0 has no container "x": it has c$/],
+    [{ hasEnded: true }, { action: 'crash' }, /has ended/],
+    [{ containers: [waiting] }, { action: 'kill' }, /^pod\/web-0 does not run/],
+    [{ node: 'worker-4' }, { action: 'kill' }, /^the kubelet of worker-4 does not run/],
+    [{}, { action: 'kill', power: true }, /has no power of its own/],
+    [{}, { action: 'kill', stayDown: true }, /cannot be kept down/],
+    [{}, { action: 'kill', targets: ['worker-1'], container: 'c' }, /^--container is for pods/],
+    [{}, { action: 'fill-disk', targets: ['worker-1'] }, /^worker-1 keeps no member .*: name control-0, .*exhaust worker-1 disk/]
+  ]
+  for (const [pod, fault, message] of rows) t.throws(() => withPod(pod).inject({ targets: ['pod/web-0'], ...fault }), message)
+})
+
+t.test('a corruption needs a whole majority beside it, or --accept-loss', async t => {
+  const rows: [string, string, RegExp?][] = [
+    ['leader follower follower', 'control-0'],
+    ['leader follower follower', 'control-0,control-1', /1 of 3 members .*name fewer/],
+    ['leader', 'control-0', /it is the only member: start a cluster with --stores 3, or add --accept-loss$/],
+    ['leader follower', 'control-1', /1 of 2 members/],
+    ...['down', 'recovering', 'rejoining', 'learner'].map((third): [string, string, RegExp] => [
+      `leader follower ${third}`,
+      'control-1',
+      /wait until the others run and vote/
+    ])
+  ]
+  for (const [standings, target, message] of rows) {
+    const host = withStore(standings)
+    const fault = { action: 'corrupt-disk', targets: [target] }
+    if (message !== undefined) t.throws(() => host.inject(fault), message)
+    t.strictSame(host.performed, [])
+    host.inject({ ...fault, acceptLoss: message !== undefined })
+    t.hasStrict(host.performed, [{ act: 'corrupt' }, { act: 'kill' }])
+  }
+})
