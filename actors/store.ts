@@ -289,7 +289,7 @@ function leasesOf(ctx: StoreContext, args: StoreArgs): { leaseReads?: LeaseReads
   if (args.leaseReads !== true) return {}
   const electionTicks = args.raft?.electionTicks ?? raftTicks.electionTicks
   const leaseMs = leaseShare * (electionTicks - 1) * (args.tickMs ?? tickMsDefault)
-  return { leaseReads: { nowMs: () => ctx.nowMs, leaseMs } }
+  return { leaseReads: { nowMs: () => ctx.nowMs, leaseMs, clocksAgree: () => ctx.clocksAgree } }
 }
 
 /** Whom this member may ask to start others. */

@@ -60,6 +60,7 @@ function releasedServices(services: PortServices): ReleasedServices {
   return {
     ...{ dataDir, published, portMemory, clock, addresses: network.addresses },
     journal: owner => services.journal(owner),
+    clusterMsOf: machine => services.clusterMsOf(machine),
     onFaults: changed => services.onFaults(changed),
     log: (address, event, fields) => services.log(address, event, fields),
     directory: {

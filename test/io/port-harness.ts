@@ -17,8 +17,8 @@ import {
 } from '../../lib/runtime/actor/index.js'
 import { seededRandom } from '../../lib/runtime/std/index.js'
 import { ClusterClock, clockBytes } from '../../lib/runtime/threads/clocks/clock.js'
-import { type NetworkFaults, noFaults } from '../../lib/runtime/threads/directory.js'
 import { Journal, syncedBytes } from '../../lib/runtime/threads/disk/journal.js'
+import { type NetworkFaults, noFaults } from '../../lib/runtime/threads/links/network-faults.js'
 import type { PortLoader, PortServices } from '../../lib/runtime/threads/port-services.js'
 
 type Untyped = Record<string, (body: unknown) => unknown>
@@ -137,6 +137,7 @@ export class PortHarness implements Shell, PortServices {
   }
   nowMs = (): number => performance.now()
   clusterMs = (): number => this.clock.nowMs()
+  clusterMsOf = (): number => this.clock.nowMs()
   newLife = (): number => ++this.#lifeLast
   random = () => seededRandom(1)
   send = (_: Envelope): boolean => false

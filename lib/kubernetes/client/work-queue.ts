@@ -38,6 +38,7 @@ export class WorkQueue<K extends string = string> {
     cluster: { heap: new Heap<Delayed<K>>(earlier), byKey: new Map<K, Delayed<K>>() }
   }
   #orderLast = 0
+  #clusterMsLast = 0
 
   /** `clocks` is read at each call: an actor's context will do. */
   constructor(clocks: QueueClocks, options: QueueOptions = {}) {
@@ -126,7 +127,13 @@ export class WorkQueue<K extends string = string> {
   }
 
   #now(clock: Clock): number {
-    return clock === 'real' ? this.#clocks.nowMs : this.#clocks.clusterMs
+    if (clock === 'real') return this.#clocks.nowMs
+    const { clusterMs } = this.#clocks
+    // The machine's clock was set back. Delays keep their lengths, as client-go's do, which count on a monotonic clock.
+    if (clusterMs < this.#clusterMsLast)
+      for (const delayed of this.#delayed.cluster.byKey.values()) delayed.atMs -= this.#clusterMsLast - clusterMs
+    this.#clusterMsLast = clusterMs
+    return clusterMs
   }
 }
 

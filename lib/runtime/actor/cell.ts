@@ -24,7 +24,8 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   readonly actor: AnyActor
   readonly life: number
   readonly effects: Effect[] = []
-  readonly clocks: Clocks
+  clocks: Clocks // What its actor reads.
+  clocksAgree = true
   facts: Facts = {}
   request: Envelope | undefined // What the current turn handles.
   guardedThrows = 0
@@ -50,6 +51,12 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
     this.#outlets = new Outlets(this, this.#served, this.#waits)
     this.#flows = new Flows(this, this.#waits, this.#asks, this.#inflows, this.#outlets)
     this.#ctx = cellContext(this, random)
+  }
+
+  /** Its machine has clocks of its own, which run at that rate from now on, and have just leapt so far. */
+  setClocks(clocks: Clocks, rate: number, leapMs: number): void {
+    this.clocks = clocks
+    this.#waits.retime(rate, leapMs)
   }
 
   /** When a timer of that clock is next due; Infinity without one. */

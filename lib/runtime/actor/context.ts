@@ -33,6 +33,9 @@ class CellContext {
   get clusterMs(): number {
     return this.#cell.clocks.clusterMs()
   }
+  get clocksAgree(): boolean {
+    return this.#cell.clocksAgree
+  }
   get from(): string {
     return this.#cell.request?.from ?? this.self
   }

@@ -126,7 +126,8 @@ export interface Context<P, T extends string = never> {
   readonly self: Ref<P>
   readonly life: number // This life of the actor; no other life of any actor of the thread has it.
   readonly nowMs: number // Real clock: monotonic, never scaled.
-  readonly clusterMs: number // Cluster clock: milliseconds since 1970, may be scaled and advanced, never runs back.
+  readonly clusterMs: number // Cluster clock: milliseconds since 1970, may be scaled and advanced. Only a fault sets it back.
+  readonly clocksAgree: boolean // False while a fault has set the clock of any machine off.
   random(): number // Seeded per life: the same seed replays the same run.
   tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: Body<Q, K>): void
   timer(name: T, clock: Clock, delayMs: number): void // Replaces the timer of that name.

@@ -11,6 +11,7 @@ import { Cell } from './cell.js'
 import type { Clock } from './contract.js'
 import { type AnyActor, downNotice, type Effect, type Envelope, isPort, type SpawnEffect } from './envelope.js'
 import { farewell } from './farewell.js'
+import { MachineClocks } from './machine-clock.js'
 import { Alarms, Line, Member, type Place } from './member.js'
 import { Post, type Recipients } from './post.js'
 import { type ActorMetrics, type Counters, type Occasion, portAt, type Shell } from './shell.js'
@@ -23,6 +24,7 @@ const settle = (cell: Cell): void => cell.settle()
 
 export class Dispatcher implements Recipients {
   readonly counters: Counters
+  readonly clocks: MachineClocks
   readonly #post: Post
   readonly #members: Map<string, Member>
   readonly #queue = new Line()
@@ -36,6 +38,7 @@ export class Dispatcher implements Recipients {
     this.#post = new Post(this, shell)
     this.#members = this.#post.members
     this.counters = this.#post.counters
+    this.clocks = new MachineClocks(shell, this.#members, this.#alarms)
   }
 
   get size(): number {
@@ -64,7 +67,7 @@ export class Dispatcher implements Recipients {
   start(address: string, actor: AnyActor, args: unknown, parent: string | undefined): string | undefined {
     if (this.#members.has(address)) throw new Error(`${address} runs already`)
     const shell = this.#shell
-    const cell = new Cell(address, actor, shell.newLife(), shell, shell.random(address))
+    const cell = this.clocks.adopt(new Cell(address, actor, shell.newLife(), shell, shell.random(address)))
     const home = parent === undefined ? undefined : this.#members.get(parent)
     const member = new Member(cell, parent, home?.cell.life ?? 0)
     this.#members.set(address, member)

@@ -39,6 +39,8 @@ export {
 } from './envelope.js'
 export { ask, credit, doubt, open, passOn, refuse, sleep } from './flow.js'
 export { type JoinProtocol, Joins } from './joins.js'
+export { detectionMs, drawArrivals, drawDelayMs, isSupervision, type LinkCondition, reorderedTimes } from './link-condition.js'
+export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'
 export { attempt, portOf } from './port.js'
 export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } from './shell.js'
 export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault } from './supervision.js'

@@ -27,11 +27,12 @@ export class Post {
 
   /** Sends what an actor of this thread has to say. */
   route(envelope: Envelope): void {
-    const { tracer } = this.#shell
+    const { tracer, diverts } = this.#shell
     if (tracer !== undefined) envelope.stamp = tracer.sent(envelope)
     const member = this.members.get(envelope.to)
-    if (member !== undefined) this.#put(member, envelope)
-    else if (isPort(envelope.to) && this.members.has(ownerOf(envelope.to))) this.#recipients.openPort(envelope, ownerOf(envelope.to))
+    if (member !== undefined && diverts?.(envelope) !== true) this.#put(member, envelope)
+    else if (member === undefined && isPort(envelope.to) && this.members.has(ownerOf(envelope.to)))
+      this.#recipients.openPort(envelope, ownerOf(envelope.to))
     else if (!this.#shell.send(envelope)) this.undeliverable(envelope, 'overloaded', `the link to ${envelope.to} is full`)
   }
 

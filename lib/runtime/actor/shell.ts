@@ -26,6 +26,8 @@ export interface Tracer {
 export interface Shell extends Clocks {
   /** Looked at anew for each message: it may come and go. */
   readonly tracer?: Tracer | undefined
+  /** While a link between machines has a fault: whether an envelope must go through `send`, though its receiver is in this thread. */
+  readonly diverts?: ((envelope: Envelope) => boolean) | undefined
   newLife(): number
   random(address: string): Random
   /** Takes an envelope to another thread, or to a port. False: refused (the way there is full). */

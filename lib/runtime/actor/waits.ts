@@ -24,7 +24,7 @@ export type WaitKind = 'timer' | 'sleep' | 'ask' | 'open' | 'next' | 'credit' | 
 export interface Wait extends HeapMember {
   readonly kind: WaitKind
   readonly order: number // Between waits due at the same instant: first armed, first fired.
-  readonly atMs: number
+  atMs: number // By the host's clock.
   readonly clock: Clock
   readonly id: number // ask, open, next: the request or stream. Else 0.
   readonly to: string // ask, open: the callee.
@@ -39,6 +39,9 @@ export interface Wait extends HeapMember {
 /** What is done so much later is done because of the time, not because of the message that set the timer. */
 const causeMsMax = 1_000
 
+/** Added where clocks run at a rate of their own: rounding must not make a timer fire early by them. */
+const roundingMs = 0.01
+
 export const never = Number.POSITIVE_INFINITY
 const earlier = (a: Wait, b: Wait): boolean => a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order)
 
@@ -51,6 +54,7 @@ export class Waits {
   readonly #due = { real: new Heap<Wait>(earlier), cluster: new Heap<Wait>(earlier) }
   readonly #timers = new Map<string, Wait>()
   #orderLast = 0
+  #rate = 1 // Of its machine's clocks.
 
   constructor(clocks: Clocks) {
     this.#clocks = clocks
@@ -76,7 +80,7 @@ export class Waits {
   /** Waits `delayMs` from now; Infinity: for as long as it takes. */
   arm(kind: WaitKind, clock: Clock, delayMs: number, run: Run | undefined, id = 0, to = '', name = '', window = 0): Wait {
     const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
-    const atMs = nowMs + Math.max(0, delayMs)
+    const atMs = nowMs + this.#onHostMs(Math.max(0, delayMs))
     const order = ++this.#orderLast
     // A timer that sets itself again keeps time. Who asked somebody goes on even if the answer does not come.
     const sinceMs = kind === 'ask' || kind === 'open' ? this.#sinceMs : this.#sinceMs + delayMs
@@ -88,7 +92,7 @@ export class Waits {
 
   armServe(request: Envelope): Wait {
     const order = ++this.#orderLast
-    const atMs = this.#clocks.nowMs() + request.count
+    const atMs = this.#clocks.nowMs() + this.#onHostMs(request.count)
     const wait: Wait = {
       kind: 'serve',
       order,
@@ -149,5 +153,23 @@ export class Waits {
     if (before === undefined) return
     this.#timers.set(name, before)
     this.rearm(before)
+  }
+
+  /** What is left of every wait becomes `leapMs` shorter, and passes at that rate. */
+  retime(rate: number, leapMs: number): void {
+    if (rate === this.#rate && leapMs === 0) return
+    for (const clock of ['real', 'cluster'] as const) {
+      const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
+      const heap = this.#due[clock]
+      for (const wait of Array.from({ length: heap.size }, () => heap.pop() as Wait)) {
+        wait.atMs = nowMs + ((wait.atMs - nowMs) * this.#rate - leapMs) / rate + roundingMs
+        heap.push(wait)
+      }
+    }
+    this.#rate = rate
+  }
+
+  #onHostMs(delayMs: number): number {
+    return this.#rate === 1 ? delayMs : delayMs / this.#rate + roundingMs
   }
 }

@@ -34,6 +34,7 @@ export class Lane {
   readonly held: Held[] = []
   cut = false
   slow = 1 // Times the delay.
+  jitterUs = 0 // Up to this much is added to each delay.
   loss = 0 // Of 1.
   duplicate = 0
   reorder = 0
@@ -48,22 +49,10 @@ export class Lane {
   mend(): void {
     this.cut = false
     this.slow = 1
+    this.jitterUs = 0
     this.loss = 0
     this.duplicate = 0
     this.reorder = 0
-  }
-}
-
-/** Kinds that a lossy network sends again until they arrive. */
-export function isSupervision(envelope: Envelope): boolean {
-  switch (envelope.kind) {
-    case 'stop':
-    case 'monitor':
-    case 'demonitor':
-    case 'down':
-      return true
-    default:
-      return false
   }
 }
 

@@ -1,8 +1,8 @@
 // Network: how long an envelope takes, and whether it arrives. Draws everything from one generator.
 
-import { downNotice, type Envelope } from '../actor/index.js'
+import { detectionMs, downNotice, type Envelope, isSupervision, reorderedTimes } from '../actor/index.js'
 import { integerBelow, type Random } from '../std/index.js'
-import { isSupervision, isUserMessage, Lane, type Link, linkMax } from './link.js'
+import { isUserMessage, Lane, type Link, linkMax } from './link.js'
 import type { SimThread } from './thread.js'
 import { Event, type Timeline } from './timeline.js'
 import type { Trace } from './trace.js'
@@ -17,11 +17,9 @@ export interface NetworkOptions {
 
 export const networkDefaults: NetworkOptions = { delayUsMin: 100, delayUsMax: 1000, localUsMax: 40 }
 
-/** After this long a death behind a cut is taken for granted, as a missed keepalive would. */
-export const detectionUs = 15_000_000
+export const detectionUs = detectionMs * 1000
 
 const tailShare = 0.01 // Of deliveries between machines that take ten times as long.
-const reorderedTimes = 8 // How much later one may arrive that is overtaken.
 
 export interface Surroundings {
   lives(address: string): boolean
@@ -150,7 +148,7 @@ export class Network {
     const chance = this.#random()
     if (lane === undefined) return 1 + Math.floor(chance * this.#options.localUsMax)
     const times = chance > 1 - tailShare ? 10 : 0.5 + chance
-    return 1 + Math.floor(lane.baseUs * times * lane.slow)
+    return 1 + Math.floor(lane.baseUs * times * lane.slow + (lane.jitterUs > 0 ? lane.jitterUs * this.#random() : 0))
   }
 
   // A death behind a cut is told when it is detected; who watches somebody dead behind a cut is told so then.

@@ -105,6 +105,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
       if (this.generation !== generation) return
       this.starting = false
       this.dispatcher = new Dispatcher(this)
+      this.dispatcher.clocks.set(this.#world.clockSettings)
       this.#busyUntilUs = 0
       this.#touch()
     })

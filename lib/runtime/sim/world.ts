@@ -3,7 +3,18 @@
 // Guarantee: the same seed, options and calls give the same run, and so the same `trace.hash`, on every machine.
 // It runs the same dispatcher as the real host does. What it does not do: run two turns at once, hang, or run out of memory.
 
-import { type AnyActor, downNotice, type Envelope, isPort, machineOf, ownerOf, type SpawnEffect } from '../actor/index.js'
+import {
+  type AnyActor,
+  type ClockCondition,
+  type ClockSettings,
+  clockSettingsOf,
+  downNotice,
+  type Envelope,
+  isPort,
+  machineOf,
+  ownerOf,
+  type SpawnEffect
+} from '../actor/index.js'
 import { Chain, forkSeed, integerBelow, type Random, seededRandom, unlink } from '../std/index.js'
 import { Client } from './client.js'
 import { Clock } from './clock.js'
@@ -87,6 +98,7 @@ export class World {
   readonly #roots = new Map<string, Root>()
   readonly #wireCopy: ((body: unknown) => unknown) | undefined
   readonly #turnRandom: Random
+  clockSettings: ClockSettings = {}
   #lives = 0
   #client: Client | undefined
 
@@ -172,6 +184,14 @@ export class World {
     this.clocksChanged()
     this.observation?.clock()
     if (byMs > advanceStepMs) this.timeline.call(this.timeline.nowUs + 1000, () => this.advanceCluster(byMs - advanceStepMs))
+  }
+
+  /** By machine; all others are set right. It comes on top of what a nemesis does to `Machine.real` and `Machine.wall`. */
+  setClocks(conditions: Readonly<Record<string, ClockCondition>>): void {
+    this.clockSettings = clockSettingsOf(conditions, this.clockSettings, this.cluster.at(this.timeline.nowUs))
+    for (const { threads } of this.machines.values())
+      for (const { dispatcher } of threads.values()) dispatcher?.clocks.set(this.clockSettings)
+    this.clocksChanged()
   }
 
   clocksChanged(): void {

@@ -3,8 +3,9 @@
 //
 // Both sides are plain asynchronous calls: by comlink between a worker and the main thread, directly within it.
 
-import type { ActorMetrics, Counters, Facts } from '../actor/index.js'
+import type { ActorMetrics, ClockSettings, Counters, Facts } from '../actor/index.js'
 import type { LinkSide } from './links/link.js'
+import type { NetworkFaults } from './links/network-faults.js'
 import type { Progress, Recollection } from './trace/archive.js'
 
 /** What the main thread does for a thread. `atUs`: by the clock of the trace. */
@@ -54,6 +55,7 @@ export interface ThreadControl {
   down(address: string, reason: string): Promise<void>
   inspect(): Promise<ThreadReport>
   setFaults(faults: NetworkFaults): Promise<void>
+  setClocks(clocks: ClockSettings): Promise<void>
   setPublished(name: string, value: unknown): Promise<void>
   /** Parks the thread if its pause flag is set: a busy thread sees the flag itself, an idle one needs the call. */
   hold(): Promise<void>
@@ -67,14 +69,6 @@ export interface ThreadReport {
   readonly heapUsedBytes: number
   readonly externalBytes: number
 }
-
-/** Between machines, by `from>to`. A cut drops what is sent, silently; a slow link delays it by that many milliseconds. */
-export interface NetworkFaults {
-  readonly cut: readonly string[]
-  readonly slowMs: Readonly<Record<string, number>>
-}
-
-export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
 
 /** Shared with the main thread: 32-bit words. */
 export const controlBytes = 32

@@ -1,7 +1,7 @@
 // threads: the host that plays actors on worker threads: links, clocks, journals, trace memory. It is handed its actors and ports.
 
 export { ClusterClock, scaleMax } from './clocks/clock.js'
-export { type NetworkFaults, noFaults, type ThreadReport } from './directory.js'
+export type { ThreadReport } from './directory.js'
 export { setDisks } from './disk/disk-faults.js'
 export { isFull, Journal, syncedBytes, undoUnsynced } from './disk/journal.js'
 export { markFileOf, marksFolder, readMark } from './disk/journal-mark.js'
@@ -9,6 +9,8 @@ export { corruptDisk } from './disk/journals.js'
 export { removeScratch, scratchIn } from './disk/scratch.js'
 export { launchEnv, launchOptions, launchText } from './launch.js'
 export { Codec } from './links/codec.js'
+export { DelayLine } from './links/delay-line.js'
+export { linksOf, type NetworkFaults, networkFaultsOf, noFaults } from './links/network-faults.js'
 export { powerLost } from './main/outages.js'
 export type { Part } from './main/whereabouts.js'
 export { immediate, type PortLoader, type PortServices, type PortTable } from './port-services.js'

@@ -2,8 +2,9 @@
 
 import type { PortFactory } from '../actor/index.js'
 import type { ClusterClock } from './clocks/clock.js'
-import type { Directory, NetworkFaults } from './directory.js'
+import type { Directory } from './directory.js'
 import type { Journal } from './disk/journal.js'
+import type { NetworkFaults } from './links/network-faults.js'
 
 export interface PortServices {
   journal(owner: string): Journal
@@ -16,6 +17,8 @@ export interface PortServices {
   /** Memory that the ports of all threads share. The runtime neither reads nor writes it. */
   readonly portMemory: SharedArrayBuffer
   readonly clock: ClusterClock
+  /** Cluster time as that machine shows it: a fault may have set its clock off. */
+  clusterMsOf(machine: string): number
   readonly directory: Pick<Directory, 'publish' | 'recollect'>
   log(address: string, event: string, fields: Readonly<Record<string, unknown>>): void
 }

@@ -5,20 +5,13 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import type { Answer, AskName, Body, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
-import { ask, ownerOf } from '../actor/index.js'
+import type { Answer, AskName, Body, ClockCondition, ClockSettings, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
+import { ask, clockSettingsOf, ownerOf } from '../actor/index.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
 import { Timekeeper } from './clocks/timekeeper.js'
-import {
-  controlBytes,
-  type Directory,
-  type Epitaph,
-  type NetworkFaults,
-  noFaults,
-  type SpawnRequest,
-  type ThreadReport
-} from './directory.js'
+import { controlBytes, type Directory, type Epitaph, type SpawnRequest, type ThreadReport } from './directory.js'
 import { undoUnsynced } from './disk/journal.js'
+import { type NetworkFaults, noFaults } from './links/network-faults.js'
 import { LogFile } from './log-file.js'
 import { clientAddress, performing } from './main/client.js'
 import { FactsBoard } from './main/facts-board.js'
@@ -57,6 +50,7 @@ export class Runtime implements Directory {
   readonly #log: LogFile
   readonly #watchdog: Watchdog
   faults: NetworkFaults = noFaults // To read; `setFaults` tells them to every thread.
+  #clocks: ClockSettings = {}
   readonly #seed: number
   #ordinalLast = 0
   #stopping = false
@@ -246,6 +240,13 @@ export class Runtime implements Directory {
     await this.#everyThread(handle => handle.remote.setFaults(faults))
   }
 
+  /** By machine; all others are set right. */
+  async setClocks(conditions: Readonly<Record<string, ClockCondition>>): Promise<void> {
+    const clocks = clockSettingsOf(conditions, this.#clocks, this.clock.nowMs())
+    this.#clocks = clocks
+    await this.#everyThread(handle => handle.remote.setClocks(clocks))
+  }
+
   async publish(name: string, value: unknown): Promise<void> {
     await this.#everyThread(handle => handle.remote.setPublished(name, value))
   }
@@ -316,6 +317,7 @@ export class Runtime implements Directory {
     this.where.add(handle)
     this.#watchdog.watch(name, handle.control)
     if (this.faults !== noFaults) void handle.remote.setFaults(this.faults).catch(() => undefined)
+    if (Object.keys(this.#clocks).length > 0) void handle.remote.setClocks(this.#clocks).catch(() => undefined)
     for (const [name, value] of this.#main.published) void handle.remote.setPublished(name, value).catch(() => undefined)
     return handle
   }

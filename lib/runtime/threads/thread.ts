@@ -5,35 +5,35 @@
 
 import { dirname } from 'node:path'
 import { getHeapStatistics } from 'node:v8'
-import { Dispatcher, downNotice, type Envelope, type Facts, type PortFactory, type Shell, type SpawnEffect } from '../actor/index.js'
+import {
+  type ClockSettings,
+  Dispatcher,
+  downNotice,
+  type Envelope,
+  type Facts,
+  type PortFactory,
+  type Shell,
+  type SpawnEffect
+} from '../actor/index.js'
 import { type Random, seededRandom } from '../std/index.js'
 import { Alarm } from './clocks/alarm.js'
 import type { ClusterClock } from './clocks/clock.js'
-import {
-  busyAt,
-  type Directory,
-  type NetworkFaults,
-  parkedAt,
-  pauseAt,
-  type SpawnRequest,
-  type ThreadControl,
-  type ThreadReport,
-  turnsAt
-} from './directory.js'
+import { busyAt, type Directory, type SpawnRequest, type ThreadControl, type ThreadReport, turnsAt } from './directory.js'
 import type { Journal } from './disk/journal.js'
 import { Journals } from './disk/journals.js'
 import { Early } from './early.js'
 import type { LinkSide } from './links/link.js'
 import { Network, type NetworkEvents } from './links/network.js'
+import type { NetworkFaults } from './links/network-faults.js'
 import { Unsent } from './links/unsent.js'
 import type { PortServices } from './port-services.js'
 import { SpinWait } from './spin-wait.js'
 import type { ThreadOptions } from './thread-options.js'
 import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
+import { TurnGuard } from './turn-guard.js'
 
 const livesPerThread = 2 ** 24
 const turnsPerDrain = 20_000 // Before sockets and timers of the thread have their turn.
-const heapCheckTurns = 512
 
 export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents {
   readonly dispatcher = new Dispatcher(this)
@@ -51,6 +51,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   readonly #unsent = new Unsent()
   readonly #spinWait = new SpinWait()
   readonly #alarm: Alarm
+  readonly #guard: TurnGuard
   readonly #looks: Float64Array
   readonly #isWaiting = (): boolean => this.#network.waiting
   #maySpin: boolean
@@ -58,7 +59,6 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   #started = false
   #inside = false
   #ticking = false
-  #turnsToHeapCheck = heapCheckTurns
 
   constructor(options: ThreadOptions) {
     this.#options = options
@@ -71,7 +71,8 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
       (...opened) => void options.directory.journalOpened(...opened).catch(() => undefined)
     )
     this.#maySpin = options.maySpin
-    this.#network = new Network(options.ordinal, options.directory, this)
+    this.#guard = new TurnGuard(options)
+    this.#network = new Network(options, this)
     this.#alarm = new Alarm(options.clock, () => this.#wake())
     this.tracer = options.trace && scribeOf(options.trace, options.clock, () => loadOf(this.dispatcher, this.#control[turnsAt] as number))
     this.#looks = this.tracer?.looks ?? new Float64Array(1)
@@ -87,6 +88,10 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   clusterMs(): number {
     return this.clock.nowMs()
+  }
+
+  get diverts(): Shell['diverts'] {
+    return this.#network.diverts
   }
 
   newLife(): number {
@@ -142,10 +147,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   beforeTurn(): void {
-    const control = this.#control
-    control[turnsAt] = ((control[turnsAt] as number) + 1) | 0
-    if (--this.#turnsToHeapCheck <= 0) this.#checkHeap()
-    if (Atomics.load(control, pauseAt) !== 0) this.park()
+    this.#guard.beforeTurn()
   }
 
   port(kind: string): PortFactory | undefined {
@@ -164,6 +166,10 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   get directory(): Directory {
     return this.#options.directory
+  }
+
+  clusterMsOf(machine: string): number {
+    return this.dispatcher.clocks.of(machine).clusterMs()
   }
 
   journal(owner: string): Journal {
@@ -241,6 +247,11 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
     for (const changed of this.#faultListeners) changed()
   }
 
+  async setClocks(clocks: ClockSettings): Promise<void> {
+    this.dispatcher.clocks.set(clocks)
+    this.#schedule()
+  }
+
   async setPublished(name: string, value: unknown): Promise<void> {
     this.published.set(name, value)
   }
@@ -251,21 +262,12 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   }
 
   async hold(): Promise<void> {
-    if (Atomics.load(this.#control, pauseAt) !== 0) this.park()
+    this.#guard.obey()
   }
 
   async clockMoved(): Promise<void> {
     this.#wake()
     while (this.#ticking) await new Promise<void>(resolve => setImmediate(resolve))
-  }
-
-  /** Holds the whole thread still until the flag is lifted; or ends it, if that is what the flag says. */
-  park(): void {
-    const control = this.#control
-    Atomics.store(control, parkedAt, 1)
-    while (Atomics.load(control, pauseAt) === 1) Atomics.wait(control, pauseAt, 1)
-    Atomics.store(control, parkedAt, 0)
-    if (Atomics.load(control, pauseAt) === 2) this.#options.exit('killed')
   }
 
   /** Puts an envelope into the mailbox of an actor of this thread. */
@@ -379,11 +381,5 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   #leave(): void {
     this.#options.log.flush()
     this.#network.flush()
-  }
-
-  #checkHeap(): void {
-    this.#turnsToHeapCheck = heapCheckTurns
-    const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics()
-    if (heapBytes + externalBytes > this.#options.heapBudgetBytes) this.#options.exit('memory')
   }
 }

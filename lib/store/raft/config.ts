@@ -35,6 +35,8 @@ export interface RaftLimits {
 export interface LeaseReads {
   readonly nowMs: () => number // Monotonic.
   readonly leaseMs: number
+  /** False while some clock is known to be wrong: then no lease is taken or used, and every read asks a majority. */
+  readonly clocksAgree?: () => boolean
 }
 
 export interface RaftConfig extends Partial<RaftLimits> {

@@ -235,12 +235,16 @@ function beat(core: Core, progress: Progress, round: number): void {
   core.send({ type: 'heartbeat', from: core.id, to: progress.id, term: core.term, commit, round })
 }
 
-const startRound = (core: Core): void => core.reads.start(core.log.commit, core.settings.leaseReads?.nowMs() ?? 0)
+function startRound(core: Core): void {
+  const { leaseReads } = core.settings
+  const sentMs = leaseReads?.clocksAgree?.() === false ? Number.NEGATIVE_INFINITY : (leaseReads?.nowMs() ?? 0)
+  core.reads.start(core.log.commit, sentMs)
+}
 
 /** Raft thesis §6.4.1; see LeaseReads. */
 function hasLease(core: Core): boolean {
   const { leaseReads } = core.settings
-  return leaseReads !== undefined && !core.leaseBroken && leaseReads.nowMs() < core.leaseUntilMs
+  return leaseReads !== undefined && !core.leaseBroken && leaseReads.clocksAgree?.() !== false && leaseReads.nowMs() < core.leaseUntilMs
 }
 
 export function confirmReads(core: Core): void {

@@ -1,7 +1,7 @@
 // Harness: what the semantics suite needs of a host. All of it is asynchronous, so that real threads fit.
 
 import type { Test } from 'tap'
-import type { Outcome } from '../../../lib/runtime/actor/index.js'
+import type { ClockCondition, LinkCondition, Outcome } from '../../../lib/runtime/actor/index.js'
 import type { Act, PuppetArgs, PuppetProtocol } from './cast.js'
 
 export interface Line {
@@ -36,8 +36,12 @@ export interface Harness {
   advanceCluster(ms: number): Promise<void>
   /** Messages to that thread's actors that nobody took. */
   counters(thread: string): Promise<{ readonly deadLetters: number; readonly refused: number; readonly expired: number }>
-  /** Loses that share of the messages between two machines, one way; 0 ends it. Only a host that can lose single messages has it. */
-  readonly lose?: (from: string, to: string, share: number) => Promise<void>
+  /** By `from>to`; all other links are whole. */
+  setLinks(links: Readonly<Record<string, LinkCondition>>): Promise<void>
+  /** By machine; all other clocks are right. */
+  setClocks(clocks: Readonly<Record<string, ClockCondition>>): Promise<void>
+  /** Its time is virtual, so waiting costs nothing. */
+  readonly skipTime?: true
   /** Makes saves of a machine fail, or succeed again. */
   readonly fillDisk?: (machine: string, full: boolean) => Promise<void>
   /** Makes saves of a machine slow, to see what leaves before they are done. */
@@ -48,7 +52,7 @@ export interface Harness {
 export interface Case {
   readonly name: string
   /** What of a harness it cannot do without; skipped, with that reason, where it is absent. */
-  readonly needs?: 'lose' | 'fillDisk' | 'slowDisk'
+  readonly needs?: 'skipTime' | 'fillDisk' | 'slowDisk'
   readonly run: (t: Test, h: Harness) => Promise<void>
 }
 

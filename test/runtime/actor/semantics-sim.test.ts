@@ -1,6 +1,6 @@
 import { Packr, Unpackr } from 'msgpackr'
 import { machineOf, type Outcome } from '../../../lib/runtime/actor/index.js'
-import { inject, World } from '../../../lib/runtime/sim/index.js'
+import { inject, setLinks, World } from '../../../lib/runtime/sim/index.js'
 import { type Act, cast, jarPort, type PuppetArgs, type PuppetProtocol, type PuppetRef } from './cast.js'
 import type { Harness, Line, Target } from './harness.js'
 import { semantics } from './semantics.js'
@@ -11,6 +11,7 @@ const unpackr = new Unpackr({ sequential: true, structures: [] })
 
 /** A world behind the face of the suite; every case has a seed of its own, and half of them copy as the wire does. */
 class SimHarness implements Harness {
+  readonly skipTime = true
   readonly #world: World
   readonly #lines: Line[] = []
 
@@ -87,9 +88,8 @@ class SimHarness implements Harness {
     return counters
   }
 
-  async lose(from: string, to: string, share: number): Promise<void> {
-    inject(this.#world, { fault: 'lose', from, to, share })
-  }
+  readonly setLinks: Harness['setLinks'] = async links => setLinks(this.#world, links)
+  readonly setClocks: Harness['setClocks'] = async clocks => this.#world.setClocks(clocks)
 
   async fillDisk(machine: string, full: boolean): Promise<void> {
     inject(this.#world, { fault: 'fullDisk', machine, full })

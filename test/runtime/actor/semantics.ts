@@ -2,12 +2,13 @@
 
 import t from 'tap'
 import { death } from './death.js'
+import { faults } from './faults.js'
 import type { Case, Harness } from './harness.js'
 import { messages } from './messages.js'
 import { streams } from './streams.js'
 import { time } from './time.js'
 
-const subjects: Readonly<Record<string, readonly Case[]>> = { messages, streams, time, death }
+const subjects: Readonly<Record<string, readonly Case[]>> = { messages, streams, time, death, faults }
 
 /** Runs the suite: each case on a host of its own. */
 export function semantics(name: string, harness: () => Promise<Harness>): void {

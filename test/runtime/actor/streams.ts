@@ -136,14 +136,13 @@ export const streams: readonly Case[] = [
   ]),
   {
     name: 'items lost in silence leave the consumer waiting, and nothing is skipped',
-    needs: 'lose',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: forever, how: 'flow' }, window: 4, tag: 'f' })
       await h.until('items', () => read(h).length > 8)
-      await h.lose?.('m2', 'm1', 1)
+      await h.setLinks({ 'm2>m1': { loss: 1 } })
       await h.pass(20)
-      await h.lose?.('m2', 'm1', 0)
+      await h.setLinks({})
       const before = read(h).length
       t.equal(linesOf(h, a, 'failed').length, 0, 'it waits: nobody can know yet')
       await play(h, a, { do: 'giveUp' })
@@ -153,10 +152,10 @@ export const streams: readonly Case[] = [
   },
   {
     name: 'whatever is lost, no stream goes on or ends as if it were whole',
-    needs: 'lose',
+    needs: 'skipTime', // Each stream whose acceptance is lost waits five seconds.
     async run(t, h) {
       await both(h)
-      await h.lose?.('m2', 'm1', 0.25)
+      await h.setLinks({ 'm2>m1': { loss: 0.25 } })
       const seen = { end: 0, failed: 0, other: 0 }
       for (let n = 0; n < 60; n++) {
         const tag = `s${n}`
@@ -177,16 +176,15 @@ export const streams: readonly Case[] = [
   },
   {
     name: 'a consumer that waits with a time sees idleness, and the loss of a stream behind it',
-    needs: 'lose',
     async run(t, h) {
       await both(h)
       await play(h, a, { do: 'open', to: b, body: { items: 4, how: 'push', finish: 'open' }, window: 8, tag: 's', idleMs: 10 })
       await h.until('idle', () => linesOf(h, a, 'idle').length > 2)
       t.strictSame(linesOf(h, a, 'failed'), [])
-      await h.lose?.('m2', 'm1', 1)
+      await h.setLinks({ 'm2>m1': { loss: 1 } })
       await h.kill({ actor: b })
       await h.start(b)
-      await h.lose?.('m2', 'm1', 0)
+      await h.setLinks({})
       await h.until('the failure', () => linesOf(h, a, 'failed').length === 1)
       t.hasStrict(linesOf(h, a, 'failed'), [{ fields: { code: 'down' } }])
     }

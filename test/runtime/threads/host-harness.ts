@@ -2,7 +2,7 @@
 
 import { ClusterRuntime } from '../../../lib/cluster/index.js'
 import type { Outcome, Ref } from '../../../lib/runtime/actor/index.js'
-import type { RuntimeOptions } from '../../../lib/runtime/threads/index.js'
+import { networkFaultsOf, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
 import type { PuppetArgs, PuppetProtocol } from '../actor/cast.js'
 import type { Harness, Line, Target } from '../actor/harness.js'
 import { type Bundle, bundle } from './bundle.js'
@@ -82,6 +82,9 @@ export class HostHarness implements Harness {
   advanceCluster(ms: number): Promise<void> {
     return this.runtime.advanceClock(ms)
   }
+
+  readonly setLinks: Harness['setLinks'] = links => this.runtime.setFaults(networkFaultsOf(links))
+  readonly setClocks: Harness['setClocks'] = clocks => this.runtime.setClocks(clocks)
 
   async counters(thread: string): Promise<{ deadLetters: number; refused: number; expired: number }> {
     const status = (await this.runtime.status()).find(status => status.name === thread)

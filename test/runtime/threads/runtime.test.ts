@@ -2,6 +2,7 @@ import t from 'tap'
 import type { SupervisorProtocol } from '../../../actors/supervisor.js'
 import type { Ref } from '../../../lib/runtime/actor/index.js'
 import { type NetworkFaults, noFaults, type RuntimeOptions } from '../../../lib/runtime/threads/index.js'
+import { hoursAhead } from '../actor/faults.js'
 import { linesOf, play, playThrough, texts } from '../actor/harness.js'
 import { bundle } from './bundle.js'
 import { HostHarness } from './host-harness.js'
@@ -287,6 +288,20 @@ test('a cut loses what is sent, one way; a slow link delays it, in order', async
   )
   await playThrough(h, 'm2/later', 'm2/late', { do: 'tell', to: a, text: 'lost' })
   t.equal(texts(h, a).length, 1)
+})
+
+test('machines that share a thread have links and clocks of their own; a delay does not outlast its healing', async (t, h) => {
+  for (const address of [a, b, 'm3/c']) await h.start(address, 'puppet', {}, 'root/shared')
+  await h.setLinks({ 'm1>m2': { cut: true } })
+  await playThrough(h, a, 'm3/c', { do: 'tell', to: b, text: 'lost' })
+  await h.setLinks({ 'm1>m2': { delayMs: 3_600_000 } })
+  await playThrough(h, a, 'm3/c', { do: 'tell', to: b, text: 'late' })
+  t.strictSame(texts(h, b), [])
+  await h.setLinks({})
+  await playThrough(h, a, b, { do: 'tell', to: b, text: 'last' })
+  t.strictSame(texts(h, b), ['late', 'last'])
+  await h.setClocks({ m1: { skewMs: 3_600_000 } })
+  t.strictSame([await hoursAhead(h, a, 'm3/c'), await hoursAhead(h, b, 'm3/c')], [1, 0])
 })
 
 // Timers of the main thread’s actors would keep the process alive.

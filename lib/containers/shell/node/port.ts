@@ -58,7 +58,7 @@ const loadPrograms = async () => (await import('./program-table.js')).programs
 export const loadShell: PortLoader = async () => services => {
   let machine = ''
   const volumes = new ShellVolumes({
-    nowMs: () => services.clock.nowMs(),
+    nowMs: () => services.clusterMsOf(machine),
     folders: () => volumeFolders(services.dataDir, machine),
     log: (event, fields) => services.log(`${machine}/volumes`, event, fields)
   })
@@ -210,18 +210,19 @@ class Shell implements TalksHost {
     if (entry === undefined) return refuse('not found', `run ${id}`)
     const programs = await loadPrograms()
     if (this.#closed) return refuse('down', 'the port closed')
+    const clusterMs = (): number => this.#services.clusterMsOf(machineOf(this.#owner))
     entry.table = new ProcessTable({
       run,
       programs,
       owner: new OwnerAsks((type, body) => this.#asks(this.#owner, type, { id, ...body }, resolveTimeoutMs), run.seesOthers),
       network: this.#network,
       machine: machineOf(this.#owner),
-      clusterMs: () => this.#services.clock.nowMs(),
+      clusterMs,
       sleep: (delayMs, signal) => this.sleeps.sleep(delayMs, signal),
       call: (program, signal) => this.#call(id, program, signal)
     })
     const commands = [...programs.keys(), ...(run.programs ?? [])]
-    const files = newRoot(run, this.volumes, commands, () => this.#services.clock.nowMs())
+    const files = newRoot(run, this.volumes, commands, clusterMs)
     const output = (stream: 'stdout' | 'stderr', bytes: Uint8Array): undefined => {
       entry.output.write(stream, bytes)
       for (const looker of entry.lookers.keys()) {

@@ -88,6 +88,9 @@ class NodeLifecycleController {
       yield { step: 'sleep', clock: 'cluster', delayMs: options.nodeMonitorPeriodMs }
       // Time that leapt (the clock was advanced, the machine slept) was nobody's silence.
       const leaptMs = ctx.clusterMs - lastMs - 2 * options.nodeMonitorPeriodMs
+      // After this machine's clock was set back, no heartbeat may lie in the future: its node would never count as silent.
+      if (ctx.clusterMs < lastMs)
+        for (const [name, { sign }] of this.#heartbeats) this.#heartbeats.set(name, { sign, seenMs: ctx.clusterMs })
       lastMs = ctx.clusterMs
       if (leaptMs > 0)
         for (const [name, { sign, seenMs }] of this.#heartbeats) this.#heartbeats.set(name, { sign, seenMs: seenMs + leaptMs })

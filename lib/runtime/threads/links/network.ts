@@ -2,14 +2,19 @@
 // between machines.
 //
 // Guarantee: envelopes from this thread to one address leave in the order they were sent, also while its thread is
-// being looked up. What cannot be taken is told to `NetworkEvents`; nothing is dropped in silence but by a cut.
+// being looked up. What cannot be taken is told to `NetworkEvents`; nothing is dropped in silence but by a fault.
 
-import { type Envelope, machineOf } from '../../actor/index.js'
-import { type Directory, type NetworkFaults, noFaults } from '../directory.js'
-import { DelayLine } from './delay-line.js'
+import type { Envelope } from '../../actor/index.js'
+import { seededRandom } from '../../std/index.js'
+import type { Directory } from '../directory.js'
+import { FaultyLinks, type Wire } from './faulty-links.js'
 import { Link, type LinkEvents, type LinkSide } from './link.js'
+import { linksOf, type NetworkFaults, noFaults } from './network-faults.js'
 
 export interface NetworkEvents {
+  readonly dispatcher: { lives(address: string): boolean }
+  /** Its receiver is in this thread, and it has come over a faulty link. */
+  accept(envelope: Envelope): void
   received(envelopes: Envelope[]): void
   pending(): void
   /** The actor runs in this thread after all, or (`false`) nowhere. */
@@ -33,11 +38,11 @@ export class Network implements LinkEvents {
   readonly #awaiting = new Map<string, Envelope[]>()
   readonly #introductions = new Map<number, (() => void)[]>() // Who waits for the link to that thread.
   readonly #gone = new Set<number>() // The threads whose link has closed: no other ever has their number.
-  readonly #lines = new Map<string, DelayLine>() // By `from>to`.
-  #cuts: ReadonlySet<string> = new Set()
-  #faulty = false
+  readonly #seed: number
+  #faulty: FaultyLinks | undefined // Only while a link has a fault, or holds something back.
 
-  constructor(ordinal: number, directory: Directory, events: NetworkEvents) {
+  constructor({ ordinal, directory, seed }: { ordinal: number; directory: Directory; seed: number }, events: NetworkEvents) {
+    this.#seed = seed
     this.#ordinal = ordinal
     this.#directory = directory
     this.#events = events
@@ -45,12 +50,17 @@ export class Network implements LinkEvents {
 
   /** Whether nothing is held back that is still to leave. */
   get quiet(): boolean {
-    return this.#awaiting.size === 0 && [...this.#lines.values()].every(line => line.empty)
+    return this.#awaiting.size === 0 && this.#faulty?.quiet !== false
+  }
+
+  /** See `Shell.diverts`. */
+  get diverts(): ((envelope: Envelope) => boolean) | undefined {
+    return this.#faulty?.affects
   }
 
   /** False: refused, the way there is full. */
   send(envelope: Envelope): boolean {
-    return this.#faulty ? this.#sendFaulty(envelope) : this.#sendNow(envelope)
+    return this.#faulty?.affects(envelope) === true ? this.#faulty.send(envelope) : this.#sendNow(envelope)
   }
 
   /** Whether something came that was not taken yet. */
@@ -70,14 +80,14 @@ export class Network implements LinkEvents {
   }
 
   setFaults(faults: NetworkFaults): void {
-    this.faults = faults
-    this.#cuts = new Set(faults.cut)
-    const slow = Object.values(faults.slowMs).some(delayMs => delayMs > 0)
-    this.#faulty = faults.cut.length > 0 || slow || [...this.#lines.values()].some(line => !line.empty)
+    const links = linksOf(faults)
+    this.faults = links.size === 0 ? noFaults : faults
+    this.#faulty ??= new FaultyLinks(this.#wire(), seededRandom((this.#seed + this.#ordinal) >>> 0))
+    this.#faulty.set(links)
   }
 
   close(): void {
-    for (const line of this.#lines.values()) line.close()
+    this.#faulty?.close()
     for (const link of this.#links.values()) link.close()
   }
 
@@ -94,8 +104,7 @@ export class Network implements LinkEvents {
         if (this.#routes.get(from) !== link) this.#routes.set(from, link)
       }
     }
-    // Also here: a thread that was paused when its side was cut does not know of it yet.
-    this.#events.received(this.#cuts.size === 0 ? envelopes : envelopes.filter(envelope => !this.#isCutOff(envelope)))
+    this.#events.received(this.#faulty === undefined ? envelopes : envelopes.filter(this.#faulty.admits))
   }
 
   pending(): void {
@@ -127,26 +136,21 @@ export class Network implements LinkEvents {
 
   // Inside ------------------------------------------------------------------------------------------
 
-  #sendFaulty(envelope: Envelope): boolean {
-    if (this.#isCutOff(envelope)) return true
-    const way = between(envelope)
-    const delayMs = this.faults.slowMs[way] ?? 0
-    let line = this.#lines.get(way)
-    if (line === undefined ? delayMs <= 0 : delayMs <= 0 && line.empty) return this.#sendNow(envelope)
-    if (line === undefined) {
-      line = new DelayLine(late => {
-        if (!this.#sendNow(late)) this.#events.refused(late)
-      })
-      this.#lines.set(way, line)
+  #wire(): Wire {
+    const events = this.#events
+    return {
+      send: envelope => {
+        if (!events.dispatcher.lives(envelope.to)) return this.#sendNow(envelope)
+        events.accept(envelope)
+        return true
+      },
+      refused: envelope => events.refused(envelope),
+      lost: envelope => events.cutOff(envelope),
+      lives: async address => (await this.#directory.route(this.#ordinal, address).catch(() => null)) !== null,
+      mended: () => {
+        this.#faulty = undefined
+      }
     }
-    return line.send(envelope, delayMs)
-  }
-
-  /** Then it is lost on the way, as a cut cable loses it. */
-  #isCutOff(envelope: Envelope): boolean {
-    const isCut = this.#cuts.has(between(envelope))
-    if (isCut) this.#events.cutOff(envelope)
-    return isCut
   }
 
   #sendNow(envelope: Envelope): boolean {
@@ -188,5 +192,3 @@ export class Network implements LinkEvents {
     })
   }
 }
-
-const between = ({ from, to }: Envelope): string => `${machineOf(from)}>${machineOf(to)}`

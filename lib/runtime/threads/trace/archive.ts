@@ -6,7 +6,7 @@
 import type { Facts } from '../../actor/index.js'
 import type { ActorRecord, TraceRecord } from '../../trace/index.js'
 import type { ClusterClock } from '../clocks/clock.js'
-import type { NetworkFaults } from '../directory.js'
+import type { NetworkFaults } from '../links/network-faults.js'
 import { memoryBytes, overAt } from './memory.js'
 
 const statesMax = 4096 // Each change; of older ones the last state of each actor.

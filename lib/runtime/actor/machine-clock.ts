@@ -1,0 +1,119 @@
+// MachineClock: the two clocks of a machine that a fault has set off, as its actors in one thread read them.
+//
+// Timers stay on the host's clocks, so machines that share a thread may differ, and an actor whose machine never had a fault pays nothing.
+// Guarantee: the real clock never runs back. The time of day does, as a real one that is set; timers keep their lengths then.
+
+import type { Cell } from './cell.js'
+import { machineOf } from './envelope.js'
+import type { Alarms, Member } from './member.js'
+import type { Clocks } from './waits.js'
+
+export interface ClockCondition {
+  /** How far its time of day is ahead; negative: behind. */
+  readonly skewMs?: number
+  /** How fast both clocks and all timers run; 1 is right. */
+  readonly rate?: number
+  /** By the fault's id. Both clocks leap when one is added, and timers fall due; the time of day goes back when it is removed. */
+  readonly jumps?: Readonly<Record<string, number>>
+}
+
+export interface ClockSetting extends ClockCondition {
+  /** The cluster time at which it began to run at that rate, so that all threads of a machine show the same time of day. */
+  readonly sinceMs: number
+}
+
+/** By machine. */
+export type ClockSettings = Readonly<Record<string, ClockSetting>>
+
+/** What a host hands its threads when the conditions change at `clusterMs`. */
+export function clockSettingsOf(clocks: Readonly<Record<string, ClockCondition>>, before: ClockSettings, clusterMs: number): ClockSettings {
+  const settingOf = (clock: ClockCondition, old: ClockSetting | undefined): ClockSetting => ({
+    ...clock,
+    sinceMs: old !== undefined && old.rate === clock.rate ? old.sinceMs : clusterMs
+  })
+  return Object.fromEntries(Object.entries(clocks).map(([machine, clock]) => [machine, settingOf(clock, before[machine])]))
+}
+
+const right: ClockSetting = { sinceMs: 0 }
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
+
+class MachineClock implements Clocks {
+  rate = 1
+  readonly #host: Clocks
+  #setting = right
+  #aheadMs = 0 // Of the time of day, without the drift.
+  #changedMs = 0 // When it was last set, by the host's real clock.
+  #shownMs = 0 // What its real clock showed then.
+
+  constructor(host: Clocks) {
+    this.#host = host
+  }
+
+  nowMs(): number {
+    return this.#shownMs + (this.#host.nowMs() - this.#changedMs) * this.rate
+  }
+
+  clusterMs(): number {
+    const clusterMs = this.#host.clusterMs()
+    return clusterMs + this.#aheadMs + (clusterMs - this.#setting.sinceMs) * (this.rate - 1)
+  }
+
+  /** Answers how far it leapt. */
+  set(setting: ClockSetting): number {
+    const { skewMs = 0, rate = 1, jumps = {} } = setting
+    const known = this.#setting.jumps ?? {}
+    const leapMs = sum(Object.entries(jumps).map(([id, byMs]) => (Object.hasOwn(known, id) ? 0 : byMs)))
+    const hostMs = this.#host.nowMs()
+    this.#shownMs += (hostMs - this.#changedMs) * this.rate + leapMs
+    this.#changedMs = hostMs
+    this.#aheadMs = skewMs + sum(Object.values(jumps))
+    this.#setting = setting
+    this.rate = rate
+    return leapMs
+  }
+}
+
+/** The clocks of the machines whose actors one dispatcher runs. */
+export class MachineClocks {
+  readonly #host: Clocks
+  readonly #members: ReadonlyMap<string, Member>
+  readonly #alarms: Alarms
+  /** A machine stays here after it is healed: what its real clock has gained, it keeps. */
+  readonly #clocks = new Map<string, MachineClock>()
+  #agree = true
+
+  constructor(host: Clocks, members: ReadonlyMap<string, Member>, alarms: Alarms) {
+    this.#host = host
+    this.#members = members
+    this.#alarms = alarms
+  }
+
+  /** What the actors of that machine read. */
+  of(machine: string): Clocks {
+    return this.#clocks.get(machine) ?? this.#host
+  }
+
+  /** To be called before a cell's first turn. */
+  adopt(cell: Cell): Cell {
+    if (this.#clocks.size === 0) return cell
+    cell.clocksAgree = this.#agree
+    const clock = this.#clocks.get(machineOf(cell.address))
+    if (clock !== undefined) cell.setClocks(clock, clock.rate, 0)
+    return cell
+  }
+
+  /** To be called between turns. The host then looks anew at when timers are due. */
+  set(settings: ClockSettings): void {
+    this.#agree = Object.keys(settings).length === 0
+    for (const machine of Object.keys(settings)) if (!this.#clocks.has(machine)) this.#clocks.set(machine, new MachineClock(this.#host))
+    const leapsMs = new Map([...this.#clocks].map(([machine, clock]) => [clock, clock.set(settings[machine] ?? right)]))
+    for (const member of this.#members.values()) {
+      const { cell } = member
+      cell.clocksAgree = this.#agree
+      const clock = this.#clocks.get(machineOf(cell.address))
+      if (clock === undefined) continue
+      cell.setClocks(clock, clock.rate, leapsMs.get(clock) ?? 0)
+      this.#alarms.update(member)
+    }
+  }
+}

@@ -1,0 +1,39 @@
+// NetworkFaults: the conditions of all links between machines, in the form in which threads and ports are handed them.
+
+import type { LinkCondition } from '../../actor/index.js'
+
+/** Between machines, by `from>to`. A cut drops what is sent, silently; a slow link delays it by that many milliseconds. */
+export interface NetworkFaults {
+  readonly cut: readonly string[]
+  readonly slowMs: Readonly<Record<string, number>>
+  /** What befalls messages by chance. */
+  readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
+}
+
+export const noFaults: NetworkFaults = { cut: [], slowMs: {} }
+
+/** Without any condition it is `noFaults` itself. */
+export function networkFaultsOf(links: Readonly<Record<string, LinkCondition>>): NetworkFaults {
+  const all = Object.entries(links)
+  if (all.length === 0) return noFaults
+  return {
+    cut: all.flatMap(([way, { cut }]) => (cut === true ? [way] : [])),
+    slowMs: Object.fromEntries(all.flatMap(([way, { delayMs }]) => (delayMs === undefined ? [] : [[way, delayMs]]))),
+    noise: Object.fromEntries(
+      all.flatMap(([way, { cut: _, delayMs: __, ...noise }]) => (Object.keys(noise).length > 0 ? [[way, noise]] : []))
+    )
+  }
+}
+
+const known = new WeakMap<NetworkFaults, ReadonlyMap<string, LinkCondition>>()
+
+/** The links that have a fault, by `from>to`. */
+export function linksOf(faults: NetworkFaults): ReadonlyMap<string, LinkCondition> {
+  const before = known.get(faults)
+  if (before !== undefined) return before
+  const links = new Map<string, LinkCondition>(Object.entries(faults.noise ?? {}))
+  for (const [way, delayMs] of Object.entries(faults.slowMs)) if (delayMs > 0) links.set(way, { ...links.get(way), delayMs })
+  for (const way of faults.cut) links.set(way, { ...links.get(way), cut: true })
+  known.set(faults, links)
+  return links
+}

@@ -1,0 +1,44 @@
+// TurnGuard: what a thread looks at between two turns: whether the main thread wants it to hold still or to end, and its memory budget.
+
+import { getHeapStatistics } from 'node:v8'
+import { parkedAt, pauseAt, turnsAt } from './directory.js'
+import type { ThreadOptions } from './thread-options.js'
+
+const heapCheckTurns = 512
+
+export class TurnGuard {
+  readonly #options: ThreadOptions
+  readonly #control: Int32Array
+  #turnsToHeapCheck = heapCheckTurns
+
+  constructor(options: ThreadOptions) {
+    this.#options = options
+    this.#control = new Int32Array(options.control)
+  }
+
+  beforeTurn(): void {
+    const control = this.#control
+    control[turnsAt] = ((control[turnsAt] as number) + 1) | 0
+    if (--this.#turnsToHeapCheck <= 0) this.#checkHeap()
+    this.obey()
+  }
+
+  /** If its flag is set, holds the whole thread still until the flag is lifted; or ends it, if that is what the flag says. */
+  obey(): void {
+    if (Atomics.load(this.#control, pauseAt) !== 0) this.#park()
+  }
+
+  #park(): void {
+    const control = this.#control
+    Atomics.store(control, parkedAt, 1)
+    while (Atomics.load(control, pauseAt) === 1) Atomics.wait(control, pauseAt, 1)
+    Atomics.store(control, parkedAt, 0)
+    if (Atomics.load(control, pauseAt) === 2) this.#options.exit('killed')
+  }
+
+  #checkHeap(): void {
+    this.#turnsToHeapCheck = heapCheckTurns
+    const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics()
+    if (heapBytes + externalBytes > this.#options.heapBudgetBytes) this.#options.exit('memory')
+  }
+}

@@ -1,0 +1,104 @@
+// Faults of links and of clocks: they mean the same on both hosts.
+
+import { type Case, type Harness, linesOf, play, playThrough, texts } from './harness.js'
+
+const a = 'm1/a'
+const b = 'm2/b'
+const hourMs = 3_600_000
+const numbered = (count: number): string[] => Array.from({ length: count }, (_, index) => `n${index}`)
+const fired = (h: Harness, address: string, timer: string) => linesOf(h, address, 'fired').filter(line => line.fields.timer === timer)
+
+/** What both clocks of that actor show. */
+export async function clocksOf(h: Harness, address: string): Promise<{ nowMs: number; clusterMs: number }> {
+  const before = fired(h, address, 'b').length
+  await play(h, address, { do: 'timer', name: 'b', clock: 'real', delayMs: 0 })
+  await h.until('the time', () => fired(h, address, 'b').length > before)
+  return fired(h, address, 'b').at(-1)?.fields as { nowMs: number; clusterMs: number }
+}
+
+/** By how many whole hours the time of day of one is ahead of the other's. */
+export const hoursAhead = async (h: Harness, one: string, other: string): Promise<number> =>
+  Math.round(((await clocksOf(h, one)).clusterMs - (await clocksOf(h, other)).clusterMs) / hourMs) + 0
+
+export const faults: readonly Case[] = [
+  {
+    name: 'a link loses, doubles and reorders messages; jitter alone keeps their order',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      await playThrough(h, a, b)
+      const arriving = async (link: Parameters<Harness['setLinks']>[0][string]): Promise<unknown[]> => {
+        const before = texts(h, b).length
+        await h.setLinks({ 'm1>m2': link })
+        await play(h, a, { do: 'tell', to: b, text: 'n#', times: 100 })
+        await h.setLinks({})
+        await h.pass(link.reorder === undefined ? 0 : 100)
+        await playThrough(h, a, b)
+        return texts(h, b).slice(before)
+      }
+      const left = await arriving({ loss: 0.5 })
+      t.ok(left.length > 10 && left.length < 90, `${left.length} of 100 arrive`)
+      t.strictSame(
+        await arriving({ duplicate: 1 }),
+        numbered(100).flatMap(text => [text, text])
+      )
+      t.strictSame(await arriving({ delayMs: 1, jitterMs: 10 }), numbered(100))
+      const shuffled = await arriving({ reorder: 0.5 })
+      t.notSame(shuffled, numbered(100))
+      t.strictSame(shuffled.sort(), numbered(100).sort())
+    }
+  },
+  {
+    name: 'a notice of death is not lost, and waits for a cut to heal',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      await h.start('m2/c', 'puppet', {}, b)
+      await h.start('m2/stays', 'puppet', {}, b)
+      await playThrough(h, a, b, { do: 'monitor', actor: b }, { do: 'monitor', actor: 'm2/c' })
+      const dead = (): unknown[] => linesOf(h, a, 'down').map(line => line.fields.actor)
+      await h.setLinks({ 'm2>m1': { loss: 1 } })
+      await h.kill({ actor: b })
+      await h.until('the first death is told', () => dead().length > 0)
+      await h.setLinks({ 'm2>m1': { cut: true } })
+      await h.kill({ actor: 'm2/c' })
+      await h.pass(30)
+      t.strictSame(dead(), [b])
+      await h.setLinks({})
+      await h.until('the second death is told', () => dead().length > 1)
+      t.strictSame(dead(), [b, 'm2/c'])
+    }
+  },
+  {
+    name: 'a skew changes the time of day of one machine and no timer; a jump fires timers; a drift changes their pace',
+    async run(t, h) {
+      await h.start(a)
+      await h.start(b)
+      await play(h, a, { do: 'timer', name: 'a', clock: 'cluster', delayMs: hourMs })
+      await h.setClocks({ m1: { skewMs: 2 * hourMs } })
+      await h.start('m1/later')
+      t.strictSame([await hoursAhead(h, a, b), await hoursAhead(h, 'm1/later', b)], [2, 2])
+      await h.setClocks({ m1: { skewMs: -3 * hourMs } })
+      t.equal(await hoursAhead(h, a, b), -3)
+      t.equal(fired(h, a, 'a').length, 0)
+
+      const before = await clocksOf(h, a)
+      await h.setClocks({ m1: { jumps: { first: hourMs } } })
+      await h.until('the timer fires', () => fired(h, a, 'a').length === 1)
+      await h.setClocks({ m1: { jumps: { first: hourMs, second: hourMs } } })
+      t.equal(await hoursAhead(h, a, b), 2)
+      await h.setClocks({})
+      t.equal(await hoursAhead(h, a, b), 0)
+      t.equal(Math.round(((await clocksOf(h, a)).nowMs - before.nowMs) / hourMs), 2, 'the real clock keeps what it gained')
+
+      await play(h, a, { do: 'timer', name: 'a', clock: 'real', delayMs: hourMs })
+      const armed = await clocksOf(h, a)
+      await h.setClocks({ m1: { rate: 100_000 } })
+      await h.until('its hour is over', () => fired(h, a, 'a').length === 2)
+      t.ok((fired(h, a, 'a')[1]?.fields.nowMs as number) - armed.nowMs > hourMs - 60_000, 'by its own clock it was not early')
+      t.ok((await hoursAhead(h, a, b)) >= 1)
+      await h.setClocks({})
+      t.equal(await hoursAhead(h, a, b), 0)
+    }
+  }
+]
