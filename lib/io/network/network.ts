@@ -1,5 +1,5 @@
-// Network: what one thread knows of the cluster's network: where moved ports are, which machines are cut off from
-// each other, and how a socket is bound to its owner's address.
+// Network: what one thread knows of the cluster's network: where moved ports are, which links between machines
+// have a fault, and how a socket is bound to its owner's address.
 //
 // Guarantee: no way leads to a program of the host unless the destination allows it (`Destination`). `wayTo` is the one place that
 // decides this, and it judges the address that will really be dialled: however that was spelled, and whoever asks.
@@ -7,9 +7,10 @@
 import * as net from 'node:net'
 import { Refusal } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
-import type { PortServices } from '../../runtime/threads/index.js'
+import { linksOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
 import { type Destination, type Firewall, isGateway, isKeptOut, noFirewall, type SocketAddress, type Transport } from '../sockets/index.js'
 import { AddressTable, isLoopback, loopback } from './address-table.js'
+import { carryConnection, passesNothing, type Route } from './faulty-traffic.js'
 import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
 import { isTakenEverywhere } from './wildcard.js'
 
@@ -51,7 +52,10 @@ export class Network {
     const { allowsHost = false } = asked
     const to = allowsHost ? asked : this.#meant(transport, asked, from)
     if (to === undefined) return 'unknown'
-    if (this.isCut(this.machineOf(from) ?? machine, this.machineOf(to.address))) return 'cut'
+    const route = this.routeTo(to, from, machine)
+    if (isCut(route)) return 'cut'
+    // A handshake needs both directions, and nobody tells the dialler that one of them is gone.
+    if (transport === 'TCP' && route !== undefined && (passesNothing(route.out) || passesNothing(route.back))) return 'dropped'
     if (this.#isVacant(transport, to)) return 'refused'
     const { firewall, addresses } = this
     if (firewall !== noFirewall) {
@@ -113,11 +117,21 @@ export class Network {
     return address === undefined ? undefined : this.addresses.machineOf(address)
   }
 
-  /** Whether bytes cannot pass between those machines: a connection needs both directions. */
-  isCut(from: string | undefined, to: string | undefined): boolean {
-    const { cut } = this.services.faults
-    if (cut.length === 0 || from === undefined || to === undefined) return false
-    return cut.includes(`${from}>${to}`) || cut.includes(`${to}>${from}`)
+  /** The faults between a dialler and that destination. Undefined: there is none, or one of them is on no machine of the cluster. */
+  routeTo({ address, port }: SocketAddress, from: string | undefined, machine?: string): Route | undefined {
+    const { faults, published } = this.services
+    if (faults === noFaults) return undefined
+    const servers = published.get(serversName) as Readonly<Record<string, string>> | undefined
+    const here = this.machineOf(from) ?? machine
+    const there = this.machineOf(address) ?? servers?.[joinHostPort(this.addresses.twinOf(address), port)]
+    const links = linksOf(faults)
+    const [out, back] = [links.get(`${here}>${there}`), links.get(`${there}>${here}`)]
+    return out === undefined && back === undefined ? undefined : { out: out ?? {}, back: back ?? {} }
+  }
+
+  /** To be called by whoever dials a way: the socket then feels the faults of its route. Answers how long they delay its handshake. */
+  carry(socket: net.Socket, to: SocketAddress, from: string | undefined, machine?: string): number {
+    return carryConnection(socket, () => this.routeTo(to, from, machine), this.services)
   }
 
   /** Opens a connection from `from`, through the table; `machine` is where the dialler is if its address does not say. */
@@ -142,11 +156,23 @@ export class Network {
     )
     socket.on('error', finish)
     // What is dropped waits until its time is over.
-    if (typeof way === 'object') socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, () => finish())
-    else if (way !== 'dropped') setImmediate(() => finish(faultOf(way, to)))
+    if (typeof way === 'object') {
+      const handshakeMs = this.carry(socket, to, from, machine)
+      const connected = (): void => (handshakeMs === 0 ? finish() : void setTimeout(finish, Math.min(handshakeMs, connectTimeoutMs)))
+      socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
+    } else if (way !== 'dropped') setImmediate(() => finish(faultOf(way, to)))
     return socket
   }
 }
+
+/** Both ways: then whoever dials is told at once. */
+export const isCut = (route: Route | undefined): boolean => route?.out.cut === true && route.back.cut === true
+
+const serversName = 'servers'
+
+/** Says on which machine the servers are whose address does not say it, by `address:port`: the apiservers listen as programs of the host do. */
+export const placeServers = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
+  directory.publish(serversName, machines)
 
 const firewallName = 'firewall'
 

@@ -331,7 +331,7 @@ t.test('machines that are cut off', { skip: skipOneAddress }, async t => {
   }
   t.ok(await eventually(() => echoed === 2))
   const broken = closedWith(ours)
-  port.setFaults({ cut: ['worker-2>worker-1'], slowMs: {} })
+  port.setFaults({ cut: ['worker-2>worker-1', 'worker-1>worker-2'], slowMs: {} })
   t.equal(await broken, 'ECONNRESET', 'an open connection breaks')
   same.write('x')
   t.ok(await eventually(() => echoed === 3), 'one within a machine goes on')

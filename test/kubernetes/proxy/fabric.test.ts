@@ -211,7 +211,7 @@ t.test('services reach their pods, from the right address', { skip }, async t =>
 
   startProxy(1)
   t.match(await eventually(() => said(`${S}.0.10`, 80, `${P}.1.7`), / sees /), /^\.2\.5/)
-  harness.setFaults({ cut: ['worker-1>worker-2'], slowMs: {} })
+  harness.setFaults({ cut: ['worker-1>worker-2', 'worker-2>worker-1'], slowMs: {} })
   t.equal(await said(`${S}.0.10`, 80, `${P}.1.7`), 'ECONNRESET', 'a pod on a machine that is cut off')
   harness.setFaults({ cut: [], slowMs: {} })
   harness.dispatcher.kill('root/fabric', 'test')

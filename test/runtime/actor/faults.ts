@@ -44,7 +44,7 @@ export const faults: readonly Case[] = [
       )
       t.strictSame(await arriving({ delayMs: 1, jitterMs: 10 }), numbered(100))
       const shuffled = await arriving({ reorder: 0.5 })
-      t.notSame(shuffled, numbered(100))
+      t.strictNotSame(shuffled, numbered(100))
       t.strictSame(shuffled.sort(), numbered(100).sort())
     }
   },

@@ -46,6 +46,7 @@ export function routeDials(network: Network, podIp: string, find: Find): void {
       setTimeout(() => this.destroy(faultOf(way, to)), way === 'dropped' ? connectTimeoutMs : 0)
       return this
     }
+    network.carry(this, to, podIp)
     const local = options?.localAddress ?? way.localAddress
     return again({ ...way, ...(local !== undefined && { localAddress: local }), located: true })
   }

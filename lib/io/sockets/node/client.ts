@@ -4,7 +4,17 @@ import * as dgram from 'node:dgram'
 import * as http from 'node:http'
 import * as https from 'node:https'
 import { joinHostPort } from '../../../runtime/std/index.js'
-import { distrustOf, encoded, faultOf, fieldsOf, type Network, noFinalStatus, socketError, trusting } from '../../network/index.js'
+import {
+  carryDatagram,
+  distrustOf,
+  encoded,
+  faultOf,
+  fieldsOf,
+  type Network,
+  noFinalStatus,
+  socketError,
+  trusting
+} from '../../network/index.js'
 import type { Destination, ExchangeRequest, FetchRequest, FetchResponse, SocketAddress } from '../index.js'
 import { familyOf } from './udp.js'
 
@@ -50,6 +60,7 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
       located: true
     }
     const call = (secure ? https : http).request(options)
+    call.once('socket', socket => network.carry(socket, request, from, machine))
     call.on('error', error => finish(trust === undefined ? error : distrustOf(error)))
     call.on('upgrade', (_, socket) => {
       socket.destroy()
@@ -125,12 +136,13 @@ function exchangeUdp(network: Network, machine: string, request: ExchangeRequest
       socket.close()
     }
     socket.on('error', finish)
-    socket.on('message', bytes => finish(undefined, bytes.subarray(0, request.bodyBytesMax)))
+    const route = () => network.routeTo(request, request.from, machine)
+    socket.on('message', bytes => carryDatagram(route()?.back, () => finish(undefined, bytes.subarray(0, request.bodyBytesMax))))
     socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
       if (closed) return
       socket.connect(way.port, way.host, (error?: Error) => {
         if (error !== undefined) finish(error)
-        else if (!closed) socket.send(request.bytes)
+        else carryDatagram(route()?.out, () => closed || socket.send(request.bytes))
       })
     })
     return close

@@ -6,7 +6,7 @@ import * as net from 'node:net'
 import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, refuse } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
-import { bind, Network, refusalOf, setFirewall } from '../../network/index.js'
+import { bind, isCut, Network, refusalOf, setFirewall } from '../../network/index.js'
 import {
   connectionsMax,
   type Destination,
@@ -187,7 +187,7 @@ class Sockets {
 
   sever(from: string | null, to: string | null): number {
     const matches = (a: string, b: string): boolean => (from === null || from === a) && (to === null || to === b)
-    return this.#break((client, endpoint) => matches(client, endpoint) || matches(endpoint, client))
+    return this.#break((client, { address }) => matches(client, address) || matches(address, client))
   }
 
   metrics(): SocketsMetrics {
@@ -285,14 +285,13 @@ class Sockets {
 
   #breakCut(): void {
     if (this.network.services.faults.cut.length === 0) return
-    const { network } = this
-    this.#break((client, endpoint) => network.isCut(network.machineOf(client), network.machineOf(endpoint)))
+    this.#break((client, endpoint) => isCut(this.network.routeTo(endpoint, client)))
   }
 
-  #break(matches: (client: string, endpoint: string) => boolean): number {
+  #break(matches: (client: string, endpoint: SocketAddress) => boolean): number {
     let broken = 0
     for (const open of [...this.#pipes.values(), ...this.#sessions.values()]) {
-      if (open.endpoint === undefined || !matches(open.client.address, open.endpoint.address)) continue
+      if (open.endpoint === undefined || !matches(open.client.address, open.endpoint)) continue
       if (open instanceof Pipe) open.break()
       else open.end()
       broken++

@@ -3,7 +3,7 @@
 // A session ends after `sessionIdleMs` without a datagram, or when its endpoint refuses; the next datagram asks again.
 
 import * as dgram from 'node:dgram'
-import type { Network } from '../../network/index.js'
+import { carryDatagram, type Network, type Route } from '../../network/index.js'
 import type { Destination, ListenOptions, SocketAddress } from '../index.js'
 import type { Hearing } from './hearing.js'
 
@@ -17,6 +17,7 @@ export class UdpSession {
   #socket: dgram.Socket | undefined
   #waiting: Buffer[] | undefined = []
   #timer: NodeJS.Timeout
+  #route = (): Route | undefined => undefined
   #over = false
 
   constructor(listener: UdpListener, client: SocketAddress) {
@@ -27,30 +28,33 @@ export class UdpSession {
 
   send(bytes: Buffer): void {
     this.#timer.refresh()
-    if (this.#waiting === undefined) this.#socket?.send(bytes)
+    if (this.#waiting === undefined) carryDatagram(this.#route()?.out, () => this.#over || this.#socket?.send(bytes))
     else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
   }
 
   /** UDP has no refusal to wait for, so the first endpoint is the one. */
   connect(network: Network, endpoint: Destination | undefined, from: string, machine: string | undefined): void {
     if (this.#over) return
-    const way = endpoint === undefined ? 'refused' : network.wayTo('UDP', endpoint, from, machine)
+    if (endpoint === undefined) return this.end()
+    const way = network.wayTo('UDP', endpoint, from, machine)
     if (typeof way === 'string') return this.end()
     this.endpoint = endpoint
+    this.#route = () => network.routeTo(endpoint, from, machine)
     const socket = dgram.createSocket(familyOf(way.host))
     this.#socket = socket
     socket.on('error', () => this.end())
     socket.on('message', bytes => {
       this.#timer.refresh()
-      this.listener.reply(bytes, this.client)
+      carryDatagram(this.#route()?.back, () => this.#over || this.listener.reply(bytes, this.client))
     })
     socket.bind({ port: 0, ...(way.localAddress !== undefined && { address: way.localAddress }) }, () => {
       if (this.#over) return
       socket.connect(way.port, way.host, (error?: Error) => {
         if (error !== undefined) return this.end()
         if (this.#over) return
-        for (const bytes of this.#waiting ?? []) socket.send(bytes)
+        const waiting = this.#waiting ?? []
         this.#waiting = undefined
+        for (const bytes of waiting) this.send(bytes)
       })
     })
   }

@@ -3,7 +3,17 @@
 import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Duplex } from 'node:stream'
-import { distrustOf, encoded, faultOf, fieldsOf, type Network, noFinalStatus, socketError, trusting } from '../../../network/index.js'
+import {
+  connectTimeoutMs,
+  distrustOf,
+  encoded,
+  faultOf,
+  fieldsOf,
+  type Network,
+  noFinalStatus,
+  socketError,
+  trusting
+} from '../../../network/index.js'
 import { endToEnd } from '../../../sockets/index.js'
 import type { HttpRelay } from '../../index.js'
 import type { Exchange } from '../exchange.js'
@@ -20,21 +30,19 @@ export function relay(
 ): void {
   const { scheme, method, path, headers, body, trust, marks, timeoutMs } = way
   const to = network.wayTo('TCP', way, undefined, machine)
+  if (to === 'dropped') return void setTimeout(() => done(faultOf(to, way)), Math.min(timeoutMs, connectTimeoutMs)).unref()
   if (typeof to === 'string') return done(faultOf(to, way))
-  const upgrade =
-    exchange instanceof UpgradeExchange
-      ? { connection: 'Upgrade', upgrade: String(exchange.request.headers.upgrade) }
-      : { connection: 'close' }
   const options: https.RequestOptions & { located: true } = {
     ...to,
     method,
     path,
-    headers: { ...encoded(headers), ...upgrade, ...(body.length > 0 && { 'content-length': body.length }) },
+    headers: { ...encoded(headers), ...connectionHeaders(exchange), ...(body.length > 0 && { 'content-length': body.length }) },
     agent: false,
     located: true,
     ...(scheme === 'https' && trusting(trust))
   }
   const call = (scheme === 'https' ? https : http).request(options)
+  call.once('socket', socket => network.carry(socket, way, undefined, machine))
   let begun = false
   const answered = (outcome: Error | { readonly status: number }): void => {
     if (begun) return
@@ -70,3 +78,8 @@ export function relay(
   exchange.onGone(() => call.destroy())
   call.end(body)
 }
+
+const connectionHeaders = (exchange: Exchange): http.OutgoingHttpHeaders =>
+  exchange instanceof UpgradeExchange
+    ? { connection: 'Upgrade', upgrade: String(exchange.request.headers.upgrade) }
+    : { connection: 'close' }

@@ -1,0 +1,114 @@
+// What faults of links do to real sockets: the dialler is on worker-1, and 127.0.0.1 stands for a server on control-0.
+
+import { randomBytes } from 'node:crypto'
+import * as dgram from 'node:dgram'
+import { once } from 'node:events'
+import * as http from 'node:http'
+import * as net from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import t, { type Test } from 'tap'
+import { Network, placeServers } from '../../../lib/io/network/index.js'
+import { loadSockets } from '../../../lib/io/sockets/node/port.js'
+import type { LinkCondition } from '../../../lib/runtime/actor/index.js'
+import { networkFaultsOf } from '../../../lib/runtime/threads/index.js'
+import { PortHarness } from '../port-harness.js'
+
+const limitMs = 60_000
+const quietMs = 60 // For what must not happen.
+const hourMs = 3_600_000
+
+async function reaching(t: Test, server: net.Server | dgram.Socket) {
+  if (server instanceof net.Server) server.listen(0, '127.0.0.1')
+  else server.bind(0, '127.0.0.1')
+  await once(server, 'listening')
+  const to = { address: '127.0.0.1', port: (server.address() as net.AddressInfo).port, allowsHost: true }
+  const port = await PortHarness.start('sockets', loadSockets, {})
+  t.teardown(() => [port.kill(), server.close()])
+  await placeServers(port.directory, { [`${to.address}:${to.port}`]: 'control-0' })
+  const set = (out?: LinkCondition, back?: LinkCondition): void =>
+    port.setFaults(networkFaultsOf({ ...(out && { 'worker-1>control-0': out }), ...(back && { 'control-0>worker-1': back }) }))
+  const connect = (): Promise<net.Socket> =>
+    new Promise((resolve, reject) => {
+      new Network(port).connect(to, undefined, 'worker-1', limitMs, (error, socket) => (error ? reject(error) : resolve(socket)))
+    })
+  return { to, port, set, connect }
+}
+
+async function until(isSo: () => boolean): Promise<void> {
+  for (const untilMs = performance.now() + limitMs; !isSo(); await sleep(2)) if (performance.now() > untilMs) throw new Error('in vain')
+}
+
+function counted(socket: net.Socket): () => number {
+  let bytes = 0
+  socket.on('data', ({ length }) => {
+    bytes += length
+  })
+  return () => bytes
+}
+
+t.test('a cut one way stalls an open connection, which goes on when it heals; a new one times out', async t => {
+  const server = net.createServer()
+  const { to, port, set, connect } = await reaching(t, server)
+  const [[far], near] = (await Promise.all([once(server, 'connection'), connect()])) as [[net.Socket], net.Socket]
+  const [there, here] = [counted(far), counted(near)]
+  set({ cut: true })
+  near.write('held')
+  far.write('a')
+  await until(() => here() === 1)
+  far.write(Buffer.alloc(100_000))
+  await sleep(quietMs)
+  t.equal(there(), 0, 'nothing passes the cut')
+  t.ok(here() < 15_000, 'the other way stalls once it is not acknowledged')
+  t.hasStrict(await port.ask('dial', { ...to, timeoutMs: quietMs }), { error: { code: 'ETIMEDOUT' } })
+  set()
+  await until(() => there() === 4 && here() === 100_001)
+  near.destroy()
+  far.destroy()
+})
+
+t.test('over a slow and lossy link all bytes arrive in order, with their end', async t => {
+  const { set, connect } = await reaching(
+    t,
+    net.createServer({ allowHalfOpen: true }, socket => socket.pipe(socket))
+  )
+  const link = { delayMs: 2, jitterMs: 10, loss: 0.01, duplicate: 0.5, reorder: 0.5 }
+  set(link, link)
+  const socket = await connect()
+  const bytes = randomBytes(3 << 20)
+  for (let at = 0; at < bytes.length; at += 100_000) socket.write(bytes.subarray(at, at + 100_000))
+  socket.end()
+  t.ok(bytes.equals(await buffer(socket)))
+})
+
+t.test('a request is late, and a long delay does not outlast its healing', async t => {
+  let asked = 0
+  const { to, port, set } = await reaching(
+    t,
+    http.createServer((_, response) => response.end(`answer ${++asked}`))
+  )
+  set({ delayMs: hourMs })
+  const fetched = port.must('fetch', { ...to, scheme: 'http', method: 'GET', path: '/', timeoutMs: limitMs, bodyBytesMax: 100 })
+  await sleep(quietMs)
+  t.equal(asked, 0)
+  set()
+  t.hasStrict(await fetched, { status: 200, body: new TextEncoder().encode('answer 1') })
+})
+
+t.test('datagrams are lost and doubled in the direction that has the fault', async t => {
+  let heard = 0
+  const server = dgram.createSocket('udp4', (bytes, { port, address }) => {
+    heard++
+    server.send(bytes, port, address)
+  })
+  const { to, port, set } = await reaching(t, server)
+  const isAnswered = async (timeoutMs: number): Promise<boolean> =>
+    (await port.ask('exchange', { ...to, transport: 'UDP', bytes: Uint8Array.of(1), timeoutMs, bodyBytesMax: 10 })).ok
+  set({ loss: 1 })
+  t.strictSame([await isAnswered(quietMs), heard], [false, 0])
+  set({ duplicate: 1 }, { cut: true })
+  t.equal(await isAnswered(5 * quietMs), false)
+  await until(() => heard === 2)
+  set({ delayMs: 5 })
+  t.equal(await isAnswered(limitMs), true)
+})
