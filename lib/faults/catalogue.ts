@@ -5,16 +5,22 @@ import type { FaultKind } from './kind.js'
 import { corruptDisk } from './kinds/corrupt-disk.js'
 import { crash } from './kinds/crash.js'
 import { cut } from './kinds/cut.js'
+import { drift } from './kinds/drift.js'
+import { duplicate } from './kinds/duplicate.js'
 import { exhaust } from './kinds/exhaust.js'
 import { failDisk } from './kinds/fail-disk.js'
 import { failProbe } from './kinds/fail-probe.js'
 import { failPull } from './kinds/fail-pull.js'
 import { fillDisk } from './kinds/fill-disk.js'
 import { heal } from './kinds/heal.js'
+import { jump } from './kinds/jump.js'
 import { kill } from './kinds/kill.js'
+import { lose } from './kinds/lose.js'
 import { pause } from './kinds/pause.js'
+import { reorder } from './kinds/reorder.js'
 import { resume } from './kinds/resume.js'
 import { shutdown } from './kinds/shutdown.js'
+import { skew } from './kinds/skew.js'
 import { slow } from './kinds/slow.js'
 import { slowDisk } from './kinds/slow-disk.js'
 import { terminate } from './kinds/terminate.js'
@@ -25,6 +31,12 @@ const kinds = [
   pause,
   cut,
   slow,
+  lose,
+  duplicate,
+  reorder,
+  skew,
+  drift,
+  jump,
   exhaust,
   shutdown,
   terminate,

@@ -1,11 +1,13 @@
 // Conditions: what the faults in force come to together. A host is handed them whole and makes them so, and so healing is no act of its own.
 
 import type { PodFault, StarvedResource } from '../kubernetes/kubelet/index.js'
-import type { DiskCondition } from '../runtime/actor/index.js'
+import type { ClockCondition, DiskCondition, LinkCondition } from '../runtime/actor/index.js'
 
 export interface Conditions {
   /** By `from>to`. */
   readonly links: Record<string, LinkCondition>
+  /** By machine. */
+  readonly clocks: Record<string, ClockCondition>
 
   /** By machine. */
   readonly exhausted: Record<string, readonly StarvedResource[]>
@@ -16,13 +18,9 @@ export interface Conditions {
   readonly pods: PodFault[]
 }
 
-export interface LinkCondition {
-  readonly cut?: true
-  readonly delayMs?: number
-}
-
 export const noConditions = (): Conditions => ({
   links: {},
+  clocks: {},
 
   disks: {},
   pods: [],

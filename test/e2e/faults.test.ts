@@ -174,7 +174,6 @@ t.test('machines, threads and controllers; nodes that share a thread', { skip, t
     await until(`${name} is off`, async () => (await actorOf(cluster, `${name}/kubelet`))?.state === 'held')
   }
   await runsOn('worker-9')(cluster, next())
-  await t.rejects(cluster.chaos.slow(10, 'worker-1', 'worker-2'), /connections of pods cannot be slowed/)
 
   for (const action of ['kill', 'pause'] as const) {
     await cluster.break({ action, targets: ['worker-4'], forMs: downMs / 2 })

@@ -7,6 +7,7 @@ import { unreachable } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
 import { Chaos } from './chaos.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
+import { setLinks } from './links.js'
 import { NodeFaults } from './node-faults.js'
 import { imposePods, killContainers } from './pod-faults.js'
 import { Survey } from './survey.js'
@@ -120,12 +121,8 @@ export class ThreadsHost implements FaultHost {
     const told = <Field extends keyof Conditions>(field: Field, tell: (value: Conditions[Field]) => unknown): unknown =>
       JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : tell(conditions[field])
     await Promise.all([
-      told('links', links =>
-        runtime.setFaults({
-          cut: Object.keys(links).filter(way => links[way]?.cut === true),
-          slowMs: Object.fromEntries(Object.entries(links).flatMap(([way, { delayMs }]) => (delayMs === undefined ? [] : [[way, delayMs]])))
-        })
-      ),
+      told('links', links => setLinks(this.#cluster, links)),
+      told('clocks', clocks => runtime.setClocks(clocks)),
 
       told('disks', disks => imposeDisks(runtime, disks)),
       told('pods', pods => imposePods(this.#cluster, pods)),

@@ -1,5 +1,29 @@
-// Link options: what all faults of links take.
+// Link options: what all faults of links take, and what those have in common that hit a share of the messages.
 
-import type { FaultOption } from '../options.js'
+import type { FaultBase } from '../fault.js'
+import type { FaultKind } from '../kind.js'
+import { type FaultOption, percent } from '../options.js'
+import { sidesOf, untilOf } from '../words.js'
+
+export interface OneWay {
+  readonly oneWay?: boolean
+}
 
 export const oneWay: FaultOption = { type: 'flag', flag: 'one-way', help: 'only what the first sends; the way back stays whole' }
+
+export type ShareOptions = { readonly share: number } & OneWay
+
+/** All of an entry but its name and summary. `fate`: what the messages are then, such as `lost`. */
+export function byChance(field: 'loss' | 'duplicate' | 'reorder', fate: string): Omit<FaultKind<string, ShareOptions>, 'name' | 'summary'> {
+  const which = ({ share, oneWay }: FaultBase & ShareOptions, [one, other = 'all others']: readonly string[]): string =>
+    `${percent(share)} of the messages ${oneWay === true ? `from ${one} to` : `between ${one} and`} ${other}`
+  return {
+    takes: 'link',
+    options: { share: { type: 'share', flag: 'share', help: `how many are ${fate}`, default: 0.1 }, oneWay },
+    impose({ links }, { fault, hit }) {
+      for (const way of hit.ways) links[way] = { ...links[way], [field]: fault.share }
+    },
+    done: aimed => `${which(aimed.fault, sidesOf(aimed.hit))} are ${fate} ${untilOf(aimed)}`,
+    sentence: fault => `You have ${which(fault, fault.targets)} ${fate}`
+  }
+}

@@ -1,25 +1,33 @@
-// slow: what machines send each other arrives later.
+// slow: what machines and their pods send each other arrives later.
 
 import { formatDuration } from '../../runtime/std/index.js'
 import type { FaultKind } from '../kind.js'
 import { durationMsMax } from '../options.js'
 import { between, forOf, sidesOf } from '../words.js'
+import { type OneWay, oneWay } from './link-options.js'
 
-export const slow: FaultKind<'slow', { readonly delayMs: number }> = {
+export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitterMs?: number } & OneWay> = {
   name: 'slow',
-  summary: 'slow the messages between machines; not connections of pods',
+  summary: 'slow the links between machines, for components and pods',
   takes: 'link',
   options: {
-    delayMs: { type: 'duration', flag: 'by', help: 'what is sent arrives that much later', min: 0.001, max: durationMsMax, default: 50 }
+    delayMs: { type: 'duration', flag: 'by', help: 'what is sent arrives that much later', min: 0.001, max: durationMsMax, default: 50 },
+    jitterMs: { type: 'duration', flag: 'jitter', help: 'and by chance up to that much later still', min: 0.001, max: durationMsMax },
+    oneWay
   },
-  refusal({ hit }, { machines }) {
-    const nodes = new Set(machines.filter(({ isNode }) => isNode).map(({ name }) => name))
-    if (hit.sides[1].length === 0 || !hit.sides.flat().every(name => nodes.has(name))) return undefined
-    return `${sidesOf(hit).join(' and ')} exchange no messages, and connections of pods cannot be slowed: name one of them alone`
+  impose({ links }, { fault: { delayMs, jitterMs }, hit }) {
+    for (const way of hit.ways) links[way] = { ...links[way], delayMs, ...(jitterMs !== undefined && { jitterMs }) }
   },
-  impose({ links }, { fault: { delayMs }, hit }) {
-    for (const way of hit.ways) links[way] = { ...links[way], delayMs }
+  done({ fault, hit }) {
+    const { delayMs, jitterMs } = fault
+    const whom = fault.oneWay === true ? `the way from ${sidesOf(hit).join(' to ')}` : sidesOf(hit).join(' and ')
+    const most = jitterMs === undefined ? '' : ` to ${formatDuration(delayMs + jitterMs)}`
+    return `slowed ${whom} by ${formatDuration(delayMs)}${most}${forOf(fault)}`
   },
-  done: ({ fault, hit }) => `slowed ${sidesOf(hit).join(' and ')} by ${formatDuration(fault.delayMs)}${forOf(fault)}`,
-  sentence: fault => `You slow the link between ${between(fault)} by ${fault.delayMs} ms`
+  sentence(fault) {
+    const { targets, delayMs, jitterMs } = fault
+    const what =
+      fault.oneWay === true ? `the way from ${targets[0]} to ${targets[1] ?? 'all others'}` : `the link between ${between(fault)}`
+    return `You slow ${what} by ${delayMs}${jitterMs === undefined ? '' : ` to ${delayMs + jitterMs}`} ms`
+  }
 }

@@ -1,0 +1,21 @@
+// drift: the clocks of a machine run too fast or too slowly, and with them all its timers and deadlines.
+
+import { FaultError } from '../fault.js'
+import type { FaultKind } from '../kind.js'
+import { namesOf, untilOf } from '../words.js'
+import { rateMax, rateMin } from './clock-limits.js'
+
+export const drift: FaultKind<'drift', { readonly rate: number }> = {
+  name: 'drift',
+  summary: 'make the clock and the timers of a machine run fast or slow',
+  takes: 'machine',
+  options: { rate: { type: 'number', flag: 'rate', help: '2 is twice as fast, 0.5 half', min: rateMin, max: rateMax, isRequired: true } },
+  check({ rate }) {
+    if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` sets a clock right', ['rate'])
+  },
+  impose({ clocks }, { fault: { rate }, hit }) {
+    for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], rate }
+  },
+  done: aimed => `the clock of ${namesOf(aimed.hit.machines)} runs at ${aimed.fault.rate} times its speed ${untilOf(aimed)}`,
+  sentence: ({ targets, rate }) => `You make the clock of ${targets[0]} run at ${rate} times its speed`
+}

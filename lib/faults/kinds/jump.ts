@@ -1,0 +1,20 @@
+// jump: the clocks of a machine leap forward, so that its timers and deadlines fall due at once. Its time of day stays ahead until it is healed.
+
+import { formatDuration } from '../../runtime/std/index.js'
+import type { FaultKind } from '../kind.js'
+import { namesOf, untilOf } from '../words.js'
+import { offMsMax } from './clock-limits.js'
+
+export const jump: FaultKind<'jump', { readonly byMs: number }> = {
+  name: 'jump',
+  summary: 'make the clock of a machine leap forward, so that its timers fire',
+  takes: 'machine',
+  options: { byMs: { type: 'duration', flag: 'by', help: 'how far', min: 1, max: offMsMax, isRequired: true } },
+  aspect: (_fault, id) => id, // Jumps add up.
+  impose({ clocks }, { id, fault, hit }) {
+    for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], jumps: { ...clocks[machine]?.jumps, [id]: fault.byMs } }
+  },
+  done: aimed =>
+    `the clock of ${namesOf(aimed.hit.machines)} leapt by ${formatDuration(aimed.fault.byMs)}, and stays ahead ${untilOf(aimed)}`,
+  sentence: ({ targets, byMs }) => `You make the clock of ${targets[0]} leap by ${formatDuration(byMs)}`
+}

@@ -1,0 +1,26 @@
+// skew: a machine shows the wrong time of day. Its timers keep their lengths, as those of a real machine do.
+
+import { formatDuration } from '../../runtime/std/index.js'
+import { FaultError } from '../fault.js'
+import type { FaultKind } from '../kind.js'
+import { namesOf, untilOf } from '../words.js'
+import { offMsMax } from './clock-limits.js'
+
+const offBy = (byMs: number): string => `${formatDuration(Math.abs(byMs))} ${byMs < 0 ? 'behind' : 'ahead'}`
+
+export const skew: FaultKind<'skew', { readonly byMs: number }> = {
+  name: 'skew',
+  summary: 'set the time of day of a machine ahead or back',
+  takes: 'machine',
+  options: {
+    byMs: { type: 'duration', flag: 'by', help: 'how far ahead; -5m sets it back', min: -offMsMax, max: offMsMax, isRequired: true }
+  },
+  check({ byMs }) {
+    if (byMs === 0) throw new FaultError('a skew of 0 changes nothing: `kabuki chaos heal` sets a clock right', ['by'])
+  },
+  impose({ clocks }, { fault, hit }) {
+    for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], skewMs: fault.byMs }
+  },
+  done: aimed => `the clock of ${namesOf(aimed.hit.machines)} is ${offBy(aimed.fault.byMs)} ${untilOf(aimed)}`,
+  sentence: ({ targets, byMs }) => `You set the clock of ${targets[0]} ${offBy(byMs)}`
+}
