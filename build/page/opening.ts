@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import { find, loadAll } from '../../actors/roster.js'
+import { controllersOf } from '../../lib/kubernetes/controllers/index.js'
 import { Conductor, type Frame, playgroundShape, seedDefault } from '../../lib/page/playground/index.js'
 import { defaultShape, plan, simulatedGround } from '../../lib/plan/index.js'
 
@@ -10,6 +11,7 @@ const framesMax = 400 // The first election and a little more: 6.4 s.
 export async function recordOpening(schemasFile: string): Promise<readonly Frame[]> {
   await loadAll()
   const cast = {
+    controllersOf,
     supervisor: find('supervisor'),
     resources: new Map([['schemas.json', new Uint8Array(readFileSync(schemasFile))]]),
     machines: plan({ ...defaultShape, ...playgroundShape }, simulatedGround).machines

@@ -26,10 +26,10 @@ t.test('each is a deed, in the manner that was chosen', async t => {
   const choices = ['running', 'paused', 'down'].flatMap(state =>
     choicesFor({ ...machine, state, isHindered: true }, { stayDown: true, other: 'worker-2', delayMs: 20 })
   )
-  for (const { deed, hint } of choices) {
-    t.hasStrict(readAction(deed), deed)
+  for (const { fault, hint } of choices) {
+    t.hasStrict(readAction(fault), fault)
     t.ok(hint.endsWith('.'), hint)
   }
-  t.match(choices.find(({ deed }) => deed.deed === 'kill').hint, /stays down until you start it/)
-  t.hasStrict(choices.find(({ deed }) => deed.deed === 'slow').deed, { other: 'worker-2', delayMs: 20 })
+  t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you start it/)
+  t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, { targets: ['worker-1', 'worker-2'], delayMs: 20 })
 })

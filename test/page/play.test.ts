@@ -74,7 +74,7 @@ t.test('a cluster whose time is ours waits while one looks back; what one does t
   play.setSpeed(0.05)
   play.lookAt(second)
   t.strictSame(done.splice(0), [0.05, 0])
-  await play.perform({ deed: 'kill', target: 'a' })
+  await play.perform({ action: 'kill', targets: ['a'] })
   t.strictSame(done.splice(0), [0.05, `from ${second}`, 'a'])
   listener.rewound(second)
   pass()

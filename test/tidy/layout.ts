@@ -199,6 +199,10 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
   'lib/faults': { imports: [...base, 'lib/kubernetes/object'], types: ['lib/kubernetes/kubelet'] },
+  'lib/faults/sim': {
+    imports: [...base, 'lib/runtime/sim', 'lib/io/simulated', 'lib/kubernetes/client', 'lib/faults'],
+    types: ['lib/runtime/trace', 'lib/kubernetes/kubelet']
+  },
 
   'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },
   'lib/proof/check': { imports: [...base, 'lib/runtime/trace', ...of('store', 'storage mvcc'), ...api] },
@@ -213,7 +217,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
 
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
-  'lib/page/actions': { imports: [] },
+  'lib/page/actions': { imports: ['lib/faults'] },
   'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'client yaml')] },
   'lib/page/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
   'lib/page/live': {
@@ -226,20 +230,14 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/page/playground': {
-    imports: [
-      ...ports,
-      ...of('runtime', 'trace sim'),
-      'lib/io/simulated',
-      'lib/kubernetes/client',
-      ...of('page', 'chronicle actions manifests')
-    ]
+    imports: [...base, ...of('runtime', 'trace sim'), 'lib/faults', 'lib/faults/sim', ...of('page', 'chronicle actions manifests')]
   },
   'lib/page/views': {
     imports: ['lib/runtime/std', ...of('runtime', 'std trace'), ...api, ...of('kubernetes', 'health scheduler'), 'lib/page/chronicle']
   },
   // Runs in browsers, which have promises and clocks, and nothing of Node.
   'lib/page/web': {
-    imports: [...of('runtime', 'std trace'), 'lib/proof/chaos', ...of('page', 'chronicle actions stream playground views')],
+    imports: [...of('runtime', 'std trace'), 'lib/faults', 'lib/proof/chaos', ...of('page', 'chronicle actions stream playground views')],
     packages: ['preact', '@preact/signals', 'msgpackr', 'yaml'],
     node: true
   },
@@ -265,10 +263,20 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/runtime/trace']
   },
-  'lib/simulation/node': { imports: ['lib/runtime/threads', 'lib/proof/chaos', 'lib/plan', 'actors'], node: true },
+  'lib/simulation/node': {
+    imports: ['lib/runtime/threads', 'lib/kubernetes/controllers', 'lib/faults/sim', 'lib/proof/chaos', 'lib/plan', 'actors'],
+    node: true
+  },
   // Runs in browsers' workers.
   'lib/simulation/web': {
-    imports: ['lib/runtime/trace', 'lib/proof/chaos', ...of('page', 'chronicle playground'), 'lib/plan', 'actors'],
+    imports: [
+      'lib/runtime/trace',
+      'lib/kubernetes/controllers',
+      'lib/proof/chaos',
+      ...of('page', 'chronicle playground'),
+      'lib/plan',
+      'actors'
+    ],
     packages: ['msgpackr'],
     node: true
   },
@@ -330,7 +338,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...of('runtime', 'protobuf threads'),
       ...api,
-      'lib/kubernetes/openapi',
+      ...of('kubernetes', 'openapi controllers'),
       'lib/page/playground',
       'lib/plan',
       'actors',

@@ -1,18 +1,21 @@
-// Choices: what can be done to a machine or an actor as it is now, each with a word on what will happen. Every fault has its healing here.
+// Choices: the faults that have a button at a machine or an actor as it is now, each with its healing and a word on what will happen;
+// and which other faults of the catalogue can hit it.
 
-import type { Action } from './action.js'
+import { catalogue, type Fault, type FaultKind } from '../../faults/index.js'
 
 export interface Choice {
   readonly title: string
   /** What will happen. */
   readonly hint: string
-  readonly deed: Action
+  readonly fault: Fault
   readonly isHarm: boolean
 }
 
 export interface Subject {
   readonly target: string
   readonly isMachine: boolean
+  /** What it is to the faults that have no button; absent: none of them hits it. */
+  readonly victim?: Victim
   readonly state: 'running' | 'paused' | 'down'
   readonly leads: boolean
   /** Of a machine: some of its links are cut or slow. */
@@ -29,11 +32,12 @@ export interface Manner {
 
 export function choicesFor(subject: Subject, manner: Manner): Choice[] {
   const { target, state, isMachine } = subject
+  const targets = [target]
   if (state === 'down') {
     const starts = {
       title: 'Start again',
       hint: 'It comes back with what its disks have kept.',
-      deed: { deed: 'resume', target },
+      fault: { action: 'resume', targets },
       isHarm: false
     } as const
     return isMachine ? [starts, ...linkChoices(subject, manner)] : [starts]
@@ -44,13 +48,13 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
   const kill: Choice = {
     title: 'Kill',
     hint: `It dies at once; its disks keep everything. ${back}${after}`,
-    deed: { deed: 'kill', target, stayDown },
+    fault: { action: 'kill', targets, stayDown },
     isHarm: true
   }
   const power: Choice = {
     title: 'Cut the power',
     hint: `It falls silent at once, and loses what it had not yet saved. ${back}${after}`,
-    deed: { deed: 'kill', target, power: true, stayDown },
+    fault: { action: 'kill', targets, power: true, stayDown },
     isHarm: true
   }
   const pause: Choice =
@@ -58,40 +62,51 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
       ? {
           title: 'Let it go on',
           hint: 'It goes on where it stood, and does not know how long that was.',
-          deed: { deed: 'resume', target },
+          fault: { action: 'resume', targets },
           isHarm: false
         }
       : {
           title: 'Pause',
           hint: 'It stands still and answers nobody, as a machine that hangs.',
-          deed: { deed: 'pause', target },
+          fault: { action: 'pause', targets },
           isHarm: true
         }
   return isMachine ? [power, kill, pause, ...linkChoices(subject, manner)] : [kill, pause]
 }
 
 function linkChoices({ target, isHindered }: Subject, { other, delayMs }: Manner): Choice[] {
-  const ends = other === undefined ? { target } : { target, other }
+  const targets = other === undefined ? [target] : [target, other]
   const whom = other ?? 'the others'
   const harms: Choice[] = [
     {
       title: 'Cut off',
       hint: `It and ${whom} hear nothing of each other, until you heal it.`,
-      deed: { deed: 'cut', ...ends },
+      fault: { action: 'cut', targets },
       isHarm: true
     },
     {
       title: 'Slow down',
       hint: `Each message between it and ${whom} takes ${delayMs} ms longer.`,
-      deed: { deed: 'slow', ...ends, delayMs },
+      fault: { action: 'slow', targets, delayMs },
       isHarm: true
     }
   ]
   const heal: Choice = {
     title: 'Heal links',
     hint: `It and ${whom} reach each other as usual.`,
-    deed: { deed: 'heal', ...ends },
+    fault: { action: 'heal', targets },
     isHarm: false
   }
   return isHindered ? [...harms, heal] : harms
 }
+
+/** Where the page offers faults: at a machine of the control plane, a node, a pod, or an apiserver. */
+export type Victim = 'machine' | 'node' | 'pod' | 'api'
+
+function canHit({ takes }: FaultKind, victim: Victim): boolean {
+  if (victim === 'pod') return takes.includes('pod')
+  if (victim === 'api') return takes.includes('nothing')
+  return takes === 'node' ? victim === 'node' : takes !== 'pod' && takes !== 'future pod' && !takes.includes('nothing')
+}
+
+export const faultsFor = (victim: Victim): FaultKind[] => catalogue.filter(kind => kind.mends !== true && canHit(kind, victim))

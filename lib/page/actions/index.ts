@@ -1,4 +1,4 @@
 // actions: what somebody who looks at a cluster may do to it.
 
-export { type Action, readAction, sentenceOf, textLengthMax } from './action.js'
-export { type Choice, choicesFor, type Subject } from './choices.js'
+export { type Action, isActionName, isFault, type ObjectAction, readAction, sentenceOf, textLengthMax } from './action.js'
+export { type Choice, choicesFor, faultsFor, type Subject, type Victim } from './choices.js'

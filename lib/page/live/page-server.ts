@@ -7,10 +7,9 @@ import { type HttpOwner, type HttpRequest, httpPort } from '../../io/http/index.
 import { resourcesPort } from '../../io/resources/index.js'
 import type { ApiClient } from '../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type Running } from '../../runtime/actor/index.js'
-import { type Action, readAction, sentenceOf } from '../actions/index.js'
+import { type Action, isFault, type ObjectAction, readAction, sentenceOf } from '../actions/index.js'
 import { applyText, removeObject } from '../manifests/index.js'
 import { accessOf, headsOf, queryValue, type Reply, sentence } from './access.js'
-import { faultOf } from './fault.js'
 import { Telling } from './telling.js'
 import type { Witness, WitnessContext } from './witness.js'
 
@@ -150,25 +149,24 @@ export class PageServer {
     if (fault === 'too large') return sentence(413, `that is too much at once: up to ${bodyBytesMax >> 20} MiB`)
     const action = actionIn(body)
     if (typeof action === 'string') return sentence(400, action)
-    const wanted = faultOf(action)
-    if (wanted !== undefined) return yield* this.#wreak(wanted)
+    if (isFault(action)) return yield* this.#inject(action)
     const { ok, text } = yield* this.#change(action)
     return sentence(ok ? 200 : 422, text)
   }
 
-  *#wreak(params: unknown): Flow<Reply> {
+  *#inject(params: unknown): Flow<Reply> {
     const call: ControlCall = { socket: this.#options.controlSocket, method: 'chaos', params, timeoutMs: controlTimeoutMs }
     const answer = yield* ask(this.#ctx.port(controlPort), controlTimeoutMs, 'request', call)
     return answer.ok ? sentence(200, (answer.value as { readonly done: string }).done) : sentence(409, answer.error.detail)
   }
 
-  *#change(action: Action): Flow<{ readonly ok: boolean; readonly text: string }> {
-    const object = action.deed === 'remove' ? yield* this.#witness.named(action.key) : undefined
-    if (action.deed === 'remove' && object === undefined) return { ok: false, text: `there is no ${action.key}` }
+  *#change(action: ObjectAction): Flow<{ readonly ok: boolean; readonly text: string }> {
+    const object = action.action === 'remove' ? yield* this.#witness.named(action.key) : undefined
+    if (action.action === 'remove' && object === undefined) return { ok: false, text: `there is no ${action.key}` }
     const atUs = this.#witness.clock.nowUs()
-    this.#witness.tell([{ what: 'deed', atUs, deed: action.deed, text: sentenceOf(action), targets: [], isHarm: false }])
+    this.#witness.tell([{ what: 'deed', atUs, deed: action.action, text: sentenceOf(action), targets: [], isHarm: false }])
     if (object !== undefined) return yield* removeObject(this.#api, object)
-    return yield* applyText(this.#api, action.deed === 'apply' ? action.text : '')
+    return yield* applyText(this.#api, action.action === 'apply' ? action.text : '')
   }
 }
 

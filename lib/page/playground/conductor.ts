@@ -3,13 +3,14 @@
 // Guarantee: no more than `untakenMax` batches of bounded length are under way: whoever listens slowly has a slower cluster, and no flood.
 // It knows no clock: who calls `advance` says how much time has passed, and when it has taken long enough.
 
+import type { SimulatedCast } from '../../faults/sim/index.js'
 import type { Pending } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, sentenceOf } from '../actions/index.js'
 import type { Answer } from '../manifests/index.js'
 import type { Cue } from './cue.js'
 import { frameMs, Pacing } from './pacing.js'
-import { type PlannedAction, Playground, type PlaygroundCast } from './playground.js'
+import { type PlannedAction, Playground } from './playground.js'
 
 export interface Audience {
   /** What happened, and what time it is now. */
@@ -53,7 +54,7 @@ const fineSliceUs = 200 // While nothing is to be missed.
 const tellEveryUs = 500_000
 
 export class Conductor {
-  readonly #cast: PlaygroundCast
+  readonly #cast: SimulatedCast
   readonly #audience: Audience
   #playground: Playground
   #pacing: Pacing
@@ -69,7 +70,7 @@ export class Conductor {
   #toldUs = 0
   #speed = -1 // As it was last told.
 
-  constructor(cast: PlaygroundCast, piece: Piece, audience: Audience) {
+  constructor(cast: SimulatedCast, piece: Piece, audience: Audience) {
     this.#cast = cast
     this.#audience = audience
     this.#goal = piece.at

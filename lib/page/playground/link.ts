@@ -1,12 +1,14 @@
 // Link: a run as what stands behind the `#` of an address, short enough to be sent and read:
 //
 //   seed=7&deeds=2500:kill:control-0:power,9000:cut:worker-2&at=9020.5&span=40&view=messages
+//   seed=7&deeds=2500:lose:worker-1:share=0.5:for=10s
 //   sim=kubernetes:7&faults=none
 //
 // Times are milliseconds of virtual time, or words of what happens then (`at=status+409`, see `cue.ts`): what the page writes are times. Whoever opens it sees the same; a damaged link, or one of a later kabuki, is refused with a sentence.
 
 import { percentDecoded } from '../../runtime/std/index.js'
-import { type Action, readAction } from '../actions/index.js'
+import { isActionName, readAction } from '../actions/index.js'
+import { fieldsOfWords, wordsOfAction } from './action-words.js'
 import type { Cue } from './cue.js'
 import type { PlannedAction } from './playground.js'
 
@@ -82,14 +84,8 @@ function simParts({ sim: { workload, seed, options } }: SimLink): string[] {
 }
 
 function actionText({ deed: action, ...cue }: PlannedAction): string {
-  const parts: (string | number | undefined)[] = [action.deed]
-  if ('target' in action) parts.push(action.target)
-  if (action.deed === 'slow') parts.push(action.delayMs)
-  if ('other' in action) parts.push(action.other)
-  if (action.deed === 'kill') parts.push(action.power === true ? 'power' : undefined, action.stayDown === true ? 'down' : undefined)
-  if (action.deed === 'remove') parts.push(action.key)
-  if (action.deed === 'apply') parts.push(action.text)
-  return [cueText(cue), ...parts.flatMap(part => (part === undefined ? [] : [escaped(String(part))]))].join(':')
+  const { words, options } = wordsOfAction(action)
+  return [cueText(cue), action.action, ...words.map(escaped), ...options.map(pair => pair.map(escaped).join('='))].join(':')
 }
 
 /** Spaces as `+` and line ends as `~`: YAML stays short, and can still be read. */
@@ -200,28 +196,10 @@ function plannedOf(text: string): PlannedAction {
   const [time = '', name = '', ...parts] = text.split(':')
   if (name === '') damaged('its deeds have a time and a name')
   const cue = cueOf(time)
-  const action = readAction(fieldsOfAction(name, parts.map(unescaped)))
+  if (!isActionName(name)) later(`the deed "${name.slice(0, 40)}"`)
+  const isOption = (part: string): boolean => name !== 'apply' && part.includes('=') // Whoever writes YAML by hand may not escape that sign.
+  const words = parts.filter(part => !isOption(part)).map(unescaped)
+  const options = parts.filter(isOption).map(part => part.split(/=(.*)/, 2).map(unescaped))
+  const action = readAction(fieldsOfWords(name, words, options))
   return { ...cue, deed: typeof action === 'string' ? damaged(action) : action }
-}
-
-function fieldsOfAction(deed: string, parts: readonly string[]): Partial<Record<string, unknown>> {
-  const [target, second, third] = parts
-  switch (deed as Action['deed']) {
-    case 'kill':
-      return { deed, target, power: parts.includes('power', 1), stayDown: parts.includes('down', 1) }
-    case 'pause':
-    case 'resume':
-      return { deed, target }
-    case 'cut':
-    case 'heal':
-      return { deed, target, other: second }
-    case 'slow':
-      return { deed, target, delayMs: Number(second), other: third }
-    case 'apply':
-      return { deed, text: target }
-    case 'remove':
-      return { deed, key: target }
-    default:
-      return later(`the deed "${deed.slice(0, 40)}"`)
-  }
 }

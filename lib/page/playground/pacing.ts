@@ -70,7 +70,8 @@ export class Pacing {
   /** Whoever takes the store's leader away sees who comes after it. */
   did(atUs: number, action: Action): void {
     if (this.speed === 0 || this.speed > slowMax || this.#leader === '') return
-    if (action.deed !== 'kill' || (action.target !== this.#leader && action.target !== machineOf(this.#leader))) return
+    const names = [this.#leader, machineOf(this.#leader), 'store:leader', 'leader']
+    if (action.action !== 'kill' || !names.includes(action.targets[0] ?? '')) return
     this.#before = this.#isOpening ? usual : (this.#next?.speed ?? this.speed)
     this.#isOpening = false
     this.#awaitsTimeout = action.power === true

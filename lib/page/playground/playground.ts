@@ -3,36 +3,13 @@
 // Guarantee: the same seed and the same actions at the same moments give the same records, on every machine. So going back in time is playing
 // again from the beginning: what is in `script` happens by itself when its moment comes.
 
-import { clusterPorts } from '../../io/simulated/index.js'
-import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
-import type { AnyActor, Flow } from '../../runtime/actor/index.js'
-import { type Client, type Pending, World } from '../../runtime/sim/index.js'
+import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
+import type { Pending, World } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import { type Action, sentenceOf } from '../actions/index.js'
+import { type Action, isFault, type ObjectAction, sentenceOf } from '../actions/index.js'
 import { ObjectTeller } from '../chronicle/index.js'
 import { type Answer, applyText, removeObject } from '../manifests/index.js'
-import { Breaker } from './breaker.js'
 import { type Cue, Prompter } from './cue.js'
-
-/** Who plays: passed in, since what thinks does not import actors, and reads no files. */
-export interface PlaygroundCast {
-  readonly supervisor: AnyActor
-  readonly machines: readonly PlaygroundMachine[]
-  /** What the build generated, by name. */
-  readonly resources: ReadonlyMap<string, Uint8Array>
-}
-
-export interface PlaygroundMachine {
-  readonly name: string
-  readonly children: readonly PlaygroundChild[]
-}
-
-export interface PlaygroundChild {
-  readonly address: string
-  readonly actor: string
-  readonly args: unknown
-  readonly thread: string
-}
 
 /** What the plan of a cluster is asked for. Nodes are given up soon, so that one sees it. */
 export const playgroundShape = { runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 4_000 } as const
@@ -47,7 +24,7 @@ export interface DoneAction {
 export type PlannedAction = Cue & { readonly deed: Action }
 
 export interface PlaygroundOptions {
-  readonly cast: PlaygroundCast
+  readonly cast: SimulatedCast
   readonly seed: number
   /** In the order of time: words are listened for once what stands before them is done. */
   readonly script?: readonly PlannedAction[]
@@ -56,13 +33,8 @@ export interface PlaygroundOptions {
   readonly refused?: (what: string, reason: string) => void
 }
 
-const somebody = 'root/you'
-/** Nothing is packed, and nobody looks whether a sender changes what it sent: the simulator's own runs do. */
-const handover = { wireCopy: (body: unknown): unknown => body, wireCopyShare: 0, freezeShare: 0 }
-const answerTimeoutMs = 10_000
 const patienceUs = 60_000_000 // So long words are listened for.
 const actionsMax = 1000 // All of them are kept, to be played again.
-const harms: readonly Action['deed'][] = ['kill', 'pause', 'cut', 'slow']
 
 export class Playground {
   readonly seed: number
@@ -70,13 +42,10 @@ export class Playground {
   readonly deeds: DoneAction[] = []
   readonly #options: PlaygroundOptions
   readonly #world: World
-  readonly #client: Client
-  readonly #breaker: Breaker
+  readonly #cluster: SimulatedCluster
   readonly #objects: ObjectTeller
-  readonly #apiservers: readonly ApiRef[]
   #script: readonly PlannedAction[]
   #prompter: Prompter | undefined
-  #isPerforming = false
 
   constructor(options: PlaygroundOptions) {
     const { cast, seed, script = [] } = options
@@ -86,18 +55,13 @@ export class Playground {
     this.#objects = new ObjectTeller(options.record)
     const onlooker = {
       record: (record: TraceRecord): void => {
-        // An action is told once, in the words of who did it, and not as the faults that it comes to.
-        if (record.what !== 'deed' || !this.#isPerforming) options.record(record)
+        options.record(record)
         this.#prompter?.hear(record)
       },
       message: this.#objects.message
     }
-    this.#world = new World({ seed, ports: clusterPorts(cast.resources), handover, onlooker })
-    for (const { name, children } of cast.machines) this.#world.start(`root/${name}`, cast.supervisor, { children }, 'root/main')
-    this.#client = this.#world.newClient(somebody)
-    this.#breaker = new Breaker(this.#world, this.#client, cast.machines)
-    const children = cast.machines.flatMap(machine => machine.children)
-    this.#apiservers = children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address as string as ApiRef)
+    this.#cluster = new SimulatedCluster({ cast, seed, onlooker })
+    this.#world = this.#cluster.world
   }
 
   get nowUs(): number {
@@ -166,42 +130,23 @@ export class Playground {
   }
 
   #do(action: Action): Pending<Answer> {
+    if (this.deeds.length >= actionsMax) return refusal(`After ${actionsMax} deeds nothing more can be done here: go back, or begin anew.`)
     const atUs = this.nowUs
-    const reason =
-      this.deeds.length < actionsMax
-        ? this.#breaker.refusalOf(action)
-        : `After ${actionsMax} deeds nothing more can be done here: go back, or begin anew.`
-    if (reason !== undefined) return { done: true, value: { ok: false, text: reason } }
-    this.deeds.push({ atUs, deed: action })
-    const targets = ['target', 'other', 'key'].flatMap(name => (name in action ? [String(action[name as keyof Action] ?? '')] : []))
-    const record = {
-      what: 'deed',
-      atUs,
-      deed: action.deed,
-      text: sentenceOf(action),
-      targets: targets.filter(name => name !== ''),
-      isHarm: harms.includes(action.deed)
-    } as const
-    this.#options.record(record)
-    if (action.deed === 'apply') return this.#ask(api => applyText(api, action.text))
-    if (action.deed === 'remove') return this.#remove(action.key)
-    this.#isPerforming = true
-    try {
-      return { done: true, value: { ok: true, text: this.#breaker.perform(action) } }
-    } finally {
-      this.#isPerforming = false
-    }
+    const pending = isFault(action) ? this.#cluster.inject(action) : this.#change(action)
+    // What is refused later has sent messages meanwhile, and so belongs to the run.
+    if (pending.value?.ok !== false) this.deeds.push({ atUs, deed: action })
+    return pending
   }
 
-  #remove(key: string): Pending<Answer> {
-    const object = this.#objects.referenceOf(key)
-    if (object === undefined) return { done: true, value: { ok: false, text: `There is no ${key} any more.` } }
-    return this.#ask(api => removeObject(api, object))
-  }
-
-  #ask(work: (api: ApiClient) => Flow<Answer>): Pending<Answer> {
-    return this.#client.run(ctx =>
-      work(new ApiClient(ctx, { apiservers: this.#apiservers, fieldManager: 'kabuki', timeoutMs: answerTimeoutMs }))
+  #change(action: ObjectAction): Pending<Answer> {
+    const object = action.action === 'remove' ? this.#objects.referenceOf(action.key) : undefined
+    if (action.action === 'remove' && object === undefined) return refusal(`There is no ${action.key} any more.`)
+    const targets = action.action === 'remove' ? [action.key] : []
+    this.#options.record({ what: 'deed', atUs: this.nowUs, deed: action.action, text: sentenceOf(action), targets, isHarm: false })
+    return this.#cluster.ask(api =>
+      object === undefined ? applyText(api, 'text' in action ? action.text : '') : removeObject(api, object)
     )
   }
 }
+
+const refusal = (text: string): Pending<Answer> => ({ done: true, value: { ok: false, text } })

@@ -87,18 +87,6 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
   return { control: machines.filter(machine => !isWorker(machine)), workers: machines.filter(isWorker), waiting: pods.get('') ?? [] }
 }
 
-/** Who has to go on so that everybody runs: machines that stand still as a whole, and single threads and actors of others. */
-export function haltedAt(chronicle: Chronicle, us: number): string[] {
-  const { control, workers } = stageAt(chronicle, us)
-  const machines = [...control, ...workers]
-  const whole = machines.filter(({ state }) => state !== 'running').map(({ name }) => name)
-  const down = machines.flatMap(machine => machine.parts.filter(({ state }) => state === 'down').map(({ address }) => address))
-  const paused = chronicle.actorsAt(us).filter(({ state }) => state === 'paused')
-  const names = new Set(paused.map(({ address }) => address))
-  const single = paused.filter(({ address, thread }) => thread === address || !names.has(thread)).map(({ address }) => address)
-  return [...whole, ...[...down, ...single].filter(address => !whole.includes(machineOf(address)))]
-}
-
 const partOf = ({ address, actor, state }: ActorRecord, leaders: ReadonlyMap<string, Leading>): Part[] =>
   parts.includes(actor) ? [{ address, name: actorIn(address), state, leading: leaders.get(address) ?? 'no' }] : []
 

@@ -1,12 +1,16 @@
 // Breaking: the buttons that break a machine or an actor, and those that heal it. A file has none.
 
 import { useState } from 'preact/hooks'
+import { kindOf } from '../../faults/index.js'
 import type { ActorRecord } from '../../runtime/trace/index.js'
 import { type Choice, choicesFor, type Subject } from '../actions/index.js'
 import { byNumber, isOutside, type Machine, machineOf, stageAt } from '../views/index.js'
+import { MoreFaults } from './more-faults.js'
 import type { Play } from './play.js'
 
 const delaysMs = [20, 200, 2000]
+
+const isLink = ({ fault }: Choice): boolean => kindOf(fault).takes === 'link'
 
 export function Breaking({ play, subject: seen }: { readonly play: Play; readonly subject: Subject }) {
   const [stayDown, setStayDown] = useState(false)
@@ -17,17 +21,8 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
   const subject = isPast ? subjectNow(play, seen) : seen
   if (subject === undefined) return null
   const choices = choicesFor(subject, { stayDown, other: other === '' ? undefined : other, delayMs })
-  const button = ({ title, hint, deed, isHarm }: Choice) => (
-    <li key={title}>
-      <button type="button" class={isHarm ? 'harm' : ''} onClick={() => play.perform(deed)}>
-        {title}
-      </button>
-      <span class="soft">{hint}</span>
-    </li>
-  )
-  const isLink = ({ deed: { deed } }: Choice): boolean => deed === 'cut' || deed === 'slow' || deed === 'heal'
-  const machines = new Set(play.chronicle.actorsAt(play.momentUs.value).map(({ address }) => machineOf(address)))
-  const others = [...machines].filter(name => name !== subject.target && !isOutside(name)).sort(byNumber)
+  const button = (choice: Choice) => <Button key={choice.title} play={play} choice={choice} />
+  const { target, isMachine, victim } = subject
   return (
     <div class="breaking">
       {isPast && <p class="soft">What you do happens now, not at the moment that you look at.</p>}
@@ -37,13 +32,13 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
           <input type="checkbox" checked={stayDown} onChange={event => setStayDown(event.currentTarget.checked)} /> and it stays down
         </label>
       )}
-      {subject.isMachine && (
+      {isMachine && (
         <>
           <h3>Its links</h3>
           <p>
             <select aria-label="Its links to" value={other} onChange={event => setOther(event.currentTarget.value)}>
               <option value="">to all others</option>
-              {others.map(name => (
+              {othersOf(play, target).map(name => (
                 <option key={name} value={name}>
                   to {name}
                 </option>
@@ -60,8 +55,27 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
           <ul class="plain">{choices.filter(isLink).map(button)}</ul>
         </>
       )}
+      {victim !== undefined && (
+        <MoreFaults play={play} victim={victim} target={isMachine ? target : undefined} other={other || undefined} />
+      )}
     </div>
   )
+}
+
+function Button({ play, choice: { title, hint, fault, isHarm } }: { readonly play: Play; readonly choice: Choice }) {
+  return (
+    <li>
+      <button type="button" class={isHarm ? 'harm' : ''} onClick={() => play.perform(fault)}>
+        {title}
+      </button>
+      <span class="soft">{hint}</span>
+    </li>
+  )
+}
+
+function othersOf({ chronicle, momentUs }: Play, machine: string): string[] {
+  const machines = new Set(chronicle.actorsAt(momentUs.value).map(({ address }) => machineOf(address)))
+  return [...machines].filter(name => name !== machine && !isOutside(name)).sort(byNumber)
 }
 
 /** A cluster whose time is its own cannot be broken in its past: what can be done follows from how it is now. */
@@ -74,9 +88,10 @@ function subjectNow({ chronicle }: Play, { target, isMachine }: Subject): Subjec
   return machine === undefined ? undefined : machineSubject(machine)
 }
 
-export const actorSubject = ({ address, state, facts }: ActorRecord): Subject => ({
+export const actorSubject = ({ address, actor, state, facts }: ActorRecord): Subject => ({
   target: address,
   isMachine: false,
+  ...(actor === 'apiserver' && { victim: 'api' }),
   state,
   leads: facts.role === 'leader' || facts.leader === true,
   isHindered: false
@@ -85,6 +100,7 @@ export const actorSubject = ({ address, state, facts }: ActorRecord): Subject =>
 export const machineSubject = ({ name, state, parts, troubles }: Machine): Subject => ({
   target: name,
   isMachine: true,
+  victim: parts.some(part => part.name === 'kubelet') ? 'node' : 'machine',
   state,
   leads: parts.some(({ leading }) => leading === 'leads'),
   isHindered: troubles.some(trouble => /^(cut off|slow)/.test(trouble))

@@ -13,7 +13,7 @@ export function Editor({ play }: { readonly play: Play }) {
     if (isBusy || text.trim() === '') return
     setBusy(true)
     setResult(undefined)
-    await play.perform({ deed: 'apply', text })
+    await play.perform({ action: 'apply', text })
     // A phone has no room for this and what comes of it.
     if (play.notice.value?.isBad === false && matchMedia('(width < 640px)').matches) {
       play.draft.value = undefined

@@ -43,7 +43,7 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
             <button type="button" title="Objects of your own, as YAML (a)" onClick={() => write(play)}>
               Apply…
             </button>
-            <button type="button" title="Every machine runs and reaches every other" onClick={() => play.healAll()}>
+            <button type="button" title="Ends every fault" onClick={() => play.perform({ action: 'heal', targets: [], all: true })}>
               Heal all
             </button>
           </>

@@ -36,7 +36,7 @@ function Lessons({ play, close }: { readonly play: Play; readonly close: () => v
     switch (accepted.what) {
       case 'cut':
         setProgress({ fallen: accepted.address })
-        return void play.perform({ deed: 'kill', target: machineOf(accepted.address), power: true })
+        return void play.perform({ action: 'kill', targets: [machineOf(accepted.address)], power: true })
       case 'next':
         return setProgress({ ...progress, isRead: true })
       case 'write':

@@ -6,7 +6,7 @@
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { Action } from '../actions/index.js'
 import { Chronicle } from '../chronicle/index.js'
-import { haltedAt, problemsAt, Story, sentenceBeside } from '../views/index.js'
+import { Story, sentenceBeside } from '../views/index.js'
 import type { Source } from './source.js'
 
 export interface Selection {
@@ -178,15 +178,6 @@ export class Play {
     } catch (error) {
       this.notice.value = { text: error instanceof Error ? error.message : String(error), isBad: true }
     }
-  }
-
-  /** Everybody runs and reaches everybody. Of a cluster whose time is its own each is told to go on; one that did meanwhile does not mind. */
-  async healAll(): Promise<void> {
-    const { chronicle, source } = this
-    const held = problemsAt(chronicle, chronicle.untilUs).flatMap(({ resume }) => resume ?? [])
-    const halted = source.pace === undefined ? new Set([...haltedAt(chronicle, chronicle.untilUs), ...held]) : []
-    for (const target of halted) await source.perform?.({ deed: 'resume', target }).catch(() => '')
-    await this.perform({ deed: 'heal' })
   }
 
   readonly #goOn = (nowMs: number): void => {

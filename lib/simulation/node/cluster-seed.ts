@@ -5,6 +5,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { find, loadAll } from '../../../actors/roster.js'
+import type { SimulatedCast } from '../../faults/sim/index.js'
+import { controllersOf } from '../../kubernetes/controllers/index.js'
 import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
 import { type ClusterCast, perform, type RunListener, type SeedAnswer, type SeedOrder } from '../../proof/chaos/index.js'
 import { schemasUrl } from './modules.js'
@@ -14,7 +16,8 @@ if (!existsSync(schemasUrl)) throw new Error(`${fileURLToPath(schemasUrl)} is mi
 
 await loadAll()
 
-export const cast: ClusterCast = {
+export const cast: ClusterCast & Omit<SimulatedCast, 'machines'> = {
+  controllersOf,
   supervisor: find('supervisor'),
   wireCopy,
   plan: shape => plan({ ...defaultShape, ...shape }, simulatedGround).machines,

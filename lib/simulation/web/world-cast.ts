@@ -9,11 +9,12 @@ export const machinesOf = (shape: Partial<ClusterShape>) => plan({ ...defaultSha
 const played = ['apiserver', 'controller', 'controller-manager', 'kubelet', 'scheduler', 'store', 'supervisor']
 
 export async function loadCast() {
-  const [schemas] = await Promise.all([
+  const [schemas, { controllersOf }] = await Promise.all([
     loadSchemas().catch(() => lost('its schemas')),
+    import('../../kubernetes/controllers/index.js').catch(() => lost('its controllers')),
     ...played.map(name => load(name).catch(() => lost('a part of it')))
   ])
-  return { supervisor: find('supervisor'), store: find('store'), resources: new Map([['schemas.json', schemas]]) }
+  return { supervisor: find('supervisor'), store: find('store'), controllersOf, resources: new Map([['schemas.json', schemas]]) }
 }
 
 /** What the build generated, beside the script that asks. */

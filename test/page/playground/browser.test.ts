@@ -60,7 +60,7 @@ function playSources(piece: Piece): readonly TraceRecord[] {
 }
 
 t.test('what is built for browsers tells the same as its sources', async t => {
-  const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { deed: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
+  const piece = { seed: 7, deeds: [{ atUs: 1_000_000, deed: { action: 'apply', text: web } }], at: { atUs: 1_500_000 } } as const
   const told = playSources(piece)
   const built = await playBuilt(piece, piece.at.atUs)
   t.ok(built.length > 1_000, 'a cluster played')

@@ -4,8 +4,7 @@ import { playgroundShape } from '../../../lib/page/playground/index.js'
 import { cast as simulated } from '../../../lib/simulation/node/cluster-seed.js'
 
 export const cast = {
-  supervisor: simulated.supervisor,
-  resources: simulated.resources,
+  ...simulated,
   machines: simulated.plan(playgroundShape)
 }
 

@@ -14,9 +14,9 @@ const links = [
     link: {
       seed: 7,
       deeds: [
-        at(2_500_000, { deed: 'kill', target: 'control-0', power: true, stayDown: false }),
-        at(2_500_000, { deed: 'kill', target: 'control-1/store', power: false, stayDown: true }),
-        at(9_000_001, { deed: 'cut', target: 'worker-2' })
+        at(2_500_000, { action: 'kill', targets: ['control-0'], power: true }),
+        at(2_500_000, { action: 'kill', targets: ['control-1/store'], stayDown: true }),
+        at(9_000_001, { action: 'cut', targets: ['worker-2'] })
       ],
       at: { atUs: 9_020_500 }
     }
@@ -26,9 +26,9 @@ const links = [
     link: {
       seed: 7,
       deeds: [
-        at(2_000_000, { deed: 'cut', target: 'worker-2' }),
-        { words: 'put /registry/pods:', deed: { deed: 'kill', target: 'control-0', power: false, stayDown: false } },
-        at(9_000_000, { deed: 'heal' })
+        at(2_000_000, { action: 'cut', targets: ['worker-2'] }),
+        { words: 'put /registry/pods:', deed: { action: 'kill', targets: ['control-0'] } },
+        at(9_000_000, { action: 'heal', targets: [], all: true })
       ],
       at: { words: 'scheduler status 409' }
     }
@@ -38,19 +38,19 @@ const links = [
     link: {
       seed: 1,
       deeds: [
-        at(1000, { deed: 'slow', target: 'a', other: 'b', delayMs: 50 }),
-        at(2000, { deed: 'slow', target: 'a', delayMs: 0.5 }),
-        at(3000, { deed: 'pause', target: 'a' }),
-        at(4000, { deed: 'resume', target: 'a' }),
-        at(5000, { deed: 'heal' }),
-        at(6000, { deed: 'heal', target: 'a', other: 'b' }),
-        at(7000, { deed: 'remove', key: 'pods/default/web' })
+        at(1000, { action: 'slow', targets: ['a', 'b'], delayMs: 50 }),
+        at(2000, { action: 'slow', targets: ['a'], delayMs: 0.5 }),
+        at(3000, { action: 'pause', targets: ['a'] }),
+        at(4000, { action: 'resume', targets: ['a'] }),
+        at(5000, { action: 'heal', targets: [], all: true }),
+        at(6000, { action: 'heal', targets: ['a', 'b'] }),
+        at(7000, { action: 'remove', key: 'pods/default/web' })
       ]
     }
   },
   {
     text: 'seed=7&deeds=1:apply:kind%3A+Pod~spec%3A~++a%3A+%7E',
-    link: { seed: 7, deeds: [at(1000, { deed: 'apply', text: 'kind: Pod\nspec:\n  a: ~' })] }
+    link: { seed: 7, deeds: [at(1000, { action: 'apply', text: 'kind: Pod\nspec:\n  a: ~' })] }
   },
   { text: 'sim=kubernetes:7', link: { sim: { workload: 'kubernetes', seed: 7, options: {} } } },
   {
@@ -68,7 +68,7 @@ t.test('what a link says comes back', async t => {
     t.equal(linkText(link), text)
     t.strictSame(readLink(`#${text}`), link, text)
   }
-  const written = { seed: 7, deeds: [at(1, { deed: 'apply', text: nasty })] }
+  const written = { seed: 7, deeds: [at(1, { action: 'apply', text: nasty })] }
   t.strictSame(readLink(linkText(written)), written, 'any text')
   t.match(linkText(written), /^[\x21-\x7e]+$/, 'in signs that every program leaves alone')
   t.strictSame(readLink(''), { seed: 7, deeds: [] }, 'no link: what everybody sees first')
@@ -90,7 +90,7 @@ t.test('one that cannot be opened is refused with what to do', async t => {
     ['seed=7&deeds=1:kill:%', /damaged: it holds signs/],
     ['seed=7&deeds=2:pause:a,1:pause:a', /damaged: its deeds are not in the order of time/],
     ['seed=7&deeds=2:pause:a,lost:heal,1:pause:a', /damaged: its deeds are not in the order of time/],
-    ['seed=7&deeds=1:slow:a:99999999', /damaged: slower by how much/],
+    ['seed=7&deeds=1:slow:a:9999999999', /damaged: delayMs: expected at most/],
     [`seed=7&deeds=${Array.from({ length: 201 }, () => '1:heal').join(',')}`, /damaged: it has more than 200 deeds/],
     [`seed=7&deeds=1:apply:${'a'.repeat(20_000)}`, /damaged: it is longer/],
     ['seed=7&deeds=1:burn:a', /later kabuki: here the deed "burn" is not known/],
@@ -107,9 +107,9 @@ t.test('one that cannot be opened is refused with what to do', async t => {
 })
 
 t.test('what is too much for a link has none', async t => {
-  const deeds = Array.from({ length: 201 }, () => at(1000, { deed: 'heal' }))
+  const deeds = Array.from({ length: 201 }, () => at(1000, { action: 'heal', targets: [], all: true }))
   t.equal(linkText({ seed: 7, deeds }), undefined)
-  t.equal(linkText({ seed: 7, deeds: [at(1, { deed: 'apply', text: 'é'.repeat(5_000) })] }), undefined)
+  t.equal(linkText({ seed: 7, deeds: [at(1, { action: 'apply', text: 'é'.repeat(5_000) })] }), undefined)
   t.equal(linkText({ seed: 7, deeds: [], at: { atUs: 3_600_000_001 } }), undefined)
   t.equal(linkText({ sim: { workload: 'kv', seed: 7, options: { forMs: 3_600_001 } } }), undefined)
 })

@@ -37,12 +37,12 @@ const leadersOf = records => records.filter(({ what, event }) => what === 'note'
 t.test('a person plays: objects are applied, a leader is killed and another is elected, objects are deleted', async t => {
   const { playground, chronicle, records } = newPlayground()
   playground.run(upUs)
-  t.strictSame(answerOf(playground, playground.perform({ deed: 'apply', text: web })), { ok: true, text: 'Deployment web is applied.' })
+  t.strictSame(answerOf(playground, playground.perform({ action: 'apply', text: web })), { ok: true, text: 'Deployment web is applied.' })
   playground.run(playground.nowUs + 3 * second)
   t.equal(readyPods(chronicle).length, 4, 'four pods are ready')
 
   const [first] = leadersOf(records)
-  const killed = playground.perform({ deed: 'kill', target: first, power: true })
+  const killed = playground.perform({ action: 'kill', targets: [first], power: true })
   t.match(killed.value, { ok: true, text: /starts again in 1 s/ })
   playground.run(playground.nowUs + 3 * second)
   t.equal(leadersOf(records).length, 2, 'another leads')
@@ -56,29 +56,32 @@ t.test('a person plays: objects are applied, a leader is killed and another is e
     'each deed is told once, in its own words'
   )
 
-  t.hasStrict(answerOf(playground, playground.perform({ deed: 'remove', key: 'deployments/default/web' })), { ok: true })
+  t.hasStrict(answerOf(playground, playground.perform({ action: 'remove', key: 'deployments/default/web' })), { ok: true })
   playground.run(playground.nowUs + 40 * second)
   t.strictSame(readyPods(chronicle), [], 'what it owned is gone')
-  t.match(playground.perform({ deed: 'remove', key: 'deployments/default/web' }).value, { ok: false, text: /no deployments\/default\/web/ })
+  t.match(playground.perform({ action: 'remove', key: 'deployments/default/web' }).value, {
+    ok: false,
+    text: /no deployments\/default\/web/
+  })
 })
 
 t.test('a machine that loses its power comes back; one that is to stay down waits', async t => {
   const { playground, chronicle } = newPlayground()
   const stateOf = address => chronicle.actorAt(address, chronicle.untilUs)?.state
   playground.run(upUs)
-  playground.perform({ deed: 'kill', target: 'worker-1', power: true })
+  playground.perform({ action: 'kill', targets: ['worker-1'], power: true })
   playground.run(playground.nowUs + 0.3 * second)
   t.equal(stateOf('worker-1/kubelet'), 'down')
-  t.match(playground.perform({ deed: 'kill', target: 'worker-1' }).value, { ok: false, text: /down already/ })
+  t.match(playground.perform({ action: 'kill', targets: ['worker-1'] }).value, { ok: false, text: /down already/ })
   playground.run(playground.nowUs + 4 * second)
   t.equal(stateOf('worker-1/kubelet'), 'running')
 
   for (const target of ['worker-2', 'control-2/store']) {
     const actor = target === 'worker-2' ? 'worker-2/kubelet' : target
-    playground.perform({ deed: 'kill', target, stayDown: true })
+    playground.perform({ action: 'kill', targets: [target], stayDown: true })
     playground.run(playground.nowUs + 20 * second)
     t.equal(stateOf(actor), 'down', `${target} stays down`)
-    playground.perform({ deed: 'resume', target })
+    playground.perform({ action: 'resume', targets: [target] })
     playground.run(playground.nowUs + 3 * second)
     t.equal(stateOf(actor), 'running', `${target} is back`)
   }
@@ -91,7 +94,7 @@ t.test('nobody hears from what has no power: the others elect when their time is
     const [leader] = leadersOf(records)
     const [machine] = leader.split('/')
     const target = part === 'machine' ? machine : leader
-    playground.perform({ deed: 'kill', target, power: true, stayDown: true })
+    playground.perform({ action: 'kill', targets: [target], power: true, stayDown: true })
     playground.run(upUs + 3 * second)
     const said = records.filter(({ what, from, sentUs }) => what === 'message' && from.startsWith(target) && sentUs > upUs + 100)
     t.strictSame(
@@ -112,16 +115,16 @@ t.test('a controller that is to stay down does, also when its manager starts aga
     return { ...value, pods: readyPods(chronicle).length }
   }
   playground.run(upUs)
-  t.equal(after({ deed: 'apply', text: web }).pods, 4)
-  t.equal(after({ deed: 'kill', target, power: true }).ok, false)
+  t.equal(after({ action: 'apply', text: web }).pods, 4)
+  t.equal(after({ action: 'kill', targets: [target], power: true }).ok, false)
   for (const [replicas, end] of [
-    [2, { deed: 'resume', target }],
-    [3, { deed: 'resume', target: 'control-0' }],
-    [1, { deed: 'heal' }]
+    [2, { action: 'resume', targets: [target] }],
+    [3, { action: 'resume', targets: ['control-0'] }],
+    [1, { action: 'heal', targets: [], all: true }]
   ]) {
-    const { pods } = after({ deed: 'kill', target, stayDown: true })
-    t.equal(after({ deed: 'apply', text: web.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
-    t.equal(after({ deed: 'kill', target: 'control-0/controller-manager' }).pods, pods)
+    const { pods } = after({ action: 'kill', targets: [target], stayDown: true })
+    t.equal(after({ action: 'apply', text: web.replace('replicas: 4', `replicas: ${replicas}`) }).pods, pods)
+    t.equal(after({ action: 'kill', targets: ['control-0/controller-manager'] }).pods, pods)
     t.equal(after(end).pods, replicas, JSON.stringify(end))
   }
 })
@@ -129,13 +132,13 @@ t.test('a controller that is to stay down does, also when its manager starts aga
 t.test('machines are cut off, slowed and healed', async t => {
   const { playground, chronicle } = newPlayground()
   playground.run(upUs)
-  playground.perform({ deed: 'cut', target: 'worker-1', other: 'control-0' })
+  playground.perform({ action: 'cut', targets: ['worker-1', 'control-0'] })
   t.strictSame([...chronicle.networkAt(upUs).cuts].sort(), ['control-0>worker-1', 'worker-1>control-0'])
-  playground.perform({ deed: 'slow', target: 'worker-2', other: 'control-0', delayMs: 100 })
+  playground.perform({ action: 'slow', targets: ['worker-2', 'control-0'], delayMs: 100 })
   t.ok(chronicle.networkAt(upUs).slowMs['worker-2>control-0'] >= 100)
-  playground.perform({ deed: 'pause', target: 'control-1/store' })
+  playground.perform({ action: 'pause', targets: ['control-1/store'] })
   t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'paused')
-  playground.perform({ deed: 'heal' })
+  playground.perform({ action: 'heal', targets: [], all: true })
   t.match(chronicle.networkAt(upUs), { cuts: { length: 0 }, slowMs: {} })
   t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'running')
 })
@@ -144,11 +147,11 @@ t.test('what cannot be done is refused, and is not told as done', async t => {
   const { playground, records } = newPlayground()
   playground.run(upUs)
   const rows = [
-    [{ deed: 'kill', target: 'control-9' }, /no actor, thread or machine control-9/],
-    [{ deed: 'kill', target: 'root/you' }, /no actor/],
-    [{ deed: 'pause', target: 'control-0/nobody' }, /no actor/],
-    [{ deed: 'cut', target: 'control-0/store' }, /no machine control-0\/store: control-0/],
-    [{ deed: 'cut', target: 'worker-1', other: 'worker-1' }, /no link to itself/]
+    [{ action: 'kill', targets: ['control-9'] }, /no actor, thread or machine "control-9"/],
+    [{ action: 'kill', targets: ['root/you'] }, /no actor/],
+    [{ action: 'pause', targets: ['control-0/nobody'] }, /no actor/],
+    [{ action: 'cut', targets: ['control-9'] }, /no machine "control-9": control-0/],
+    [{ action: 'cut', targets: ['worker-1', 'worker-1'] }, /no link to itself/]
   ]
   for (const [deed, text] of rows) t.match(playground.perform(deed).value, { ok: false, text }, text.source)
   t.strictSame(playground.deeds, [])
@@ -156,10 +159,10 @@ t.test('what cannot be done is refused, and is not told as done', async t => {
 })
 
 const script = [
-  { atUs: upUs, deed: { deed: 'apply', text: web } },
-  { atUs: upUs + 700_123, deed: { deed: 'kill', target: 'control-0', power: true } },
-  { atUs: upUs + 700_123, deed: { deed: 'cut', target: 'worker-2' } },
-  { atUs: 4 * second, deed: { deed: 'heal' } }
+  { atUs: upUs, deed: { action: 'apply', text: web } },
+  { atUs: upUs + 700_123, deed: { action: 'kill', targets: ['control-0'], power: true } },
+  { atUs: upUs + 700_123, deed: { action: 'cut', targets: ['worker-2'] } },
+  { atUs: 4 * second, deed: { action: 'heal', targets: [], all: true } }
 ]
 
 t.test('the same seed and deeds give the same records, however often it stops on the way', async t => {
@@ -176,10 +179,10 @@ t.test('the same seed and deeds give the same records, however often it stops on
 })
 
 t.test('a deed waits for words, and the same at the time when they were said gives the same run', async t => {
-  const kill = { deed: 'kill', target: 'control-0/scheduler' }
+  const kill = { action: 'kill', targets: ['control-0/scheduler'] }
   const words = 'scheduler POST bind'
   const planned = [
-    { atUs: upUs, deed: { deed: 'apply', text: web } },
+    { atUs: upUs, deed: { action: 'apply', text: web } },
     { words, deed: kill },
     { words: 'no such thing', deed: kill }
   ]
@@ -202,13 +205,13 @@ t.test('a deed waits for words, and the same at the time when they were said giv
 
 t.test('what is done has a limit', async t => {
   const { playground } = newPlayground()
-  for (let deeds = 0; deeds < 1000; deeds++) playground.perform({ deed: 'heal' })
-  t.match(playground.perform({ deed: 'heal' }).value, { ok: false, text: /After 1000 deeds/ })
+  for (let deeds = 0; deeds < 1000; deeds++) playground.perform({ action: 'heal', targets: [], all: true })
+  t.match(playground.perform({ action: 'heal', targets: [], all: true }).value, { ok: false, text: /After 1000 deeds/ })
   t.equal(playground.deeds.length, 1000)
 })
 
 t.test('a script with something that cannot be done says so and goes on', async t => {
-  const { playground, refusals } = newPlayground([{ atUs: second, deed: { deed: 'kill', target: 'moon' } }, ...script])
+  const { playground, refusals } = newPlayground([{ atUs: second, deed: { action: 'kill', targets: ['moon'] } }, ...script])
   playground.run(upUs + 1)
   t.match(refusals, [/moon/])
   t.equal(playground.deeds.length, 1)
@@ -254,12 +257,12 @@ t.test('it goes back and on from there, as if what came later had never been', a
   const us = 3 * second
   show.conductor.goOnFrom(us)
   show.chronicle.truncate(us)
-  show.conductor.perform(1, { deed: 'cut', target: 'worker-1' })
+  show.conductor.perform(1, { action: 'cut', targets: ['worker-1'] })
   show.conductor.setSpeed(10)
   t.ok(show.until(() => show.answers.has(1) && show.conductor.nowUs >= 6 * second))
   t.hasStrict(show.answers.get(1), { ok: true })
 
-  const fresh = newPlayground([...script.slice(0, 2), { atUs: us, deed: { deed: 'cut', target: 'worker-1' } }])
+  const fresh = newPlayground([...script.slice(0, 2), { atUs: us, deed: { action: 'cut', targets: ['worker-1'] } }])
   fresh.playground.run(6 * second)
   t.strictSame(show.deeds, fresh.playground.deeds)
   t.strictSame(contentOf(show.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
@@ -278,7 +281,7 @@ t.test('it begins with an election in slow motion; who causes one sees it so too
   t.strictSame([...show.speeds].sort(), show.speeds, 'faster and faster')
   const [usual] = show.speeds.slice(-1)
   const { address } = show.chronicle.eventsBetween(0, Number.POSITIVE_INFINITY).find(({ event }) => event === 'became leader')
-  show.conductor.perform(1, { deed: 'kill', target: address })
+  show.conductor.perform(1, { action: 'kill', targets: [address] })
   t.ok(show.until(() => show.speeds.length === 5))
   t.ok(show.speeds[3] < usual)
   t.equal(show.speeds[4], usual)

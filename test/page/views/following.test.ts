@@ -12,10 +12,10 @@ function played(seed) {
   const chronicle = new Chronicle()
   const playground = new Playground({ cast, seed, record: record => chronicle.add([record]) })
   playground.run(2 * second)
-  playground.perform({ deed: 'apply', text: web })
+  playground.perform({ action: 'apply', text: web })
   playground.run(4 * second)
   const { leader } = reignsOf(chronicle).at(-1)
-  playground.perform({ deed: 'kill', target: leader.split('/')[0], power: true, stayDown: true })
+  playground.perform({ action: 'kill', targets: [leader.split('/')[0]], power: true, stayDown: true })
   playground.run(6 * second)
   return { chronicle, leader }
 }

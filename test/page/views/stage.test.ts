@@ -8,7 +8,6 @@ import {
   counted,
   currentAt,
   duration,
-  haltedAt,
   isRemarkable,
   leadersAt,
   lessonAt,
@@ -229,20 +228,4 @@ t.test('words', async t => {
     [spoken('control-0/store'), spoken('control-0'), counted(1, 'pod'), counted(0, 'pod')],
     ["control-0's store", 'control-0', '1 pod', '0 pods']
   )
-})
-
-t.test('who has to go on so that everybody runs', async t => {
-  const paused = { state: 'paused' }
-  const chronicle = chronicleOf(
-    store(1, 'control-0', 'leader', 2),
-    { ...actor(1, 'control-0/node-lifecycle-controller'), actor: 'controller', ...paused },
-    store(1, 'control-1', 'follower', 2, paused),
-    actor(1, 'worker-1/kubelet', {}, paused),
-    { ...actor(1, 'worker-1/pods', {}, paused), thread: 'worker-1/kubelet' },
-    actor(1, 'worker-1/kube-proxy'),
-    actor(1, 'worker-2/kubelet'),
-    actor(1, 'worker-2/kube-proxy', {}, { state: 'down', reason: 'killed' })
-  )
-  t.strictSame(haltedAt(chronicle, 9), ['control-1', 'worker-2/kube-proxy', 'control-0/node-lifecycle-controller', 'worker-1/kubelet'])
-  t.strictSame(haltedAt(chronicle, 0), [])
 })

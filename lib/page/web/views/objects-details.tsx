@@ -17,6 +17,7 @@ import {
   troubleOf,
   yamlOf
 } from '../../views/index.js'
+import { MoreFaults } from '../more-faults.js'
 import type { Play } from '../play.js'
 import { followObject } from './messages-tools.js'
 
@@ -134,12 +135,15 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
             {isGone ? 'Make it again' : 'Edit'}
           </button>
         )}
-        {mayAct && !isGone && <Removal remove={() => void play.perform({ deed: 'remove', key: name })} />}
+        {mayAct && !isGone && <Removal remove={() => void play.perform({ action: 'remove', key: name })} />}
       </div>
+      {object.kind === 'Pod' && !isGone && (
+        <MoreFaults play={play} victim="pod" target={`pod/${object.metadata.namespace}/${object.metadata.name}`} />
+      )}
       {isEditing.value && (
         <Draft
           object={object}
-          apply={text => void play.perform({ deed: 'apply', text })}
+          apply={text => void play.perform({ action: 'apply', text })}
           close={() => {
             isEditing.value = false
           }}

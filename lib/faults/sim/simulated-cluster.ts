@@ -1,0 +1,125 @@
+// Simulated cluster: a whole cluster of any shape under virtual time, with an API to ask and the faults of the catalogue.
+//
+// Guarantee: the same cast, seed and calls at the same moments give the same run. A fault that is refused at once changes nothing of it.
+
+import { clusterPorts } from '../../io/simulated/index.js'
+import { ApiClient, type ApiRef } from '../../kubernetes/client/index.js'
+import type { Flow } from '../../runtime/actor/index.js'
+import { type Client, type ClientContext, type Onlooker, type Pending, World } from '../../runtime/sim/index.js'
+import type { TraceRecord } from '../../runtime/trace/index.js'
+import {
+  answerOf,
+  FaultError,
+  type FaultList,
+  type FaultRecord,
+  Injector,
+  kindOf,
+  NobodyLeads,
+  type PartInfo,
+  type Steps,
+  type Topology
+} from '../index.js'
+import type { SimulatedCast } from './cast.js'
+import { SimulatedHost } from './host.js'
+import { runSteps } from './virtual-steps.js'
+
+export interface SimulatedClusterOptions {
+  readonly cast: SimulatedCast
+  readonly seed: number
+  /** It is also told of each fault, before all that comes of it. */
+  readonly onlooker?: Onlooker
+}
+
+/** What came of a fault: what was done, or why it was refused. */
+export type FaultOutcome =
+  | { readonly ok: true; readonly text: string; readonly id: string; readonly targets: readonly string[] }
+  | { readonly ok: false; readonly text: string; readonly error: FaultError }
+
+const somebody = 'root/you'
+/** Nothing is packed, and nobody looks whether a sender changes what it sent: the runs of `kabuki sim` do. */
+const handover = { wireCopy: (body: unknown): unknown => body, wireCopyShare: 0, freezeShare: 0 }
+const answerTimeoutMs = 10_000
+/** So long a fault on a leader waits for an election. */
+const electionMsMax = 5_000
+const lookMs = 20
+
+export class SimulatedCluster {
+  readonly world: World
+  readonly injector: Injector
+  readonly #client: Client
+  readonly #host: SimulatedHost
+  readonly #apiOf: (ctx: ClientContext) => ApiClient
+  readonly #onlooker: Onlooker | undefined
+  /** What the fault that is being injected has brought about: the onlooker hears of the fault first. */
+  #consequences: TraceRecord[] | undefined
+
+  constructor({ cast, seed, onlooker }: SimulatedClusterOptions) {
+    const { machines, supervisor, resources } = cast
+    const record = (told: TraceRecord): void => void (this.#consequences?.push(told) ?? onlooker?.record(told))
+    const world = new World({ seed, ports: clusterPorts(resources), handover, onlooker: onlooker && { ...onlooker, record } })
+    for (const { name, children } of machines) world.start(`root/${name}`, supervisor, { children }, 'root/main')
+    const children = machines.flatMap(machine => machine.children)
+    const apiservers = children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address as string as ApiRef)
+    this.world = world
+    this.#onlooker = onlooker
+    this.#client = world.newClient(somebody)
+    this.#apiOf = ctx => new ApiClient(ctx, { apiservers, fieldManager: 'kabuki', timeoutMs: answerTimeoutMs })
+    this.#host = new SimulatedHost({ world, client: this.#client, cast, apiOf: this.#apiOf, review: () => this.injector.review() })
+    this.injector = new Injector(this.#host)
+    this.injector.listen(({ type, record: { fault, sentence: text, targets } }) => {
+      const isHarm = kindOf(fault).mends !== true
+      if (type === 'began') onlooker?.record({ what: 'deed', atUs: world.timeline.nowUs, deed: fault.action, text, targets, isHarm })
+    })
+  }
+
+  /** Runs that work as the administrator, on a machine that no fault befalls. */
+  ask<R>(work: (api: ApiClient) => Flow<R>): Pending<R> {
+    return this.#client.run(ctx => work(this.#apiOf(ctx)))
+  }
+
+  /** Takes what `readFault` takes. It is done at once, unless somebody has to be asked, such as the API for pods. */
+  inject(fault: unknown): Pending<FaultOutcome> {
+    const pending: Pending<FaultOutcome> = { done: false, value: undefined }
+    const untilMs = this.world.nowMs + electionMsMax
+    const attempt = (): void => {
+      this.#consequences = []
+      runSteps(this.injector.inject(fault), outcome => {
+        if (outcome instanceof NobodyLeads && this.world.nowMs < untilMs) return this.world.at(this.world.nowMs + lookMs, attempt)
+        pending.done = true
+        pending.value =
+          outcome instanceof FaultError
+            ? { ok: false, text: outcome.message, error: outcome }
+            : { ok: true, text: outcome.done, id: outcome.id, targets: outcome.targets }
+      })
+      const records = this.#consequences
+      this.#consequences = undefined
+      for (const record of records) this.#onlooker?.record(record)
+    }
+    attempt()
+    return pending
+  }
+
+  get inForce(): readonly FaultRecord[] {
+    return this.injector.inForce
+  }
+
+  /** Those in force with their hits, and those that have ended. */
+  list(): Pending<FaultList> {
+    return pendingOf(this.injector.list())
+  }
+
+  parts(): readonly PartInfo[] {
+    return this.#host.parts()
+  }
+
+  topology(wanted = { pods: false }): Pending<Topology> {
+    return pendingOf(answerOf(this.#host.topology(wanted)))
+  }
+}
+
+/** Of steps that refuse nothing. */
+function pendingOf<T>(steps: Steps<T>): Pending<T> {
+  const pending: Pending<T> = { done: false, value: undefined }
+  runSteps(steps, value => Object.assign(pending, { done: true, value }))
+  return pending
+}

@@ -1,0 +1,40 @@
+// Virtual steps: runs the injector's steps in a world. What needs no message is done at once; for the rest, time has to go on.
+
+import type { Flow } from '../../runtime/actor/index.js'
+import type { Client, ClientContext, World } from '../../runtime/sim/index.js'
+import { FaultError, type Later, type Steps } from '../index.js'
+
+/** What that flow comes to. A FaultError that it returns is thrown into the steps. They go on between two turns, where faults happen. */
+export const later = <T>(world: World, client: Client, work: (ctx: ClientContext) => Flow<T | FaultError>): Later<T> => ({
+  later: answer =>
+    void client.run(function* (ctx) {
+      const value = yield* work(ctx)
+      world.at(world.nowMs, () => answer(value as T))
+    })
+})
+
+const isLater = (answer: unknown): answer is Later<unknown> => typeof (answer as Partial<Later<unknown>> | undefined)?.later === 'function'
+
+export function runSteps<T>(steps: Steps<T>, ended: (outcome: T | FaultError) => void, answers: readonly unknown[] = []): void {
+  const step = next(steps, answers)
+  if (step.done === true) return ended(step.value)
+  const values = [...step.value]
+  let waiting = values.filter(isLater).length
+  if (waiting === 0) return runSteps(steps, ended, values)
+  for (const [at, answer] of step.value.entries())
+    if (isLater(answer))
+      answer.later(value => {
+        values[at] = value
+        if (--waiting === 0) runSteps(steps, ended, values)
+      })
+}
+
+function next<T>(steps: Steps<T>, answers: readonly unknown[]): IteratorResult<readonly unknown[], T | FaultError> {
+  const refusal = answers.find(answer => answer instanceof FaultError)
+  try {
+    return refusal === undefined ? steps.next(answers) : steps.throw(refusal)
+  } catch (error) {
+    if (error instanceof FaultError) return { done: true, value: error }
+    throw error
+  }
+}

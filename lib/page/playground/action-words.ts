@@ -1,0 +1,43 @@
+// Action words: an action as the parts of a link: its targets, then its options as the command's flags have them (`for=10s`).
+//
+// The first links had their own words for a few options, and they stay: `kill:A:power:down`, `slow:A:200:B`, and `heal` for everything.
+
+import { camelCase, formatOption, kindNamed, kindOf, optionsOf } from '../../faults/index.js'
+import { type Action, isFault } from '../actions/index.js'
+
+/** Flags, each with its value. */
+type Options = readonly (readonly string[])[]
+
+export function wordsOfAction(action: Action): { readonly words: readonly string[]; readonly options: Options } {
+  if (!isFault(action)) return { words: [action.action === 'apply' ? action.text : action.key], options: [] }
+  const words = [...action.targets]
+  const fields: Record<string, unknown> = { ...action }
+  if (action.action === 'kill') {
+    words.push(...(action.power === true ? ['power'] : []), ...(action.stayDown === true ? ['down'] : []))
+    Object.assign(fields, { power: undefined, stayDown: undefined })
+  } else if (action.action === 'slow') {
+    words.splice(1, 0, String(action.delayMs))
+    fields.delayMs = undefined
+  } else if (action.action === 'heal' && words.length === 0) fields.all = action.all === true ? undefined : false
+  const options = Object.entries(optionsOf(kindOf(action))).flatMap(([field, option]) =>
+    fields[field] === undefined ? [] : [[option.flag, formatOption(option, fields[field])]]
+  )
+  return { words, options: action.id === undefined ? options : [...options, ['id', action.id]] }
+}
+
+/** What `readAction` takes. */
+export function fieldsOfWords(action: string, words: readonly string[], options: Options): object {
+  const [first, second, ...rest] = words
+  if (action === 'apply') return { action, text: first }
+  if (action === 'remove') return { action, key: first }
+  const kind = kindNamed(action)
+  const flags = Object.values(kind === undefined ? {} : optionsOf(kind)).flatMap(({ type, flag }) => (type === 'flag' ? [flag] : []))
+  const read = (flag: string, text = ''): unknown => (flags.includes(flag) && /^(true|false)$/.test(text) ? text === 'true' : text)
+  const given = Object.fromEntries(options.map(([flag = '', text]) => [camelCase(flag), read(flag, text)]))
+  const fault = { ...given, action, targets: words }
+  if (action === 'kill') return { ...fault, targets: words.slice(0, 1), ...killFlags(words.slice(1)) }
+  if (action === 'slow' && second !== undefined) return { ...fault, targets: [first, ...rest], delayMs: Number(second) }
+  return action === 'heal' && first === undefined ? { all: true, ...fault } : fault
+}
+
+const killFlags = (words: readonly string[]): object => Object.fromEntries(words.map(word => [word === 'down' ? 'stayDown' : word, true]))
