@@ -1,0 +1,45 @@
+// The table of faults on threads. test/faults/table.test.ts runs it in the simulator.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import t from 'tap'
+import { callControl, controlSocketPath } from '../../lib/io/control/node/index.js'
+import type { ClusterStatus } from '../../lib/kubernetes/health/index.js'
+import type { RunningCluster } from '../../lib/testing/index.js'
+import { type Reply, type Subject, shape } from '../faults/table/subject.js'
+import { runTable } from '../faults/table/table.js'
+import { portStart } from './cluster.js'
+
+const { startCluster } = (await import(new URL('../../bundle/index.js', import.meta.url).href)) as typeof import('../../lib/index.js')
+const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
+const patienceMs = 1_500
+
+function subjectOf(threads: RunningCluster): Subject {
+  const control = (method: string, params: object): Promise<any> =>
+    callControl(controlSocketPath(threads.dataDir), { method, params }, 60_000)
+  let advancedMs = 0
+  return {
+    threads,
+    patienceMs,
+    inject: fault => control('chaos', fault),
+    request(method, path, body) {
+      const answer = threads.client.request(method, path, body, method === 'PATCH' ? 'application/merge-patch+json' : undefined).then(
+        (body): Reply => ({ code: method === 'POST' ? 201 : 200, body }),
+        (error): Reply => ({ code: error.status ?? 0, body: error.body ?? {} })
+      )
+      return Promise.race([answer, sleep(patienceMs, { code: 0, body: {} })])
+    },
+    sleep,
+    async advance(ms) {
+      advancedMs += ms
+      await threads.advance(ms)
+    },
+    nowMs: () => Date.now() + advancedMs,
+    storeLeader: async () => ((await control('status', {})) as ClusterStatus).leaders.store
+  }
+}
+
+t.test('each fault has its effect, and heals', { skip, timeout: 3_600_000 }, async t => {
+  const cluster = await startCluster({ port: portStart, ...shape })
+  t.teardown(() => cluster.stop())
+  await runTable(t, subjectOf(cluster))
+})

@@ -1,0 +1,32 @@
+// Table: every fault of the catalogue against every kind of target that it applies to, judged by what the cluster does.
+//
+// ONLY=cut runs the rows whose title has that text.
+
+import type { Test } from 'tap'
+import { type Row, runRow, tidyUp } from './row.js'
+import { linkRows } from './rows/links.js'
+import { nodeRows } from './rows/nodes.js'
+import { partRows } from './rows/parts.js'
+import type { Subject } from './subject.js'
+
+export const rows: readonly Row[] = [
+  ...partRows, // Kill and pause.
+  ...linkRows,
+  ...nodeRows
+]
+
+const titleOf = ({ fault: { action, ...options }, also = [], mend }: Row): string =>
+  [action, ...also, ...Object.entries(options).map(([name, value]) => `${name}=${value}`), ...(mend ? ['and', mend] : [])].join(' ')
+
+export async function runTable(t: Test, cluster: Subject): Promise<void> {
+  for (const row of rows) {
+    const aims = row.aims.flatMap(family => Object.entries(family))
+    for (const [at, [kind, aimAt]] of aims.entries()) {
+      const title = `${titleOf(row)}: ${kind}`
+      if (!title.includes(process.env.ONLY ?? '')) continue
+      const isTimed = at === 0 && row.mend === undefined && row.isOnce !== true
+      await t.resolves(async () => runRow(cluster, row, await aimAt(cluster), isTimed), title)
+      await tidyUp(cluster)
+    }
+  }
+}

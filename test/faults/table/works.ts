@@ -1,0 +1,40 @@
+// Works: what a user asks for and only one part of a cluster does. Each answers whether it was done in time, and leaves nothing behind.
+
+import { becomes, type Subject } from './subject.js'
+
+export const podsPath = '/api/v1/namespaces/default/pods'
+const podSpec = { containers: [{ name: 'c', image: 'nginx' }] }
+
+let count = 0
+export const nextName = (): string => `work-${++count}`
+
+async function isDone(cluster: Subject, path: string, object: object, isWanted: (made: any) => unknown): Promise<boolean> {
+  const name = nextName()
+  if ((await cluster.request('POST', path, { metadata: { name }, ...object })).code !== 201) return false
+  const done = await becomes(cluster, async () => isWanted((await cluster.request('GET', `${path}/${name}`)).body?.status ?? {}))
+  await cluster.request('DELETE', `${path}/${name}?gracePeriodSeconds=0&propagationPolicy=Background`)
+  return done
+}
+
+export const writes = (cluster: Subject): Promise<boolean> => isDone(cluster, '/api/v1/namespaces/default/configmaps', {}, () => true)
+
+export const runsOn = (cluster: Subject, nodeName: string): Promise<boolean> =>
+  isDone(cluster, podsPath, { spec: { ...podSpec, nodeName } }, ({ phase }) => phase === 'Running')
+
+const template = { metadata: { labels: { app: 'work' } }, spec: podSpec }
+const workload = { spec: { replicas: 0, selector: { matchLabels: { app: 'work' } }, template } }
+const isObserved = ({ observedGeneration }: any): boolean => observedGeneration === 1
+
+const components: Readonly<Record<string, (cluster: Subject) => Promise<boolean>>> = {
+  scheduler: cluster => isDone(cluster, podsPath, { spec: { ...podSpec, nodeSelector: { no: 'where' } } }, ({ conditions }) => conditions),
+  'deployment-controller': cluster => isDone(cluster, '/apis/apps/v1/namespaces/default/deployments', workload, isObserved),
+  'statefulset-controller': cluster => isDone(cluster, '/apis/apps/v1/namespaces/default/statefulsets', workload, isObserved),
+  'replication-controller': cluster =>
+    isDone(cluster, '/api/v1/namespaces/default/replicationcontrollers', { spec: { replicas: 0, template } }, isObserved)
+}
+
+/** Whether that node, component or machine of the store does its work. */
+export function works(cluster: Subject, victim: string): Promise<boolean> {
+  if (victim.startsWith('worker-')) return runsOn(cluster, victim)
+  return components[victim]?.(cluster) ?? writes(cluster)
+}
