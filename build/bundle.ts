@@ -74,7 +74,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}lib/simulation/node/cluster-seed.js`, out: 'cluster-seed' }
     ],
     outdir,
-    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/bin\/.*\.js$/)], // A command loads only what it calls.
+    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults)\/.*\.js$/)], // A command loads only what it calls.
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }

@@ -1,14 +1,25 @@
 // Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
 //
-// Those are the host's ports that its actors do not name, for an actor that comes into the thread later, and the API server's rules where only a flag
-// needs them.
+// Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules where only a flag
+// needs them; and what injects faults.
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
 import { load } from '../../actors/roster.js'
 
 /** Files beside the bundles, and what each has, in `dist`. */
-export const filesApart = { ports: 'lib/cluster/ports.js', server: 'lib/kubernetes/apiserver/index.js' } as const
+export const filesApart = {
+  ports: 'lib/cluster/ports.js',
+  server: 'lib/kubernetes/apiserver/index.js',
+  faults: 'lib/cluster/faults/driver.js'
+} as const
+
+/** How each is named where it is imported. */
+const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
+  [/^\.\/ports\.js$/, 'ports'],
+  [/\/apiserver\/index\.js$/, 'server'],
+  [/\/faults\/driver\.js$/, 'faults']
+]
 
 const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm
 
@@ -24,9 +35,8 @@ export async function apart(actors: readonly string[]): Promise<Plugin> {
           own.has(kind) ? line : `${before}async () => (await import('./ports.js')).ports['${kind}']()`
         )
       }))
-      onResolve({ filter: /^\.\/ports\.js$|\/apiserver\/index\.js$/ }, ({ kind, path }) =>
-        kind === 'dynamic-import' ? { path: path.startsWith('./') ? path : './server.js', external: true } : undefined
-      )
+      for (const [filter, file] of importsApart)
+        onResolve({ filter }, ({ kind }) => (kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined))
     }
   }
 }
