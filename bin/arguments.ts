@@ -42,16 +42,6 @@ export const odd = (text: string): number => {
   return value
 }
 
-/** `0=20s,2000000000=10s` */
-export const shutdownGraces = (text: string): { readonly priority: number; readonly seconds: number }[] =>
-  text.split(',').map(item => {
-    const [, priority, time = ''] = /^(-?\d{1,10})=(.+)$/.exec(item) ?? []
-    const ms = parseDuration(time)
-    if (priority === undefined || ms === undefined || ms > dayMs)
-      throw new InvalidArgumentError('priorities with durations such as 0=20s,1000000=1m')
-    return { priority: Number(priority), seconds: Math.ceil(ms / 1000) }
-  })
-
 /** Of a file or directory. `"$UNSET"` is none, and would mean the current directory. */
 export const filePath = (text: string): string => {
   if (text === '') throw new InvalidArgumentError('the name of a file or directory')

@@ -11,7 +11,13 @@ const stateOf = ({ state, ready }: ActorLine): string => (state === 'running' &&
 
 export function changesBetween(before: JudgedStatus, after: JudgedStatus): string[] {
   const parts = partsBetween(before, after)
-  return [...parts, ...problemsBetween(before.problems, after.problems, parts)]
+  return [...faultsBetween(before, after), ...parts, ...problemsBetween(before.problems, after.problems, parts)]
+}
+
+function faultsBetween({ faults: was = [] }: ClusterStatus, { faults: is = [] }: ClusterStatus): string[] {
+  const without = (faults: typeof is, others: typeof is): typeof is => faults.filter(({ id }) => !others.some(other => other.id === id))
+  const ended = without(was, is).map(({ id }) => `fault ${id} has ended`)
+  return [...ended, ...without(is, was).map(({ id, text }) => printableLine(`fault ${id}: ${text}`))]
 }
 
 /** Those that are new and those that are over, unless the news of the parts tell of them. */

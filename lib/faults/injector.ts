@@ -14,7 +14,7 @@ import { readFault } from './read-fault.js'
 import { type FaultList, type FaultRecord, hitsInWords, recordOf } from './record.js'
 import { answerOf, answersOf, type Steps } from './steps.js'
 import { aim, wantedFor } from './targets/aim.js'
-import { linesOf } from './words.js'
+import { linesOf, namesOf } from './words.js'
 
 export interface Injected {
   /** What was done, in words. */
@@ -178,7 +178,11 @@ export class Injector {
     // `done` speaks of links itself.
     const told = ended.filter(one => done === undefined || fault.all === true || kindOf(one.fault).takes !== 'link')
     const lines = told.map(one => `ended ${one.id}: ${one.text}${firedOf(one)}`)
-    return { done: linesOf([...(done === undefined ? said : [done]), ...lines]), id, targets: record.targets }
+    // Who says `heal` of what is paused, or `resume` of what is cut, must not think that all is well.
+    const left = this.#set.all.filter(one => fault.targets.every((text, at) => one.fault.targets[at] === text)).map(one => one.id)
+    const how = left.length === 1 ? `\`kabuki chaos heal ${left[0]}\` ends it` : '`kabuki chaos heal --all` ends them'
+    const rest = left.length === 0 ? '' : `\nstill in force: ${namesOf(left)}; ${how}`
+    return { done: linesOf([...(done === undefined ? said : [done]), ...lines]) + rest, id, targets: record.targets }
   }
 
   *#mendingOf(fault: Fault): Steps<Mending> {

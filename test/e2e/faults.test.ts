@@ -91,6 +91,11 @@ const controller = 'control-0/deployment-controller'
 
 t.test('a controller stays down, and what has no power is silent', { timeout }, async t => {
   const cluster = await start(t, { threads: 'one' })
+  t.equal(await actorOf(cluster, controller), undefined, 'nothing has needed it yet')
+  t.hasStrict(await cluster.chaos.inject({ action: 'pause', targets: ['deployment-controller'] }), { id: 'pause-1', targets: [controller] })
+  t.hasStrict(await statusOf(cluster), { faults: [{ id: 'pause-1', text: 'pause deployment-controller' }] })
+  t.equal((await actorOf(cluster, controller))?.state, 'paused')
+  await cluster.chaos.heal('pause-1')
   await strike(t, cluster, controller, rollsOut, { action: 'kill', stayDown: true }, async () => {
     await cluster.chaos.kill('control-0/controller-manager')
     await until('the next manager leads', async () => {
@@ -213,4 +218,42 @@ t.test('members that were added, and one of two apiservers', { skip, timeout }, 
     const { stdout } = await runNode([command, 'status', '--data-dir', cluster.dataDir])
     return (await actorOf(cluster, 'control-0/store'))?.state === 'down' && /wrong +nothing/.test(stdout)
   })
+})
+
+t.test('by role, zone and seed; `heal --all` and `down` whatever is in force', { skip, timeout }, async t => {
+  const cluster = await start(t, { stores: 3, schedulers: 2, nodes: 4, zones: ['a', 'b'] })
+  const { chaos } = cluster
+  const hit = async (fault: Fault, ...targets: string[]) => (await chaos.inject({ ...fault, targets })).targets
+  for (const role of ['store', 'scheduler']) {
+    const leader = (await statusOf(cluster)).leaders[role]
+    t.strictSame(await hit({ action: 'kill', stayDown: true }, `${role}:leader`), [leader])
+    await (role === 'store' ? writes : schedules)(cluster, next())
+    await chaos.resume(`${role}:leader`)
+    await until(`the ${role} that led runs again`, async () => (await actorOf(cluster, leader))?.state === 'running')
+  }
+  const drawn = () => hit({ action: 'pause', pick: '50%', seed: 7, forMs: 1 }, 'worker-*/kubelet')
+  t.strictSame(await drawn(), await drawn())
+  t.strictSame(await hit({ action: 'terminate', forMs: downMs }, 'zone/b'), ['worker-2', 'worker-4'])
+  await until('these faults have ended by themselves', async () => (await chaos.list()).faults.length === 0)
+  await runsOn('worker-2')(cluster, next())
+
+  const breakAll = async (): Promise<void> => {
+    await chaos.exhaust('worker-1', 'disk')
+    await chaos.terminate('worker-2')
+    await chaos.shutdown('worker-3')
+    await chaos.cut('*', '*')
+    await chaos.kill('worker-4,control-1', { power: true, stayDown: true })
+    await chaos.kill('job-controller', { stayDown: true })
+    await chaos.pause('control-0,control-2,worker-1,root/fabric,root/cluster,root/worker-2,root/control-1')
+  }
+  await breakAll()
+  const { stdout } = await runNode([command, 'chaos', 'list', '--data-dir', cluster.dataDir])
+  t.match(stdout, /^in force +exhaust-\d+: exhaust worker-1 disk\n +terminate-/m)
+  await chaos.heal({ all: true })
+  const { faults, cuts } = await statusOf(cluster)
+  t.strictSame([faults, cuts], [[], []])
+  // As upstream, worker-1 refuses pods for five minutes after its disk was short.
+  for (const work of [writes, rollsOut, schedules, ...[2, 3, 4].map(at => runsOn(`worker-${at}`))]) await work(cluster, next())
+  await breakAll()
+  t.hasStrict(await runNode([command, 'down', '--data-dir', cluster.dataDir]), { code: 0, stdout: 'stopped\n' })
 })

@@ -94,6 +94,10 @@ t.test('its types stand alone', async t => {
     await using cluster = await startCluster({ nodes: 2 })
     const [made] = await cluster.client.apply('kind: ConfigMap')
     await cluster.client.until({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' } }, pod => pod?.status?.phase === 'Running')
+    await cluster.chaos.kill('store:leader', { forMs: 1, power: true })
+    await cluster.chaos.slow(50, 'worker-1')
+    // @ts-expect-error: a cut has no such option.
+    await cluster.chaos.cut('worker-1', 'worker-2', { power: true })
     console.log(made?.metadata.name, cluster.kubeconfig, ApiError)`
   writeFileSync(path.join(folder, 'typed.ts'), text)
   const typeRoots = [path.join(checkout, 'node_modules/@types')]

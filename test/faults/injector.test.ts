@@ -63,6 +63,13 @@ t.test('a part of a fault is healed, and the rest stays', async t => {
   t.throws(() => host.inject({ action: 'heal', targets: ['cut-2'] }), /there is no fault cut-2/)
 })
 
+t.test('the wrong way of healing says what is left', async t => {
+  const host = new NotingHost()
+  host.inject({ action: 'pause', targets: ['scheduler'] })
+  t.match(host.inject({ action: 'heal', targets: ['scheduler'] }).done, /\nstill in force: pause-1; `kabuki chaos heal pause-1` ends it$/)
+  t.equal(host.inject({ action: 'heal', targets: ['worker-1'] }).done, 'healed worker-1 and all others')
+})
+
 t.test('a fault that is refused for one of its targets breaks none', async t => {
   const host = new NotingHost()
   t.throws(() => host.inject({ action: 'pause', targets: ['worker-1/kubelet,worker-4/kubelet'] }), /is down already/)
