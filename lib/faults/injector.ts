@@ -172,7 +172,8 @@ export class Injector {
     const id = fault.id ?? `${fault.action}-${this.#count}`
     const ended = yield* this.#end([...new Set([...ends, ...this.#set.spare(new Set(spares))])], spares.length > 0)
     const said = yield* answersOf(acts.map(act => this.#host.perform(act, id)))
-    const record = recordOf({ id, fault, hit, imposes: false, sinceMs })
+    const named = ended.find(one => one.id === fault.targets[0])
+    const record = { ...recordOf({ id, fault, hit, imposes: false, sinceMs }), ...(named && { sentence: `You end \`${named.text}\`` }) }
     this.#tell('began', record)
     this.review()
     // `done` speaks of links itself.

@@ -211,7 +211,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/live': {
-    imports: [...base, ...api, ...of('kubernetes', 'health client'), ...of('proof', 'probe check chaos')],
+    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'probe check chaos')],
     types: ['lib/runtime/trace'],
     node: true
   },
@@ -324,7 +324,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/containers/images',
       'lib/faults',
       ...of('proof', 'probe check chaos search live'),
-      ...of('page', 'chronicle playground'),
+      ...of('page', 'chronicle stream playground views'),
       'lib/plan',
       'lib/simulation/node',
       'lib/cluster',

@@ -1,9 +1,13 @@
 // kabuki chaos: breaks a part of the running cluster, or mends it.
 
 import type { Fault, Injected } from '../../../lib/faults/index.js'
-import { type CommandOptions, call, print } from '../call.js'
+import { call, print } from '../call.js'
+import type { WaitOptions } from './wait.js'
 
-export async function chaos(fault: Fault, options: CommandOptions): Promise<void> {
-  const answer = await call<Injected>(options, 'chaos', fault)
+export async function chaos(fault: Fault, options: WaitOptions & { readonly wait?: boolean }): Promise<void> {
+  const inject = (): Promise<Injected> => call(options, 'chaos', fault)
+  if (options.wait === true) return (await import('./wait.js')).injectAndWait(fault, options, inject)
+  if (options.timeout !== undefined) throw new Error('--timeout bounds --wait: add --wait, or end the fault with --for')
+  const answer = await inject()
   print(options, answer, answer.done)
 }

@@ -14,7 +14,7 @@ import {
   readOption,
   slotsOf
 } from '../../../lib/faults/index.js'
-import { dataDir, output } from '../../arguments.js'
+import { dataDir, duration, output } from '../../arguments.js'
 
 export async function define(chaos: Command): Promise<void> {
   chaos
@@ -34,13 +34,18 @@ function defineFault(command: Command, kind: FaultKind): void {
     command.addArgument(choices === undefined ? argument : argument.choices(choices))
   }
   const options = Object.entries(optionsOf(kind))
-  for (const option of [...options.map(([, option]) => flagOf(option)), dataDir(), output()]) command.addOption(option)
+  for (const option of [...options.map(([, option]) => flagOf(option)), ...waiting(), dataDir(), output()]) command.addOption(option)
   command.action(async () => {
     const fields = Object.fromEntries(options.map(([field, { flag }]) => [field, command.getOptionValue(camelCase(flag))]))
     const fault = readFault({ action: kind.name, targets: command.args, ...fields })
     await (await import('./chaos.js')).chaos(fault, command.opts())
   })
 }
+
+const waiting = (): Option[] => [
+  new Option('--wait', 'tell what comes of it until all is well; exit with 1 if that is not so in time'),
+  new Option('--timeout <duration>', 'how long --wait waits, up to 1h; default: 1m more than --for').argParser(duration(3_600_000))
+]
 
 function flagOf(option: FaultOption): Option {
   if (option.type === 'flag') return new Option(`--${option.flag}`, option.help)

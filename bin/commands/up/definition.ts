@@ -46,6 +46,7 @@ function cluster(up: Command): void {
     .option('--ephemeral', 'keep no data: they are in a temporary directory and go with the cluster')
     .addOption(dataDir())
     .option('--detach', 'start in the background and return when the cluster is ready')
+    .option('--no-story', 'do not tell what comes of faults')
     .option('--port <port>', 'the port of the API; the next free one if it is taken', port, 6443)
     .option('--page-port <port>', 'the port of the dashboard; the next free one if it is taken', port, 7400)
     .option('--time-scale <x>', 'how fast the cluster’s clock runs, up to 60 times real time', scale, 1)

@@ -32,7 +32,7 @@ export async function detach(options: UpOptions): Promise<void> {
   fs.mkdirSync(path.dirname(log), { recursive: true, mode: 0o700 })
   const output = fs.openSync(log, 'a', 0o600)
   const before = fs.fstatSync(output).size
-  const args = process.argv.slice(2).filter(arg => arg !== '--detach')
+  const args = process.argv.slice(2).map(arg => (arg === '--detach' ? '--no-story' : arg))
   const child = spawn(process.execPath, [...launchOptions(), process.argv[1] as string, ...args], {
     detached: true,
     stdio: ['ignore', output, output],

@@ -28,6 +28,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly schedulerConfig?: string
   readonly schedulerPlugin?: readonly string[]
   readonly port: number
+  readonly story?: boolean
   readonly pagePort: number | undefined
   readonly storeQuotaBytes?: number
   readonly etcdPort?: number

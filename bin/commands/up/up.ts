@@ -4,10 +4,11 @@ import * as path from 'node:path'
 import { Cluster } from '../../../lib/cluster/index.js'
 import { runGuest } from '../../guest.js'
 import { Interruption } from '../../interruption.js'
-import { write, writeError } from '../../output.js'
+import { fail, write, writeError } from '../../output.js'
 import { print } from '../call.js'
 import { detach } from './detach.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
+import type { Storyteller } from './storyteller.js'
 import { etcdAccessOf, summary, type Where } from './where.js'
 
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
@@ -33,8 +34,18 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
     pid: process.pid
   }
   print(options, where, summary(`kabuki is up (${Math.round(performance.now() - startedMs)} ms)`, where, options))
+  if (!quiet && options.story !== false) tellFaults(cluster, options)
   await cluster.ended
   process.exit(0)
+}
+
+/** The story is no part of the cluster, which goes on if it cannot be told. */
+function tellFaults(cluster: Cluster, options: UpOptions): void {
+  let teller: Promise<Storyteller> | undefined
+  cluster.actions.onAdded = () => {
+    teller ??= import('./storyteller.js').then(module => new module.Storyteller(cluster, text => print(options, {}, text)))
+    teller.then(loaded => loaded.hear()).catch(error => void (cluster.isStopping || fail(error)))
+  }
 }
 
 /** Until it ends; its exit code is ours. */

@@ -50,6 +50,8 @@ const actionsMax = 100
 export class ActionLog {
   readonly #actions: { readonly done: Done; readonly beganMs: number }[] = []
   #isAsked = false
+  /** Is called after each. */
+  onAdded: (() => void) | undefined
 
   add({ runtime }: Cluster, { fault, sentence: text, targets, sinceMs }: FaultRecord, isHarm: boolean): void {
     const done: Done = { deed: fault.action, text, targets, isHarm }
@@ -57,6 +59,7 @@ export class ActionLog {
     this.#actions.push({ done, beganMs })
     if (this.#actions.length > actionsMax) this.#actions.shift()
     if (this.#isAsked) void runtime.call(dashboard, tellTimeoutMs, 'done', { ...done, agoMs: performance.now() - beganMs })
+    this.onAdded?.()
   }
 
   /** Whoever asks is told of the next ones when they happen. */

@@ -2,6 +2,7 @@
 
 export type { Problem } from '../../kubernetes/health/index.js'
 export { type Acquaintance, acquaint, fieldsInWords } from './acquaintance.js'
+export { Aftermath, type FaultAccount, isSettled } from './aftermath.js'
 export { type Chain, chainOf } from './chain.js'
 export {
   type Arrow,

@@ -2,7 +2,7 @@
 //
 // It hears each record once, and keeps only what one would tell of: a long story costs what happens in it, not what is known.
 
-import type { ActionRecord, TraceRecord } from '../../runtime/trace/index.js'
+import type { ActionRecord, MessageRecord, TraceRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { type Happening, happeningsOf } from './happenings.js'
 import { covers, isOfNetwork, Narrator, type WellFrom } from './narrator.js'
@@ -19,6 +19,7 @@ const finestUs = 512
 export class Story {
   readonly #chronicle: Chronicle
   #happenings: Happening[] = []
+  #ordered: readonly Happening[] | undefined
   #told: readonly Sentence[] | undefined
   #toldSinceUs = 0
   #awaitsHealth = false
@@ -46,6 +47,7 @@ export class Story {
   /** What happened after that did not. */
   truncate(us: number): void {
     this.#happenings = this.#happenings.filter(({ atUs }) => atUs <= us)
+    this.#ordered = undefined
     this.#told = undefined
     this.#verdicts.clear()
     const last = this.#happenings.findLast(({ what }) => what === 'wrote' || what === 'leads')
@@ -57,10 +59,16 @@ export class Story {
     const { sinceUs } = this.#chronicle
     if (this.#told !== undefined && this.#toldSinceUs === sinceUs) return this.#told
     this.#toldSinceUs = sinceUs
-    const narrator = narratorOf(this.#happenings, (fromUs, untilUs) => this.#wellFrom(fromUs, untilUs))
+    const narrator = narratorOf(this.happenings(), (fromUs, untilUs) => this.#wellFrom(fromUs, untilUs))
     this.#told = narrator.sentences().filter(({ atUs }) => atUs >= sinceUs)
     this.#awaitsHealth = narrator.awaitsHealth
     return this.#told
+  }
+
+  /** What it tells of, in the order of time. What somebody did stands before what came of it. */
+  happenings(): readonly Happening[] {
+    this.#ordered ??= causesFirst(this.#happenings)
+    return this.#ordered
   }
 
   /** By halving: to judge a moment costs as much as the cluster is large. */
@@ -88,6 +96,7 @@ export class Story {
     let at = this.#happenings.length
     while (at > 0 && (this.#happenings[at - 1] as Happening).atUs > happening.atUs) at--
     this.#happenings.splice(at, 0, happening)
+    this.#ordered = undefined
     this.#told = undefined
     if (happening.what === 'leads' && happening.actor === 'store') this.#awaitWrite(happening.atUs)
   }
@@ -98,9 +107,9 @@ export class Story {
   }
 
   /** Of writes only the first is told that a leader acknowledges. */
-  #write({ kind, from, sentUs, atUs, text }: Extract<TraceRecord, { readonly what: 'message' }>): Happening[] {
-    const isWrite = kind === 'answer' && from.endsWith('/store') && text.startsWith('succeeded true')
-    if (!isWrite || this.#quietUs === undefined || sentUs < this.#quietUs) return []
+  #write(message: MessageRecord): Happening[] {
+    const { from, sentUs, atUs } = message
+    if (!isWrite(message) || this.#quietUs === undefined || sentUs < this.#quietUs) return []
     const beganUs = this.#writtenUs ?? atUs
     this.#awaitWrite(undefined)
     // While nobody looks, a cluster does not keep what its messages say: then others were acknowledged before this one.
@@ -108,9 +117,11 @@ export class Story {
   }
 }
 
+export const isWrite = ({ kind, from, text }: MessageRecord): boolean =>
+  kind === 'answer' && from.endsWith('/store') && text.startsWith('succeeded true')
+
 /** One who has heard them, in the order of time. */
-function narratorOf(heard: readonly Happening[], wellFrom: WellFrom): Narrator {
-  const happenings = causesFirst(heard)
+function narratorOf(happenings: readonly Happening[], wellFrom: WellFrom): Narrator {
   const narrator = new Narrator(wellFrom)
   const lastNetworks = new Map<number, Happening>()
   for (const happening of happenings) if (happening.what === 'network') lastNetworks.set(happening.atUs, happening)

@@ -1,0 +1,73 @@
+// Story: what came of a fault, as lines and as JSON. Every time counts from the fault.
+
+import type { FaultAccount, Problem, Sentence } from '../../lib/page/views/index.js'
+import { brief, duration } from '../../lib/page/views/index.js'
+import { printableLine } from '../../lib/runtime/std/index.js'
+import { folded } from './lines.js'
+
+const timeWidth = 10
+const widthDefault = 80
+const problemsShownMax = 5
+/** A sentence is held back so long, since it may come to tell of several who did the same. */
+const heldUs = 1_000_000
+
+/** Tells each sentence of a story once, while the story grows. */
+export class StoryLines {
+  readonly #told = new Set<string>()
+
+  next({ sentences, fromUs, untilUs }: FaultAccount, isLast: boolean): string[] {
+    const fresh = sentences.filter(one => (isLast || one.atUs < untilUs - heldUs) && !isVerdict(one) && !this.#told.has(keyOf(one)))
+    for (const sentence of fresh) this.#told.add(keyOf(sentence))
+    const width = (process.stdout.columns || widthDefault) - timeWidth - 2
+    return fresh.map(({ atUs, text }) => {
+      const lines = folded(printableLine(brief(text)), width).replaceAll('\n', `\n${' '.repeat(timeWidth + 2)}`)
+      return `${(atUs === fromUs ? '0 ms' : duration(atUs - fromUs)).padStart(timeWidth)}  ${lines}`
+    })
+  }
+}
+
+const keyOf = ({ atUs, text }: Sentence): string => `${atUs} ${text}`
+
+/** The last line says whether all is well, and it also knows of the faults that are in force. */
+const isVerdict = ({ text }: Sentence): boolean => text.startsWith('Everything is as asked for')
+
+export function milestoneLines({ isHarm, fromUs, untilUs, noticedUs, leader, writeUs }: FaultAccount): string[] {
+  const after = (us: number): string => `after ${duration(us - fromUs)}`
+  const noticed = noticedUs === undefined ? 'not noticed: no election, and no node or workload was marked' : `noticed ${after(noticedUs)}`
+  return [
+    ...(isHarm ? [noticed] : []),
+    leader === undefined ? 'no new leader' : `new leader ${after(leader.atUs)}: ${leader.address}`,
+    writeUs === undefined ? `no write was seen in ${duration(untilUs - fromUs)}` : `first write ${after(writeUs)}`
+  ]
+}
+
+/** `inForce`: the ids of the faults that have not ended. */
+export function verdictLines({ fromUs, untilUs, wellUs, problems, earlierProblems }: FaultAccount, inForce: readonly string[]): string[] {
+  const before = earlierProblems.length === 0 ? [] : ['wrong before the fault, and still:', ...problemLines(earlierProblems)]
+  if (wellUs !== undefined) return [wellUs === fromUs ? 'all stayed well' : `all well after ${duration(wellUs - fromUs)}`, ...before]
+  const lasting = inForce.slice(0, problemsShownMax).map(id => `  ${id} is in force: \`kabuki chaos heal ${id}\` ends it`)
+  return [`not well after ${duration(untilUs - fromUs)}:`, ...lasting, ...problemLines(problems), ...before]
+}
+
+function problemLines(problems: readonly Problem[]): string[] {
+  const more = problems.length - problemsShownMax
+  const shown = problems.slice(0, problemsShownMax).map(({ text }) => `  ${printableLine(brief(text))}`)
+  return more > 0 ? [...shown, `  and ${more} more: \`kabuki status\` lists them`] : shown
+}
+
+/** What did not happen is null. */
+export function storyJson(account: FaultAccount): object {
+  const { fromUs, untilUs, noticedUs, leader, writeUs, wellUs, sentences, problems, earlierProblems } = account
+  const afterMs = (us: number | undefined): number | null => (us === undefined ? null : (us - fromUs) / 1000)
+  return {
+    noticedAfterMs: afterMs(noticedUs),
+    newLeaderAfterMs: afterMs(leader?.atUs),
+    newLeader: leader?.address ?? null,
+    firstWriteAfterMs: afterMs(writeUs),
+    allWellAfterMs: afterMs(wellUs),
+    waitedMs: afterMs(untilUs),
+    story: sentences.filter(one => !isVerdict(one)).map(({ atUs, text }) => ({ afterMs: afterMs(atUs), text })),
+    problems,
+    earlierProblems
+  }
+}
