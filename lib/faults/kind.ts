@@ -48,6 +48,17 @@ export interface FaultKind<Name extends string = string, Options = object> {
   done?(aimed: Aimed<Options>, said: readonly string[]): string
   /** For the page: `You cut worker-1 off from all others`. */
   sentence(fault: FaultBase & Options): string
+  readonly draws?: Draws
+}
+
+/** How `kabuki chaos run` draws a fault. Without it, the fault is drawn with its defaults, on any target that it takes. */
+interface Draws {
+  /** One of these sets of options is drawn. */
+  readonly options?: readonly object[]
+  /** It is drawn only on the machines of such a part. */
+  readonly role?: 'store'
+  /** It loses data for good, so it is drawn only if it is asked for by name. */
+  readonly destroys?: true
 }
 
 export interface Aimed<Options = object> {

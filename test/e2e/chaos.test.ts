@@ -4,7 +4,7 @@
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { liveFaultKinds } from '../../lib/proof/chaos/index.js'
+import { liveFaultKinds } from '../../lib/proof/live/index.js'
 import { command, runNode, TestCluster, until } from './cluster.js'
 
 const seconds = Number(process.env.KABUKI_CHAOS_SECONDS ?? 0)

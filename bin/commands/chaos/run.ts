@@ -4,9 +4,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import { answerControl, Cluster } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
-import type { LiveFaultKind } from '../../../lib/proof/chaos/index.js'
 import { encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
 import { LiveRun, type Round, type Target } from '../../../lib/proof/live/index.js'
+import { type Probe, probeLines } from '../../../lib/proof/probe/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
@@ -19,7 +19,8 @@ export interface ChaosRunOptions extends CommandOptions {
   readonly for: number
   readonly check?: boolean
   readonly seed?: number
-  readonly faults?: readonly LiveFaultKind[]
+  readonly faults?: readonly string[]
+  readonly probe?: readonly Probe[]
   readonly history?: string
 }
 
@@ -39,6 +40,7 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
     seed,
     forMs,
     faults,
+    probes: options.probe ?? [],
     isChecked,
     signal,
     onProgress: (text, operations) =>
@@ -52,9 +54,7 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   try {
     await run.run().finally(() => progress.end())
     const head = `seed ${seed}: ${run.rounds} ${run.rounds === 1 ? 'round' : 'rounds'} in ${took()}`
-    const verdict = isChecked
-      ? verdictLines(run, files, signal.aborted)
-      : ['all is healed; --check tells whether the API kept its promises']
+    const verdict = [...(isChecked ? apiLines(run) : []), ...verdictLines(run, files, isChecked, signal.aborted)]
     const text =
       options.output === 'json' ? JSON.stringify(resultOf(run, seed, files), null, 2) : [head, ...faultLines(run), ...verdict].join('\n')
     write(`${text}\n`)
@@ -115,7 +115,20 @@ function faultCounts({ breaker }: LiveRun): Record<string, number> {
 function resultOf(run: LiveRun, seed: number, files: readonly string[]): object {
   const { violations, rounds, breaker, tally } = run
   const [drawn, refused] = [breaker.drawn, breaker.refused].map(some => some.map(({ text }) => text))
-  return { ok: violations.length === 0, seed, rounds, ...tally.counts(), faults: faultCounts(run), drawn, refused, violations, files }
+  const probes = run.probers.map(({ probe, tally }) => ({ probe: probe.text, ...tally.report() }))
+  const judged = { workloads: run.workloads.count, probes }
+  return {
+    ok: violations.length === 0,
+    seed,
+    rounds,
+    ...tally.counts(),
+    faults: faultCounts(run),
+    drawn,
+    refused,
+    ...judged,
+    violations,
+    files
+  }
 }
 
 function countTable(what: string, counts: Readonly<Record<string, number>>): string {
@@ -128,14 +141,20 @@ function faultLines(run: LiveRun): string[] {
   return [countTable('FAULT', faultCounts(run)), ...(refused > 0 ? [`${refused} of these found nothing to break: -o json names them`] : [])]
 }
 
-function verdictLines({ tally, violations }: LiveRun, files: readonly string[], isStopped: boolean): string[] {
+function apiLines({ tally }: LiveRun): string[] {
   const { operations, acknowledged, inDoubt, exercised } = tally.counts()
-  const sound = isStopped ? 'stopped before the verdict; all is healed' : 'no promise was broken, and all is healed'
+  return [`${operations} operations, ${acknowledged} writes acknowledged, ${inDoubt} in doubt`, countTable('EXERCISED', exercised)]
+}
+
+function verdictLines(run: LiveRun, files: readonly string[], isChecked: boolean, isStopped: boolean): string[] {
+  const { violations, probers, workloads, isJudged } = run
+  const whole = `your Deployments and StatefulSets are whole again (${workloads.count})`
+  const sound = isChecked ? 'no promise was broken, and all is healed' : 'all is healed; --check tells whether the API kept its promises'
+  const ending = isStopped && isJudged ? ['stopped before the verdict; all is healed'] : [...(workloads.count > 0 ? [whole] : []), sound]
   return [
-    `${operations} operations, ${acknowledged} writes acknowledged, ${inDoubt} in doubt`,
-    countTable('EXERCISED', exercised),
+    ...probers.flatMap(({ probe, tally }) => probeLines(probe.text, tally.report())),
     ...violations.flatMap(({ guarantee, excerpt }) => [`broken: ${guarantee}`, excerpt.replaceAll(/^/gm, '    ')]),
     ...files.map(file => `kept: ${file}`),
-    ...(violations.length === 0 ? [sound] : [])
+    ...(violations.length === 0 ? ending : [])
   ]
 }

@@ -15,6 +15,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: bool
   takes: 'machine',
   isExclusive: true,
   options: { acceptLoss: { type: 'flag', flag: 'accept-loss', help: 'also if the store may lose its data for good' } },
+  draws: { role: 'store' },
   refusal: (aimed, topology) =>
     diskRefusal(aimed, topology) ?? (aimed.fault.acceptLoss === true ? undefined : lossRefusal(aimed, topology)),
   acts: ({ fault: { forMs }, hit }) =>

@@ -13,6 +13,7 @@ export const drift: FaultKind<'drift', { readonly rate: number }> = {
   check({ rate }) {
     if (rate === 1) throw new FaultError('a rate of 1 changes nothing: `kabuki chaos heal` sets a clock right', ['rate'])
   },
+  draws: { options: [0.2, 0.5, 2, 5].map(rate => ({ rate })) },
   impose({ clocks }, { fault: { rate }, hit }) {
     for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], rate }
   },

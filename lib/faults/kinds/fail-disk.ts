@@ -10,6 +10,7 @@ export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   summary: 'make the syncs of a store member fail',
   takes: 'machine',
   options: { share: { type: 'share', flag: 'share', help: 'how many of them fail', default: 1 } },
+  draws: { role: 'store', options: [{ share: 0.1 }, { share: 1 }] },
   refusal: diskRefusal,
   impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { failShare: aimed.fault.share }),
   done: aimed => `${diskOf(aimed)} fails ${percent(aimed.fault.share)} of its syncs ${untilOf(aimed)}`,

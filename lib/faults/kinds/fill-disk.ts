@@ -9,6 +9,7 @@ export const fillDisk: FaultKind<'fill-disk'> = {
   summary: 'leave no space on the disk of a store member',
   takes: 'machine',
   options: {},
+  draws: { role: 'store' },
   refusal: diskRefusal,
   impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { isFull: true }),
   done: aimed => `${diskOf(aimed)} is full ${untilOf(aimed)}`,

@@ -18,6 +18,7 @@ export const skew: FaultKind<'skew', { readonly byMs: number }> = {
   check({ byMs }) {
     if (byMs === 0) throw new FaultError('a skew of 0 changes nothing: `kabuki chaos heal` sets a clock right', ['by'])
   },
+  draws: { options: [-300_000, -5_000, 5_000, 300_000].map(byMs => ({ byMs })) },
   impose({ clocks }, { fault, hit }) {
     for (const machine of hit.machines) clocks[machine] = { ...clocks[machine], skewMs: fault.byMs }
   },

@@ -13,6 +13,7 @@ export const slowDisk: FaultKind<'slow-disk', { readonly delayMs: number }> = {
   summary: 'slow the disk of a store member',
   takes: 'machine',
   options: { delayMs: { type: 'duration', flag: 'by', help: 'each sync takes that much longer', min: 1, max: delayMsMax, default: 100 } },
+  draws: { role: 'store', options: [20, 100, 600].map(delayMs => ({ delayMs })) },
   refusal: diskRefusal,
   impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { delayMs: aimed.fault.delayMs }),
   done: aimed => `slowed ${diskOf(aimed)} by ${formatDuration(aimed.fault.delayMs)} ${untilOf(aimed)}`,

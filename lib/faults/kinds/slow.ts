@@ -15,6 +15,7 @@ export const slow: FaultKind<'slow', { readonly delayMs: number; readonly jitter
     jitterMs: { type: 'duration', flag: 'jitter', help: 'and by chance up to that much later still', min: 0.001, max: durationMsMax },
     oneWay
   },
+  draws: { options: [{ delayMs: 5 }, { delayMs: 50 }, { delayMs: 150 }, { delayMs: 20, jitterMs: 80 }] },
   impose({ links }, { fault: { delayMs, jitterMs }, hit }) {
     for (const way of hit.ways) links[way] = { ...links[way], delayMs, ...(jitterMs !== undefined && { jitterMs }) }
   },

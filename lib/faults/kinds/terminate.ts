@@ -7,6 +7,7 @@ export const terminate: FaultKind<'terminate'> = {
   summary: 'end the instance of a node for good, as a cloud does (--zones); its node is deleted',
   takes: 'node',
   options: {},
+  draws: { destroys: true },
   acts: ({ fault: { forMs }, hit }) => hit.machines.map(machine => ({ act: 'terminate', machine, forMs })),
   sentence: ({ targets: [machine] }) => `You terminate ${machine}`
 }

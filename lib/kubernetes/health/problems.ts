@@ -43,11 +43,14 @@ export function problemsOf({ parts: all, cuts, slowMs, objects }: Seen): Problem
 function objectProblems(objects: readonly Stored[]): Problem[] {
   const items = [...itemsOf(objects).values()]
   const nodes = items.filter(({ object, health }) => object.kind === 'Node' && health.level === 'bad').map(node => problemOf(node, node))
-  const workloads = items.filter(isWorkload).flatMap(item => {
-    const { level, item: reason } = troubleOf(item)
-    return level === 'bad' || (level === 'waiting' && !isUsual(reason)) ? [problemOf(item, reason)] : []
-  })
+  const workloads = items.filter(isWorkload).flatMap(item => workloadProblem(item) ?? [])
   return [...nodes, ...workloads.filter(({ level }) => level === 'bad'), ...workloads.filter(({ level }) => level !== 'bad')]
+}
+
+/** What is wrong with a workload or with what belongs to it; undefined: nothing. */
+export function workloadProblem(item: Item): Problem | undefined {
+  const { level, item: reason } = troubleOf(item)
+  return level === 'bad' || (level === 'waiting' && !isUsual(reason)) ? problemOf(item, reason) : undefined
 }
 
 const isUsual = ({ object }: Item): boolean => object.kind === 'Job' || object.metadata.deletionTimestamp !== undefined

@@ -1,21 +1,34 @@
-// Breaker: injects the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers; then heals all.
+// Breaker: injects the faults of a plan on a running cluster, each at its time or as soon after it as the cluster answers.
+//
+// Guarantee: it ends every fault that it began, by its id, and no other. It leaves out a fault that would disturb one of somebody else's.
 
+import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ControlCall, LiveFault } from '../chaos/index.js'
+import { type Fault, type FaultList, type FaultRecord, kindOf, type Topology } from '../../faults/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
+import type { LiveFault } from './fault-plan.js'
 import { insist, type Target } from './target.js'
 
-const healAll: ControlCall = { method: 'chaos', params: { action: 'heal', targets: [] } }
+/** Is told that a fault is about to begin, with its targets known. The result is called when the fault has ended or was refused. */
+export type FaultListener = (text: string, targets: readonly string[]) => (wasRefused: boolean) => void
+
+/** The next step waits so long for a fault to begin. One of a pod needs the API, which may be down for much longer. */
+const patienceMs = 1_000
 
 export class Breaker {
   /** Those whose time has come. */
   readonly drawn: LiveFault[] = []
-  /** Of those, the ones that were refused: mostly of a controller that did not run then. */
+  /** Of those, the ones that were refused or left out: mostly of a controller that did not run then. */
   readonly refused: LiveFault[] = []
   readonly #target: Target
-  readonly #active = new Set<LiveFault>()
+  readonly #listener: FaultListener
+  readonly #prefix = `run-${randomBytes(3).toString('hex')}-`
+  /** For each, what ends it once it has begun. */
+  readonly #active = new Map<LiveFault, Promise<() => Promise<void>>>()
 
-  constructor(target: Target) {
+  constructor(target: Target, listener: FaultListener = () => () => undefined) {
     this.#target = target
+    this.#listener = listener
   }
 
   /** Resolves after `forMs`, or soon after it is told to stop. Then, and if it rejects, what it broke is whole again. */
@@ -23,33 +36,95 @@ export class Breaker {
     const beganMs = performance.now()
     const reach = (atMs: number): Promise<void> =>
       sleep(Math.max(0, beganMs + atMs - performance.now()), undefined, { signal: stopped }).catch(() => undefined)
-    const steps = plan.flatMap(fault => [
-      { atMs: fault.atMs, take: () => this.#begin(fault) },
-      { atMs: Math.min(forMs, fault.atMs + fault.lastsMs), take: () => this.#end(fault) }
+    const steps = plan.flatMap(drawn => [
+      { atMs: drawn.atMs, drawn, take: () => this.#start(drawn) },
+      { atMs: Math.min(forMs, drawn.atMs + drawn.lastsMs), drawn, take: () => this.#end(drawn) }
     ])
+    const taken: Promise<unknown>[] = []
     try {
-      for (const { atMs, take } of steps.sort((a, b) => a.atMs - b.atMs)) {
+      for (const { atMs, drawn, take } of steps.sort((a, b) => a.atMs - b.atMs)) {
         await reach(atMs)
         if (stopped.aborted) return
-        await take()
+        const step = take()
+        taken.push(step)
+        await (drawn.fault === undefined ? step : Promise.race([step, sleep(patienceMs)]))
       }
       await reach(forMs)
     } finally {
-      await Promise.all([...this.#active].map(fault => this.#end(fault)))
-      await insist(this.#target, healAll)
+      const ends = await Promise.allSettled([...taken, ...[...this.#active.keys()].map(drawn => this.#end(drawn))])
+      await Promise.all(ends.map(end => (end.status === 'rejected' ? Promise.reject(end.reason) : undefined)))
     }
   }
 
-  async #begin(fault: LiveFault): Promise<void> {
-    this.drawn.push(fault)
-    this.#active.add(fault)
-    await this.#target.call(fault.begin).catch(() => this.refused.push(fault))
+  #start(drawn: LiveFault): Promise<unknown> {
+    const begun = this.#begin(drawn, `${this.#prefix}${this.drawn.push(drawn)}`)
+    this.#active.set(drawn, begun)
+    return begun
   }
 
-  /** Also one that was refused: an answer may have been lost, and to end it does no harm. */
-  async #end(fault: LiveFault): Promise<void> {
-    if (!this.#active.delete(fault) || fault.end === undefined) return
-    if (this.refused.includes(fault)) await this.#target.call(fault.end).catch(() => undefined)
-    else await insist(this.#target, fault.end)
+  async #end(drawn: LiveFault): Promise<void> {
+    const begun = this.#active.get(drawn)
+    this.#active.delete(drawn)
+    await (await begun)?.()
   }
+
+  /** Resolves to what ends it. That is done also if it was refused: an answer may have been lost. */
+  async #begin(drawn: LiveFault, id: string): Promise<() => Promise<void>> {
+    const { clock, text } = drawn
+    let ended: ReturnType<FaultListener> = () => undefined
+    try {
+      const fault = clock === undefined ? await this.#aimed(drawn) : undefined
+      ended = this.#listener(drawn.pod === undefined ? text : `${text} (${fault?.targets[0]})`, fault?.targets ?? [])
+      await this.#target.call(
+        clock === undefined ? { method: 'chaos', params: { ...fault, id } } : { method: 'clock', params: clock.begin }
+      )
+    } catch {
+      this.refused.push(drawn)
+      ended(true)
+    }
+    return async () => {
+      if (clock?.end !== undefined) await insist(() => this.#target.call({ method: 'clock', params: clock.end as object }))
+      if (clock === undefined) await insist(() => this.#heal(id))
+      ended(false)
+    }
+  }
+
+  /** Rejects if it is to be left out. */
+  async #aimed({ fault, pod }: LiveFault): Promise<Fault> {
+    const aimed = pod === undefined ? (fault as Fault) : { ...(fault as Fault), targets: [await this.#podAt(pod, fault as Fault)] }
+    const others = (await this.#inForce()).filter(({ id }) => !id.startsWith(this.#prefix))
+    if (others.some(other => disturbs(aimed, other))) throw new Error('somebody else has broken that')
+    return aimed
+  }
+
+  async #podAt(share: number, { action }: Fault): Promise<string> {
+    const { pods } = (await this.#target.call({ method: 'targets', params: { pods: true } })) as Topology
+    const running = pods.filter(({ containers }) =>
+      containers.some(({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness')))
+    )
+    const name = running.map(pod => `pod/${pod.namespace}/${pod.name}`).sort()[Math.floor(share * running.length)]
+    if (name === undefined) throw new Error('no pod runs')
+    return name
+  }
+
+  async #inForce(): Promise<readonly FaultRecord[]> {
+    return ((await this.#target.call({ method: 'faults', params: {} })) as FaultList).faults
+  }
+
+  async #heal(id: string): Promise<void> {
+    if ((await this.#inForce()).some(record => record.id === id))
+      await this.#target.call({ method: 'chaos', params: { action: 'heal', targets: [id] } })
+  }
+}
+
+/** A later fault takes what it hits from an earlier one, and its end would then heal that too. */
+function disturbs(fault: Fault, other: FaultRecord): boolean {
+  const [kind, its] = [kindOf(fault), kindOf(other.fault)]
+  const [target] = fault.targets
+  if (target === undefined) return false
+  if (target.startsWith('pod/')) return other.targets.some(name => name.startsWith('pod/'))
+  if (kind.takes === 'link' || its.takes === 'link') return kind === its
+  // The nodes of a large cluster share threads of `root`.
+  const isNear = (name: string): boolean => machineOf(name) === machineOf(target) || [name, target].map(machineOf).includes('root')
+  return (kind === its || (kind.acts !== undefined && its.acts !== undefined)) && other.targets.some(isNear)
 }

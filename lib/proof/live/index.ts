@@ -2,6 +2,7 @@
 
 export { Connection } from './connection.js'
 export { credentialsOf } from './credentials.js'
+export { liveFaultKinds } from './fault-plan.js'
 export { ObjectReader } from './object-reader.js'
 export { Prober } from './prober.js'
 export type { Round } from './round.js'

@@ -196,7 +196,10 @@ export class Round {
       if (!list.ok) return `${name}: ${list.error.reason} ${list.error.message}`
       lists[name] = (list.value as ApiList).items
     }
-    return missingOf(lists as unknown as ClusterState, this.#options.nodes)
+    const state = lists as unknown as ClusterState
+    // A pod that its kubelet evicted or shut down stays, to be looked at.
+    const living = state.pods.filter(({ status }) => status?.phase !== 'Failed' && status?.phase !== 'Succeeded')
+    return missingOf({ ...state, pods: living }, this.#options.nodes)
       .slice(0, 20)
       .join('\n')
   }

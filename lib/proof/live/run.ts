@@ -1,19 +1,25 @@
-// LiveRun: breaks parts of a running cluster by chance, round after round, and may check meanwhile what its API promises.
+// LiveRun: breaks parts of a running cluster by chance, round after round, and may check meanwhile what its API promises,
+// and what becomes of the workloads of its user.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type LiveFault, type LiveFaultKind, liveFaultKinds, planLiveFaults } from '../chaos/index.js'
+import type { Probe } from '../probe/index.js'
 import { Breaker } from './breaker.js'
 import { credentialsOf } from './credentials.js'
+import { isDestructive, isDrawable, type LiveFault, liveFaultKinds, planLiveFaults } from './fault-plan.js'
+import { Prober } from './prober.js'
 import { Round } from './round.js'
 import { Tally } from './tally.js'
 import { statusOf, type Target, targetsOf } from './target.js'
+import { UserWorkloads, wholeness } from './user-workloads.js'
 
 export interface LiveRunOptions {
   readonly target: Target
   readonly seed: number
   readonly forMs: number
-  readonly faults: readonly LiveFaultKind[] | undefined
+  /** Undefined: all that this cluster can have. */
+  readonly faults: readonly string[] | undefined
+  readonly probes: readonly Probe[]
   readonly isChecked: boolean
   /** When it is aborted, the run heals everything and ends. */
   readonly signal: AbortSignal
@@ -26,30 +32,80 @@ export interface LiveRunOptions {
 
 const roundMs = 60_000
 const lookEveryMs = 500
+const answersBeforeMs = 5_000
+const answersAfterMs = 60_000
+
+const serving = 'a Service that answered before answers afterwards'
 
 export class LiveRun {
   readonly violations: { readonly guarantee: string; readonly excerpt: string }[] = []
   readonly tally = new Tally()
   readonly breaker: Breaker
+  readonly probers: readonly Prober[]
+  readonly workloads: UserWorkloads
   rounds = 0
+  #beganMs = performance.now()
   readonly #options: LiveRunOptions
 
   constructor(options: LiveRunOptions) {
     this.#options = options
-    this.breaker = new Breaker(options.target)
+    const { target, probes } = options
+    const nowMs = (): number => performance.now() - this.#beganMs
+    this.probers = probes.map(probe => new Prober(target, probe, nowMs))
+    this.workloads = new UserWorkloads(target)
+    this.breaker = new Breaker(target, (text, targets) => {
+      const isOfControlPlane = targets.every(name => name.startsWith('control-'))
+      const ends = this.probers.map(({ tally }) => tally.fault({ text, atMs: nowMs(), isOfControlPlane }))
+      return wasRefused => {
+        for (const end of ends) end(wasRefused ? 'never' : nowMs())
+      }
+    })
+  }
+
+  /** Whether it comes to a verdict on the workloads of the user. */
+  get isJudged(): boolean {
+    return this.#options.isChecked || this.probers.length > 0
   }
 
   /** Resolves when the time is up, a promise is broken, or the signal is aborted. */
   async run(): Promise<void> {
     const { forMs, seed, signal } = this.#options
-    for (let leftMs = forMs; leftMs > 0 && !signal.aborted && this.violations.length === 0; leftMs -= roundMs)
-      await this.#round(Math.min(leftMs, roundMs), (seed + this.rounds++) >>> 0)
+    const kinds = await this.#kinds()
+    await Promise.all(this.probers.map(prober => prober.answers(answersBeforeMs, signal))).catch((error: Error) => {
+      throw new Error(`${error.message}. Nothing was broken: a probe has to be answered before the first fault`)
+    })
+    if (this.isJudged) await this.workloads.remember()
+    this.#beganMs = performance.now()
+    for (const prober of this.probers) prober.start()
+    try {
+      for (let leftMs = forMs; leftMs > 0 && !signal.aborted && this.violations.length === 0; leftMs -= roundMs)
+        await this.#round(kinds, Math.min(leftMs, roundMs), (seed + this.rounds++) >>> 0)
+      await this.#judgeWorkloads()
+    } finally {
+      await Promise.all(this.probers.map(prober => prober.stop()))
+    }
   }
 
-  async #round(forMs: number, seed: number): Promise<void> {
-    const { target, isChecked, faults = liveFaultKinds, signal, onProgress, onVerdict, onLeftover } = this.#options
+  async #kinds(): Promise<readonly string[]> {
+    const { target, faults } = this.#options
+    const targets = targetsOf(await statusOf(target))
+    const unfit = faults?.find(name => !isDrawable(name, targets))
+    if (unfit !== undefined) throw new Error(`this cluster has no store member or no second node for ${unfit}: leave it out of --faults`)
+    return faults ?? liveFaultKinds.filter(name => isDrawable(name, targets) && !isDestructive(name))
+  }
+
+  async #judgeWorkloads(): Promise<void> {
+    const { signal, onProgress } = this.#options
+    const lacking = await this.workloads.lacking(signal, text => onProgress(`healed; ${text}`, this.tally.counts().operations))
+    if (lacking.length > 0) this.violations.push({ guarantee: wholeness, excerpt: lacking.join('\n') })
+    const note = (error: Error): void => void this.violations.push({ guarantee: serving, excerpt: error.message })
+    await Promise.all(this.probers.map(prober => prober.answers(lacking.length > 0 ? 0 : answersAfterMs, signal).catch(note)))
+  }
+
+  async #round(kinds: readonly string[], forMs: number, seed: number): Promise<void> {
+    const { target, isChecked, signal, onProgress, onVerdict, onLeftover } = this.#options
     const status = await statusOf(target)
-    const plan = planLiveFaults(seed, faults, targetsOf(status), { forMs, scale: status.timeScale })
+    const plan = planLiveFaults(seed, kinds, targetsOf(status), { forMs, scale: status.timeScale })
     if (!isChecked) return this.#inject(plan, forMs, undefined)
     const nodes = status.machines.filter(({ name }) => name.startsWith('worker-')).length
     // Objects of an earlier run would be writes of nobody to the checkers.

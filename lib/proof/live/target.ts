@@ -3,12 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
-import type { ControlCall, LiveTargets } from '../chaos/index.js'
+import type { LiveTargets } from './fault-plan.js'
 
 const comesAndGoes = ['controller', 'container']
 
 export interface Target {
-  call(call: ControlCall | { readonly method: 'status' | 'probe' | 'faults' | 'targets'; readonly params: object }): Promise<unknown>
+  call(call: { readonly method: string; readonly params: object }): Promise<unknown>
   stop(): Promise<void>
 }
 
@@ -24,10 +24,10 @@ export function targetsOf({ actors, machines }: ClusterStatus): LiveTargets {
 }
 
 /** Tries again until it is done: what is being healed may be slow to answer. */
-export async function insist(target: Target, call: ControlCall): Promise<void> {
+export async function insist(work: () => Promise<unknown>): Promise<void> {
   for (let tries = 1; ; tries++) {
     try {
-      await target.call(call)
+      await work()
       return
     } catch (error) {
       if (tries === 5) throw error

@@ -1,16 +1,19 @@
 // Live faults: a seed draws the same ones whatever the cluster does, and what they broke is whole again afterwards.
 
 import t from 'tap'
+import { catalogue, readFault } from '../../../lib/faults/index.js'
 import { controllerNamed } from '../../../lib/kubernetes/controllers/index.js'
-import { liveFaultKinds, planLiveFaults } from '../../../lib/proof/chaos/index.js'
 import { Breaker } from '../../../lib/proof/live/breaker.js'
+import { isDrawable, liveFaultKinds, planLiveFaults } from '../../../lib/proof/live/fault-plan.js'
 import { targetsOf } from '../../../lib/proof/live/target.js'
 
 const actor = (address, facts = {}) => ({ address, actor: address.split('/')[1], thread: address, state: 'running', ...facts })
 const status = {
-  machines: ['control-0', 'control-1', 'worker-1', 'worker-2'].map(name => ({ name })),
+  machines: ['control-0', 'control-1', 'control-2', 'worker-1', 'worker-2'].map(name => ({ name })),
   actors: [
-    ...['control-0/controller-manager', 'control-0/store', 'control-1/store', 'root/fabric', 'worker-1/kubelet'].map(one => actor(one)),
+    ...['control-0/controller-manager', 'control-0/store', 'control-1/store', 'control-2/store', 'root/fabric', 'worker-1/kubelet'].map(
+      one => actor(one)
+    ),
     actor('worker-2/kubelet', { thread: 'root/kubelet-2-9' })
   ],
   leaders: { store: 'control-0/store' }
@@ -27,7 +30,7 @@ t.test('a seed draws the same, whoever leads and whatever has been started since
 t.test('every kind is drawn, of every component and machine, and none lifts another', async t => {
   const plan = planOf(status, 1, 3_600_000)
   for (const kind of liveFaultKinds) t.ok(plan.filter(fault => fault.kind === kind).length > 20, kind)
-  const named = new Set(plan.flatMap(({ begin }) => begin.params.targets ?? []))
+  const named = new Set(plan.flatMap(({ fault }) => fault?.targets.slice(0, 1) ?? []))
   const controllers = [...named].filter(name => controllerNamed(name.split('/')[1]) !== undefined)
   t.equal(controllers.length, 6, 'controllers that there are')
   t.strictSame(
@@ -36,29 +39,56 @@ t.test('every kind is drawn, of every component and machine, and none lifts anot
       .filter(name => name !== 'root/fabric')
       .sort()
   )
-  const ends = plan.filter(({ end }) => end !== undefined)
-  const lifted = ends.filter((fault, at) =>
-    ends
-      .slice(at + 1, at + 20)
-      .some(other => other.atMs < fault.atMs + fault.lastsMs && JSON.stringify(other.end) === JSON.stringify(fault.end))
+  const lasting = plan.filter(({ lastsMs }) => lastsMs > 0)
+  const placeOf = ({ kind, fault }) => `${fault?.action ?? kind} ${fault?.targets[0]}`
+  const overlaps = (one, other) => other.atMs < one.atMs + one.lastsMs && other.pod === undefined && placeOf(other) === placeOf(one)
+  t.strictSame(
+    lasting.filter((one, at) => lasting.slice(at + 1, at + 20).some(other => overlaps(one, other))),
+    []
   )
-  t.strictSame(lifted, [])
+  const faults = plan.flatMap(({ fault, pod }) => (fault ? [readFault(pod === undefined ? fault : { ...fault, targets: ['pod/a'] })] : []))
+  t.strictSame(
+    [...new Set(faults.map(({ action }) => action))].sort(),
+    catalogue.flatMap(({ name, mends }) => (mends ? [] : [name])).sort(),
+    'every fault of the catalogue is drawn in a form that it takes; one that needs options says so in `draws`'
+  )
   t.ok(
-    plan.every(({ kind, end }) => ['kill', 'kill-thread', 'clock-jump'].includes(kind) || end !== undefined),
-    'what does not end by itself is ended'
+    lasting.every(({ fault, clock, lastsMs }) => fault?.forMs === lastsMs || clock?.end !== undefined),
+    'what lasts has an end'
   )
 })
 
+t.test('a fault that evicts pods needs a second node', async t => {
+  const one = { ...status, actors: status.actors.filter(({ address }) => address !== 'worker-2/kubelet') }
+  t.strictSame([isDrawable('exhaust', targetsOf(status)), isDrawable('exhaust', targetsOf(one))], [true, false])
+})
+
+/** A cluster that only keeps the list of its faults. */
+function listing(faults, onFault = () => undefined) {
+  const calls = []
+  const call = async ({ method, params }) => {
+    if (method === 'faults') return { faults }
+    calls.push(`${params.action} ${params.action === 'heal' ? faults.find(({ id }) => id === params.targets[0])?.targets : params.targets}`)
+    if (params.action !== 'heal') faults.push({ id: params.id, fault: params, targets: params.targets })
+    onFault()
+  }
+  return { calls, call }
+}
+const drawn = (action, target) => ({ atMs: 0, kind: action, text: action, lastsMs: 50_000, fault: { action, targets: [target] } })
+
 t.test('told to stop while a fault begins, it ends that one and begins no other', async t => {
   const stopping = new AbortController()
-  const calls = []
-  const target = {
-    async call({ params }) {
-      calls.push(params.action)
-      stopping.abort()
-    }
-  }
-  const plan = planLiveFaults(1, ['pause-thread'], targetsOf(status), { forMs: 60_000, scale: 1 }).map(fault => ({ ...fault, atMs: 0 }))
-  await new Breaker(target).run(plan, 60_000, stopping.signal)
-  t.strictSame(calls, ['pause', 'resume', 'heal'])
+  const target = listing([], () => stopping.abort())
+  await new Breaker(target).run([drawn('pause', 'worker-1'), drawn('pause', 'worker-2')], 60_000, stopping.signal)
+  t.strictSame(target.calls, ['pause worker-1', 'heal worker-1'])
+})
+
+t.test('it neither heals nor takes over what somebody else broke', async t => {
+  const theirs = (action, name) => ({ id: action, fault: { action, targets: [name] }, targets: [name] })
+  const target = listing([theirs('cut', 'worker-1'), theirs('pause', 'worker-2/kubelet')])
+  const breaker = new Breaker(target)
+  const plan = [drawn('cut', 'control-0'), drawn('kill', 'worker-2'), drawn('kill', 'worker-1')]
+  await breaker.run(plan, 1, new AbortController().signal)
+  t.strictSame(target.calls, ['kill worker-1', 'heal worker-1'])
+  t.strictSame(breaker.refused, plan.slice(0, 2))
 })

@@ -1,0 +1,187 @@
+// Fault plan: what befalls a running cluster, drawn from a seed out of the catalogue of faults and the moves of the cluster's clock.
+//
+// Guarantee: the same seed and the same machines give the same faults, on the same targets, at the same times. Nothing is drawn from what a
+// cluster does, such as who leads: that differs from run to run. Pods come and go, so a fault of a pod has only a number that picks one.
+//
+// Targets are drawn by what they are first, so that the one apiserver is hit as often as the many controllers together.
+
+import { catalogue, type Fault, type FaultKind, type FaultName, formatFault, kindOf, optionsOf } from '../../faults/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
+import { integerBelow, type Random, seededRandom } from '../../runtime/std/index.js'
+
+export interface LiveFault {
+  /** Since the plan began. */
+  readonly atMs: number
+  readonly kind: string
+  readonly text: string
+  /** 0: it is over at once. */
+  readonly lastsMs: number
+  /** Absent: it moves the cluster's clock. Its `forMs` ends it even if the run is killed. */
+  readonly fault?: Fault
+  /** The fault lacks its target, which is a pod. This number, from 0 to below 1, picks it from those that run. */
+  readonly pod?: number
+  readonly clock?: { readonly begin: object; readonly end?: object }
+}
+
+interface LiveActor {
+  readonly address: string
+  readonly actor: string
+  readonly thread: string
+}
+
+export interface LiveTargets {
+  /** The components: not what they start. */
+  readonly actors: readonly LiveActor[]
+  readonly machines: readonly string[]
+}
+
+/** A way to draw a fault of the catalogue. */
+interface Variant {
+  readonly action: FaultName
+  readonly on: 'actor' | 'thread' | 'machine' | 'pair' | 'pod' | 'nothing'
+  readonly options?: object
+  readonly isBrief?: true
+}
+
+/** One fault of the catalogue may have several names here, for its several kinds of target. */
+const named: Readonly<Record<string, Variant>> = {
+  kill: { action: 'kill', on: 'actor', isBrief: true },
+  'kill-thread': { action: 'kill', on: 'thread', isBrief: true },
+  'kill-machine': { action: 'kill', on: 'machine' },
+  'kill-pod': { action: 'kill', on: 'pod', isBrief: true },
+  'power-off': { action: 'kill', on: 'machine', options: { power: true } },
+  hold: { action: 'kill', on: 'actor' },
+  pause: { action: 'pause', on: 'actor' },
+  'pause-thread': { action: 'pause', on: 'thread' },
+  'pause-machine': { action: 'pause', on: 'machine' },
+  cut: { action: 'cut', on: 'pair' },
+  'cut-one-way': { action: 'cut', on: 'pair', options: { oneWay: true } },
+  isolate: { action: 'cut', on: 'machine' }
+}
+
+const variantOf = ({ name, takes }: FaultKind<FaultName>): Variant => ({
+  action: name,
+  on: takes.endsWith('pod') ? 'pod' : takes.endsWith('nothing') ? 'nothing' : 'machine'
+})
+
+const variants: Readonly<Record<string, Variant>> = {
+  ...named,
+  ...Object.fromEntries(catalogue.filter(({ name, mends }) => mends !== true && !(name in named)).map(kind => [kind.name, variantOf(kind)]))
+}
+
+/** The names that `--faults` takes. */
+export const liveFaultKinds: readonly string[] = [...Object.keys(variants), 'clock-jump', 'clock-drift']
+
+const everyMs = 900 // On average.
+const activeMax = 3
+const restartMs = 1_000 // What was killed is left alone so long.
+const lastsMs = { min: 200, max: 6_000 }
+/** Longer than an own cluster's node grace and its pods' toleration together, then pods are evicted; or than a lease, then another leads. */
+const longMs = { min: 11_000, max: 24_000 }
+const longShare = 0.2
+const jumpMs = { min: 500, max: 20_000 }
+const scales = [0.2, 0.5, 2, 4]
+/** Those that the users of a run keep at work. */
+const controllers = [
+  'deployment-controller',
+  'replicaset-controller',
+  'endpointslice-controller',
+  'garbage-collector',
+  'node-lifecycle-controller',
+  'serviceaccount-controller'
+]
+
+/** Whether data may be lost for good by the fault of that name. */
+export const isDestructive = (name: string): boolean => variants[name] !== undefined && kindOf(variants[name]).draws?.destroys === true
+
+/** Whether the cluster has something that the fault of that name may hit. */
+export const isDrawable = (name: string, targets: LiveTargets): boolean =>
+  variants[name] === undefined || machinesFor(kindOf(variants[name]), targets).length > 0
+
+/** In the order of time. `kinds` are drawable. `scale`: of the cluster's clock. */
+export function planLiveFaults(
+  seed: number,
+  kinds: readonly string[],
+  { actors, machines }: LiveTargets,
+  { forMs, scale }: { readonly forMs: number; readonly scale: number }
+): LiveFault[] {
+  const random = seededRandom(seed ^ 0x62726561)
+  const below = (manager: LiveActor): LiveActor[] =>
+    controllers.map(name => ({ address: `${machineOf(manager.address)}/${name}`, actor: 'controller', thread: manager.thread }))
+  const targets = { machines, actors: [...actors, ...actors.filter(({ actor }) => actor === 'controller-manager').flatMap(below)] }
+  const plan: LiveFault[] = []
+  let active: { readonly untilMs: number; readonly places: readonly string[] }[] = []
+  const gapMs = (): number => 1 + integerBelow(random, 2 * everyMs)
+  for (let atMs = gapMs(); atMs < forMs; atMs += gapMs()) {
+    active = active.filter(({ untilMs }) => untilMs >= atMs)
+    const kind = pick(random, kinds)
+    const lasts = between(random, random() < longShare ? longMs : lastsMs)
+    const drawn = { atMs, kind, ...(kind in variants ? drawFault(random, kind, targets, lasts) : drawClock(random, kind, scale, lasts)) }
+    const places = placesOf(drawn, targets)
+    if (active.length >= activeMax || active.some(other => other.places.some(place => places.includes(place)))) continue
+    plan.push(drawn)
+    active.push({ untilMs: atMs + Math.max(drawn.lastsMs, restartMs), places })
+  }
+  return plan
+}
+
+/** Two faults of one place do not overlap: the later would take it from the earlier, or find nothing that runs. */
+function placesOf({ kind, fault }: LiveFault, { actors }: LiveTargets): string[] {
+  if (fault === undefined || fault.targets.length === 0) return [kind]
+  const { takes, acts } = kindOf(fault)
+  if (takes === 'link') return fault.targets.map(name => `links of ${name}`)
+  if (acts === undefined) return [`${kind} of ${fault.targets[0]}`]
+  const hit = actors.filter(({ address, thread }) => [address, thread, machineOf(address)].includes(fault.targets[0] as string))
+  return hit.map(({ thread }) => thread)
+}
+
+type Drawn = Omit<LiveFault, 'atMs' | 'kind'>
+
+function drawFault(random: Random, name: string, targets: LiveTargets, forMs: number): Drawn {
+  const { action, on, options, isBrief = false } = variants[name] as Variant
+  const kind = kindOf({ action })
+  const names = [...drawTargets(random, on, machinesFor(kind, targets), targets), ...(kind.word ? [pick(random, kind.word.choices)] : [])]
+  const drawn = pick(random, kind.draws?.options ?? [{}])
+  const seed = on === 'nothing' && 'share' in drawn && 'seed' in optionsOf(kind) ? { seed: integerBelow(random, 1_000) } : {}
+  const flags = formatFault({ action, targets: [], ...drawn, ...seed }).slice(action.length)
+  const whom = on === 'pod' ? ' of a pod' : on === 'nothing' ? '' : ` ${names.join(on === 'pair' ? ' and ' : ' ')}`
+  return {
+    text: `${name}${name === 'kill-pod' ? '' : whom}${flags}${isBrief ? '' : ` for ${forMs} ms`}`,
+    lastsMs: isBrief ? 0 : forMs,
+    fault: { action, targets: names, ...options, ...drawn, ...seed, ...(!isBrief && { forMs }) },
+    ...(on === 'pod' && { pod: random() })
+  }
+}
+
+function drawClock(random: Random, kind: string, scale: number, forMs: number): Drawn {
+  if (kind === 'clock-jump') {
+    const advanceMs = between(random, jumpMs)
+    return { text: `${kind} by ${advanceMs} ms`, lastsMs: 0, clock: { begin: { advanceMs } } }
+  }
+  const factor = pick(random, scales)
+  return { text: `${kind} ${factor} times for ${forMs} ms`, lastsMs: forMs, clock: { begin: { scale: factor * scale }, end: { scale } } }
+}
+
+/** What is done to a node evicts its pods and may keep others away for minutes. So it always hits the last node, and never the only one. */
+function machinesFor({ takes, draws }: FaultKind, { actors, machines }: LiveTargets): readonly string[] {
+  const withA = (role: string): string[] => actors.filter(({ actor }) => actor === role).map(({ address }) => machineOf(address))
+  if (takes === 'node') return withA('kubelet').slice(1).slice(-1)
+  return draws?.role === undefined ? machines : withA(draws.role)
+}
+
+function drawTargets(random: Random, on: Variant['on'], machines: readonly string[], { actors }: LiveTargets): string[] {
+  if (on === 'pod' || on === 'nothing') return []
+  if (on === 'actor' || on === 'thread') {
+    const what = pick(random, [...new Set(actors.map(({ actor }) => actor))])
+    const alike = actors.filter(({ actor }) => actor === what)
+    return [pick(random, alike)[on === 'actor' ? 'address' : 'thread']]
+  }
+  const machine = pick(random, machines)
+  const others = machines.filter(name => name !== machine)
+  return on === 'pair' && others.length > 0 ? [machine, pick(random, others)] : [machine]
+}
+
+const pick = <V>(random: Random, of: readonly V[]): V => of[integerBelow(random, of.length)] as V
+
+const between = (random: Random, { min, max }: { readonly min: number; readonly max: number }): number =>
+  Math.round(min + (max - min) * random())

@@ -1,0 +1,57 @@
+// What a fault cost, as commands tell it: `--wait`, `up` in the foreground, and `chaos run` with a workload of the user's.
+
+import t from 'tap'
+import { command, runNode, TestCluster, until } from './cluster.js'
+
+const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG=1, as npm run test:long does'
+
+t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
+  const cluster = await TestCluster.up({ dataDir: t.testdir(), args: ['--nodes', '2'] })
+  t.teardown(() => cluster.end('SIGKILL'))
+  const chaos = async (words: string) => {
+    const args = ['chaos', ...words.split(' '), '--data-dir', cluster.dataDir, '-o', 'json']
+    const { code, stdout, stderr } = await runNode([command, ...args], {}, 300_000)
+    return { code, stderr, said: stdout === '' ? undefined : JSON.parse(stdout) }
+  }
+  await cluster.kubectlOk('create', 'deployment', 'web', '--image', 'nginx')
+  await cluster.kubectlOk('expose', 'deployment', 'web', '--port', '80')
+  await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
+
+  await t.test('--wait tells the four times, and so does up', async t => {
+    const { code, said } = await chaos('kill store:leader --for 2s --wait')
+    t.equal(code, 0)
+    t.ok(said.noticedAfterMs > 0 && said.noticedAfterMs <= said.newLeaderAfterMs && said.newLeaderAfterMs < said.firstWriteAfterMs)
+    t.ok(said.allWellAfterMs >= 2_000, 'not before the fault has ended')
+    t.not(said.newLeader, said.targets[0])
+    await until('up has told it', async () => /new leader after .*\nfirst write after .*\nall well after/.test(cluster.output))
+  })
+
+  await t.test('--wait is bounded, and leaves the fault in force', async t => {
+    const { code, said } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
+    t.equal(code, 1)
+    t.hasStrict(said, { allWellAfterMs: null, isInForce: true, problems: [{ text: 'worker-1/kube-proxy is paused' }] })
+    t.equal((await chaos('heal --all --wait')).code, 0)
+  })
+
+  await t.test('a probe sees the outages of a pod that is killed, and a seed draws the same twice', async t => {
+    t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. Nothing was broken/)
+    const { code, said } = await chaos('run --probe service/web --faults crash --for 2s --seed 1')
+    t.equal(code, 0)
+    const [{ share, outages }] = said.probes
+    t.ok(share > 0 && share < 1, `${share} of the calls`)
+    t.match(outages[0], { fault: /^crash of a pod .*pod\/default\/web-/, isOver: true })
+    t.strictSame((await chaos('run --faults crash --for 2s --seed 1')).said.drawn, said.drawn)
+    await cluster.kubectlOk('delete', 'pods', '--all')
+    await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
+  })
+
+  await t.test('a Deployment that is not whole afterwards fails the run', async t => {
+    await cluster.kubectlOk('cordon', 'worker-1', 'worker-2')
+    const run = chaos('run --probe service/web --faults slow --for 10s --seed 1')
+    await until('it has begun', async () => Object.keys((await cluster.status()).slowMs ?? {}).length > 0)
+    await cluster.kubectlOk('delete', 'pods', '--all')
+    const { code, said } = await run
+    t.equal(code, 1)
+    t.match(said.violations, [{ excerpt: /Deployment default\/web: .*has no node/ }, { excerpt: /no ready endpoint/ }])
+  })
+})
