@@ -11,6 +11,7 @@ import { processPort } from '../lib/io/process/index.js'
 import { resourcesPort } from '../lib/io/resources/index.js'
 import { socketsPort } from '../lib/io/sockets/index.js'
 import {
+  type ApiFaults,
   ApiServer,
   awaitFamilyFault,
   bodyBytesMax,
@@ -50,6 +51,8 @@ export interface ApiserverArgs extends Omit<ServerOptions, 'kinds' | 'gates' | '
   readonly hasNodes?: boolean
   /** The features of Kubernetes that are on. Default: those that upstream has on. */
   readonly gates?: readonly GateName[]
+  /** The rules that are in force when this life begins. Its supervisor adds them. */
+  readonly faults?: ApiFaults
 }
 
 export const rangesDefault: ServiceRanges = { serviceCidrs: ['10.96.0.0/16'], nodePortFirst: 30000, nodePortLast: 32767 }
@@ -76,6 +79,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
     const gates = args.gates === undefined ? defaultGates : new Set(args.gates)
     const server = new ApiServer(ctx, { ...args, kinds: kindsWith(gates), gates, findStores, ranges, signingKeyPem, clientCaPem })
     server.start()
+    if (args.faults !== undefined) server.setFaults(args.faults)
     ctx.timer('expiry', 'cluster', expireEveryMs)
     ctx.run(start(ctx, server, args))
     return { server }
@@ -103,6 +107,10 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
       const later = ctx.defer()
       server.parts.keyedQueue.announce(ticket, later)
       return later
+    },
+    setFaults(_ctx, { server }, { faults }) {
+      server.setFaults(faults)
+      return {}
     },
     reveal: (ctx, { server }, values) =>
       machineOf(ctx.from) === 'root'

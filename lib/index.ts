@@ -12,6 +12,7 @@ export {
   type Moment,
   type ObjectReference,
   type Promised,
+  type RuleHandle,
   type RunningCluster,
   type StartOptions,
   startCluster,

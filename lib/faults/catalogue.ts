@@ -2,6 +2,7 @@
 
 import type { FaultBase } from './fault.js'
 import type { FaultKind } from './kind.js'
+import { api } from './kinds/api.js'
 import { corruptDisk } from './kinds/corrupt-disk.js'
 import { crash } from './kinds/crash.js'
 import { cut } from './kinds/cut.js'
@@ -17,6 +18,7 @@ import { jump } from './kinds/jump.js'
 import { kill } from './kinds/kill.js'
 import { lose } from './kinds/lose.js'
 import { pause } from './kinds/pause.js'
+import { release } from './kinds/release.js'
 import { reorder } from './kinds/reorder.js'
 import { resume } from './kinds/resume.js'
 import { shutdown } from './kinds/shutdown.js'
@@ -47,6 +49,8 @@ const kinds = [
   crash,
   failProbe,
   failPull,
+  api,
+  release,
   resume,
   heal
 ] as const

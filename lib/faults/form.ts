@@ -51,6 +51,7 @@ const slots: Readonly<Record<Takes, readonly (readonly [name: string, help: stri
   ],
   pod: [['pod', pods]],
   'future pod': [['pod', pods]],
+  rule: [['rule', 'its id, as `kabuki chaos list` shows it; default: all']],
   'part or nothing': [['component', 'one of the cluster’s own, such as scheduler or deployment-controller']]
 }
 
@@ -59,7 +60,7 @@ export function slotsOf({ takes, word, mends }: FaultKind): readonly Slot[] {
   const own = slots[takes].map(
     ([name, help], at): Slot => ({ name, help, isRequired: at === 0 && mends !== true && takes !== 'part or nothing' })
   )
-  if (mends === true && own[0] !== undefined)
+  if (mends === true && takes !== 'rule' && own[0] !== undefined)
     own[0] = { name: 'target', help: 'as it was named when it was broken, or the id of a fault; default: all', isRequired: false }
   return word === undefined ? own : [...own, { ...word, help: '', isRequired: true }]
 }

@@ -22,6 +22,8 @@ export type Act =
     }
   /** Damages what that member of the store has saved. */
   | { readonly act: 'corrupt'; readonly member: string }
+  /** Lets go of what that rule of the API holds, or what all do. */
+  | { readonly act: 'letGo'; readonly rule: string | undefined }
   | { readonly act: 'pause'; readonly target: string }
   /** Without a target it means all that is paused or down, except what was terminated. */
   | { readonly act: 'resume'; readonly target?: string }

@@ -12,6 +12,7 @@ export { camelCase, defaultOf, type FaultOption, formatOption, readOption } from
 export { killPod } from './pod-kill.js'
 export { readFault } from './read-fault.js'
 export { type FaultList, type FaultRecord, hitsInWords } from './record.js'
+export { apiserversOf, RuleCounter, ruleCounterAddress } from './rule-counter.js'
 export { type Answer, answerOf, type Later, type Steps } from './steps.js'
 export { type MachineInfo, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from './targets/topology.js'
 export { namesOf } from './words.js'

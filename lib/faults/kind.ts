@@ -11,6 +11,7 @@ export type Takes =
   | 'part' // Machines, threads and actors.
   | 'part or pod'
   | 'part or nothing'
+  | 'rule' // The id of a rule of the API.
   | 'machine' // A part stands for its machine.
   | 'node' // Machines with a kubelet.
   | 'link' // One or two groups of machines. The option `oneWay` leaves out the ways back.

@@ -1,5 +1,6 @@
-// Mending: what `heal` and `resume` come to, given the faults in force.
+// Mending: what `heal`, `resume` and `release` come to, given the faults in force.
 
+import { machineOf } from '../runtime/actor/index.js'
 import { type Fault, kindOf } from './catalogue.js'
 import { FaultError } from './fault.js'
 import { type InForce, unitsOf } from './fault-set.js'
@@ -29,6 +30,7 @@ const resumeAll: Act = { act: 'resume' }
 /** What needs no look at the cluster, and so works whatever is broken. Undefined: the targets have to be resolved. */
 export function plainMending({ action, targets, all }: Fault, inForce: readonly InForce[]): Mending | undefined {
   const [first, second] = targets
+  if (action === 'release') return releasing(first, inForce)
   if (all === true) return { ...nothing, ends: inForce, acts: [resumeAll], done: 'healed everything' }
   if (first === undefined && action === 'resume') return { ...nothing, acts: [resumeAll] }
   if (first === undefined) return { ...nothing, ends: inForce.filter(({ imposes }) => imposes), done: 'healed all links' }
@@ -63,12 +65,21 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
   return {
     ...nothing,
     hit,
+    ends: rulesOf(inForce).filter(rule => others.length === 0 && rule.hit.parts.some(({ name }) => inOnes.has(machineOf(name)))),
     spares: inForce.flatMap(one => unitsOf(one.hit)).filter(isHealed),
     done: `healed ${sidesOf(hit).join(' and ')}`
   }
 }
 
 const ending = (ends: readonly InForce[]): Mending => ({ ...nothing, ends, hit: ends[0]?.hit ?? noHit })
+
+const rulesOf = (inForce: readonly InForce[]): InForce[] => inForce.filter(({ fault }) => fault.action === 'api')
+
+function releasing(rule: string | undefined, inForce: readonly InForce[]): Mending {
+  const ids = rulesOf(inForce).map(({ id }) => id)
+  if (rule === undefined || ids.includes(rule)) return { ...nothing, acts: [{ act: 'letGo', rule }] }
+  throw new FaultError(`no rule of the API is in force as ${rule}${ids.length === 0 ? '' : `: there are ${namesOf(ids)}`}`, ['targets', 0])
+}
 
 /** A fault on a label cannot spare one of its pods: it ends whole. */
 function podsMending(text: string, terms: readonly PodTerm[], inForce: readonly InForce[]): Mending {

@@ -10,6 +10,7 @@ import {
   type Injected,
   type OptionsOf
 } from '../faults/index.js'
+import { RuleHandle } from './rule-handle.js'
 
 type CamelCase<Name extends string> = Name extends `${infer Head}-${infer Rest}` ? `${Head}${Capitalize<CamelCase<Rest>>}` : Name
 type Options<Name extends FaultName> = OptionsOf<Name> & Omit<FaultBase, 'action' | 'targets'>
@@ -17,11 +18,15 @@ type Targets = readonly (string | undefined)[]
 
 /** The targets, and then perhaps the options. Each resolves to what was done, in words. */
 type FaultMethods = {
-  readonly [Name in FaultName as CamelCase<Name>]: (...said: Targets | readonly [...Targets, Options<Name>]) => Promise<string>
+  readonly [Name in Exclude<FaultName, 'api'> as CamelCase<Name>]: (
+    ...said: Targets | readonly [...Targets, Options<Name>]
+  ) => Promise<string>
 }
 
 export type ChaosMethods = FaultMethods & {
   slow(delayMs: number, ...targets: Targets): Promise<string>
+  /** A rule for the requests or watches of one client. `targets` may name a component. */
+  api(rule: Options<'api'> & { readonly targets?: readonly string[] }): Promise<RuleHandle>
   /** Any fault as a value. Resolves to its id and to what was hit, too. */
   inject(fault: Fault): Promise<Injected>
   /** The faults in force, and the latest that have ended. */
@@ -41,5 +46,7 @@ export function chaosMethods(ask: (method: string, params: unknown) => Promise<u
       return (await inject({ ...delay, ...options, action, targets: given })).done
     }
   const methods = Object.fromEntries(catalogue.map(({ name }) => [camelCase(name), methodOf(name)]))
-  return { ...methods, inject, list: () => ask('faults', {}) } as unknown as ChaosMethods
+  const list = () => ask('faults', {}) as Promise<FaultList>
+  const api = async (rule: object) => new RuleHandle((await inject({ ...rule, action: 'api' })).id, { inject, list })
+  return { ...methods, api, inject, list } as unknown as ChaosMethods
 }

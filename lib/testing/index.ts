@@ -4,4 +4,5 @@ export type { CheckOptions, Moment, Promised, Verdict, Violation } from './check
 export { ApiError, Client, type KubernetesObject, type ListOptions, type ObjectReference } from './client.js'
 export { archiveOf } from './envtest/archive.js'
 export { envtestFolder, envtestPrograms } from './envtest/folder.js'
+export type { RuleHandle } from './rule-handle.js'
 export { RunningCluster, type StartOptions, startCluster, type Told } from './start-cluster.js'

@@ -58,7 +58,8 @@ const needed = {
   link: [[nodes], [neededMembers]],
   pod: [[pods]],
   'future pod': [[pods]],
-  'part or nothing': [[nobody], [components]]
+  'part or nothing': [[nobody], [components]],
+  rule: []
 }
 
 t.test('every fault has a row for each kind of target that it takes', async t => {

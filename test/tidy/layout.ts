@@ -145,7 +145,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     parts: [
       ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
       ...['crd', 'apply', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
-      ...['options', 'assembly']
+      ...['faults', 'options', 'assembly']
     ]
   },
   'lib/kubernetes/scheduler': {
@@ -198,10 +198,10 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
-  'lib/faults': { imports: [...base, 'lib/kubernetes/object'], types: ['lib/kubernetes/kubelet'] },
+  'lib/faults': { imports: [...base, ...of('kubernetes', 'names object')], types: of('kubernetes', 'apiserver kubelet') },
   'lib/faults/sim': {
     imports: [...base, 'lib/runtime/sim', 'lib/io/simulated', 'lib/kubernetes/client', 'lib/faults'],
-    types: ['lib/runtime/trace', 'lib/kubernetes/kubelet']
+    types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
   },
 
   'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },

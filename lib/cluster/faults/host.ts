@@ -5,6 +5,7 @@ import { noConditions } from '../../faults/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import { unreachable } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
+import { ApiRules } from './api-rules.js'
 import { Chaos } from './chaos.js'
 import { corrupt, imposeDisks } from './disk-faults.js'
 import { setLinks } from './links.js'
@@ -24,12 +25,14 @@ export class ThreadsHost implements FaultHost {
   readonly #cluster: Cluster
   readonly #driver: Driver
   readonly #survey: Survey
+  readonly #rules: ApiRules
   readonly #timers = new Set<NodeJS.Timeout>()
   #imposed = noConditions()
 
   constructor(cluster: Cluster, driver: Driver) {
     this.#cluster = cluster
     this.#driver = driver
+    this.#rules = new ApiRules(cluster)
     this.chaos = new Chaos({
       runtime: cluster.runtime,
       get machines() {
@@ -90,6 +93,8 @@ export class ThreadsHost implements FaultHost {
         return killContainers(this.#cluster.runtime, act)
       case 'corrupt':
         return corrupt(this.#cluster.runtime, act.member)
+      case 'letGo':
+        return this.#rules.letGo(act.rule)
       case 'pause':
         await this.#survey.wake(act.target)
         return chaos.pause(act.target, undefined, id)
@@ -121,6 +126,8 @@ export class ThreadsHost implements FaultHost {
     const told = <Field extends keyof Conditions>(field: Field, tell: (value: Conditions[Field]) => unknown): unknown =>
       JSON.stringify(before[field]) === JSON.stringify(conditions[field]) ? undefined : tell(conditions[field])
     await Promise.all([
+      told('api', rules => this.#rules.enforce(rules)),
+
       told('links', links => setLinks(this.#cluster, links)),
       told('clocks', clocks => runtime.setClocks(clocks)),
 
@@ -132,7 +139,7 @@ export class ThreadsHost implements FaultHost {
   }
 
   hits(): Hits {
-    return {}
+    return this.#rules.hits
   }
 
   stop(): void {

@@ -18,6 +18,7 @@ import {
   type Topology,
   type Wanted
 } from '../index.js'
+import { ApiRules } from './api-rules.js'
 import type { PlannedMachine, SimulatedCast } from './cast.js'
 import { Nodes } from './nodes.js'
 import { Parts } from './parts.js'
@@ -46,12 +47,14 @@ export class SimulatedHost implements FaultHost {
   readonly #machines: readonly PlannedMachine[]
   readonly #parts: Parts
   readonly #nodes: Nodes
+  readonly #rules: ApiRules
 
   constructor(options: SimulatedHostOptions) {
     const { world, client, review } = options
     this.#options = options
     this.#machines = options.cast.machines.filter(({ name }) => name !== rootMachine)
     this.#parts = new Parts(world, client, () => this.parts())
+    this.#rules = new ApiRules(world, client, this.#machines)
     this.#nodes = new Nodes({ world, client, machines: this.#machines, parts: this.#parts, ended: review })
   }
 
@@ -113,6 +116,8 @@ export class SimulatedHost implements FaultHost {
       case 'resume':
         this.#nodes.resume(act.target)
         return this.#parts.resume(act.target, this.#nodes.isGone)
+      case 'letGo':
+        return this.#rules.letGo(act.rule)
       case 'shutdown':
         return this.#nodes.shutDown(act, id)
       case 'terminate':
@@ -136,14 +141,15 @@ export class SimulatedHost implements FaultHost {
     this.#parts.release(id)
   }
 
-  impose(conditions: Conditions): void {
+  impose(conditions: Conditions): Answer<void> {
     const { world } = this.#options
     setLinks(world, conditions.links)
     this.#nodes.exhaust(conditions.exhausted)
+    return this.#rules.enforce(conditions.api)
   }
 
   hits(): Answer<Hits> {
-    return {}
+    return this.#rules.hits
   }
 
   #onceStarted(address: string, hit: () => string): Answer<string> {

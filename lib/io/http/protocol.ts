@@ -24,6 +24,8 @@ export interface HttpProtocol extends HttpStreamsProtocol, ListeningProtocol<Htt
   write(fanout: { readonly ids: readonly number[]; readonly bytes: Uint8Array }): void
   end(streams: { readonly ids: readonly number[] }): void
   abort(streams: { readonly ids: readonly number[] }): void
+  /** Resets the TCP connection on which that request came, with all other requests on it. */
+  resetConnection(request: { readonly id: number }): void
 }
 
 /** With `clientCaPem`, client certificates are asked for, and accepted if one of these signed them. */

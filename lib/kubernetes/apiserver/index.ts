@@ -8,6 +8,7 @@ export { type ListedToken, parseTokenFile } from './authentication/token-file.js
 export { authorizationOf } from './authorization/configuration.js'
 export type { NameServer } from './bootstrap/bootstrap.js'
 export { awaitFamilyFault } from './bootstrap/primary-ip-family.js'
+export type { ApiFaults, ApiRule, RuleCounterProtocol } from './context/api-rule.js'
 export type { ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
 export type { ApiserverSettings, ServerOptions } from './options.js'
 export type { ConfiguredServer } from './remote/configured.js'

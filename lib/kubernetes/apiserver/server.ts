@@ -3,7 +3,7 @@
 // Every request is one flow through the chain of filters (filters/chain.ts). The flow ends if its client is gone.
 
 import { type HttpRequest, httpPort } from '../../io/http/index.js'
-import type { Flow, Refusal, Running, Turn } from '../../runtime/actor/index.js'
+import { doubt, type Flow, type Refusal, type Running, type Turn } from '../../runtime/actor/index.js'
 import type { ApiRequest, ApiResponse } from '../client/index.js'
 import { customResourceDefinitionKind, type Kind } from '../kinds/index.js'
 import { errors } from '../object/index.js'
@@ -14,9 +14,12 @@ import { bootstrap, type Surroundings } from './bootstrap/bootstrap.js'
 import { DefaultObjects } from './bootstrap/default-objects.js'
 import { keepOwnService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
+import type { ApiFaults, ApiRule } from './context/api-rule.js'
 import type { ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
 import type { Send } from './context/loopback.js'
 import { CrdReconciler } from './crd/crd-reconciler.js'
+import { requestFaults } from './faults/request-faults.js'
+import { watchFaults } from './faults/watch-faults.js'
 import { Chain } from './filters/chain.js'
 import { Exchange } from './filters/filter.js'
 import type { Loaded } from './filters/readiness.js'
@@ -24,7 +27,7 @@ import { FlowControlReconciler } from './flowcontrol/reconciler.js'
 import type { ServerOptions } from './options.js'
 import { statusRefusal } from './request/heads.js'
 import { incomingOfHttp, incomingOfMessage } from './request/incoming.js'
-import { type Answer, errorReply, respond } from './request/replies.js'
+import { errorReply, respond } from './request/replies.js'
 import { StreamedAnswer } from './request/streamed-answer.js'
 import type { Resource } from './resources/catalogue.js'
 import { followSettings } from './settings-reload.js'
@@ -32,6 +35,7 @@ import { expireEvents } from './storage/expiry.js'
 import { Feed } from './storage/watch-cache/feed.js'
 import { Broadcast, type Outlet } from './verbs/broadcast.js'
 import { ConvertedWatches } from './verbs/converted-watches.js'
+import { OpenWatches } from './verbs/open-watch.js'
 import { patchTypes } from './verbs/patch.js'
 
 /** As upstream's --request-timeout. */
@@ -53,6 +57,8 @@ export class ApiServer {
   readonly #defaults: DefaultObjects
   readonly #loaded: Loaded = { hasBegun: false, hasRoles: false, protobuf: undefined }
   readonly #chain: Chain
+  readonly #watches = new OpenWatches()
+  #rules: readonly ApiRule[] = []
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
@@ -93,7 +99,7 @@ export class ApiServer {
         cache.tellFollowers(cache.cachers)
       }
     })
-    this.#chain = new Chain({ ...this.parts, feed: this.feed, broadcast: this.broadcast, loaded: this.#loaded })
+    this.#chain = new Chain({ ...this.parts, feed: this.feed, broadcast: this.broadcast, watches: this.#watches, loaded: this.#loaded })
   }
 
   start(): void {
@@ -128,7 +134,8 @@ export class ApiServer {
   *#ownRequest(method: ApiRequest['method'], path: string, object: object | undefined, patchType: string): Flow<number> {
     const contentType = method === 'PATCH' ? patchType : 'application/json'
     const body = object === undefined ? new Uint8Array(0) : new TextEncoder().encode(JSON.stringify(object))
-    return (yield* this.request(this.#ctx.self, { method, path, contentType, body }, requestTimeoutMs, 'loopback')).status
+    const response = yield* this.request(this.#ctx.self, { method, path, contentType, body }, requestTimeoutMs, 'loopback')
+    return (response as ApiResponse).status
   }
 
   // HTTP --------------------------------------------------------------------------------------------
@@ -164,16 +171,31 @@ export class ApiServer {
 
   // Messages ----------------------------------------------------------------------------------------
 
-  *request(from: string, request: ApiRequest, leftMs: number, by: 'message' | 'loopback' = 'message'): Flow<ApiResponse> {
+  *request(from: string, request: ApiRequest, leftMs: number, by: 'message' | 'loopback' = 'message'): Flow<ApiResponse | Refusal> {
     const incoming = incomingOfMessage(from, request, Math.min(requestTimeoutMs, leftMs))
-    const { reply } = (yield* this.#chain.serve(new Exchange({ by, from }, incoming))) as Answer
-    return { status: reply.status, body: reply.body }
+    const answer = yield* this.#chain.serve(new Exchange({ by, from }, incoming))
+    return answer === undefined ? doubt('down', 'connection reset by peer') : { status: answer.reply.status, body: answer.reply.body }
   }
 
   *watch(turn: WatchTurn, from: string, request: ApiRequest): Flow<void | Refusal> {
     const incoming = incomingOfMessage(from, request, requestTimeoutMs)
     const refusal = yield* this.#chain.serve(new Exchange({ by: 'watch', from, open: () => turn.stream() }, incoming))
     return refusal && statusRefusal(refusal.reply)
+  }
+
+  // Faults ------------------------------------------------------------------------------------------
+
+  /** A watch that is open meets each rule once, when that is new. */
+  setFaults(faults: ApiFaults | undefined): void {
+    const ctx = this.#ctx
+    const added = faults?.rules.filter(({ id }) => !this.#rules.some(known => known.id === id)) ?? []
+    this.#rules = faults?.rules ?? []
+    this.#chain.faults = faults && requestFaults({ ...this.parts, loaded: this.#loaded }, faults)
+    this.#watches.filter = faults && (watch => watchFaults(ctx, faults, faults.rules, watch))
+    for (const watch of added.length === 0 ? [] : [...this.#watches.all]) {
+      const befalling = watch.isOver ? undefined : watchFaults(ctx, faults as ApiFaults, added, watch)
+      if (befalling !== undefined) ctx.run(befalling)
+    }
   }
 
   // Time --------------------------------------------------------------------------------------------

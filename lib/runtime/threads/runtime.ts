@@ -5,7 +5,7 @@ import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
-import type { Answer, AskName, Body, ClockCondition, ClockSettings, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
+import type { Answer, AnyActor, AskName, Body, ClockCondition, ClockSettings, Envelope, Facts, Flow, Outcome, Ref } from '../actor/index.js'
 import { ask, clockSettingsOf, ownerOf } from '../actor/index.js'
 import { ClusterClock, clockBytes, machineMs } from './clocks/clock.js'
 import { Timekeeper } from './clocks/timekeeper.js'
@@ -47,6 +47,7 @@ export class Runtime implements Directory {
   readonly #epitaphs = new Map<number, Epitaph>()
   readonly facts = new FactsBoard()
   readonly #journals = new Map<string, { directory: string; synced: SharedArrayBuffer }>()
+  readonly #given = new Map<string, AnyActor>() // Actors of the main thread that no roster has, by name.
   readonly #log: LogFile
   readonly #watchdog: Watchdog
   faults: NetworkFaults = noFaults // To read; `setFaults` tells them to every thread.
@@ -89,7 +90,7 @@ export class Runtime implements Directory {
       directory: this,
       clock: this.clock,
       control,
-      load: actor => roster.load(actor),
+      load: async actor => this.#given.get(actor) ?? roster.load(actor),
       ports: async () => this.#ports.portsOf(roster),
       log: this.#log,
       heapBudgetBytes: Number.POSITIVE_INFINITY,
@@ -105,6 +106,12 @@ export class Runtime implements Directory {
   async startActor(address: string, actor: string, args: unknown, thread: string = mainThread): Promise<void> {
     const over = await this.#begin({ address, actor, args, thread, parent: '' })
     if (over !== undefined) throw new Error(`${address} did not start: ${over}`)
+  }
+
+  /** Starts a root actor that no roster has. It runs in the main thread, so its maker may read what it keeps. */
+  startInMain(address: string, actor: AnyActor): Promise<void> {
+    this.#given.set(actor.name, actor)
+    return this.startActor(address, actor.name, undefined)
   }
 
   /** Asks an actor, wherever it runs. */

@@ -5,7 +5,7 @@ import { nextName, podsPath, writes } from './works.js'
 
 export interface Aim {
   /** The fields of the fault that say whom. */
-  readonly whom: { readonly targets: readonly string[]; readonly pick?: number }
+  readonly whom: { readonly targets: readonly string[]; readonly pick?: number; readonly user?: string }
   /** Machines, components or pods. With `pick` that many of them are hit, and the others spared. */
   readonly victims: readonly string[]
   readonly spared?: readonly string[]
@@ -91,5 +91,9 @@ export const pods: Aims = {
 
 /** For a fault without targets. Its row is asked about `hit` and `spared`, and says itself what they are. */
 export const nobody: Aims = {
-  'no target': () => ({ whom: { targets: [] }, victims: ['hit'], spared: ['spared'] })
+  'no target': ({ simulated }) => ({
+    whom: { targets: [], user: simulated ? 'system:root' : 'kubernetes-admin' },
+    victims: ['hit'],
+    spared: ['spared']
+  })
 }

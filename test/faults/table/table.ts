@@ -4,6 +4,7 @@
 
 import type { Test } from 'tap'
 import { type Row, runRow, tidyUp } from './row.js'
+import { apiRows } from './rows/api.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
 import { partRows } from './rows/parts.js'
@@ -11,6 +12,7 @@ import type { Subject } from './subject.js'
 
 export const rows: readonly Row[] = [
   ...partRows, // Kill and pause.
+  ...apiRows,
   ...linkRows,
   ...nodeRows
 ]

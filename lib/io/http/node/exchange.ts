@@ -13,6 +13,8 @@ import type { IdleGc } from './idle-gc.js'
 import { type Bytes, Parts, pieceBytesMax } from './parts.js'
 
 export interface ExchangeEvents {
+  /** Resets the connection. False: there is none any more. */
+  reset?(): boolean
   complete(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined): void
   closed(exchange: Exchange): void
 }
@@ -78,6 +80,10 @@ export abstract class Exchange implements Guest {
   abstract abort(): void
   abstract get bufferedBytes(): number
   abstract onDrained(drained: () => void): void
+
+  resetConnection(): void {
+    if (this.#events.reset?.() !== true) this.abort()
+  }
 
   /** Once, when its client is gone or its answer is over. */
   onGone(left: () => void): void {

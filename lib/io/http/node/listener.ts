@@ -169,8 +169,10 @@ export class HttpListener {
     if (!exchange.complete && !exchange.closed) this.#incomplete.add(exchange)
   }
 
-  #eventsOf(peer: () => Peer): ExchangeEvents {
+  #eventsOf(socket: Socket, peer: () => Peer): ExchangeEvents {
     return {
+      // Only the socket below TLS can send a reset.
+      reset: () => [...this.#sockets].find(below => clientAt(below) === clientAt(socket))?.resetAndDestroy() !== undefined,
       complete: (exchange, body, fault) => {
         this.#incomplete.delete(exchange)
         this.#events.request(exchange, requestOf(exchange, body, fault, peer()))
@@ -196,7 +198,7 @@ export class HttpListener {
       localAddress: this.#events.nameOf(socket.localAddress ?? ''),
       localPort: socket.localPort ?? 0,
       exchanges: 0,
-      events: this.#eventsOf(() => peer)
+      events: this.#eventsOf(socket, () => peer)
     }
     this.#peers.set(socket, peer)
     return peer

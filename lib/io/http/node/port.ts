@@ -80,9 +80,7 @@ export const http =
           const isAwaited = exchange !== undefined && !exchange.closed && ctx.leftMs !== Number.POSITIVE_INFINITY
           return isAwaited ? over(exchange, ctx.defer(), post) : undefined
         },
-        begin(_ctx, state, head) {
-          begin(state.exchanges.get(head.id), head)
-        },
+        begin: (_ctx, state, head) => begin(state.exchanges.get(head.id), head),
         write(ctx, state, { ids, bytes }) {
           if (ctx.leftMs !== Number.POSITIVE_INFINITY) return writeAsked(state, ids, bytes, ctx.defer(), post)
           for (const stalled of writeTold(state, ids, bytes)) ctx.tell(state.owner, 'httpStalled', stalled)
@@ -98,6 +96,7 @@ export const http =
         abort(_ctx, state, { ids }) {
           for (const id of ids) take(state, id)?.abort()
         },
+        resetConnection: (_ctx, state, { id }) => take(state, id)?.resetConnection(),
         began(ctx, state, { exchange, request }) {
           if (exchange.closed) return
           state.exchanges.set(exchange.id, exchange)

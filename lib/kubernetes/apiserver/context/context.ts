@@ -3,6 +3,7 @@
 import type { HttpOwner } from '../../../io/http/index.js'
 import type { Context, JoinProtocol } from '../../../runtime/actor/index.js'
 import type { ApiProtocol } from '../../client/index.js'
+import type { ApiFaults } from './api-rule.js'
 
 /** What an apiserver accepts: the API by message, the http port's events, and its own flows' waiting. */
 export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
@@ -16,6 +17,8 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   seat(request: { readonly id: number }): void
   /** Answered when that ticket is the first of its line. */
   turn(ticket: Ticket): void
+  /** From now on these rules, and no others, are in force. */
+  setFaults(now: { readonly faults?: ApiFaults | undefined }): Record<string, never>
   /** Values of the store as they are for clients; null: it cannot be decrypted. Only the root machine may ask, which judges what happened. */
   reveal(values: readonly { readonly key: string; readonly value: Uint8Array }[]): readonly (Uint8Array | null)[]
 }

@@ -7,7 +7,7 @@ import { audit } from './audit.js'
 import { authentication } from './authentication.js'
 import { authorization } from './authorization.js'
 import { dispatch } from './dispatch.js'
-import type { Exchange, Filter, Origin } from './filter.js'
+import type { Around, Exchange, Filter, Origin } from './filter.js'
 import { flowControl } from './flow-control.js'
 import { impersonation } from './impersonation.js'
 import { metrics } from './metrics.js'
@@ -38,6 +38,8 @@ type ChainParts = (typeof filters)[number][0] | typeof dispatch extends (parts: 
 type Hooks = { readonly [Name in keyof Filter]-?: readonly NonNullable<Filter[Name]>[] }
 
 export class Chain {
+  /** The last filter, which is there only while rules are in force (../faults). It spares the server's own requests. */
+  faults: Around | undefined
   readonly #parts: ChainParts
   readonly #hooks = new Map<Origin['by'], Hooks>()
   readonly #serve = (exchange: Exchange) => this.serve(exchange)
@@ -52,7 +54,7 @@ export class Chain {
     }
   }
 
-  /** The answer or the refusal, which a client over HTTP has been sent. Undefined: it was a stream or a relay. */
+  /** The answer or the refusal, which a client over HTTP has been sent. Undefined: it was a stream or a relay, or its answer was lost. */
   *serve(exchange: Exchange): Flow<Answer | undefined> {
     const { origin } = exchange
     const { before, after, end } = this.#hooks.get(origin.by) as Hooks
@@ -61,7 +63,9 @@ export class Chain {
         const waiting = before[index]?.(exchange)
         if (waiting !== undefined) yield* waiting
       }
-      exchange.answer = yield* dispatch(this.#parts, exchange, this.#serve)
+      exchange.answer = yield* this.faults === undefined
+        ? dispatch(this.#parts, exchange, this.#serve)
+        : this.#around(this.faults, exchange)
       for (let index = 0; index < after.length; index++) {
         const waiting = after[index]?.(exchange)
         if (waiting !== undefined) yield* waiting
@@ -75,6 +79,11 @@ export class Chain {
     } finally {
       for (const hook of end) hook(exchange)
     }
+  }
+
+  #around(faults: Around, exchange: Exchange): Flow<Answer | undefined> {
+    const serve = () => dispatch(this.#parts, exchange, this.#serve)
+    return exchange.origin.by === 'loopback' ? serve() : faults(exchange, serve)
   }
 
   #refuse({ origin, incoming, marks }: Exchange, error: unknown): Answer {

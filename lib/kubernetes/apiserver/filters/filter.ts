@@ -24,6 +24,9 @@ export interface Filter {
   end?(exchange: Exchange): void
 }
 
+/** A filter that stands around the verb, which `serve` calls. Its answer is undefined if the client was sent a stream, or is to get none. */
+export type Around = (exchange: Exchange, serve: () => Flow<Answer | undefined>) => Flow<Answer | undefined>
+
 /** How a request came. `loopback`: the server asks itself. */
 export type Origin =
   | { readonly by: 'http'; readonly request: HttpRequest; readonly stream: StreamedAnswer }

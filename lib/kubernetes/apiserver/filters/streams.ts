@@ -1,23 +1,23 @@
 // Streams: serves what goes on for a while: a watch or a log, over HTTP or by message, and what is relayed to another server.
 
 import type { HttpRequest } from '../../../io/http/index.js'
-import { credit, type Flow, type Sink } from '../../../runtime/actor/index.js'
+import { credit, doubt, type Flow, type Sink } from '../../../runtime/actor/index.js'
 import { type Aggregating, relayRemote } from '../aggregation/forwarding.js'
+import type { ServerContext } from '../context/context.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { jsonType, protobufType } from '../request/negotiation.js'
 import { respond } from '../request/replies.js'
 import { type RoutedCall, type SubresourceRegistry, wayOf } from '../subresources/handlers.js'
 import { relay } from '../subresources/kubelets.js'
 import type { LogChannel } from '../subresources/logs.js'
-import type { Broadcast } from '../verbs/broadcast.js'
-import { type Channel, watch } from '../verbs/watching.js'
+import type { Channel } from '../verbs/open-watch.js'
+import { type Watching, watch } from '../verbs/watching.js'
 import type { Exchange, Origin } from './filter.js'
 import { type Measuring, measuredStay } from './metrics.js'
 
-export interface Streaming extends Measuring {
+export interface Streaming extends Measuring, Watching {
   readonly registry: SubresourceRegistry
   readonly aggregation: Aggregating
-  readonly broadcast: Broadcast
   readonly flowControl: FlowControl
 }
 
@@ -29,10 +29,9 @@ export function* stream(parts: Streaming, exchange: Exchange): Flow<undefined> {
   const call = exchange.call as RoutedCall
   const joined = (): void => parts.flowControl.leave(exchange.seat)
   const channel =
-    origin.by === 'http' ? httpChannel(parts.ctx.self, exchange, origin, joined) : messageChannel(exchange, origin as ByWatch, joined)
+    origin.by === 'http' ? httpChannel(parts.ctx, exchange, origin, joined) : messageChannel(exchange, origin as ByWatch, joined)
   const { handler } = call
-  const stay =
-    handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(registry, parts.broadcast, call, channel)
+  const stay = handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(parts, call, channel)
   yield* measuredStay(parts, incoming, call, stay)
   if (origin.by === 'http') origin.stream.end()
 }
@@ -54,7 +53,7 @@ type ByHttp = Extract<Origin, { by: 'http' }>
 type ByWatch = Extract<Origin, { by: 'watch' }>
 
 function httpChannel(
-  self: string,
+  ctx: ServerContext,
   { incoming, call, response, marks }: Exchange,
   origin: ByHttp,
   joined: () => void
@@ -66,7 +65,12 @@ function httpChannel(
     incoming.audited?.begins(status)
     stream.begin({ status, contentType }, call?.warnings ?? [], marks)
   }
-  return { asked: { from: `${self}:http`, text }, listener: { id: request.id }, begin, joined, tell: stream.tell, send: stream.send }
+  const listener = { id: request.id }
+  const close: Channel['close'] = how => {
+    stream[how]()
+    ctx.tell(ctx.self, 'httpClosed', listener) // This ends its flow.
+  }
+  return { asked: { from: `${ctx.self}:http`, text }, listener, begin, joined, tell: stream.tell, send: stream.send, close }
 }
 
 /** The stream is opened when it is first used: until then the request can be refused. */
@@ -83,5 +87,6 @@ function messageChannel({ incoming }: Exchange, { from, open }: ByWatch, joined:
     return true
   }
   const asked = { from, text: `GET ${incoming.url}`, isTied: incoming.heads === 'tied' }
-  return { asked, listener, begin: () => void listener.sink, joined, tell: bytes => listener.sink.push(bytes), send }
+  const close: Channel['close'] = how => listener.sink.end(how === 'abort' ? doubt('down', 'the stream was reset') : undefined)
+  return { asked, listener, begin: () => void listener.sink, joined, tell: bytes => listener.sink.push(bytes), send, close }
 }

@@ -40,6 +40,10 @@ export class StreamedAnswer {
   abort(): void {
     this.#ctx.tell(this.#ctx.port(httpPort), 'abort', { ids: this.#ids })
   }
+
+  reset(): void {
+    this.#ctx.tell(this.#ctx.port(httpPort), 'resetConnection', { id: this.#ids[0] })
+  }
 }
 
 function* sent(ctx: ServerContext, ids: readonly number[], bytes: Uint8Array): Flow<boolean> {

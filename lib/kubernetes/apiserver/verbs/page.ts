@@ -56,7 +56,7 @@ export function* readPage(registry: Registry, call: Call, shown: Presentation, o
   if (exact) return yield* pageAt(reading, parseRevision(version), prefix, false)
   yield* awaitRevision(registry, version, call.deadlineMs)
   yield* prepareAll(reading)
-  return fromCache(reading, prefix, registry.cache.revision)
+  return fromCache(reading, prefix, call.cacher.frozenAt ?? registry.cache.revision)
 }
 
 /** Throws if an object under that prefix cannot be decrypted: a list without it would say that it is gone. */

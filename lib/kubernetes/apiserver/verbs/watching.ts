@@ -6,16 +6,16 @@
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { concatBytes } from '../../../runtime/std/index.js'
 import { errors, StatusError } from '../../object/index.js'
-import type { AskedWatch } from '../context/context.js'
 import type { Call } from '../request/call.js'
 import { isAtHand, prepare, prepareCacher } from '../request/conversion.js'
 import { Presentation } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'
 import type { Entry } from '../storage/watch-cache/entry.js'
 import { freshTimeoutMs } from '../storage/watch-cache/feed.js'
-import { Audience, type Broadcast, type Listener } from './broadcast.js'
+import { Audience, type Broadcast } from './broadcast.js'
 import { statesOf } from './converted-watches.js'
 import { listOptionsOf } from './list-options.js'
+import { type Channel, OpenWatch, type OpenWatches } from './open-watch.js'
 import { checkReadable } from './page.js'
 import type { Registry } from './registry.js'
 import { awaitRevision, parseRevision } from './revision.js'
@@ -26,21 +26,15 @@ const watchTimeoutMs = 1_800_000
 const timeoutSecondsMax = 2 ** 31
 /** A watch that was ended from here holds what it watched no longer than this. */
 const lookEveryMs = 300_000
+/** A watch whose end was diverted looks this often whether that has reached its client. */
+const divertedLookMs = 1_000
 /** Sent at once before waiting for the client to take it. */
 const pieceBytesMax = 256 << 10
 
-/** Where the bytes of a watch go. */
-export interface Channel {
-  readonly listener: Listener
-  readonly asked: AskedWatch
-  /** From here on, errors are events. */
-  begin(): void
-  /** The client has all there was: from here on it waits for what comes. */
-  joined(): void
-  /** False: not taken, there is no room. */
-  tell(bytes: Uint8Array): boolean
-  /** Waits until it was taken. False: the client is gone. */
-  send(bytes: Uint8Array): Flow<boolean>
+export interface Watching {
+  readonly registry: Registry
+  readonly broadcast: Broadcast
+  readonly watches: OpenWatches
 }
 
 interface WatchOptions {
@@ -55,38 +49,53 @@ interface WatchOptions {
 }
 
 /** Throws a StatusError only before `begin`. */
-export function* watch(registry: Registry, broadcast: Broadcast, call: Call, channel: Channel): Flow<void> {
+export function* watch({ registry, broadcast, watches }: Watching, call: Call, channel: Channel): Flow<void> {
   const { ctx } = registry
   const options = optionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
   const presentation = new Presentation(call.resource, call.accepted, call.protobuf)
   const endsMs = ctx.nowMs + options.timeoutMs
   // Who goes on from a revision only waits for a cache that is filled. What is wrong with the state asked for is told in the stream.
-  const needsState = options.initial || options.version === ''
-  if (!needsState) yield* awaitRevision(registry, '0', call.deadlineMs)
+  if (!needsState(options)) yield* awaitRevision(registry, '0', call.deadlineMs)
   checkReadable(registry, selection.prefix)
   channel.begin()
-  let audience: Audience | undefined
+  const open = new OpenWatch(broadcast, call, presentation, channel)
+  watches.all.add(open)
   try {
-    if (needsState) yield* awaitRevision(registry, options.version, call.deadlineMs)
+    const filtered = watches.filter?.(open)
+    if (filtered !== undefined) yield* filtered
+    if (!open.isOver) yield* follow(registry, open, selection, options, endsMs)
+    while (open.isDiverted) yield* sleep('real', divertedLookMs)
+  } finally {
+    open.isOver = true
+    watches.all.delete(open)
+  }
+}
+
+const needsState = ({ initial, version }: WatchOptions): boolean => initial || version === ''
+
+function* follow(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions, endsMs: number): Flow<void> {
+  const { ctx } = registry
+  const { call, presentation } = open
+  try {
+    if (needsState(options)) yield* awaitRevision(registry, options.version, call.deadlineMs)
     // Told to send no state, a watch without a revision starts at the most recent.
     const since = options.version === '' || options.version === '0' ? registry.cache.revision : parseRevision(options.version)
-    const position = options.initial ? yield* sendState(registry, call, selection, presentation, options, channel) : since
+    const position = options.initial ? yield* sendState(registry, open, selection, options) : since
     if (position === undefined || !(yield* awaitPosition(registry, position, endsMs))) return
-    audience = yield* join(registry, broadcast, call, selection, presentation, options, channel, position)
+    const audience = yield* join(registry, open, selection, options, position)
     if (audience === undefined) return
-    broadcast.watches.set(channel.listener, channel.asked)
-    channel.joined()
+    open.client.joined()
     for (let leftMs = endsMs - ctx.nowMs; leftMs > 0; leftMs = endsMs - ctx.nowMs) {
       yield* sleep('real', Math.min(leftMs, lookEveryMs))
-      if (audience.isOver) return
+      if (audience.isOver || open.isOver) return
     }
-    if (options.bookmarks) channel.tell(bookmark(presentation, registry.cache.revision))
+    if (options.bookmarks) open.tell(bookmark(presentation, registry.cache.revision))
   } catch (error) {
     const status = error instanceof StatusError ? error : errors.internalError(String(error))
-    channel.tell(presentation.eventOf('ERROR', status.status))
+    open.tell(presentation.eventOf('ERROR', status.status))
   } finally {
-    if (audience !== undefined) broadcast.leave(audience, channel.listener)
+    open.leave()
   }
 }
 
@@ -101,14 +110,8 @@ function* awaitPosition(registry: Registry, revision: number, endsMs: number): F
 }
 
 /** Sends what there is. The revision it is as of; undefined: the client is gone. */
-function* sendState(
-  registry: Registry,
-  call: Call,
-  selection: Selection,
-  presentation: Presentation,
-  options: WatchOptions,
-  channel: Channel
-): Flow<number | undefined> {
+function* sendState(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions): Flow<number | undefined> {
+  const { call, presentation } = open
   yield* prepareCacher(registry, call.resource, call.cacher, selection.prefix)
   yield* readSelectables(call.cacher, selection, presentation)
   const { revision } = registry.cache
@@ -124,25 +127,17 @@ function* sendState(
     piece.push(event)
     cost += presentation.isRaw ? event.length : Math.max(event.length, entry.keptBytes)
     if (cost < pieceBytesMax) continue
-    if (!(yield* channel.send(concatBytes(piece)))) return undefined
+    if (!(yield* open.send(concatBytes(piece)))) return undefined
     piece = []
     cost = 0
   }
   if (options.marksEnd) piece.push(bookmark(presentation, revision, true))
-  return piece.length === 0 || (yield* channel.send(concatBytes(piece))) ? revision : undefined
+  return piece.length === 0 || (yield* open.send(concatBytes(piece))) ? revision : undefined
 }
 
 /** Sends the history since that position and joins in the same turn. Undefined: the client is gone, or the kind is. */
-function* join(
-  registry: Registry,
-  broadcast: Broadcast,
-  call: Call,
-  selection: Selection,
-  presentation: Presentation,
-  options: WatchOptions,
-  channel: Channel,
-  from: number
-): Flow<Audience | undefined> {
+function* join(registry: Registry, open: OpenWatch, selection: Selection, options: WatchOptions, from: number): Flow<Audience | undefined> {
+  const { call, presentation } = open
   const { cache } = registry
   const alone = new Audience('', call.cacher, selection, presentation)
   for (let position = from; ; ) {
@@ -156,10 +151,8 @@ function* join(
     const seen = alone.written(events, registry.ctx.clusterMs)
     if (seen !== undefined) registry.metrics.watchEvents(call.resource, seen.count)
     position = cache.revision
-    if (seen === undefined || (seen.bytes.length <= pieceBytesMax && channel.tell(seen.bytes))) {
-      return broadcast.join(call.cacher, selection, presentation, channel.listener, options.bookmarks)
-    }
-    if (!(yield* channel.send(seen.bytes))) return undefined
+    if (seen === undefined || (seen.bytes.length <= pieceBytesMax && open.tell(seen.bytes))) return open.join(selection, options.bookmarks)
+    if (!(yield* open.send(seen.bytes))) return undefined
   }
 }
 

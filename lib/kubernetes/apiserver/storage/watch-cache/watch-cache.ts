@@ -38,14 +38,16 @@ export class Cacher {
   since = 0
   /** What its objects take in memory. */
   bytes = 0
+  /** Set in a copy that shows an older state: the revision of that state. */
+  frozenAt: number | undefined
   #entries: Tree = emptyTree()
   #history: CacheEvent[] = []
   #first = 0
   #historyBytes = 0
 
-  constructor(kind: Kind) {
+  constructor(kind: Kind, format = new EntryFormat(kind)) {
     this.prefix = prefixOf(kind)
-    this.format = new EntryFormat(kind)
+    this.format = format
   }
 
   get(key: string): Entry | undefined {
@@ -84,6 +86,18 @@ export class Cacher {
       else high = middle
     }
     return history.slice(low)
+  }
+
+  /** A copy with the objects as they were at a revision that the history still has. */
+  asOf(revision: number): Cacher {
+    const older = new Cacher(this.format.kind, this.format)
+    older.frozenAt = revision
+    older.#entries = this.#entries.clone()
+    for (const { entry, prev } of (this.eventsSince(revision) ?? []).toReversed()) {
+      if (prev === undefined) older.#entries.delete(entry.key)
+      else older.#entries.set(entry.key, prev)
+    }
+    return older
   }
 
   load(kvs: Iterable<StoredObject>): void {

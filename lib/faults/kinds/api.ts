@@ -1,0 +1,176 @@
+// api: a rule for the requests or watches of one client: who, what, when, and one effect (docs/api-faults.md).
+
+import type { ApiRule } from '../../kubernetes/apiserver/index.js'
+import { type KindNames, names } from '../../kubernetes/names/index.js'
+import { type FaultBase, FaultError } from '../fault.js'
+import type { FaultKind } from '../kind.js'
+import { camelCase, exactDuration, type FaultOption, percent } from '../options.js'
+import { namesOf, untilOf } from '../words.js'
+
+export interface ApiOptions {
+  readonly user?: string
+  readonly group?: string
+  /** Several with commas between. */
+  readonly verb?: string
+  readonly resource?: string
+  readonly namespace?: string
+  readonly name?: string
+  readonly nth?: number
+  readonly times?: number
+  readonly share?: number
+  readonly seed?: number
+  readonly fail?: number
+  readonly retryAfterMs?: number
+  readonly loseAnswer?: boolean
+  readonly reset?: boolean
+  readonly delayMs?: number
+  readonly hold?: 'before' | 'after'
+  readonly watch?: 'hold' | 'end' | 'reset' | 'silence' | 'expire'
+  readonly stale?: number
+}
+type ApiFault = FaultBase & ApiOptions
+
+const countMax = 1_000_000_000
+const delayMsMax = 600_000
+const codes = [403, 409, 429, 500, 503, 504]
+const writes = ['create', 'update', 'patch', 'delete', 'deletecollection']
+const verbs = ['get', 'list', 'watch', ...writes]
+/** These send the API no requests. */
+const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container']
+
+const text = (flag: string, help: string): FaultOption => ({ type: 'text', flag, help })
+
+export const api: FaultKind<'api', ApiOptions> = {
+  name: 'api',
+  summary: 'fail, lose, delay or hold the requests or watches of one client',
+  takes: 'part or nothing',
+  counts: true,
+  options: {
+    user: text('user', 'only what this user asks'),
+    group: text('group', 'only what users of this group ask'),
+    verb: text('verb', 'only this verb, or several: update,patch'),
+    resource: text('resource', 'only this resource: pods, deployments.apps, pods/status'),
+    namespace: text('namespace', 'only requests in this namespace'),
+    name: text('name', 'only requests for the object of this name'),
+    nth: { type: 'integer', flag: 'nth', help: 'only the nth that matches; with --times, from that one on', min: 1, max: countMax },
+    times: { type: 'integer', flag: 'times', help: 'fire only so often', min: 1, max: countMax },
+    share: { type: 'share', flag: 'share', help: 'fire on this share, drawn by --seed' },
+    seed: { type: 'integer', flag: 'seed', help: 'the same seed draws the same share', min: 0, max: 2 ** 32 - 1 },
+    fail: { type: 'integer', flag: 'fail', help: `store nothing, and answer ${codes.join(', ')}`, min: 400, max: 599 },
+    retryAfterMs: { type: 'duration', flag: 'retry-after', help: 'the Retry-After of a 429 (1s) or a 503', min: 1_000, max: delayMsMax },
+    loseAnswer: { type: 'flag', flag: 'lose-answer', help: 'store it, and answer 504' },
+    reset: { type: 'flag', flag: 'reset', help: 'store it, and reset the connection' },
+    delayMs: { type: 'duration', flag: 'delay', help: 'serve it that much later; with --watch hold, each event', min: 1, max: delayMsMax },
+    hold: { type: 'choice', flag: 'hold', help: 'hold it before or after the commit, until `release`', choices: ['before', 'after'] },
+    watch: { type: 'choice', flag: 'watch', help: 'what befalls watches', choices: ['hold', 'end', 'reset', 'silence', 'expire'] },
+    stale: { type: 'integer', flag: 'stale', help: 'lists with resourceVersion=0 lack the last n changes', min: 1, max: 1024 }
+  },
+  check(fault) {
+    checkEffect(fault)
+    checkVerbs(fault)
+    if (fault.resource !== undefined) checkResource(fault.resource, fault.namespace)
+  },
+  refusal({ hit }, { parts }) {
+    const asks = (name: string): boolean => parts.some(({ address, role }) => address === name && !silentRoles.includes(role))
+    const silent = hit.parts.find(({ kind, name }) => kind !== 'machine' && !asks(name))
+    return silent && `${silent.name} is no client of the API: name a machine, a controller, a scheduler or a kubelet, or use --user`
+  },
+  impose(conditions, { id, fault, hit }) {
+    const { user, group, verb, resource, namespace, name, nth, times, share, seed } = fault
+    const from = hit.parts.length === 0 ? undefined : hit.parts.map(part => part.name)
+    const effect = effectOf(fault)
+    conditions.api.push({ id, from, user, group, verbs: verb?.split(','), resource, namespace, name, nth, times, share, seed, effect })
+  },
+  done(aimed) {
+    const targets = aimed.hit.parts.map(({ name }) => name)
+    return `${aimed.id}: ${subjectOf({ ...aimed.fault, targets })} will ${effectInWords(aimed.fault)}, ${untilOf(aimed)}`
+  },
+  sentence: fault => `You make ${subjectOf(fault)} ${effectInWords(fault)}`
+}
+
+function effectOf({ fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, stale }: ApiFault): ApiRule['effect'] {
+  if (fail !== undefined) return { is: 'fail', code: fail, retryAfterSeconds: retryAfterMs && retryAfterMs / 1_000 }
+  if (loseAnswer === true || reset === true) return { is: 'lose', by: reset === true ? 'reset' : 'timeout' }
+  if (watch !== undefined) return { is: 'watch', how: watch, delayMs }
+  return stale === undefined ? { is: 'wait', at: hold ?? 'before', delayMs } : { is: 'stale', changes: stale }
+}
+
+// What is refused ------------------------------------------------------------------------------------
+
+function checkEffect(fault: ApiFault): void {
+  const { fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, stale, seed, share, pick } = fault
+  const lost = reset === true ? { reset } : { 'lose-answer': loseAnswer }
+  const all = { fail, ...lost, delay: watch === 'hold' ? undefined : delayMs, hold, watch, stale }
+  const [first, second] = Object.entries(all).flatMap(([flag, value]) => (value === undefined ? [] : [flag]))
+  if (first === undefined) throw new FaultError('api needs an effect: --fail, --lose-answer, --reset, --delay, --hold, --watch or --stale')
+  if (second !== undefined)
+    throw new FaultError(`a rule has one effect: make one for --${first} and one for --${second}`, [camelCase(second)])
+  if (fail !== undefined && !codes.includes(fail)) throw new FaultError(`fail: expected one of ${codes.join(', ')}`, ['fail'])
+  if (retryAfterMs !== undefined && fail !== 429 && fail !== 503)
+    throw new FaultError('--retry-after goes with --fail 429 or --fail 503', ['retryAfter'])
+  if ((retryAfterMs ?? 0) % 1_000 !== 0) throw new FaultError('retryAfter: expected whole seconds', ['retryAfter'])
+  if (seed !== undefined && share === undefined && pick === undefined)
+    throw new FaultError('a seed draws only a share: add --share, or leave the seed out', ['seed'])
+}
+
+/** A rule that could never fire on one of its verbs is a mistake. */
+function checkVerbs(fault: ApiFault): void {
+  const effect = effectOf(fault)
+  const isAnswered = effect.is === 'lose' || (effect.is === 'wait' && effect.at === 'after')
+  const possible =
+    { watch: ['watch'], stale: ['list'] }[effect.is as string] ??
+    (fault.fail === 409 ? writes : verbs.filter(verb => !isAnswered || verb !== 'watch'))
+  for (const verb of fault.verb?.split(',') ?? []) {
+    if (!verbs.includes(verb)) throw new FaultError(`verb: expected ${verbs.join(', ')}`, ['verb'])
+    if (!possible.includes(verb)) throw new FaultError(`that effect cannot befall a ${verb}, only: ${possible.join(', ')}`, ['verb'])
+  }
+}
+
+/** A resource that is not built in may be defined later, so only what is nearly a built-in one is refused. */
+function checkResource(given: string, namespace: string | undefined): void {
+  const refuse = (why: string, field = 'resource'): never => {
+    throw new FaultError(why, [field])
+  }
+  const [, plural = '', group] = /^([\w-]+)(?:\.([a-z0-9.-]+))?(?:\/(?:[a-z]+|\*))?$/.exec(given) ?? []
+  if (group === 'kabuki.dev' || (group === undefined && ['faults', 'actors'].includes(plural)))
+    refuse('no rule hits the group kabuki.dev, by which rules are ended')
+  const kinds = (Object.values(names) as KindNames[]).filter(kind => group === undefined || kind.group === group)
+  const known = kinds.find(kind => kind.plural === plural)
+  const word = plural.toLowerCase()
+  const meant = kinds.find(kind => [kind.plural, kind.kind.toLowerCase(), ...kind.shortNames].includes(word))
+  if (known === undefined && meant !== undefined) refuse(`resource: expected the plural, as in RBAC: ${meant.plural}`)
+  if (plural === '' || plural !== word) refuse('resource: expected a plural in small letters: pods, deployments.apps, pods/status')
+  if (known?.namespaced === false && plural !== 'namespaces' && namespace !== undefined) refuse(`${plural} have no namespace`, 'namespace')
+}
+
+// Words ----------------------------------------------------------------------------------------------
+
+/** `the first 2 requests (create configmaps) of ann` */
+function subjectOf(fault: ApiFault): string {
+  const { targets, user, group, verb, resource, namespace, name, nth, times, share, watch, stale } = fault
+  const [one, many] = watch !== undefined ? ['watch', 'watches'] : stale !== undefined ? ['list', 'lists'] : ['request', 'requests']
+  const counted = times === undefined ? many : times === 1 ? `one ${one}` : `${times} ${many}`
+  const which = nth === undefined ? counted : times === undefined ? `${one} ${nth}` : `${counted} from number ${nth} on`
+  const what = [verb, resource, name, namespace && `in ${namespace}`].filter(Boolean).join(' ')
+  const who = [user, group && `the group ${group}`, namesOf(targets)].filter(Boolean).join(' and ') || 'everybody'
+  return `${which}${what && ` (${what})`} of ${who}${share === undefined ? '' : `, by a chance of ${percent(share)},`}`
+}
+
+const watchWords = { hold: 'be held back', end: 'end', reset: 'be reset', silence: 'fall silent', expire: 'expire with 410' }
+
+function effectInWords(fault: ApiFault): string {
+  const effect = effectOf(fault)
+  if (fault.delayMs !== undefined) return `be ${exactDuration(fault.delayMs)} late`
+  switch (effect.is) {
+    case 'fail':
+      return `fail with ${effect.code}`
+    case 'lose':
+      return effect.by === 'reset' ? 'take effect and lose the connection' : 'take effect and time out'
+    case 'wait':
+      return `wait ${effect.at} the commit`
+    case 'stale':
+      return `lack the last ${effect.changes === 1 ? 'change' : `${effect.changes} changes`}`
+    case 'watch':
+      return watchWords[effect.how]
+  }
+}

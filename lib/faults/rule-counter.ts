@@ -1,0 +1,119 @@
+// RuleCounter: decides when the rules of the API fire, for all apiservers of a cluster, and lets go of what they hold.
+//
+// Guarantee: a rule's count is exact, whichever server a request comes to and however often that restarts. Its actor runs on the machine `root`,
+// which no fault befalls, and only requests that match a rule ask it. A host makes one when the first rule comes, and reads its counts directly.
+
+import type { ApiFaults, ApiRule, RuleCounterProtocol, ServerProtocol } from '../kubernetes/apiserver/index.js'
+import { type Actor, ask, type Context, type Flow, machineOf, type Ref, refuse, type Sink } from '../runtime/actor/index.js'
+import { type Random, seededRandom } from '../runtime/std/index.js'
+import type { Hits } from './host.js'
+
+export interface RulesProtocol extends RuleCounterProtocol {
+  /** From now on these rules are in force. It is answered when the apiservers that run have them; the others get them from their supervisors. */
+  enforce(now: { readonly rules: readonly ApiRule[]; readonly apiservers: readonly string[] }): void
+  /** Lets go of what that rule holds now, or what all rules do. The rules stay in force. */
+  release(rule: { readonly id?: string | undefined }): void
+}
+
+export const ruleCounterAddress = 'root/api-rules' as Ref<RulesProtocol>
+
+export const apiserversOf = (
+  machines: readonly { readonly children: readonly { readonly address: string; readonly actor: string }[] }[]
+): string[] => machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address))
+
+interface Counted {
+  readonly rule: ApiRule
+  readonly random: Random
+  readonly holds: Set<Sink<null>>
+  matched: number
+  hits: number
+}
+
+interface Supervisor {
+  setFaults(child: { readonly address: string; readonly faults: ApiFaults | undefined }): void
+}
+
+/** A paused apiserver is waited for no longer. */
+const tellTimeoutMs = 3_000
+
+export class RuleCounter {
+  #counted = new Map<string, Counted>()
+  #apiservers: readonly string[] = []
+
+  readonly actor: Actor<RulesProtocol, void, null> = {
+    name: 'api-rules',
+    guarded: true,
+    mailboxMax: 65_536,
+    init: () => null,
+    on: {
+      enforce: (ctx, _state, { rules, apiservers }) => this.#enforce(ctx, rules, apiservers),
+      draw: (ctx, _state, { ids }) => {
+        const fired = ids.flatMap(id => this.#counted.get(id) ?? []).find(fires)
+        if (fired !== undefined && isSpent(fired)) ctx.run(this.#tell(ctx))
+        return { id: fired?.rule.id ?? null }
+      },
+      hold: (ctx, _state, { id }) => {
+        const holds = this.#counted.get(id)?.holds
+        if (holds === undefined) return refuse('ended', `the rule ${id} has ended`)
+        const sink = ctx.stream()
+        holds.add(sink)
+        return sink
+      },
+      release: (_ctx, _state, { id }) => {
+        for (const counted of this.#counted.values()) if (id === undefined || counted.rule.id === id) letGo(counted)
+      }
+    },
+    sink: (_ctx, _state, sink, event) => {
+      if (event === 'closed') for (const { holds } of this.#counted.values()) holds.delete(sink)
+    }
+  }
+
+  /** By the ids of the rules in force. */
+  get counts(): Hits {
+    return Object.fromEntries([...this.#counted].map(([id, { hits, holds }]) => [id, { hits, held: holds.size }]))
+  }
+
+  /** What a release would come to now. */
+  releaseInWords(id: string | undefined): string {
+    const held = [...this.#counted].reduce((sum, [its, { holds }]) => sum + (id === undefined || its === id ? holds.size : 0), 0)
+    if (held === 0) return id === undefined ? 'no rule holds anything' : `${id} holds nothing`
+    return `released ${held === 1 ? 'one request or watch' : `${held} requests or watches`}`
+  }
+
+  #enforce(ctx: Context<RulesProtocol>, rules: readonly ApiRule[], apiservers: readonly string[]): Flow<void> {
+    const before = this.#counted
+    this.#counted = new Map(rules.map(rule => [rule.id, before.get(rule.id) ?? newCounted(rule)]))
+    this.#apiservers = apiservers
+    for (const [id, counted] of before) if (!this.#counted.has(id)) letGo(counted)
+    return this.#tell(ctx)
+  }
+
+  /** A rule that is spent is taken from the apiservers, so that requests cost nothing more again. */
+  *#tell(ctx: Context<RulesProtocol>): Flow<void> {
+    const now = (): ApiFaults | undefined => {
+      const rules = [...this.#counted.values()].filter(counted => !isSpent(counted)).map(({ rule }) => rule)
+      return rules.length === 0 ? undefined : { rules, counter: ctx.self }
+    }
+    for (const address of this.#apiservers)
+      ctx.tell(`root/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', { address, faults: now() })
+    for (const address of this.#apiservers) yield* ask(address as Ref<ServerProtocol>, tellTimeoutMs, 'setFaults', { faults: now() })
+  }
+}
+
+const newCounted = (rule: ApiRule): Counted => ({ rule, random: seededRandom(rule.seed ?? 0), holds: new Set(), matched: 0, hits: 0 })
+
+/** `nth` alone means that one request. */
+const isSpent = ({ rule: { nth, times = nth === undefined ? Number.POSITIVE_INFINITY : 1 }, hits }: Counted): boolean => hits >= times
+
+/** Counts one more matching request, and a hit if the rule fires on it. */
+function fires(counted: Counted): boolean {
+  const { nth = 1, share = 1 } = counted.rule
+  if (isSpent(counted) || ++counted.matched < nth || counted.random() >= share) return false
+  counted.hits++
+  return true
+}
+
+function letGo({ holds }: Counted): void {
+  for (const sink of holds) sink.end()
+  holds.clear()
+}

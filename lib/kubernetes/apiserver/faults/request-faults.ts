@@ -1,0 +1,168 @@
+// RequestFaults: the filter that refuses, delays or holds a request, loses its answer, or serves it a stale list.
+//
+// It stands around the verb, behind authorization: a rule counts only requests that would have been served, and the audit log and the metrics
+// show what the client was told. Errors have upstream's codes, reasons and headers.
+
+import { type Flow, open } from '../../../runtime/actor/index.js'
+import { errors, type StatusError } from '../../object/index.js'
+import type { User } from '../authentication/user.js'
+import { denialOf } from '../authorization/authorizer.js'
+import type { ApiFaults, ApiRule, RequestEffect } from '../context/api-rule.js'
+import type { ServerContext } from '../context/context.js'
+import type { Around, Exchange } from '../filters/filter.js'
+import { callOf, type Routing } from '../filters/routing.js'
+import type { FlowControl } from '../flowcontrol/flow-control.js'
+import { TooManyRequests } from '../flowcontrol/too-many-requests.js'
+import { parseBody } from '../request/decoding.js'
+import { protobufType } from '../request/negotiation.js'
+import { type Answer, errorReply } from '../request/replies.js'
+import { type Asked, counterTimeoutMs, draw, matches } from './matching.js'
+
+export interface FaultParts extends Routing {
+  readonly ctx: ServerContext
+  readonly flowControl: FlowControl
+}
+
+/** One request that rules match. */
+interface Matched {
+  readonly parts: FaultParts
+  readonly faults: ApiFaults
+  readonly exchange: Exchange
+  readonly asked: Asked
+  readonly serve: () => Flow<Answer | undefined>
+}
+
+const reads: readonly string[] = ['get', 'list', 'watch']
+
+export const requestFaults =
+  (parts: FaultParts, faults: ApiFaults): Around =>
+  (exchange, serve) => {
+    const { origin, incoming, attributes } = exchange
+    const about = { user: incoming.user as User, from: origin.by === 'http' ? undefined : origin.from, attributes }
+    const isNamed = attributes.verb === 'create' && attributes.name === '' && faults.rules.some(({ name }) => name !== undefined)
+    const asked = isNamed ? { ...about, attributes: { ...attributes, name: createdName(parts, exchange) } } : about
+    const matched = faults.rules.filter(rule => matches(rule, asked) && canBefall(rule, exchange))
+    return matched.length === 0 ? serve() : befall({ parts, faults, exchange, asked, serve }, matched)
+  }
+
+/** A request that an effect cannot change is not counted. */
+function canBefall({ effect }: ApiRule, exchange: Exchange): boolean {
+  switch (effect.is) {
+    case 'fail':
+      return effect.code !== 409 || !reads.includes(exchange.attributes.verb)
+    case 'lose':
+      return exchange.response === 'answer'
+    case 'wait':
+      return effect.at === 'before' || exchange.response === 'answer'
+    case 'stale':
+      return staleRevision(exchange, effect.changes) !== undefined
+    case 'watch':
+      return false
+  }
+}
+
+function* befall(matched: Matched, rules: readonly ApiRule[]): Flow<Answer | undefined> {
+  const { exchange, serve } = matched
+  const rule = yield* draw(matched.faults, rules)
+  routeAgain(matched)
+  if (rule === undefined) return yield* serve()
+  const effect = rule.effect as RequestEffect
+  switch (effect.is) {
+    case 'fail':
+      return refused(matched, errorOf(rule.id, effect, matched))
+    case 'lose':
+      yield* serve()
+      if (effect.by === 'timeout') return refused(matched, timedOut())
+      if (exchange.origin.by === 'http') exchange.origin.stream.reset()
+      return undefined
+    case 'wait': {
+      const answer = effect.at === 'after' ? yield* serve() : undefined
+      if (!(yield* wait(matched, rule.id, effect.delayMs))) return refused(matched, timedOut())
+      if (effect.at === 'after') return answer
+      routeAgain(matched)
+      return yield* serve()
+    }
+    case 'stale': {
+      const { call } = exchange
+      const revision = staleRevision(exchange, effect.changes)
+      if (call !== undefined && revision !== undefined) exchange.call = { ...call, cacher: call.cacher.asOf(revision) }
+      return yield* serve()
+    }
+  }
+}
+
+/** While a request waited, its kind may have been defined anew, and the cacher that it was given is then no longer fed. */
+function routeAgain({ parts, exchange }: Matched): void {
+  const before = exchange.call
+  if (before === undefined || parts.storage.catalogue.has(before.resource)) return
+  const call = callOf(parts, exchange.incoming, exchange.target)
+  if (call === undefined) throw errors.unknownPath()
+  exchange.call = { ...call, deadlineMs: before.deadlineMs }
+}
+
+/** False: the time of the request ran out first. It gives its seat back, so that other clients do not wait with it. */
+function* wait({ parts, faults, exchange }: Matched, id: string, delayMs = Number.POSITIVE_INFINITY): Flow<boolean> {
+  const leftMs = exchange.call === undefined ? exchange.incoming.timeoutMs : exchange.call.deadlineMs - parts.ctx.nowMs
+  parts.flowControl.leave(exchange.seat)
+  const hold = yield* open(faults.counter, counterTimeoutMs, 'hold', { id })
+  if (!hold.ok) return true
+  try {
+    const { kind } = yield* hold.value.next(Math.max(1, Math.min(delayMs, leftMs)))
+    return kind !== 'idle' || delayMs < leftMs
+  } finally {
+    hold.value.close()
+  }
+}
+
+/** The revision before the last so many changes that a list with `resourceVersion=0` asks about. Undefined: there is no older state to show. */
+function staleRevision({ call }: Exchange, changes: number): number | undefined {
+  if (call?.target.verb !== 'list' || call.query.get('resourceVersion') !== '0' || (call.query.get('continue') ?? '') !== '')
+    return undefined
+  const { cacher, resource, target } = call
+  const prefix = resource.kind.namespaced && target.namespace !== '' ? `${resource.prefix}${target.namespace}/` : resource.prefix
+  const events = cacher.eventsSince(cacher.since)?.filter(({ entry }) => entry.key.startsWith(prefix)) ?? []
+  const first = events[Math.max(0, events.length - changes)]
+  return first !== undefined && first.revision > Math.max(1, cacher.since) ? first.revision - 1 : undefined
+}
+
+/** The name of an object that is being created stands only in the body. A body that cannot be read is the verb's to refuse. */
+function createdName({ loaded }: FaultParts, { incoming: { body, contentType } }: Exchange): string {
+  try {
+    const json = contentType?.startsWith(protobufType) ? loaded.protobuf?.jsonOf(body) : undefined
+    const { value } = json === undefined ? parseBody(body, contentType, '') : parseBody(json, undefined, '')
+    const name = (value as { metadata?: { name?: unknown } }).metadata?.name
+    return typeof name === 'string' ? name : ''
+  } catch {
+    return ''
+  }
+}
+
+function errorOf(id: string, { code, retryAfterSeconds }: Extract<RequestEffect, { is: 'fail' }>, matched: Matched): StatusError {
+  const { user, attributes } = matched.asked
+  switch (code) {
+    case 403:
+      return denialOf(user, matched.exchange.attributes, { decision: 'deny' })
+    case 409:
+      return errors.conflict(attributes, attributes.name === '' ? createdName(matched.parts, matched.exchange) : attributes.name)
+    case 429:
+      return new TooManyRequests({}, retryAfterSeconds ?? 1)
+    case 503: {
+      const error = errors.serviceUnavailable('the server is currently unable to handle the request')
+      if (retryAfterSeconds !== undefined) error.status.details = { retryAfterSeconds }
+      return error
+    }
+    case 504:
+      return timedOut()
+    default:
+      return errors.internalError(`injected by the fault ${id}`)
+  }
+}
+
+/** As upstream's timeout filter (server/filters/timeout.go). */
+const timedOut = (): StatusError => errors.timeout('request did not complete within the allotted timeout')
+
+function refused({ parts, exchange: { origin, target } }: Matched, error: StatusError): Answer {
+  const isPlain = error instanceof TooManyRequests && origin.by === 'http'
+  const form = isPlain ? 'forwarded' : undefined
+  return { reply: isPlain ? error.reply : errorReply(parts.ctx, error), warnings: [], form, asked: target.resource }
+}

@@ -1,0 +1,112 @@
+// WatchFaults: ends, resets, expires, silences or holds back the watches that rules match: those that are open, and those that come later.
+//
+// Guarantee: no event is dropped within a watch. A client gets a prefix of its events, in order; where the rest cannot follow, the watch ends.
+
+import { type Flow, open, type Sink, type Source } from '../../../runtime/actor/index.js'
+import { errors } from '../../object/index.js'
+import { attributesOf } from '../authorization/authorizer.js'
+import type { ApiFaults, ApiRule, WatchEffect } from '../context/api-rule.js'
+import type { ServerContext } from '../context/context.js'
+import type { OpenWatch } from '../verbs/open-watch.js'
+import { counterTimeoutMs, draw, matches } from './matching.js'
+
+/** Of the events that one watch holds back. Beyond it the watch ends behind them, as one does whose client reads too slowly. */
+const heldBytesMax = 16 << 20
+/** A watch that holds nothing back looks no more often than this whether an event has come. */
+const lookMsMin = 10
+
+/** Undefined: none of these rules is about that watch. */
+export function watchFaults(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[], watch: OpenWatch): Flow<void> | undefined {
+  const { user, target, query, inside } = watch.call
+  const attributes = attributesOf('GET', { path: '', query, resource: target })
+  const asked = { user, from: inside ? watch.client.asked.from : undefined, attributes }
+  const matched = rules.filter(rule => rule.effect.is === 'watch' && matches(rule, asked) && !(watch.isDiverted && holds(rule.effect)))
+  return matched.length === 0 ? undefined : befall(ctx, faults, matched, watch)
+}
+
+const holds = ({ how }: WatchEffect): boolean => how === 'hold' || how === 'silence'
+
+function* befall(ctx: ServerContext, faults: ApiFaults, rules: readonly ApiRule[], watch: OpenWatch): Flow<void> {
+  const rule = yield* draw(faults, rules)
+  if (rule === undefined || watch.isOver) return
+  const effect = rule.effect as WatchEffect
+  if (!holds(effect)) {
+    if (effect.how === 'expire') watch.client.tell(watch.presentation.eventOf('ERROR', errors.watchTooOld().status))
+    return watch.close(effect.how === 'reset' ? 'abort' : 'end')
+  }
+  if (watch.isDiverted) return
+  const held = new HeldEvents(ctx, effect)
+  watch.divert(held)
+  ctx.run(holdBack(ctx, faults, rule.id, watch, held))
+}
+
+/** Stands in for the client of a watch, and keeps what that is to be told. */
+class HeldEvents implements Sink<Uint8Array> {
+  readonly id = 0
+  readonly to = ''
+  readonly credit = 1
+  /** False: the watch has said all that it will. */
+  open = true
+  readonly effect: WatchEffect
+  readonly #ctx: ServerContext
+  readonly #pieces: { readonly bytes: Uint8Array; readonly dueMs: number }[] = []
+  #bytes = 0
+
+  constructor(ctx: ServerContext, effect: WatchEffect) {
+    this.#ctx = ctx
+    this.effect = effect
+  }
+
+  /** When the oldest piece is to be sent. Undefined: there is none. */
+  get dueMs(): number | undefined {
+    return this.#pieces[0]?.dueMs
+  }
+
+  push(bytes: Uint8Array): boolean {
+    if (this.effect.how === 'silence') return true
+    if (this.#bytes > heldBytesMax) this.open = false
+    if (!this.open) return false
+    this.#pieces.push({ bytes, dueMs: this.#ctx.nowMs + (this.effect.delayMs ?? 0) })
+    this.#bytes += bytes.length
+    return true
+  }
+
+  end(): void {
+    this.open = false
+  }
+
+  /** Sends what is due by then, at the client's pace. */
+  *send(watch: OpenWatch, byMs: number): Flow<void> {
+    while (!watch.isOver && this.dueMs !== undefined && this.dueMs <= byMs) {
+      const { bytes } = this.#pieces.shift() as { readonly bytes: Uint8Array }
+      this.#bytes -= bytes.length
+      if (!(yield* watch.client.send(bytes))) watch.close('abort')
+    }
+  }
+}
+
+function* holdBack(ctx: ServerContext, { counter }: ApiFaults, id: string, watch: OpenWatch, held: HeldEvents): Flow<void> {
+  const hold = yield* open(counter, counterTimeoutMs, 'hold', { id })
+  if (hold.ok) {
+    yield* untilReleased(ctx, hold.value, watch, held)
+    hold.value.close()
+  }
+  yield* held.send(watch, Number.POSITIVE_INFINITY)
+  // A silent watch has kept nothing, so it cannot go on: its client resumes from the last event that it saw.
+  if (held.open && held.effect.how === 'hold') watch.divert(undefined)
+  else watch.close('end')
+}
+
+/** So long after its client has left, a watch may still count as held. */
+const goneMsMax = 500
+
+function* untilReleased(ctx: ServerContext, hold: Source<null>, watch: OpenWatch, held: HeldEvents): Flow<void> {
+  const { delayMs } = held.effect
+  while (!watch.isOver) {
+    const waitMs = delayMs === undefined ? goneMsMax : held.dueMs === undefined ? Math.max(lookMsMin, delayMs) : held.dueMs - ctx.nowMs
+    if ((yield* hold.next(Math.max(1, Math.min(goneMsMax, waitMs)))).kind !== 'idle') return
+    if (delayMs === undefined) continue
+    yield* held.send(watch, ctx.nowMs)
+    if (!held.open && held.dueMs === undefined) return
+  }
+}

@@ -1,0 +1,82 @@
+// Rules of the API on a cluster with two apiservers: what kubectl and the library see, and that counts outlast the servers.
+
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { kubectlPath } from '../../build/kubectl-layer.js'
+import { startCluster } from '../../lib/testing/index.js'
+import { noKubectl } from '../kubernetes/apiserver/fixture-cluster.js'
+
+const isLong = process.env.KABUKI_LONG === '1'
+const skip = isLong ? noKubectl : 'runs under KABUKI_LONG=1'
+
+t.test('rules of the API', { skip, timeout: 300_000 }, async t => {
+  const cluster = await startCluster({ apiservers: 2 })
+  t.teardown(() => cluster.stop())
+  const { chaos, client } = cluster
+  const kubectl = (line: string): Promise<string> =>
+    new Promise(resolve => {
+      const words = [`--kubeconfig=${cluster.kubeconfig}`, ...line.split(' ')]
+      execFile(kubectlPath(), words, { env: { HOME: cluster.dataDir } }, (_error, out, err) => resolve(out + err))
+    })
+  const configMap = (name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'default' } })
+  const exists = (name: string): Promise<boolean> => client.read(configMap(name)).then(Boolean, () => false)
+  const creates = { user: 'kubernetes-admin', verb: 'create', resource: 'configmaps' }
+
+  await t.test('kubectl sees each effect', async t => {
+    for (const [name, effect, said, isStored] of [
+      ['failed', { fail: 500 }, /Internal error occurred/, false],
+      ['retried', { fail: 429 }, /configmap\/retried created/, true],
+      ['lost', { loseAnswer: true }, /Timeout: request did not complete/, true],
+      ['reset', { reset: true }, /connection reset by peer/, true]
+    ] as const) {
+      const rule = await chaos.api({ ...creates, name, times: 1, ...effect })
+      t.match(await kubectl(`create configmap ${name}`), said)
+      t.equal(await exists(name), isStored, name)
+      t.match(await rule.heal(), /fired once/)
+    }
+    const expired = await chaos.api({ user: 'kubernetes-admin', resource: 'configmaps', watch: 'expire' })
+    t.match(await kubectl('get --raw /api/v1/configmaps?watch=true'), /"reason":"Expired"/)
+    await expired.heal()
+  })
+
+  await t.test('the example of docs/api-faults.md', async t => {
+    const [, code = ''] = /```js\n(.*?)```/s.exec(readFileSync('docs/api-faults.md', 'utf8')) ?? []
+    await new Function('cluster', 'assert', `return (async () => { ${code} })()`)(cluster, t)
+    t.ok(await exists('once'))
+  })
+
+  await t.test('a rule and its count outlast the apiservers', async t => {
+    const rule = await chaos.api({ ...creates, fail: 403, nth: 2, times: 2 })
+    const outcomes: string[] = []
+    for (const name of ['a', 'b', 'c', 'd']) {
+      await client.until(configMap('once'), Boolean)
+      outcomes.push(await client.create(configMap(name)).then(String, ({ reason }) => reason))
+      await chaos.kill('*/apiserver')
+    }
+    t.strictSame(
+      outcomes.map(outcome => outcome === 'Forbidden'),
+      [false, true, true, false]
+    )
+    await rule.heal()
+    t.equal(await rule.hits(), 2)
+    await client.until(configMap('d'), Boolean)
+  })
+
+  await t.test('a component is hit, and a rule that never fired says so', async t => {
+    const idle = await chaos.api({ user: 'nobody', hold: 'before' })
+    await t.rejects(idle.held(1, { timeoutMs: 50 }), /it never fired/)
+    t.match(await idle.heal(), /never fired/)
+    const rule = await chaos.api({ targets: ['scheduler'], resource: 'pods/binding', hold: 'before' })
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'web' }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+    await client.create(pod)
+    await rule.held()
+    t.equal((await client.read(pod)).spec.nodeName, undefined)
+    await rule.heal()
+    await client.until(pod, made => made?.spec.nodeName)
+    await t.rejects(chaos.api({ targets: ['store'], fail: 500 }), /is no client of the API/)
+  })
+
+  const verdict = await cluster.check()
+  t.ok(verdict.ok, verdict.text)
+})

@@ -1,0 +1,75 @@
+// The API keeps its promises, and the cluster converges, while rules with every effect hit users, watchers and components in the simulator.
+
+import t from 'tap'
+import { find } from '../../actors/roster.js'
+import { supervisorOf } from '../../actors/supervisor.js'
+import { apiserversOf, RuleCounter, ruleCounterAddress } from '../../lib/faults/index.js'
+import type { ApiRule } from '../../lib/kubernetes/apiserver/index.js'
+import { type ClusterCast, workloads } from '../../lib/proof/chaos/index.js'
+import { type Actor, type AnyActor, ask, type Flow, sleep } from '../../lib/runtime/actor/index.js'
+import { cast } from '../../lib/simulation/node/cluster-seed.js'
+
+const skip = process.env.KABUKI_LONG === '1' ? false : 'runs under KABUKI_LONG=1'
+const seeds = Number(process.env.RULE_SEEDS ?? 20)
+const forMs = 30_000
+const roundMs = 2_000
+
+const effects: readonly ApiRule['effect'][] = [
+  ...[429, 500, 503, 504].map(code => ({ is: 'fail', code }) as const),
+  { is: 'lose', by: 'timeout' },
+  { is: 'lose', by: 'reset' },
+  { is: 'wait', at: 'before', delayMs: 300 },
+  { is: 'wait', at: 'before' },
+  { is: 'wait', at: 'after' },
+  { is: 'stale', changes: 3 },
+  ...(['hold', 'end', 'reset', 'silence', 'expire'] as const).map(how => ({ is: 'watch', how }) as const),
+  { is: 'watch', how: 'hold', delayMs: 400 }
+]
+
+/** All effects at once, for users and for components, anew every round, until the calm at the end of a run. */
+function* enforce(counter: RuleCounter, apiservers: readonly string[], seed: number, hits: number[]): Flow<void> {
+  yield* sleep('real', roundMs)
+  for (let round = 0; (round + 2) * roundMs <= forMs - 10_000; round++) {
+    const rules = effects.flatMap((effect, at) =>
+      [undefined, 'system:root'].map(user => {
+        const share = effect.is === 'stale' ? 1 : effect.is === 'watch' ? 0.08 : 0.03
+        return { id: `${at} ${round} ${user}`, user, effect, share, seed: seed * 10_000 + round * 100 + at * 2 + (user ? 1 : 0) }
+      })
+    )
+    yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules, apiservers })
+    yield* sleep('real', roundMs)
+    for (const [id, count] of Object.entries(counter.counts)) (hits[Number.parseInt(id, 10)] as number) += count.hits
+  }
+  yield* ask(ruleCounterAddress, 60_000, 'enforce', { rules: [], apiservers })
+}
+
+function castWithRules(seed: number, hits: number[]): ClusterCast {
+  const counter = new RuleCounter()
+  const drawer: Actor<object, { readonly addresses: readonly string[] }, unknown> = {
+    name: 'drawer',
+    init: (ctx, { addresses }) => ctx.run(enforce(counter, addresses, seed, hits)),
+    on: {}
+  }
+  const own: Readonly<Record<string, unknown>> = { 'api-rules': counter.actor, drawer }
+  return {
+    ...cast,
+    supervisor: supervisorOf(name => (own[name] ?? find(name)) as AnyActor) as unknown as AnyActor,
+    plan(shape) {
+      const machines = cast.plan(shape)
+      const addresses = apiserversOf(machines)
+      const children = Object.keys(own).map(actor => ({ address: `root/${actor}`, actor, args: { addresses }, thread: 'root/main' }))
+      return machines.map(one => (one.name === 'root' ? { ...one, children: [...one.children, ...children] } : one))
+    }
+  }
+}
+
+t.test('no promise is broken', { skip, timeout: 600_000 }, async t => {
+  const hits = effects.map(() => 0)
+  for (let seed = 1; seed <= seeds; seed++) {
+    // Every other seed has its own faults besides; the others only kill apiservers, which must not lose the rules.
+    const options = seed % 2 === 0 ? { forMs } : { forMs, faults: ['killApiserver'], plan: { thinkMs: 200 } }
+    const { result } = workloads.kubernetes.run(seed, castWithRules(seed, hits), options)
+    t.strictSame(result.violations, [], `seed ${seed}`)
+  }
+  for (const [at, effect] of effects.entries()) t.ok((hits[at] as number) > 0, `${JSON.stringify(effect)} fired ${hits[at]} times`)
+})

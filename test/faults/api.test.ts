@@ -1,0 +1,42 @@
+// The entry `api` of the catalogue: which rules are refused, and what the others are in words.
+
+import t from 'tap'
+import { readFault, sentenceOf } from '../../lib/faults/index.js'
+
+const read = (rule: object) => readFault({ action: 'api', ...rule })
+
+t.test('a rule that could not do what it says is refused', async t => {
+  for (const [rule, message, path] of [
+    [{ user: 'ann' }, /needs an effect/, []],
+    [{ fail: 500, loseAnswer: true }, /has one effect/, ['loseAnswer']],
+    [{ watch: 'end', delay: '1s' }, /has one effect/, ['watch']],
+    [{ fail: 418 }, /expected one of 403, 409/, ['fail']],
+    [{ fail: 500, retryAfter: '1s' }, /goes with --fail 429/, ['retryAfter']],
+    [{ fail: 429, retryAfter: '1500ms' }, /whole seconds/, ['retryAfter']],
+    [{ fail: 500, seed: 1 }, /add --share/, ['seed']],
+    [{ fail: 500, verb: 'post' }, /expected get, list/, ['verb']],
+    [{ fail: 409, verb: 'update,get' }, /cannot befall a get/, ['verb']],
+    [{ loseAnswer: true, verb: 'watch' }, /cannot befall a watch/, ['verb']],
+    [{ watch: 'end', verb: 'list' }, /only: watch/, ['verb']],
+    [{ stale: 1, verb: 'get' }, /only: list/, ['verb']],
+    [{ fail: 500, resource: 'cm' }, /as in RBAC: configmaps/, ['resource']],
+    [{ fail: 500, resource: 'Deployment.apps' }, /as in RBAC: deployments/, ['resource']],
+    [{ fail: 500, resource: 'apps/v1/deployments' }, /a plural in small letters/, ['resource']],
+    [{ fail: 500, resource: 'faults.kabuki.dev' }, /no rule hits the group/, ['resource']],
+    [{ fail: 500, resource: 'nodes', namespace: 'shop' }, /nodes have no namespace/, ['namespace']]
+  ] as const)
+    t.throws(() => read(rule), { message, path }, JSON.stringify(rule))
+})
+
+t.test('a rule in words', async t => {
+  for (const [rule, sentence] of [
+    [{ user: 'ann', verb: 'create', resource: 'configmaps', fail: 500, times: 1 }, 'one request (create configmaps) of ann fail with 500'],
+    [
+      { resource: 'widgets.example.com/status', nth: 3, hold: 'after' },
+      'request 3 (widgets.example.com/status) of everybody wait after the commit'
+    ],
+    [{ targets: ['scheduler'], watch: 'hold', delay: '2s' }, 'watches of scheduler be 2s late'],
+    [{ group: 'devs', share: '30%', seed: 7, stale: 2 }, 'lists of the group devs, by a chance of 30%, lack the last 2 changes']
+  ] as const)
+    t.equal(sentenceOf(read(rule)), `You make ${sentence}`)
+})

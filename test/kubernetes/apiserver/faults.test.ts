@@ -1,0 +1,254 @@
+// Rules of the API: whom they match, when they fire, and each effect as a client sees it, over HTTPS and by message.
+
+import { once } from 'node:events'
+import { connect } from 'node:http2'
+import t from 'tap'
+import { RuleCounter, ruleCounterAddress } from '../../../lib/faults/index.js'
+import type { ApiRule } from '../../../lib/kubernetes/apiserver/index.js'
+import { TestCluster, type Watching } from './fixture-cluster.js'
+import { overHttps } from './fixture-https.js'
+
+const cluster = await TestCluster.start({ listen: true })
+cluster.startServer(1)
+await cluster.until('both are ready', () => ['control-0', 'control-1'].every(name => cluster.facts(`${name}/apiserver`).complete === true))
+const counter = new RuleCounter()
+cluster.host.start(ruleCounterAddress, counter.actor)
+t.teardown(() => cluster.close())
+
+const path = '/api/v1/namespaces/default/configmaps'
+const admin = 'kubernetes-admin'
+const component = 'control-9/apiserver' // It may do everything.
+let made = 0
+let ruleId = ''
+
+async function tell(type: string, body: object): Promise<void> {
+  cluster.host.dispatcher.deliver({ kind: 'tell', from: 'root/test', to: ruleCounterAddress, life: 0, id: 0, type, body, count: 0 })
+  cluster.host.posted()
+  await cluster.settle()
+}
+const enforce = (...rules: Omit<ApiRule, 'id'>[]): Promise<void> => {
+  ruleId = `api-${++made}`
+  const named = rules.map((rule, at) => ({ ...rule, id: at === 0 ? ruleId : `${ruleId}-${at}` }))
+  return tell('enforce', { rules: named, apiservers: ['control-0/apiserver', 'control-1/apiserver'] })
+}
+const held = (count: number): Promise<void> => cluster.until(`${count} held`, () => counter.counts[ruleId]?.held === count)
+const create = (name: string) => overHttps(cluster, { path, body: { metadata: { name } } })
+const store = (name: string) => cluster.post(path, { metadata: { name } })
+const isStored = async (name: string): Promise<boolean> => (await cluster.get(`${path}/${name}`)).status === 200
+/** The server hears of it with the next turn of their callers. */
+async function close(...watchings: Watching[]): Promise<void> {
+  for (const one of watchings) one.close()
+  for (const from of [component, 'root/test']) await cluster.get('/version', from)
+}
+const fail = (code: number) => ({ is: 'fail', code }) as const
+
+t.afterEach(() => enforce())
+
+t.test('a refusal has upstream’s Status, and stores nothing', async t => {
+  const denied = `configmaps is forbidden: User "${admin}" cannot create resource "configmaps" in API group "" in the namespace "default"`
+  for (const [code, body] of [
+    [403, { reason: 'Forbidden', message: denied }],
+    [409, { reason: 'Conflict', details: { name: 'refused', kind: 'configmaps' } }],
+    [429, 'Too many requests, please try again later.\n'],
+    [500, { reason: 'InternalError' }],
+    [503, { reason: 'ServiceUnavailable' }],
+    [504, { reason: 'Timeout', message: 'Timeout: request did not complete within the allotted timeout' }]
+  ] as const) {
+    await enforce({ user: admin, effect: fail(code) })
+    t.hasStrict(await create('refused'), { status: code, body })
+    t.equal((await overHttps(cluster, { path })).status, code === 409 ? 200 : code, 'a read has no conflict')
+  }
+  t.equal(await isStored('refused'), false)
+  await enforce({ effect: { is: 'fail', code: 429, retryAfterSeconds: 7 } })
+  t.hasStrict(await cluster.get(path, component), { status: 429, body: { details: { retryAfterSeconds: 7 } } })
+  const watching = cluster.watch(`${path}?watch=true`, { from: component })
+  await cluster.until('the watch is refused', () => watching.refused?.status === 429)
+})
+
+t.test('a rule matches all that it names', async t => {
+  const deployment = '/apis/apps/v1/namespaces/shop/deployments/web'
+  const table: readonly [Omit<ApiRule, 'id' | 'effect'>, string, boolean][] = [
+    [{}, path, true],
+    [{ user: 'system:apiserver' }, path, true],
+    [{ user: 'ann' }, path, false],
+    [{ group: 'system:masters' }, path, true],
+    [{ group: 'devs' }, path, false],
+    [{ from: [component] }, path, true],
+    [{ from: ['control-9'] }, path, true],
+    [{ from: ['control-9/scheduler'] }, path, false],
+    [{ verbs: ['get', 'list'] }, path, true],
+    [{ verbs: ['get'] }, path, false],
+    [{ resource: 'deployments', namespace: 'shop', name: 'web' }, deployment, true],
+    [{ resource: 'deployments.apps' }, deployment, true],
+    [{ resource: 'deployments.other' }, deployment, false],
+    [{ resource: 'deployments' }, `${deployment}/status`, false],
+    [{ resource: 'deployments.apps/status' }, `${deployment}/status`, true],
+    [{ resource: 'deployments/*' }, `${deployment}/scale`, true],
+    [{ resource: 'deployments/*' }, deployment, false],
+    [{ namespace: 'default' }, deployment, false],
+    [{ name: 'db' }, deployment, false],
+    [{ name: 'a' }, `${path}?fieldSelector=metadata.name=a`, true],
+    [{}, '/apis/apps/v1', false],
+    [{}, '/readyz', false]
+  ]
+  for (const [rule, asked, isHit] of table) {
+    await enforce({ ...rule, effect: fail(500) })
+    t.equal((await cluster.get(asked, component)).status === 500, isHit, `${JSON.stringify(rule)} ${asked}`)
+  }
+  await enforce({ name: 'named', effect: fail(500) })
+  t.strictSame([(await create('named')).status, (await create('unnamed')).status], [500, 201], 'the name in a body')
+  await enforce({ effect: fail(500) })
+  t.equal((await cluster.get(path)).status, 200, 'tools are spared')
+  t.equal((await cluster.get(path, 'worker-1/stranger')).status, 403, 'authorization comes first')
+  t.strictSame(counter.counts, { [ruleId]: { hits: 0, held: 0 } })
+})
+
+t.test('requests are counted across servers', async t => {
+  const statuses = async (...rules: Omit<ApiRule, 'id'>[]): Promise<string> => {
+    await enforce(...rules)
+    let all = ''
+    for (let at = 0; at < 12; at++) {
+      const { status } = await cluster.request({ method: 'GET', path }, component, at % 2)
+      all += status === 200 ? '.' : status % 10
+    }
+    return all
+  }
+  const effect = fail(500)
+  t.equal(await statuses({ times: 3, effect }), '000.........')
+  t.equal(counter.counts[ruleId]?.hits, 3)
+  t.equal(await statuses({ nth: 3, effect }), '..0.........')
+  t.equal(await statuses({ nth: 3, times: 2, effect }), '..00........')
+  t.equal(await statuses({ times: 1, effect }, { times: 2, effect: fail(503) }), '033.........')
+  const drawn = await statuses({ share: 0.5, seed: 1, effect })
+  t.match(drawn, /0\.|\.0/)
+  t.equal(await statuses({ share: 0.5, seed: 1, effect }), drawn)
+  t.not(await statuses({ share: 0.5, seed: 2, effect }), drawn)
+})
+
+t.test('a write is stored, and its answer lost', async t => {
+  await enforce({ effect: { is: 'lose', by: 'timeout' } })
+  t.hasStrict(await create('lost-1'), { status: 504, body: { reason: 'Timeout' } })
+  await enforce({ effect: { is: 'lose', by: 'reset' } })
+  await t.rejects(create('lost-2'), { code: 'ECONNRESET' })
+  await t.rejects(cluster.post(path, { metadata: { name: 'lost-3' } }, component), /down: connection reset/)
+  for (const name of ['lost-1', 'lost-2', 'lost-3']) t.ok(await isStored(name), name)
+})
+
+for (const at of ['before', 'after'] as const)
+  t.test(`a request is held ${at} its commit`, async t => {
+    await enforce({ effect: { is: 'wait', at } })
+    const creating = create(`held-${at}`)
+    await held(1)
+    t.equal(await isStored(`held-${at}`), at === 'after')
+    await tell('release', { id: 'another' })
+    t.equal(counter.counts[ruleId]?.held, 1)
+    await tell('release', { id: ruleId })
+    t.equal((await creating).status, 201)
+    const late = await overHttps(cluster, { path: `${path}?timeout=200ms`, body: { metadata: { name: `late-${at}` } } })
+    t.hasStrict(late, { status: 504, body: { reason: 'Timeout' } })
+    t.equal(await isStored(`late-${at}`), at === 'after')
+    await held(0)
+    const healed = create(`healed-${at}`)
+    await held(1)
+    await enforce()
+    t.equal((await healed).status, 201)
+  })
+
+t.test('a late request is served', async t => {
+  await enforce({ effect: { is: 'wait', at: 'before', delayMs: 50 } })
+  const beganMs = performance.now()
+  t.equal((await create('delayed')).status, 201)
+  t.ok(performance.now() - beganMs >= 50)
+})
+
+const namesOf = ({ items }: { items: { metadata: { name: string } }[] }): string[] => items.map(({ metadata }) => metadata.name)
+
+t.test('a stale list is the snapshot of an older revision', async t => {
+  await store('stale-gone')
+  await store('stale-changed')
+  const before = (await overHttps(cluster, { path })).body
+  await cluster.remove(`${path}/stale-gone`)
+  await cluster.put(`${path}/stale-changed`, { metadata: { name: 'stale-changed' }, data: { a: 'b' } })
+  await store('stale-new')
+  await enforce({ effect: { is: 'stale', changes: 3 } })
+  t.strictSame((await overHttps(cluster, { path: `${path}?resourceVersion=0&limit=1` })).body, before)
+  t.ok(namesOf((await overHttps(cluster, { path })).body).includes('stale-new'), 'a consistent list is not stale')
+  t.equal((await overHttps(cluster, { path: '/api/v1/secrets?resourceVersion=0' })).status, 200)
+  t.equal(counter.counts[ruleId]?.hits, 1)
+  const watching = cluster.watch(`${path}?watch=true&resourceVersion=${before.metadata.resourceVersion}`)
+  await cluster.until('the rest', () => watching.events.length === 3)
+  t.strictSame(watching.types, ['DELETED stale-gone', 'MODIFIED stale-changed', 'ADDED stale-new'])
+  await close(watching)
+})
+
+async function watchFromNow(from = component, more = ''): Promise<Watching> {
+  const { resourceVersion } = (await cluster.get(path)).body.metadata
+  const watching = cluster.watch(`${path}?watch=true&resourceVersion=${resourceVersion}${more}`, { from })
+  await cluster.settle()
+  return watching
+}
+
+t.test('watches are held back, and then miss nothing', async t => {
+  const [early, spared] = [await watchFromNow(), await watchFromNow('root/test')]
+  await enforce({ resource: 'configmaps', effect: { is: 'watch', how: 'hold' } })
+  const later = await watchFromNow()
+  await held(2)
+  for (const name of ['w1', 'w2']) await store(name)
+  await cluster.until('others are told', () => spared.events.length === 2)
+  t.strictSame([early.types, later.types], [[], []])
+  await tell('release', {})
+  await store('w3')
+  await cluster.until('all are told', () => early.events.length + later.events.length === 6)
+  for (const one of [early, later]) t.strictSame([one.types, one.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
+  await close(early, later, spared)
+})
+
+t.test('a late watch keeps its order, and its end comes last', async t => {
+  await enforce({ effect: { is: 'watch', how: 'hold', delayMs: 50 } })
+  const watching = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
+  const beganMs = performance.now()
+  await store('late-1')
+  await cluster.until('it comes', () => watching.events.length > 0)
+  t.ok(performance.now() - beganMs >= 50)
+  await held(0)
+  await cluster.until('it ends', () => watching.ended !== undefined)
+  t.strictSame([watching.types, watching.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
+})
+
+t.test('a silent watch says nothing, and ends when it is healed', async t => {
+  const [watching, leaving] = [await watchFromNow(), await watchFromNow()]
+  await enforce({ effect: { is: 'watch', how: 'silence' } })
+  await held(2)
+  await store('unheard')
+  await close(leaving)
+  await held(1)
+  await enforce()
+  await cluster.until('it ends', () => watching.ended !== undefined)
+  t.strictSame([watching.types, watching.ended], [[], 'end'])
+})
+
+for (const [how, ended, codes, resetCode] of [
+  ['end', 'end', [], 0],
+  ['reset', 'failed: down', [], 2],
+  ['expire', 'end', [410], 0]
+] as const)
+  t.test(`--watch ${how} hits a watch that is open and one that comes`, async t => {
+    const { caPem, admin } = cluster.pki as NonNullable<typeof cluster.pki>
+    const session = connect(`https://127.0.0.1:${cluster.port}`, { ca: caPem, cert: admin.certPem, key: admin.keyPem })
+    t.teardown(() => session.destroy())
+    const stream = session.request({ ':path': `${path}?watch=true&fieldSelector=metadata.name=none` })
+    let text = ''
+    stream.on('data', piece => (text += piece)).on('error', () => undefined)
+    const closed = new Promise(resolve => stream.on('close', resolve))
+    await once(stream, 'response')
+    await enforce({ times: 2, effect: { is: 'watch', how } })
+    await closed
+    t.strictSame([text === '' ? [] : [JSON.parse(text).object.code], stream.rstCode], [codes, resetCode])
+    const later = await watchFromNow()
+    await cluster.until('it ends', () => later.ended !== undefined)
+    t.strictSame([later.events.map(({ object }) => object.code), later.ended], [codes, ended])
+    const third = await watchFromNow()
+    await store(`after-${how}`)
+    await cluster.until('the rule is spent', () => third.events.length === 1)
+    await close(third)
+  })
