@@ -26,7 +26,7 @@ export const corruptDisk: FaultKind<'corrupt-disk', { readonly acceptLoss?: bool
   done(aimed) {
     const { forMs, acceptLoss } = aimed.fault
     const when = forMs === undefined ? 'restarts' : `comes back in ${formatDuration(forMs)}`
-    const unless = acceptLoss === true ? ',\nif a majority is whole; if not, only `kabuki store restore` helps' : ''
+    const unless = acceptLoss === true ? ',\nif a majority is whole; if not, only a backup helps' : ''
     return `corrupted ${diskOf(aimed)}\nits member ${when}, finds the damage and rejoins from the others${unless}`
   },
   sentence: ({ targets: [target] }) => `You corrupt the disk of ${target}`

@@ -13,6 +13,6 @@ export const failDisk: FaultKind<'fail-disk', { readonly share: number }> = {
   draws: { role: 'store', options: [{ share: 0.1 }, { share: 1 }] },
   refusal: diskRefusal,
   impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { failShare: aimed.fault.share }),
-  done: aimed => `${diskOf(aimed)} fails ${percent(aimed.fault.share)} of its syncs ${untilOf(aimed)}`,
+  done: aimed => `${percent(aimed.fault.share)} of the syncs fail on ${diskOf(aimed)} ${untilOf(aimed)}`,
   sentence: ({ targets: [target] }) => `You make the disk of ${target} fail`
 }

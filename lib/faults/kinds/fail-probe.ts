@@ -17,14 +17,14 @@ export const failProbe: FaultKind<'fail-probe', OfContainer & { readonly probe: 
   refusal(aimed) {
     const { fault, hit } = aimed
     const there = new Set(hit.pods.flatMap(pod => containersMeant(pod, fault).flatMap(one => one.probes)))
-    const instead = there.size === 0 ? 'give it one, or use `kabuki chaos crash`' : `use --probe ${[...there].join(' or ')}`
+    const instead = there.size === 0 ? 'give it one, or make it crash instead' : `use --probe ${[...there].join(' or ')}`
     return podsRefusal(aimed) ?? (there.has(fault.probe) ? undefined : `${whomOf(aimed)} has no ${fault.probe} probe: ${instead}`)
   },
   aspect: ({ probe, container = '' }) => `${probe} ${container}`,
   impose: (conditions, aimed) => imposeOnPods(conditions, aimed, { effect: 'probe', probe: aimed.fault.probe }),
   done(aimed) {
     const { probe } = aimed.fault
-    const note = probe === 'startup' ? `\nwhat has started goes on: \`kabuki chaos kill\` makes it start anew` : ''
+    const note = probe === 'startup' ? '\nwhat has started goes on: kill the pod to make it start anew' : ''
     return `${whomOf(aimed)} fails its ${probe} probe ${untilOf(aimed)}${note}`
   },
   sentence: ({ targets: [target], probe }) => `You make ${target} fail its ${probe} probe`

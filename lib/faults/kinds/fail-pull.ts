@@ -15,7 +15,7 @@ export const failPull: FaultKind<'fail-pull', OfContainer> = {
   done(aimed) {
     const { pods } = aimed.hit
     const runs = pods.some(pod => containersMeant(pod, aimed.fault).some(({ isRunning }) => isRunning))
-    const note = runs ? '\nwhat runs goes on: a rollout or `kabuki chaos kill` makes it pull' : ''
+    const note = runs ? '\nwhat runs goes on: roll it out or kill the pod to make it pull' : ''
     return `${whomOf(aimed)} fails to pull ${untilOf(aimed)}${pods.length === 0 ? '\nthere is no such pod yet' : note}`
   },
   sentence: ({ targets: [target] }) => `You make ${target} fail to pull its images`

@@ -12,6 +12,6 @@ export const fillDisk: FaultKind<'fill-disk'> = {
   draws: { role: 'store' },
   refusal: diskRefusal,
   impose: (conditions, aimed) => imposeOnDisks(conditions, aimed, { isFull: true }),
-  done: aimed => `${diskOf(aimed)} is full ${untilOf(aimed)}`,
+  done: aimed => `filled ${diskOf(aimed)} ${untilOf(aimed)}`,
   sentence: ({ targets: [target] }) => `You fill the disk of ${target}`
 }
