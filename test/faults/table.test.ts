@@ -6,7 +6,7 @@ import { SimulatedCluster } from '../../lib/faults/sim/index.js'
 import type { ApiRef } from '../../lib/kubernetes/client/index.js'
 import type { Pending } from '../../lib/runtime/sim/index.js'
 import { cast } from '../../lib/simulation/node/cluster-seed.js'
-import { components, neededMembers, nobody, nodes, pods } from './table/aims.js'
+import { components, members, neededMembers, nobody, nodes, pods } from './table/aims.js'
 import { type Subject, shape } from './table/subject.js'
 import { rows, runTable } from './table/table.js'
 
@@ -53,7 +53,7 @@ function simulatedSubject(): Subject {
 const needed = {
   part: [[nodes], [components], [neededMembers]],
   'part or pod': [[nodes], [components], [neededMembers], [pods]],
-  machine: [[nodes, neededMembers]],
+  machine: [[nodes, neededMembers, members]],
   node: [[nodes]],
   link: [[nodes], [neededMembers]],
   pod: [[pods]],

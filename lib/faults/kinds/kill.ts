@@ -58,8 +58,7 @@ const runningOf = ({ fault, hit }: Aimed<KillOptions>): readonly PodInfo[] =>
 function refusalToKillPods(aimed: Aimed<KillOptions>, { parts }: Topology): string | undefined {
   const whom = whomOf(aimed)
   if (aimed.fault.power === true) return `${whom} has no power of its own: name its node`
-  if (aimed.fault.stayDown === true)
-    return `${whom} cannot be kept down, since its kubelet starts it again: use --for, or make it crash`
+  if (aimed.fault.stayDown === true) return `${whom} cannot be kept down, since its kubelet starts it again: use --for, or make it crash`
   if (isKeptFromRunning(aimed)) return undefined
   const pods = runningOf(aimed)
   if (pods.length === 0) return `${whom} does not run: \`kubectl describe pod\` says why`

@@ -20,6 +20,7 @@ import {
 } from '../index.js'
 import { ApiRules } from './api-rules.js'
 import type { PlannedMachine, SimulatedCast } from './cast.js'
+import { corrupt, setDisks } from './disks.js'
 import { Nodes } from './nodes.js'
 import { Parts } from './parts.js'
 import { machinesOf, partsOf } from './topology.js'
@@ -40,6 +41,11 @@ interface Manager {
   need(controller: { readonly address: string }): void
 }
 
+/** The part of a supervisor's protocol that is used here. */
+interface Supervisor {
+  setFaults(of: { readonly address: string; readonly faults: unknown }): void
+}
+
 const answerTimeoutMs = 3_000
 
 export class SimulatedHost implements FaultHost {
@@ -48,6 +54,7 @@ export class SimulatedHost implements FaultHost {
   readonly #parts: Parts
   readonly #nodes: Nodes
   readonly #rules: ApiRules
+  #pods: Conditions['pods'] = []
 
   constructor(options: SimulatedHostOptions) {
     const { world, client, review } = options
@@ -125,8 +132,7 @@ export class SimulatedHost implements FaultHost {
       case 'killPod':
         return this.#later(() => killPod(act))
       case 'corrupt':
-        this.#options.world.machine(machineOf(act.member)).disk.corrupt(act.member)
-        return `corrupted the log of ${act.member}`
+        return corrupt(this.#options.world, act.member)
       default:
         return unreachable(act)
     }
@@ -145,11 +151,23 @@ export class SimulatedHost implements FaultHost {
     const { world } = this.#options
     setLinks(world, conditions.links)
     this.#nodes.exhaust(conditions.exhausted)
+    setDisks(world, this.#options.client, conditions.disks)
+    this.#setPods(conditions.pods)
     return this.#rules.enforce(conditions.api)
   }
 
   hits(): Answer<Hits> {
     return this.#rules.hits
+  }
+
+  /** Supervisors keep them for each later life of their kubelets. */
+  #setPods(pods: Conditions['pods']): void {
+    if (JSON.stringify(pods) === JSON.stringify(this.#pods)) return
+    this.#pods = pods
+    const faults = pods.length === 0 ? undefined : pods
+    for (const { address, actor } of this.#machines.flatMap(({ children }) => children))
+      if (actor === 'kubelet')
+        this.#options.client.tell(`${rootMachine}/${machineOf(address)}` as Ref<Supervisor>, 'setFaults', { address, faults })
   }
 
   #onceStarted(address: string, hit: () => string): Answer<string> {

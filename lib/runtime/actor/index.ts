@@ -46,6 +46,7 @@ export type { ActorMetrics, Counters, Occasion, PortFactory, Shell, Tracer } fro
 export { afterDeath, type Deaths, noDeaths, type RestartPolicy, restartPolicyDefault } from './supervision.js'
 export {
   type DiskCondition,
+  decayed,
   type FilePart,
   filePartBytesMax,
   isFileName,

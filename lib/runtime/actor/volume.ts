@@ -29,6 +29,9 @@ export interface DiskCondition {
   readonly failShare?: number
 }
 
+/** What a fault makes of a byte. It is not zero, which may pass for the end of a torn save, and a second fault does not undo it. */
+export const decayed = (byte: number): number => (byte % 255) + 1
+
 /** The most that one message carries: a disk of 100 MB/s takes 40 ms for it, while a whole file would make its owner silent. */
 export const filePartBytesMax = 4 << 20
 

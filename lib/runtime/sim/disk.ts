@@ -3,7 +3,7 @@
 // Guarantee: what was synced stays as it was, unless `corrupt` or `lose` is called. A power loss may keep any part of what
 // was not synced, whole sectors lost in between and zeros in their place.
 
-import { type DiskCondition, type Mark, type Segment, sectorBytes } from '../actor/index.js'
+import { type DiskCondition, decayed, type Mark, type Segment, sectorBytes } from '../actor/index.js'
 import { concatBytes, integerBelow, type Random } from '../std/index.js'
 
 export interface DiskOptions {
@@ -204,6 +204,15 @@ export class Volume {
     if (bytes === undefined) return false
     const at = integerBelow(this.#random, bytes.length)
     bytes[at] = (bytes[at] as number) ^ (1 << integerBelow(this.#random, 8))
+    return true
+  }
+
+  /** Changes a byte that its owner is sure to read again, which `corrupt` does not promise: a file may be out of use. False: there is none. */
+  corruptJournal(): boolean {
+    const { sequence, length = 0 } = this.mark ?? {}
+    const journal = this.#segments.find(segment => segment.sequence === sequence)
+    if (journal === undefined || journal.length < length) return false
+    journal.bytes[length >> 1] = decayed(journal.bytes[length >> 1] as number)
     return true
   }
 

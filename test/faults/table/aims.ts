@@ -69,6 +69,9 @@ function storeAims(isEachNeeded: boolean): Aims {
 /** What befalls either of the two members that run shows in every write. */
 export const neededMembers = storeAims(true)
 
+/** For a fault that is refused while a member is down. */
+export const members = storeAims(false)
+
 const probe = { httpGet: { port: 80 }, periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 10 }
 const container = { name: 'c', image: 'nginx', readinessProbe: probe, livenessProbe: { ...probe, failureThreshold: 3 } }
 

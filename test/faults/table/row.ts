@@ -12,8 +12,8 @@ export interface Row {
   /** What follows the target in `targets`. */
   readonly also?: readonly string[]
   readonly aims: readonly Aims[]
-  /** Looks, as a user would, whether the fault does not show in that machine, component or pod. */
-  isWell(cluster: Subject, victim: string): Promise<boolean>
+  /** Looks, as a user would, whether the fault does not show in that machine, component or pod. Undefined: it cannot tell yet. */
+  isWell(cluster: Subject, victim: string): Promise<boolean | undefined>
   /** Ends it, given the same targets. Absent: against the first kind of target its time ends it, against the others `heal` with its id. */
   readonly mend?: string
   /** It happens once and is never in force, so nothing has to end it. */

@@ -5,15 +5,20 @@
 import type { Test } from 'tap'
 import { type Row, runRow, tidyUp } from './row.js'
 import { apiRows } from './rows/api.js'
+import { diskRows } from './rows/disks.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
 import { partRows } from './rows/parts.js'
-import type { Subject } from './subject.js'
+import { podRows } from './rows/pods.js'
+import { becomes, type Subject } from './subject.js'
+import { runsOn } from './works.js'
 
 export const rows: readonly Row[] = [
   ...partRows, // Kill and pause.
   ...apiRows,
   ...linkRows,
+  ...diskRows,
+  ...podRows,
   ...nodeRows
 ]
 
@@ -21,6 +26,7 @@ const titleOf = ({ fault: { action, ...options }, also = [], mend }: Row): strin
   [action, ...also, ...Object.entries(options).map(([name, value]) => `${name}=${value}`), ...(mend ? ['and', mend] : [])].join(' ')
 
 export async function runTable(t: Test, cluster: Subject): Promise<void> {
+  await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // With ONLY, any row may be the first.
   for (const row of rows) {
     const aims = row.aims.flatMap(family => Object.entries(family))
     for (const [at, [kind, aimAt]] of aims.entries()) {

@@ -6,7 +6,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { type DiskCondition, type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
+import { type DiskCondition, decayed, type FilePart, filePartBytesMax, isFileName, type Mark, type Segment } from '../../actor/index.js'
 import { throwIfFailing, throwIfFull } from './disk-faults.js'
 import { JournalMark, readMark } from './journal-mark.js'
 
@@ -373,8 +373,7 @@ export function corruptJournal(directory: string, markFile: string): boolean {
   try {
     const byte = new Uint8Array(1)
     fs.readSync(descriptor, byte, 0, 1, mark.length >> 1)
-    // Never to zero, which may pass for the end of a torn save, and never back to what it was before an earlier call.
-    writeAll(descriptor, Uint8Array.of(((byte[0] as number) % 255) + 1), mark.length >> 1)
+    writeAll(descriptor, byte.map(decayed), mark.length >> 1)
     return true
   } finally {
     fs.closeSync(descriptor)

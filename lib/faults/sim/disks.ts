@@ -1,0 +1,24 @@
+// Disks of a world: makes them slow, full or failing, and damages the logs of store members.
+
+import { machineOf, type Ref } from '../../runtime/actor/index.js'
+import type { Client, World } from '../../runtime/sim/index.js'
+import { type Conditions, FaultError } from '../index.js'
+
+/** The part of a store member's protocol that is used here. */
+interface Member {
+  checkRoom(): void
+}
+
+export function setDisks(world: World, client: Client, disks: Conditions['disks']): void {
+  for (const { name, disk } of world.machines.values()) {
+    const wasFull = disk.full
+    disk.setCondition(disks[name])
+    if (disk.full && !wasFull) client.tell(`${name}/store` as Ref<Member>, 'checkRoom')
+  }
+}
+
+export function corrupt(world: World, member: string): string {
+  if (!world.machine(machineOf(member)).disk.volume(member).corruptJournal())
+    throw new FaultError(`${member} has no log yet that could be damaged: try again when it has joined`, ['targets', 0])
+  return `corrupted the log of ${member}`
+}
