@@ -39,6 +39,15 @@ export class Fields {
     return name === '' || this.path === '' ? this.path + name : `${this.path}.${name}`
   }
 
+  /** Those that were written. */
+  get names(): readonly string[] {
+    return Object.keys(this.#value)
+  }
+
+  has(name: string): boolean {
+    return this.raw(name) !== undefined
+  }
+
   /** Undefined: it is not there, or null. */
   raw(name: string): unknown {
     this.#asked.add(name)
@@ -101,8 +110,13 @@ export class Fields {
   }
 
   /** To be called when all was asked for. */
-  end(): void {
-    for (const name of Object.keys(this.#value)) if (!this.#asked.has(name)) this.fault(name, 'is not known')
+  end(why = 'is not known'): void {
+    for (const name of this.names) if (!this.#asked.has(name)) this.fault(name, why)
+  }
+
+  /** As `end`, and says which fields there are. */
+  endWithChoices(): void {
+    this.end(`is not known; there are ${[...this.#asked].join(', ')}`)
   }
 
   #list(name: string): unknown[] {

@@ -24,6 +24,7 @@ export { everyField, exactField, type FieldSelector, matchesFields, parseFieldSe
 export { generateName, nameAlphabet, safeEncode } from './generate-name.js'
 export { goText, goType } from './go-text.js'
 export { jsonFault, parseJson } from './json-fault.js'
+export { type JsonPath, parseJsonPath } from './json-path.js'
 export {
   everything,
   formatLabelSelector,

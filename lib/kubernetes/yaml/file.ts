@@ -3,6 +3,7 @@
 // It takes YAML or JSON as kubectl does: with a byte order mark before any document, any line ends, and empty documents, such as the one after a
 // closing `---`. Bytes become text before, by `savedText`.
 
+import { type ScalarNode, treesOf, type YamlNode } from './parser.js'
 import { documentsIn, type ReadYaml } from './reader.js'
 
 /** What all documents hold, but for empty ones. Throws an Error that says what is wrong, and in which line. */
@@ -15,6 +16,27 @@ export function readSettings(text: string): unknown {
   if (first?.duplicates !== undefined) throw new Error(first.duplicates.split('\n')[1]?.trim())
   return first?.value ?? null
 }
+
+/** The line of each key and item in a text that `readSettings` took, by its path: `steps[0].wait`. What an alias stands for has no lines. */
+export function linesOfPaths(text: string): ReadonlyMap<string, number> {
+  const lines = new Map<string, number>()
+  const visit = (node: YamlNode, path: string): void => {
+    if (node.type !== 'list' && node.type !== 'map') return
+    for (const [at, item] of node.items.entries()) {
+      const key = node.type === 'map' ? node.items[at - 1] : item
+      if (node.type === 'map' && (at % 2 === 0 || key?.type !== 'scalar')) continue
+      const own = node.type === 'list' ? `${path}[${at}]` : `${path}${path && '.'}${(key as ScalarNode).text}`
+      if (own.length > pathLengthMax) continue
+      lines.set(own, (key as YamlNode).line)
+      visit(item, own)
+    }
+  }
+  for (const tree of treesOf(text.replace(marks, '').replace(/\r\n?/g, '\n'))) visit(tree, '')
+  return lines
+}
+
+/** A path repeats all keys above it, so long ones would take memory out of proportion to the text. */
+const pathLengthMax = 256
 
 /** Files that were joined by `cat` each bring their own mark. */
 const marks = /^\ufeff/gm

@@ -1,4 +1,4 @@
 // What the door of this folder shows: YAML as Kubernetes reads and writes it.
 
-export { readDocuments, readSettings } from './file.js'
+export { linesOfPaths, readDocuments, readSettings } from './file.js'
 export { formatYaml, type ReadYaml, readYaml } from './reader.js'

@@ -3,14 +3,23 @@
 // Two hundred definitions of a megabyte may come at once, and most are hardly used. So nothing is done with a schema until somebody needs it,
 // and then it is read once, without its descriptions.
 
-import { type ApiObject, age, ageColumn, deepEqual, type Json, nameColumn, type TableColumn, writeJson } from '../../../object/index.js'
+import {
+  type ApiObject,
+  age,
+  ageColumn,
+  deepEqual,
+  type Json,
+  nameColumn,
+  parseJsonPath,
+  type TableColumn,
+  writeJson
+} from '../../../object/index.js'
 import { defineKind, keepStatus, scaleSubresource, statusSubresource } from '../../definition.js'
 import type { ConversionWebhook, Kind } from '../../kind.js'
 import { type CustomResourceDefinition, type DefinitionColumn, type DefinitionVersion, servedVersions } from '../definition.js'
 import type { JsonSchema } from '../json-schema.js'
 import { decodeBy, fillIn, fillInSent, readBy } from './decoding.js'
 import { finalizerWarnings } from './finalizer-warnings.js'
-import { parseJsonPath } from './json-path.js'
 import { ObjectRules } from './object-rules.js'
 import type { ObjectSchema } from './object-schema.js'
 import { scaleAt } from './scaling.js'

@@ -1,4 +1,5 @@
-// JSON path: where a printed column finds its value, in kubectl's dialect (client-go, util/jsonpath): `.status.conditions[?(@.type=="Ready")].status`.
+// JSON path: where a printed column or a condition finds its value, in kubectl's dialect (client-go, util/jsonpath):
+// `.status.conditions[?(@.type=="Ready")].status`.
 //
 // What is not there is not found, and no fault.
 
