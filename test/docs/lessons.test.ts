@@ -3,18 +3,15 @@
 // Runs shift all the time: a page may have other times, revisions and names made by chance than a run has now (`sighting.ts`). `KABUKI_RECORD=1`
 // writes into the pages what runs show now, also where the prose repeats it; nobody has to mend anything by hand.
 
-import { spawn } from 'node:child_process'
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
-import { kubectlPath } from '../../build/kubectl-layer.js'
 import { duration } from '../../lib/page/views/index.js'
-import { command, kubectlEnv, portStart } from '../e2e/cluster.js'
 import { readPage, sourceUs, unfounded } from './page.js'
 import { recorded } from './record.js'
 import { linesOf } from './run.js'
 import { hashToken, sight } from './sighting.js'
+import { typeBlocks } from './terminal.js'
 
 const folder = 'docs/lessons'
 const views = 'lib/page/web/views'
@@ -134,59 +131,9 @@ t.test('links play, and show what the pages say', t => {
 
 // Commands -------------------------------------------------------------------------------------------
 
-const mark = '\x1e'
-const flaw = '\x1f'
-const shellMsMax = 500_000
-
 t.test('commands run in their order, on one cluster, and say what the pages say', async t => {
   const [start, ...end] = pages.find(({ name }) => name === 'README.md').blocks.filter(({ link }) => link === undefined)
   const own = lessons.flatMap(({ name, blocks }) => blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name })))
   const blocks = [start, ...own.filter(block => isLong || !block.isLong), ...end]
-  const outputs = (await shell(t, blocks.map(({ lines }) => `printf '\\n${mark}\\n'\n${lines.join('\n')}`).join('\n'))).split(`\n${mark}\n`)
-  t.equal(outputs.length, blocks.length + 1, 'each had its turn')
-  for (const [at, { name = 'README.md', line, shown }] of blocks.entries()) {
-    const lines = (outputs[at + 1] ?? '').split('\n')
-    const wanted = shown.flatMap(text => text.lines)
-    const mayFail = wanted.some(text => /^(Error|error|Unable)/.test(text))
-    if (!mayFail)
-      t.strictSame(
-        lines.filter(text => text.startsWith(flaw)),
-        [],
-        `${name}:${line}: no command fails`
-      )
-    const { missing } = sight(wanted, lines, { free: hashToken })
-    if (missing !== undefined) t.fail(`${name}:${line}: nobody reads "${missing}"`, { lines })
-  }
+  await typeBlocks(t, blocks)
 })
-
-/** Everything it prints. `kabuki` is the one that was built, on ports of this test's own. */
-async function shell(t, script) {
-  const directory = mkdtempSync(join(tmpdir(), 'kabuki-lessons-'))
-  const kabuki = join(directory, 'kabuki')
-  const ports = `--port ${portStart} --page-port ${portStart + 5}`
-  writeFileSync(kabuki, `#!/bin/sh\n[ "$1" = up ] && set -- "$@" ${ports}\nexec '${process.execPath}' '${command}' "$@"\n`)
-  chmodSync(kabuki, 0o755)
-  const { NODE_OPTIONS: _, ...env } = process.env
-  const PATH = [directory, dirname(kubectlPath()), env.PATH].join(delimiter)
-  const run = text => {
-    const script = `exec 2>&1\nset -E\ntrap 'echo "${flaw}$BASH_COMMAND"' ERR\n${text}`
-    const stdio = ['ignore', 'pipe', 'inherit']
-    const child = spawn('bash', ['-c', script], { cwd: directory, env: { ...env, ...kubectlEnv(directory), PATH }, stdio, detached: true })
-    const timer = setTimeout(() => process.kill(-child.pid), shellMsMax) // With the command that hangs.
-    let output = ''
-    child.stdout.setEncoding('utf8').on('data', chunk => {
-      output += chunk
-    })
-    return new Promise(resolve =>
-      child.on('close', () => {
-        clearTimeout(timer)
-        resolve(output)
-      })
-    )
-  }
-  t.teardown(async () => {
-    await run('test ! -e .kabuki/control.sock || kabuki down')
-    rmSync(directory, { recursive: true, force: true })
-  })
-  return run(script)
-}
