@@ -19,8 +19,15 @@ export interface TraceOptions extends CommandOptions {
 
 export async function saveTrace(file: string, options: TraceOptions): Promise<void> {
   const { page } = await pageOf(options)
-  const { signal } = new Interruption()
-  const answer = await fetch(new URL(`trace?for=${options.for ?? 0}`, page), { signal })
+  const counts = await downloadTrace(page, file, options.for ?? 0, new Interruption().signal)
+  const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, records: counts }
+  const { message: messages = 0, object: objects = 0 } = counts
+  print(options, saved, `saved ${messages} messages and ${objects} states of objects, ${saved.bytes} bytes, ${file}`)
+}
+
+/** Answers how many records of each kind it holds. */
+export async function downloadTrace(page: string, file: string, forMs: number, signal?: AbortSignal): Promise<Record<string, number>> {
+  const answer = await fetch(new URL(`trace?for=${forMs}`, page), { signal: signal ?? null })
   if (!answer.ok || answer.body === null) throw new Error((await answer.text()).trim() || `the cluster answered ${answer.status}`)
   const temporary = `${file}.part`
   const counts: Record<string, number> = {}
@@ -44,7 +51,5 @@ export async function saveTrace(file: string, options: TraceOptions): Promise<vo
     throw error
   }
   fs.renameSync(temporary, file)
-  const saved = { file: path.resolve(file), bytes: fs.statSync(file).size, records: counts }
-  const { message: messages = 0, object: objects = 0 } = counts
-  print(options, saved, `saved ${messages} messages and ${objects} states of objects, ${saved.bytes} bytes, ${file}`)
+  return counts
 }
