@@ -209,9 +209,13 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/proof/chaos': {
     imports: [...ports, 'lib/runtime/sim', 'lib/io/simulated', ...state, ...api, 'lib/kubernetes/client', 'lib/proof/check']
   },
+  'lib/proof/experiment': {
+    imports: [...of('runtime', 'std'), ...of('kubernetes', 'object yaml health client'), 'lib/faults', 'lib/proof/probe'],
+    types: ['lib/runtime/trace']
+  },
   'lib/proof/search': { imports: [...base, ...of('proof', 'check chaos')], types: of('runtime', 'sim threads'), node: true },
   'lib/proof/live': {
-    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'probe check chaos')],
+    imports: [...base, ...api, ...of('kubernetes', 'health client'), 'lib/faults', ...of('proof', 'probe check chaos experiment')],
     types: ['lib/runtime/trace'],
     node: true
   },
@@ -264,7 +268,16 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/runtime/trace']
   },
   'lib/simulation/node': {
-    imports: ['lib/runtime/threads', 'lib/kubernetes/controllers', 'lib/faults/sim', 'lib/proof/chaos', 'lib/plan', 'actors'],
+    imports: [
+      ...of('runtime', 'actor threads'),
+      ...of('kubernetes', 'health client controllers'),
+      'lib/faults/sim',
+      ...of('proof', 'probe chaos experiment'),
+      'lib/page/chronicle',
+      'lib/plan',
+      'actors'
+    ],
+    types: ['lib/runtime/trace', 'lib/kubernetes/object', 'lib/faults'],
     node: true
   },
   // Runs in browsers' workers.
@@ -323,7 +336,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'health yaml apiserver scheduler'),
       'lib/containers/images',
       'lib/faults',
-      ...of('proof', 'probe check chaos search live'),
+      ...of('proof', 'probe check chaos experiment search live'),
       ...of('page', 'chronicle stream playground views'),
       'lib/plan',
       'lib/simulation/node',

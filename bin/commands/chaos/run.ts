@@ -2,18 +2,17 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
-import { answerControl, Cluster } from '../../../lib/cluster/index.js'
-import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
 import { encodeApiHistory, historyRecords, violationPage } from '../../../lib/proof/check/index.js'
-import { LiveRun, type Round, type Target } from '../../../lib/proof/live/index.js'
+import { LiveRun, type Round } from '../../../lib/proof/live/index.js'
 import { type Probe, probeLines } from '../../../lib/proof/probe/index.js'
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
 import { writeTrace } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'
-import { fail, write, writeError } from '../../output.js'
+import { fail, write } from '../../output.js'
 import { Progress } from '../../progress.js'
 import type { CommandOptions } from '../call.js'
+import { findTarget } from './target.js'
 
 export interface ChaosRunOptions extends CommandOptions {
   readonly for: number
@@ -24,13 +23,13 @@ export interface ChaosRunOptions extends CommandOptions {
   readonly history?: string
 }
 
-const controlTimeoutMs = 60_000 // A jump of the clock takes its time.
-const ownNodeGraceMs = 5_000
+/** It has twice what can be led by another, so that there is somebody to take over. */
+const ownShape = { nodeGraceMs: 5_000, apiservers: 2, controllerManagers: 2, schedulers: 2 }
 
 export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   const { for: forMs, faults, check: isChecked = false, seed = Math.floor(Math.random() * 2 ** 32) } = options
   const { signal } = new Interruption() // The first heals and leaves.
-  const target = await findTarget(options.dataDir, seed, signal)
+  const target = await findTarget(options.dataDir, { ...ownShape, seed, signal })
   const startedMs = performance.now()
   const took = (): string => formatDuration(performance.now() - startedMs)
   const progress = new Progress()
@@ -64,26 +63,6 @@ export async function chaosRun(options: ChaosRunOptions): Promise<void> {
   }
   // Connections that were cut short, and the threads of an own cluster, may hold the process.
   process.exit()
-}
-
-/** The cluster that runs, or else a new one that ends with this command. */
-async function findTarget(dataDir: string, seed: number, signal: AbortSignal): Promise<Target> {
-  const socket = controlSocketPath(dataDir)
-  try {
-    await callControl(socket, { method: 'ready', params: {} }, controlTimeoutMs)
-    return { call: call => callControl(socket, call, controlTimeoutMs), stop: async () => undefined }
-  } catch (error) {
-    if (!(error instanceof NotRunning)) throw error
-  }
-  writeError(`no cluster runs on ${dataDir}: starting one that ends with this command\n`)
-  // Twice what can be led by another, so that there is somebody to take over.
-  const twice = { apiservers: 2, controllerManagers: 2, schedulers: 2 }
-  const cluster = await Cluster.start({ nodeGraceMs: ownNodeGraceMs, seed, ...twice, signal })
-  await cluster.ready().catch(async error => {
-    await cluster.stop()
-    throw error
-  })
-  return { call: call => answerControl(cluster, call), stop: () => cluster.stop() }
 }
 
 /** Keeps what a round's clients saw, if that was asked for or a promise is broken. Returns the names of the files. */

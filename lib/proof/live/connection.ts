@@ -170,9 +170,11 @@ export class Connection {
 
   /** A session that is, or one that is being made. Whoever waits for it has sent nothing. */
   async #connect(): Promise<http2.ClientHttp2Session> {
-    const known = await this.#session?.catch(() => undefined)
+    const asked = this.#session
+    const known = await asked?.catch(() => undefined)
     if (known !== undefined && !known.closed && !known.destroyed) return known
-    this.#session = this.#open()
+    // Of all who waited for it, only the first opens the next one.
+    if (this.#session === asked || this.#session === undefined) this.#session = this.#open()
     return await this.#session
   }
 

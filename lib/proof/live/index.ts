@@ -2,6 +2,7 @@
 
 export { Connection } from './connection.js'
 export { credentialsOf } from './credentials.js'
+export { runOnThreads } from './experiment-host.js'
 export { liveFaultKinds } from './fault-plan.js'
 export { ObjectReader } from './object-reader.js'
 export { Prober } from './prober.js'

@@ -1,0 +1,132 @@
+// kabuki chaos run FILE: runs an experiment on threads or in the simulator. It exits with 0: passed, 1: failed, 2: no verdict.
+
+import { statSync, writeFileSync } from 'node:fs'
+import * as path from 'node:path'
+import { advance } from '../../../lib/cluster/index.js'
+import {
+  type Experiment,
+  ExperimentError,
+  fileBytesMax,
+  junitOf,
+  type Report,
+  readExperiment,
+  refuseCommands,
+  refusedReport,
+  reportLines
+} from '../../../lib/proof/experiment/index.js'
+import { runOnThreads } from '../../../lib/proof/live/index.js'
+import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
+import { folded } from '../../format/lines.js'
+import { TraceFile } from '../../format/trace-file.js'
+import { Interruption } from '../../interruption.js'
+import { fail, failureText, write } from '../../output.js'
+import { Progress } from '../../progress.js'
+import { textOf } from '../../settings/file-text.js'
+import type { CommandOptions } from '../call.js'
+import { downloadTrace } from '../trace.js'
+import { findTarget, startTarget } from './target.js'
+
+export interface ExperimentOptions extends CommandOptions {
+  readonly seed?: number
+  readonly sim?: boolean
+  readonly junit?: string
+  readonly trace?: string
+}
+
+interface Setting {
+  readonly seed: number
+  readonly signal: AbortSignal
+  onProgress(doing: string): void
+}
+
+const seedDefault = 1
+const exitCodes = { passed: 0, failed: 1, error: 2 } as const
+const reportWidth = 80
+const pagePortFirst = 7400
+
+export async function runExperiment(file: string, options: ExperimentOptions): Promise<void> {
+  const { signal } = new Interruption()
+  const progress = new Progress()
+  let seed = options.seed ?? seedDefault
+  let report: Report
+  try {
+    // A report that cannot be written is found now, and that of an earlier run is not left to be taken for this one's.
+    for (const output of [options.junit, options.trace]) if (output !== undefined) emptyOutput(output, file)
+    const experiment = readExperiment(file, limitedText(file), name => limitedText(path.resolve(path.dirname(file), name)))
+    seed = options.seed ?? experiment.seed ?? seedDefault
+    const run = options.sim === true ? inSimulator : onThreads
+    report = await run(experiment, options, { seed, signal, onProgress: doing => progress.tell(doing) })
+  } catch (error) {
+    report = refusedReport({ file, host: options.sim === true ? 'simulator' : 'threads', seed }, failureText(error))
+  }
+  progress.end()
+  tell(report, options)
+  // Connections that were cut short may hold the process. What was printed has to leave first.
+  process.stdout.write('', () => process.stderr.write('', () => process.exit()))
+}
+
+function tell(report: Report, { output, junit }: ExperimentOptions): void {
+  process.exitCode = exitCodes[report.result]
+  const hasBegun = report.checks.some(({ result }) => result !== 'skipped') || report.tookMs > 0
+  if (output === 'json') write(`${JSON.stringify(report, null, 2)}\n`)
+  else if (hasBegun) write(`${reportLines(report, folded, reportWidth).join('\n')}\n`)
+  for (const error of report.errors) fail(error)
+  try {
+    if (junit !== undefined && path.resolve(junit) !== path.resolve(report.file)) writeFileSync(junit, junitOf(report))
+  } catch (error) {
+    if (report.result !== 'error') fail(error)
+    process.exitCode = exitCodes.error
+  }
+}
+
+function emptyOutput(output: string, file: string): void {
+  if (path.resolve(output) === path.resolve(file))
+    throw new ExperimentError(`${output} is the experiment itself: name another file to write`)
+  writeFileSync(output, '')
+}
+
+function limitedText(file: string): string {
+  const stats = statSync(file, { throwIfNoEntry: false })
+  const tooLarge = new ExperimentError(`${file} is larger than ${fileBytesMax >> 20} MiB, the limit for the files of an experiment`)
+  if (stats?.isDirectory() === true) throw new ExperimentError(`${file} is a directory: name a file`)
+  if (stats?.isFile() === false) throw new ExperimentError(`${file} is no regular file`)
+  if ((stats?.size ?? 0) > fileBytesMax) throw tooLarge
+  return textOf(file)
+}
+
+async function inSimulator(experiment: Experiment, { trace }: ExperimentOptions, setting: Setting): Promise<Report> {
+  refuseCommands(experiment)
+  const { runInSimulator } = await loadSimulatedExperiment()
+  const title = `kabuki chaos run ${experiment.file} --sim --seed ${setting.seed}`
+  const file = trace === undefined ? undefined : new TraceFile(trace, title)
+  try {
+    return await runInSimulator(experiment, { ...setting, record: file && (record => file.write(record)) })
+  } finally {
+    file?.close()
+  }
+}
+
+async function onThreads(experiment: Experiment, { dataDir, trace }: ExperimentOptions, setting: Setting): Promise<Report> {
+  const { seed, signal } = setting
+  const own = { ...experiment.cluster, seed, signal, ...(trace !== undefined && { pagePort: pagePortFirst }) }
+  const target = experiment.cluster === undefined ? await findTarget(dataDir, own) : await startTarget(own)
+  const control = (method: string, params: object): Promise<unknown> => target.call({ method, params })
+  try {
+    // The page's server records from the moment at which it is first asked for.
+    const { page } = trace === undefined ? { page: '' } : ((await control('page', {})) as { page: string })
+    const advanceClock = (byMs: number) =>
+      advance(
+        params => control('clock', params),
+        byMs,
+        () => !signal.aborted
+      )
+    const report = await runOnThreads(experiment, { ...setting, control, advanceClock, directory: path.dirname(experiment.file) })
+    if (trace === undefined) return report
+    return await downloadTrace(page, trace, 0).then(
+      () => report,
+      error => ({ ...report, result: 'error', errors: [...report.errors, `no trace was written: ${failureText(error)}`] })
+    )
+  } finally {
+    await target.stop()
+  }
+}

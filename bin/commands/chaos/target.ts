@@ -1,0 +1,31 @@
+// Target: the cluster that `kabuki chaos run` breaks.
+
+import { answerControl, Cluster, type ClusterOptions } from '../../../lib/cluster/index.js'
+import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
+import type { Target } from '../../../lib/proof/live/index.js'
+import { writeError } from '../../output.js'
+
+const controlTimeoutMs = 60_000 // A jump of the clock takes its time.
+
+/** The cluster that runs, or else a new one with those options. */
+export async function findTarget(dataDir: string, options: ClusterOptions): Promise<Target> {
+  const socket = controlSocketPath(dataDir)
+  try {
+    await callControl(socket, { method: 'ready', params: {} }, controlTimeoutMs)
+    return { call: call => callControl(socket, call, controlTimeoutMs), stop: async () => undefined }
+  } catch (error) {
+    if (!(error instanceof NotRunning)) throw error
+  }
+  writeError(`no cluster runs on ${dataDir}: starting one that ends with this command\n`)
+  return startTarget(options)
+}
+
+/** A temporary cluster in this process. */
+export async function startTarget(options: ClusterOptions): Promise<Target> {
+  const cluster = await Cluster.start(options)
+  await cluster.ready().catch(async error => {
+    await cluster.stop()
+    throw error
+  })
+  return { call: call => answerControl(cluster, call), stop: () => cluster.stop() }
+}

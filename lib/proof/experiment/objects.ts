@@ -1,0 +1,137 @@
+// Objects: the API as an experiment uses it, with resources called as kubectl calls them.
+
+import { type ApiError, queryText, type Resource, type Result, resourcePath } from '../../kubernetes/client/index.js'
+import { type ApiObject, controllerOf, isBeingDeleted } from '../../kubernetes/object/index.js'
+import type { TracedObject } from '../../runtime/trace/index.js'
+import type { ObjectName } from './condition.js'
+import { type ApiCall, answerOf, type ExperimentHost, Obstacle, sleep, type Task } from './host.js'
+
+interface Served extends Resource {
+  /** All that it may be called. */
+  readonly words: readonly string[]
+}
+
+export interface Listed {
+  readonly items: readonly TracedObject[]
+  readonly revision: string
+}
+
+interface Discovered {
+  readonly resources: readonly { name: string; kind: string; namespaced: boolean; shortNames?: readonly string[] }[]
+}
+
+const readTimeoutMs = 3_000
+const writeTimeoutMs = 10_000
+/** A kind is served a moment after its definition was applied. */
+const newKindMs = 3_000
+const retryMs = 500
+const fieldManager = 'kabuki-experiment'
+
+export const everywhere = (resource: string): ObjectName => ({ path: '', resource, name: undefined, namespace: '', selector: '' })
+
+export const whyOf = ({ code, message }: ApiError): string => (code === 0 ? `the API does not answer (${message})` : message)
+
+export class Objects {
+  readonly #host: ExperimentHost
+  #served: readonly Served[] = []
+
+  constructor(host: ExperimentHost) {
+    this.#host = host
+  }
+
+  /** What is known stays known, so that objects can be named while the API is down. */
+  *discover(): Task<void> {
+    const groups = yield* this.#read<{ groups: readonly { preferredVersion: { groupVersion: string } }[] }>('/apis')
+    const versions = ['v1', ...(groups.ok ? groups.value.groups.map(({ preferredVersion }) => preferredVersion.groupVersion) : [])]
+    for (const groupVersion of versions) {
+      const [version = '', group = ''] = groupVersion.split('/').reverse()
+      const found = yield* this.#read<Discovered>(`${group === '' ? '/api' : '/apis'}/${groupVersion}`)
+      if (!found.ok) continue
+      const own = found.value.resources.filter(({ name }) => !name.includes('/'))
+      const served = own.map(({ name, kind, namespaced, shortNames = [] }) => {
+        const words = [name, kind.toLowerCase(), ...shortNames].flatMap(word => [word, `${word}.${group}`])
+        return { group, version, kind, plural: name, namespaced, words }
+      })
+      this.#served = [...this.#served.filter(known => known.group !== group), ...served]
+    }
+  }
+
+  /** Throws an Obstacle if the cluster has no such resource. */
+  *resourceOf({ resource, path }: Pick<ObjectName, 'resource' | 'path'>): Task<Resource> {
+    for (const untilMs = this.#host.nowMs() + newKindMs; ; yield* this.discover()) {
+      const found = this.#served.find(({ words }) => words.includes(resource))
+      if (found !== undefined) return found
+      if (this.#host.nowMs() >= untilMs)
+        throw new Obstacle(`the cluster has no resource ${resource.replace(/\.$/, '')}: \`kubectl api-resources\` lists them`, path)
+      yield* sleep(this.#host, retryMs)
+    }
+  }
+
+  /** A consistent read: it shows all that was written before. */
+  *list(name: ObjectName): Task<Result<Listed>> {
+    const resource = yield* this.resourceOf(name)
+    const list = yield* this.#read<{ items: readonly TracedObject[]; metadata: { resourceVersion: string } }>(listPath(resource, name))
+    if (!list.ok) return list
+    const items = list.value.items.map(item => ({ ...item, kind: resource.kind }))
+    return { ok: true, value: { items, revision: list.value.metadata.resourceVersion } }
+  }
+
+  /** As `kubectl apply --server-side --force-conflicts --validate=strict`. */
+  *apply(object: ApiObject, path: string): Task<Result<unknown>> {
+    const [version = '', group = ''] = object.apiVersion.split('/').reverse()
+    const resource = { ...(yield* this.resourceOf({ resource: `${object.kind.toLowerCase()}.${group}`, path })), version }
+    const at = resourcePath(resource, { name: object.metadata.name, namespace: object.metadata.namespace ?? 'default' })
+    const query = queryText({ fieldManager, force: true, fieldValidation: 'Strict' })
+    return yield* this.#write({ method: 'PATCH', path: at + query, body: object, contentType: 'application/apply-patch+yaml' })
+  }
+
+  /** A strategic merge, as `kubectl patch` makes it; a plain merge for custom resources, which know no other. */
+  *patch(name: ObjectName, body: object): Task<Result<unknown>> {
+    const path = resourcePath(yield* this.resourceOf(name), name) + queryText({ fieldManager, fieldValidation: 'Strict' })
+    const answer = yield* this.#write({ method: 'PATCH', path, body, contentType: 'application/strategic-merge-patch+json' })
+    if (answer.ok || answer.error.code !== 415) return answer
+    return yield* this.#write({ method: 'PATCH', path, body, contentType: 'application/merge-patch+json' })
+  }
+
+  *delete(name: ObjectName): Task<Result<unknown>> {
+    const body = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background' }
+    return yield* this.#write({ method: 'DELETE', path: resourcePath(yield* this.resourceOf(name), name), body })
+  }
+
+  cordon(node: string, isCordoned: boolean): Task<Result<unknown>> {
+    return this.patch({ ...everywhere('nodes'), name: node }, { spec: { unschedulable: isCordoned } })
+  }
+
+  /** Asks once to evict each pod of the node that `kubectl drain` would. Answers why the node is not empty yet, if it is not. */
+  *evictFrom(node: string): Task<string | undefined> {
+    const list = yield* this.#read<{ items: readonly ApiObject[] }>(`/api/v1/pods${queryText({ fieldSelector: `spec.nodeName=${node}` })}`)
+    if (!list.ok) return whyOf(list.error)
+    const pods = list.value.items.filter(pod => !['DaemonSet', 'Node'].includes(controllerOf(pod)?.kind ?? ''))
+    let why = pods[0] && `${pods[0].metadata.name} is still ending`
+    for (const { metadata } of pods.filter(pod => !isBeingDeleted(pod))) {
+      const { namespace, name } = metadata
+      const body = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } }
+      const path = `/api/v1/namespaces/${namespace}/pods/${name}/eviction`
+      const answer = yield* answerOf(this.#host.request({ method: 'POST', path, body }, readTimeoutMs))
+      if (!answer.ok) why = `${name}: ${whyOf(answer.error)}`
+    }
+    return why
+  }
+
+  #read<V>(path: string): Task<Result<V>> {
+    return answerOf(this.#host.request({ method: 'GET', path }, readTimeoutMs)) as Task<Result<V>>
+  }
+
+  #write(call: ApiCall): Task<Result<unknown>> {
+    return answerOf(this.#host.request(call, writeTimeoutMs))
+  }
+}
+
+export function listPath(
+  resource: Resource,
+  { namespace, name, selector }: ObjectName,
+  more: Parameters<typeof queryText>[0] = {}
+): string {
+  const fieldSelector = name === undefined ? undefined : `metadata.name=${name}`
+  return resourcePath(resource, { namespace }) + queryText({ labelSelector: selector || undefined, fieldSelector, ...more })
+}

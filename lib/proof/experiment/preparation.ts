@@ -1,0 +1,105 @@
+// Preparation: all that comes before the first step. It breaks nothing, and throws an Obstacle where the experiment does not fit the cluster.
+
+import { aim, type Fault, FaultError, kindOf, type Topology, wantedFor } from '../../faults/index.js'
+import { healthOf } from '../../kubernetes/health/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
+import { isHealthy, type Judgement, type ObjectName } from './condition.js'
+import { type Experiment, type Manifest, type Single, singlesOf } from './experiment.js'
+import { answerOf, type ExperimentHost, Obstacle, type Task } from './host.js'
+import { type Objects, whyOf } from './objects.js'
+import type { Observer } from './observer.js'
+import type { Performer } from './performer.js'
+import type { Prober } from './prober.js'
+import { pathInFault } from './step-reader.js'
+
+export interface Crew {
+  readonly host: ExperimentHost
+  readonly objects: Objects
+  readonly observer: Observer
+  readonly performer: Performer
+  readonly probers: readonly Prober[]
+}
+
+const readyMs = 60_000
+const probeReadyMs = 20_000
+const awaited = ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet', 'Pod']
+
+export function* prepare(experiment: Experiment, crew: Crew): Task<void> {
+  const { objects, observer, performer, probers } = crew
+  const steps = singlesOf(experiment.steps)
+  // What a step makes may be named by the steps after it. The host judges those when their turn comes.
+  const making = steps.findIndex(({ verb }) => ['apply', 'patch', 'run'].includes(verb))
+  const early = making < 0 ? steps : steps.slice(0, making + 1)
+  yield* checkTargets(crew.host, steps, false)
+  yield* objects.discover()
+  for (const manifest of experiment.manifests) {
+    const { holds, text } = yield* performer.apply([manifest])
+    if (!holds) throw new Obstacle(text, manifest.path)
+  }
+  yield* checkNames(experiment, crew)
+  for (const manifest of experiment.manifests.filter(({ object }) => awaited.includes(object.kind))) {
+    const { holds, text } = yield* observer.until(() => readiness(objects, manifest), true, readyMs)
+    if (!holds) throw new Obstacle(`not ready after ${formatDuration(readyMs)}: ${text}`, manifest.path)
+  }
+  yield* checkTargets(crew.host, early, true)
+  for (const prober of probers) {
+    const { holds, text } = yield* observer.until(() => answers(prober), true, probeReadyMs)
+    if (!holds) throw new Obstacle(`it does not answer before anything is broken: ${text}`, `${prober.probe.path}.call`)
+  }
+}
+
+function* checkTargets(host: ExperimentHost, steps: readonly Single[], ofPods: boolean): Task<void> {
+  const topology = yield* answerOf(host.topology({ pods: ofPods, zones: true }))
+  const nodes = topology.machines.filter(({ isNode }) => isNode).map(({ name }) => name)
+  const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))
+  for (const step of steps) {
+    if (step.verb === 'drain' && !nodes.includes(step.node))
+      throw new Obstacle(`there is no node ${step.node}; there are ${nodes.slice(0, 5).join(', ') || 'none'}`, `${step.path}.drain`)
+    if (step.verb !== 'fault' || step.fault.targets.some(target => ids.includes(target))) continue
+    try {
+      if (wantedFor(step.fault).pods === ofPods) rehearse(step.fault, topology)
+    } catch (error) {
+      throw error instanceof FaultError ? new Obstacle(error.message, `${step.path}.${pathInFault(error)}`) : error
+    }
+  }
+}
+
+/** Throws the FaultError that the fault would get now. What mends pods is judged by the faults in force, and none is yet. */
+function rehearse(fault: Fault, topology: Topology): void {
+  const kind = kindOf(fault)
+  if (kind.mends === true && (fault.targets.length === 0 || wantedFor(fault).pods)) return
+  const hit = aim(kind, fault, topology)
+  const refusal = kind.refusal?.({ id: '', fault, hit }, topology)
+  if (refusal !== undefined) throw new FaultError(refusal)
+}
+
+/** Resources can be known now, unless a step may define more. */
+function* checkNames({ steps: groups, always, eventually }: Experiment, { objects, observer }: Crew): Task<void> {
+  const steps = singlesOf(groups)
+  const defines = (step: Single): boolean =>
+    step.verb === 'run' || (step.verb === 'apply' && step.manifests.some(({ object }) => object.kind === 'CustomResourceDefinition'))
+  const isKnown = !steps.some(defines)
+  for (const one of [...always, ...steps, ...eventually]) {
+    if ('condition' in one && (isKnown || 'parts' in one.condition.of)) yield* observer.look(one.condition)
+    else if ('object' in one && isKnown) yield* objects.resourceOf(one.object)
+  }
+}
+
+function* readiness(objects: Objects, { object: { kind, metadata }, path }: Manifest): Task<Judgement> {
+  const name: ObjectName = {
+    path,
+    resource: kind.toLowerCase(),
+    name: metadata.name,
+    namespace: metadata.namespace ?? 'default',
+    selector: ''
+  }
+  const list = yield* objects.list(name)
+  if (!list.ok) return { holds: false, text: whyOf(list.error) }
+  const [object] = list.value.items
+  return { holds: object !== undefined && isHealthy(object), text: `${kind} ${metadata.name}: ${object ? healthOf(object).text : 'gone'}` }
+}
+
+function* answers(prober: Prober): Task<Judgement> {
+  const { isAnswered, why } = yield* prober.call()
+  return { holds: isAnswered, text: why }
+}

@@ -1,0 +1,97 @@
+// Prober: calls a Service or the API at an even pace, whether or not the last call was answered, and counts the answers.
+
+import { kindOf } from '../../faults/index.js'
+import { type ProbeAnswer, ProbeTally, probeEveryMs, probeTimeoutMs } from '../probe/index.js'
+import type { ObjectName } from './condition.js'
+import type { BoundProbe } from './experiment.js'
+import { type ApiCall, answerOf, type ExperimentHost, sleep, type Task } from './host.js'
+import type { Harm } from './performer.js'
+
+/** What `api/write` writes to. The run deletes it at its end. */
+export const probeObject: ObjectName = { path: '', resource: 'configmaps', name: 'kabuki-probe', namespace: 'kube-system', selector: '' }
+
+/** The run that a prober accompanies. */
+export interface Course {
+  /** On the host's clock. */
+  readonly beganMs: number
+  readonly harms: readonly Harm[]
+  isOver(): boolean
+}
+
+export class Prober {
+  readonly probe: BoundProbe
+  readonly tally = new ProbeTally()
+  readonly #host: ExperimentHost
+  readonly #inForce = new Map<Harm, (endedMs: number) => void>()
+  /** How many of the harms the tally knows. */
+  #told = 0
+  #writes = 0
+
+  constructor(host: ExperimentHost, probe: BoundProbe) {
+    this.#host = host
+    this.probe = probe
+  }
+
+  *call(): Task<ProbeAnswer> {
+    const { call } = this.probe
+    if (typeof call !== 'string') return yield* answerOf(this.#host.probe(call), `${this.probe.path}.call`)
+    const request: ApiCall = call === 'api/read' ? { method: 'GET', path: '/api/v1/namespaces/default' } : this.#write()
+    const answer = yield* answerOf(this.#host.request(request, probeTimeoutMs))
+    return answer.ok ? { isAnswered: true, why: '' } : { isAnswered: false, why: answer.error.message }
+  }
+
+  /** Ends when all calls have their answers that were made before the run was over. */
+  *run({ beganMs, isOver, harms }: Course): Task<boolean> {
+    const open: { readonly atMs: number; readonly task: Task<ProbeAnswer>; answer?: ProbeAnswer | undefined }[] = []
+    for (let dueMs = 0; open.length > 0 || !isOver(); yield) {
+      const atMs = Math.round(this.#host.nowMs() - beganMs)
+      if (atMs >= dueMs && !isOver()) {
+        open.push({ atMs, task: this.call() })
+        dueMs = atMs - (atMs % probeEveryMs) + probeEveryMs
+      }
+      for (const call of open) call.answer ??= call.task.next().value ?? undefined
+      // The tally names the fault behind a call when it is told of the call, so it has to know of the faults first.
+      while (this.#told < harms.length && harms[this.#told]?.answer?.done !== false) this.#tell(harms[this.#told++] as Harm, beganMs)
+      for (let [first] = open; first?.answer !== undefined && this.#told === harms.length; [first] = open) {
+        this.tally.called(first.atMs, first.answer)
+        open.shift()
+      }
+    }
+    return true
+  }
+
+  /** Tells the tally when faults end. */
+  *followFaults({ beganMs, isOver }: Course): Task<boolean> {
+    for (; !isOver(); yield* sleep(this.#host, probeEveryMs)) {
+      const asked = [...this.#inForce]
+      if (asked.length === 0) continue
+      const { faults } = yield* answerOf(this.#host.faults())
+      for (const [harm, end] of asked) {
+        if (harm.answer === undefined ? !harm.isOver : faults.some(({ id }) => id === harm.answer.value?.id)) continue
+        end(Math.round(this.#host.nowMs() - beganMs))
+        this.#inForce.delete(harm)
+      }
+    }
+    return true
+  }
+
+  #tell(harm: Harm, beganMs: number): void {
+    const { step, atMs, answer } = harm
+    if (step.verb === 'fault' && (answer?.value === undefined || kindOf(step.fault).mends === true)) return
+    // A Service goes on without the control plane, and the API does not.
+    const isOfControlPlane =
+      typeof this.probe.call !== 'string' && answer?.value?.targets.every(name => name.startsWith('control-')) === true
+    this.#inForce.set(harm, this.tally.fault({ text: step.name, atMs: Math.round(atMs - beganMs), isOfControlPlane }))
+  }
+
+  /** Each has another value: a write that changes nothing does not reach the store. */
+  #write(): ApiCall {
+    const { name, namespace } = probeObject
+    return {
+      method: 'PATCH',
+      path: `/api/v1/namespaces/${namespace}/configmaps/${name}?fieldManager=kabuki-probe&force=true`,
+      body: { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name }, data: { call: String(++this.#writes) } },
+      contentType: 'application/apply-patch+yaml'
+    }
+  }
+}

@@ -1,0 +1,118 @@
+// Reader: an experiment from the text of its file.
+//
+// Guarantee: nothing is accepted and ignored. All that can be judged without a cluster is judged here, and each problem has its line and path.
+
+import { Fields, isMap } from '../../kubernetes/object/index.js'
+import { linesOfPaths, readSettings } from '../../kubernetes/yaml/index.js'
+import { readProbe } from '../probe/index.js'
+import { readCondition } from './condition.js'
+import {
+  type BoundProbe,
+  type Bounds,
+  type Claim,
+  claimsMax,
+  type Experiment,
+  ExperimentError,
+  probesMax,
+  type Shape,
+  withinMsDefault
+} from './experiment.js'
+import { type Load, StepReader } from './step-reader.js'
+import { boundsOf, durationOf, listOf, shareOf, type ValueReader } from './values.js'
+
+const problemsShownMax = 10
+const nodesMax = 100
+const counts = {
+  nodes: { min: 0, max: nodesMax },
+  stores: { min: 1, max: 7 },
+  apiservers: { min: 1, max: 3 },
+  controllerManagers: { min: 1, max: 3 },
+  schedulers: { min: 1, max: 3 }
+}
+
+/** Throws an ExperimentError. */
+export function readExperiment(file: string, text: string, load: Load): Experiment {
+  const fields = new Fields(documentOf(file, text))
+  const lines = linesOfPaths(text)
+  const lineOf = (path: string): number => nearestLine(lines, path)
+  const reader = new StepReader(load)
+  const experiment: Experiment = {
+    file,
+    question: fields.text('question').trim(),
+    answer: fields.text('answer').trim(),
+    seed: fields.has('seed') ? fields.whole('seed', 0, { min: 0, max: 2 ** 32 - 1 }) : undefined,
+    cluster: fields.has('cluster') ? readShape(fields.map('cluster')) : undefined,
+    manifests: reader.manifests(fields, 'manifests'),
+    probes: listOf(fields, 'probes', probesMax).map(readBoundProbe),
+    always: listOf(fields, 'always', claimsMax).map(readClaim),
+    steps: reader.steps(fields, 'steps'),
+    eventually: listOf(fields, 'eventually', claimsMax).map(claim => ({
+      withinMs: durationOf(claim, 'within') ?? withinMsDefault,
+      ...readClaim(claim)
+    })),
+    lineOf
+  }
+  fields.endWithChoices()
+  if (fields.faults.length === 0) return experiment
+  const problems = fields.faults.map(fault => ({ fault, line: lineOf(fault) })).sort((a, b) => a.line - b.line)
+  const shown = problems.slice(0, problemsShownMax).map(({ fault, line }) => `${file}:${line}: ${fault}`)
+  throw new ExperimentError(
+    [...shown, ...(problems.length > shown.length ? [`and ${problems.length - shown.length} more`] : [])].join('\n')
+  )
+}
+
+function documentOf(file: string, text: string): object {
+  let document: unknown
+  try {
+    document = readSettings(text)
+  } catch (error) {
+    const [, line, why] = /^(?:yaml: )?(?:line (\d+): )?([\s\S]*)$/.exec((error as Error).message) ?? []
+    throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${why}`)
+  }
+  if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment is a map that has at least \`steps\``)
+  if (document.kind === undefined) return document
+  throw new ExperimentError(`${file}:1: this is a Kubernetes object: name it under \`manifests\` in an experiment`)
+}
+
+/** The text begins with a path. A field that is missing has the line of the map that lacks it. */
+function nearestLine(lines: ReadonlyMap<string, number>, text: string): number {
+  for (let end = text.length; end > 0; end--) {
+    const line = end === text.length || '.[:'.includes(text.charAt(end)) ? lines.get(text.slice(0, end)) : undefined
+    if (line !== undefined) return line
+  }
+  return 1
+}
+
+function readShape(fields: Fields): Shape {
+  const given = Object.entries(counts).filter(([name]) => fields.has(name))
+  const shape = Object.fromEntries(given.map(([name, range]) => [name, fields.whole(name, range.min, range)]))
+  const zones = fields.texts('zones')
+  if (!zones.every(zone => /^[a-z0-9]([\w.-]{0,61}[a-z0-9])?$/i.test(zone))) fields.fault('zones', 'must be names of letters and digits')
+  if (Number(shape.stores) % 2 === 0) fields.fault('stores', 'must be an odd number')
+  const nodeGraceMs = durationOf(fields, 'nodeGrace', 1_000)
+  fields.endWithChoices()
+  return { ...shape, zones, ...(nodeGraceMs !== undefined && { nodeGraceMs }) }
+}
+
+function readClaim(fields: Fields): Claim {
+  const condition = readCondition(fields)
+  const name = fields.text('name') || condition.text
+  fields.endWithChoices()
+  return { path: fields.path, name, condition }
+}
+
+function readBoundProbe(fields: Fields): BoundProbe {
+  const text = fields.text('call')
+  const call = text === 'api/read' || text === 'api/write' ? text : readProbe(text)
+  if (typeof call === 'string' && call !== text)
+    fields.fault('call', text.startsWith('service/') ? call : 'must be service/NAME, api/read or api/write')
+  const bounds = (name: string, read: ValueReader): Bounds => {
+    const own = fields.map(name)
+    const found = boundsOf(own, read)
+    own.endWithChoices()
+    return found
+  }
+  const probe = { answered: bounds('answered', shareOf), longestOutageMs: bounds('longestOutage', durationOf) }
+  fields.endWithChoices()
+  return { path: fields.path, name: text, call: call as BoundProbe['call'], ...probe }
+}

@@ -1,0 +1,92 @@
+// Report: what came of an experiment, as `-o json` prints it, and as lines for people.
+
+import { formatDuration } from '../../runtime/std/index.js'
+import { type ProbeReport, probeLines } from '../probe/index.js'
+import type { BoundProbe } from './experiment.js'
+import { formatBounds, isBounded, isWithin } from './values.js'
+
+export interface Report {
+  /** `error`: there is no verdict, and `errors` says why. */
+  readonly result: 'passed' | 'failed' | 'error'
+  readonly file: string
+  readonly question: string
+  readonly answer: string
+  readonly host: 'threads' | 'simulator'
+  readonly seed: number
+  /** Times count from the first step. */
+  readonly tookMs: number
+  readonly checks: readonly Check[]
+  readonly probes: readonly (ProbeReport & { readonly name: string })[]
+  readonly notes: readonly string[]
+  readonly errors: readonly string[]
+  /** Equal runs of the simulator have equal ones. */
+  readonly hash?: string
+}
+
+export interface Check {
+  readonly group: 'step' | 'always' | 'eventually' | 'probe'
+  readonly name: string
+  readonly line: number
+  readonly result: 'passed' | 'failed' | 'skipped'
+  readonly atMs: number
+  readonly tookMs: number
+  /** What was seen or done. */
+  readonly detail: string
+}
+
+/** For an experiment that did not begin. */
+export const refusedReport = (given: Pick<Report, 'file' | 'host' | 'seed'>, why: string): Report => ({
+  result: 'error',
+  ...{ ...given, question: '', answer: '', tookMs: 0, checks: [], probes: [], notes: [] },
+  errors: why.split('\n')
+})
+
+/** Rounded down, so that only all is 100%. */
+const formatShare = (share: number): string => `${Math.floor(share * 10_000 + 1e-6) / 100}%`
+
+/** Without a tally they are skipped. */
+export function boundChecks(probe: BoundProbe, line: number, tally: ProbeReport | undefined): Check[] {
+  const measures = [
+    { words: 'answers', bounds: probe.answered, value: tally?.share, format: formatShare },
+    { words: 'has a longest outage of', bounds: probe.longestOutageMs, value: tally?.longestOutageMs, format: formatDuration }
+  ]
+  return measures
+    .filter(({ bounds }) => isBounded(bounds))
+    .map(({ words, bounds, value, format }) => ({
+      ...{ group: 'probe', name: `${probe.name} ${words} ${formatBounds(bounds, format)}`, line, atMs: 0, tookMs: 0 },
+      result: value === undefined ? 'skipped' : isWithin(value, bounds) ? 'passed' : 'failed',
+      detail: value === undefined ? '' : `it was ${format(value)}`
+    }))
+}
+
+const marks = { passed: 'ok', failed: 'FAILED', skipped: 'skipped' } as const
+const headings = { step: 'Steps', always: 'Always', eventually: 'In the end', probe: 'Probes' } as const
+const markWidth = 9
+const shownTookMsMin = 200
+
+/** `fold` breaks a text into lines of that width. Errors are not among the lines. */
+export function reportLines(report: Report, fold: (text: string, width: number) => string, width: number): string[] {
+  const { result, file, question, answer, host, seed, hash, checks } = report
+  const indented = (mark: string, text: string): string[] =>
+    fold(text, width - markWidth - 2)
+      .split('\n')
+      .map((line, at) => `  ${(at === 0 ? mark : '').padEnd(markWidth)}${line}`.trimEnd())
+  const sections = Object.entries(headings).flatMap(([group, heading]) => {
+    const own = checks.filter(check => check.group === group).flatMap(check => indented(marks[check.result], checkText(check, file)))
+    const told = group === 'probe' ? report.probes.flatMap(probe => probeLines(probe.name, probe)).map(line => `  ${line}`) : []
+    return own.length + told.length === 0 ? [] : ['', heading, ...told, ...own]
+  })
+  const failed = checks.filter(check => check.result === 'failed').length
+  const verdict = { passed: 'passed', failed: `FAILED: ${failed} of ${checks.length} checks`, error: 'no verdict' }[result]
+  const where = host === 'threads' ? `on threads, seed ${seed}` : `in the simulator, seed ${seed}, trace ${hash}`
+  const closing = [...report.notes, ...(result === 'passed' && answer !== '' ? [answer] : [])].flatMap(text => ['', fold(text, width)])
+  return [fold(question || file, width), ...sections, ...closing, '', `${verdict} after ${formatDuration(report.tookMs)} ${where}`]
+}
+
+function checkText({ group, name, line, result, atMs, tookMs, detail }: Check, file: string): string {
+  if (result === 'skipped') return name
+  const isTimed = group === 'always' ? result === 'failed' : tookMs >= shownTookMsMin
+  const time = isTimed ? ` (${group === 'always' ? 'at' : 'took'} ${formatDuration(tookMs)})` : ''
+  const head = `${group === 'step' ? `${(atMs / 1000).toFixed(1)}s: ` : ''}${name}${time}`
+  return [head, detail, result === 'failed' ? `at ${file}:${line}` : ''].filter(text => text !== '').join('\n')
+}

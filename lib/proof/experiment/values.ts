@@ -1,0 +1,51 @@
+// Values: durations, shares and bounds as an experiment writes them. What is wrong is noted on the fields, and reading goes on.
+
+import type { Fields } from '../../kubernetes/object/index.js'
+import { formatDuration, parseDuration } from '../../runtime/std/index.js'
+import { type Bounds, durationMsMax } from './experiment.js'
+
+export type ValueReader = (fields: Fields, name: string) => number | undefined
+
+export function durationOf(fields: Fields, name: string, msMin = 0): number | undefined {
+  const value = fields.raw(name)
+  if (value === undefined) return undefined
+  const ms = typeof value === 'string' || value === 0 ? parseDuration(String(value)) : undefined
+  if (ms === undefined) fields.fault(name, 'must be a duration with its unit, such as 500ms, 10s or 1m30s')
+  else if (ms < msMin || ms > durationMsMax) fields.fault(name, `must be from ${formatDuration(msMin)} to ${formatDuration(durationMsMax)}`)
+  return ms
+}
+
+/** Always with its sign: a bare `1` could be all or a hundredth. */
+export const shareOf: ValueReader = (fields, name) => {
+  const value = fields.raw(name)
+  if (value === undefined) return undefined
+  const percent = Number(/^(\d+(?:\.\d+)?) ?%$/.exec(String(value))?.[1])
+  if (!(percent <= 100)) fields.fault(name, 'must be a share from 0% to 100%, such as 99.5%')
+  return percent / 100
+}
+
+export const countOf: ValueReader = (fields, name) => (fields.raw(name) === undefined ? undefined : fields.whole(name, 0, { min: 0 }))
+
+export function boundsOf(fields: Fields, read: ValueReader): Bounds {
+  const [atLeast, atMost] = [read(fields, 'atLeast'), read(fields, 'atMost')]
+  if (atLeast !== undefined && atMost !== undefined && atLeast > atMost)
+    fields.fault('atLeast', 'is more than atMost, so it can never hold')
+  return { atLeast, atMost }
+}
+
+export const isBounded = ({ atLeast, atMost }: Bounds): boolean => atLeast !== undefined || atMost !== undefined
+
+export const isWithin = (value: number, { atLeast = value, atMost = value }: Bounds): boolean => value >= atLeast && value <= atMost
+
+export function formatBounds({ atLeast, atMost }: Bounds, format: (value: number) => string): string {
+  if (atLeast === undefined) return atMost === undefined ? '' : `at most ${format(atMost)}`
+  if (atMost === undefined) return `at least ${format(atLeast)}`
+  return atLeast === atMost ? format(atMost) : `${format(atLeast)} to ${format(atMost)}`
+}
+
+/** The maps of a list of limited length. */
+export function listOf(fields: Fields, name: string, max: number): Fields[] {
+  const list = fields.maps(name)
+  if (list.length > max) fields.fault(name, `has ${list.length} entries; the limit is ${max}`)
+  return list.slice(0, max)
+}

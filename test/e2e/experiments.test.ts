@@ -1,0 +1,73 @@
+// Experiments on threads, by the command: the ten examples, commands as steps, reports, and a run that is interrupted. Only in `npm run test:long`.
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import * as path from 'node:path'
+import t from 'tap'
+import { kubectlPath } from '../../build/kubectl-layer.js'
+import { startCluster } from '../../lib/index.js'
+import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { command, node, runNode, until } from './cluster.js'
+
+const options = { skip: process.env.KABUKI_LONG === '1' ? false : 'only in test:long' }
+const folder = 'examples/chaos'
+const kabuki = (...words: string[]) => runNode([command, ...words], { PATH: `${path.dirname(kubectlPath())}:${process.env.PATH}` })
+
+t.test('commands run against the cluster, and the reports are written', options, async t => {
+  const directory = t.testdir({
+    'x.yaml': `cluster: { nodes: 1, stores: 1 }
+steps:
+  - run: kubectl create configmap made --from-file=x.yaml
+  - expect: { get: configmap/made }
+  - fault: { action: kill, targets: [scheduler] }
+  - { run: exit 3, exitCode: 3 }
+  - { run: "echo slow; sleep 600", within: 1s }`
+  })
+  const [file, junit, trace] = ['x.yaml', 'junit.xml', 'x.trace'].map(name => path.join(directory, name))
+  const { code, stdout } = await kabuki('chaos', 'run', file, '--junit', junit, '--trace', trace, '-o', 'json')
+  const { checks } = JSON.parse(stdout)
+  t.strictSame([code, ...checks.map(({ result }) => result)], [1, 'passed', 'passed', 'passed', 'passed', 'failed', 'skipped'])
+  t.equal(checks[4].detail, 'it did not end within 1.0s\nslow')
+  t.match(readFileSync(junit, 'utf8'), /tests="6" failures="1"/)
+  const records = new TraceReader().take(readFileSync(trace, 'utf8'))
+  t.ok(records.some(record => record.what === 'deed' && record.deed === 'kill'))
+
+  const refused = await kabuki('chaos', 'run', file, '--sim', '--junit', junit)
+  t.hasStrict(refused, { code: 2, stdout: '' })
+  t.match(refused.stderr, /x.yaml:3: steps\[0\].run: no outside program/)
+  t.match(readFileSync(junit, 'utf8'), /errors="1"/)
+  t.equal((await kabuki('chaos', 'run', file, '--check')).code, 2)
+  t.equal((await kabuki('chaos', 'run', path.join(directory, 'none.yaml'))).code, 2)
+})
+
+t.test('interrupted, it heals what it broke and nothing else', options, async t => {
+  const cluster = await startCluster({ nodes: 2 })
+  t.teardown(() => cluster.stop())
+  const directory = t.testdir({
+    'x.yaml': `steps:
+  - drain: worker-1
+  - fault: { action: cut, targets: [worker-1] }
+  - fault: { action: kill, targets: [store], stayDown: true }
+  - run: echo $$ > part; mv part pid; exec sleep 600`
+  })
+  await cluster.chaos.pause('worker-2/kube-proxy')
+  const [program, ...words] = [...node, command, 'chaos', 'run', path.join(directory, 'x.yaml'), '--data-dir', cluster.dataDir]
+  const child = spawn(program, words, { stdio: 'ignore' })
+  const exit = once(child, 'exit')
+  await until('the last step runs', async () => existsSync(path.join(directory, 'pid')), 60_000)
+  child.kill('SIGINT')
+  t.strictSame(await exit, [2, null])
+  t.strictSame(
+    (await cluster.chaos.list()).faults.map(({ text }) => text),
+    ['pause worker-2/kube-proxy']
+  )
+  t.notOk((await cluster.client.get({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'worker-1' } }))?.spec?.unschedulable)
+  t.throws(() => process.kill(Number(readFileSync(path.join(directory, 'pid'), 'utf8')), 0), { code: 'ESRCH' })
+})
+
+for (const name of readdirSync(folder).filter(name => name.endsWith('.yaml')))
+  t.test(name, options, async t => {
+    const { code, stdout, stderr } = await kabuki('chaos', 'run', path.join(folder, name))
+    t.equal(code, 0, 'passes on threads', { stdout, stderr })
+  })
