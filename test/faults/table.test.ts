@@ -41,8 +41,8 @@ function simulatedSubject(): Subject {
     sleep: async ms => world.run(world.nowMs + ms),
     async advance(ms) {
       advancedMs += ms
-      world.advanceCluster(ms)
-      world.run(world.nowMs + ms / 1000)
+      world.cluster.jump(ms) // At once: every heartbeat on the way would cost more than the rest of the table.
+      world.clocksChanged()
     },
     nowMs: () => beganMs + advancedMs + world.nowMs,
     storeLeader: async () => simulated.parts().find(({ role, leads }) => role === 'store' && leads)?.address

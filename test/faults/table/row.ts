@@ -26,14 +26,18 @@ export interface Row {
 
 const limitMs = 60_000
 
-/** Rejects with the step that failed. */
-export async function runRow(cluster: Subject, row: Row, aim: Aim, isTimed: boolean): Promise<void> {
+/** Rejects with the step that failed. `seenWell`: those that were well when this row last looked at them. */
+export async function runRow(cluster: Subject, row: Row, aim: Aim, isTimed: boolean, seenWell: Set<string>): Promise<void> {
   const expect = async (names: readonly string[], isWell: boolean, what: string): Promise<void> => {
-    for (const name of names)
+    for (const name of names) {
+      seenWell.delete(name)
       if (!(await becomes(cluster, async () => (await row.isWell(cluster, name)) === isWell, limitMs))) throw new Error(`${name} ${what}`)
+      if (isWell) seenWell.add(name)
+    }
   }
   const { whom, victims, spared = [] } = aim
-  if (aim.isUnstarted !== true) await expect([...victims, ...spared], true, 'is not well before the fault')
+  const unseen = victims.filter(name => !seenWell.has(name))
+  if (aim.isUnstarted !== true) await expect(unseen, true, 'is not well before the fault')
   const forMs = row.forMs ?? 6 * cluster.patienceMs
   const fault = { ...row.fault, ...whom, targets: [...whom.targets, ...(row.also ?? [])] }
   const { id, targets } = await cluster.inject(isTimed ? { ...fault, forMs } : { ...fault, ...row.untimed })

@@ -29,11 +29,13 @@ export async function runTable(t: Test, cluster: Subject): Promise<void> {
   await becomes(cluster, () => runsOn(cluster, 'worker-3'), 60_000) // With ONLY, any row may be the first.
   for (const row of rows) {
     const aims = row.aims.flatMap(family => Object.entries(family))
+    const seenWell = new Set<string>()
     for (const [at, [kind, aimAt]] of aims.entries()) {
       const title = `${titleOf(row)}: ${kind}`
       if (!title.includes(process.env.ONLY ?? '')) continue
       const isTimed = at === 0 && row.mend === undefined && row.isOnce !== true
-      await t.resolves(async () => runRow(cluster, row, await aimAt(cluster), isTimed), title)
+      const failure = await runRow(cluster, row, await aimAt(cluster), isTimed, seenWell).catch((error: Error) => error.message)
+      t.equal(failure, undefined, title)
       await tidyUp(cluster)
     }
   }

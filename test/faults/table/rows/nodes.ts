@@ -16,7 +16,7 @@ const exists = async (cluster: Subject, name: string): Promise<boolean> =>
   (await cluster.request('GET', `/api/v1/nodes/${name}`)).code !== 404
 
 export const nodeRows: readonly Row[] = [
-  { fault: { action: 'shutdown', graces: [{ priority: 0, seconds: 1 }] }, aims: [nodes], isWell: runsOn },
+  { fault: { action: 'shutdown', grace: '0=1s' }, aims: [nodes], isWell: runsOn },
   { fault: { action: 'terminate' }, aims: [nodes], isWell: exists, forMs: 15_000 },
   { fault: { action: 'exhaust' }, also: ['disk'], aims: [nodes], isWell: hasRoom, afterwards: cluster => cluster.advance(pressureLastsMs) }
 ]
