@@ -1,7 +1,8 @@
 // What can be done to a machine or an actor: every fault has its healing, and each is a deed that a cluster accepts.
 
 import t from 'tap'
-import { choicesFor, readAction } from '../../lib/page/actions/index.js'
+import { catalogue } from '../../lib/faults/index.js'
+import { choicesFor, faultsFor, readAction } from '../../lib/page/actions/index.js'
 
 const manner = { stayDown: false, other: undefined, delayMs: 200 }
 const machine = { target: 'worker-1', isMachine: true, state: 'running', leads: false, isHindered: false }
@@ -32,4 +33,31 @@ t.test('each is a deed, in the manner that was chosen', async t => {
   }
   t.match(choices.find(({ fault }) => fault.action === 'kill').hint, /stays down until you start it/)
   t.hasStrict(choices.find(({ fault }) => fault.action === 'slow').fault, { targets: ['worker-1', 'worker-2'], delayMs: 20 })
+})
+
+t.test('every fault of the catalogue is offered somewhere, and only where it can hit', async t => {
+  const namesAt = victim => faultsFor(victim).map(({ name }) => name)
+  const offered = ['machine', 'node', 'pod', 'api'].flatMap(namesAt)
+  t.strictSame(
+    catalogue.filter(({ name, mends }) => mends !== true && !offered.includes(name)),
+    []
+  )
+  t.strictSame(
+    ['machine', 'node', 'pod'].map(victim => ['kill', 'cut', 'shutdown', 'crash'].filter(name => namesAt(victim).includes(name))),
+    [
+      ['kill', 'cut'],
+      ['kill', 'cut', 'shutdown'],
+      ['kill', 'crash']
+    ]
+  )
+})
+
+t.test('the route takes a fault, and the form that it was released with', async t => {
+  const cut = { action: 'cut', targets: ['a', 'b'] }
+  t.strictSame(readAction({ deed: 'cut', target: 'a', other: 'b' }), cut)
+  t.strictSame(readAction({ ...cut, for: '2s' }), { ...cut, forMs: 2_000 })
+  t.strictSame(readAction({ deed: 'kill', target: 'a', power: false, stayDown: true }), { action: 'kill', targets: ['a'], stayDown: true })
+  t.strictSame(readAction({ deed: 'heal' }), { action: 'heal', targets: [] })
+  t.strictSame(readAction({ deed: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
+  t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
 })

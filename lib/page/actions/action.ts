@@ -4,16 +4,10 @@
 // The page's route, the list in a link and the record in a trace call an action a deed: those formats were released.
 
 import { type Fault, FaultError, sentenceOf as faultSentence, kindNamed, readFault } from '../../faults/index.js'
-
-export type ObjectAction =
-  /** Objects as YAML or JSON, applied one after the other. */
-  | { readonly action: 'apply'; readonly text: string }
-  /** An object, by where the store keeps it: `deployments/default/web`. */
-  | { readonly action: 'remove'; readonly key: string }
+import { type ObjectAction, textLengthMax } from './object-action.js'
 
 export type Action = Fault | ObjectAction
 
-export const textLengthMax = 256 * 1024
 const keyLengthMax = 256
 
 type Fields = Readonly<Record<string, unknown>>

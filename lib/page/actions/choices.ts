@@ -1,7 +1,7 @@
-// Choices: the faults that have a button at a machine or an actor as it is now, each with its healing and a word on what will happen;
-// and which other faults of the catalogue can hit it.
+// Choices: the faults that have a button at a machine or an actor as it is now, each with its healing and a word on what will happen.
 
-import { catalogue, type Fault, type FaultKind } from '../../faults/index.js'
+import type { Fault } from '../../faults/index.js'
+import type { Victim } from './offers.js'
 
 export interface Choice {
   readonly title: string
@@ -99,14 +99,3 @@ function linkChoices({ target, isHindered }: Subject, { other, delayMs }: Manner
   }
   return isHindered ? [...harms, heal] : harms
 }
-
-/** Where the page offers faults: at a machine of the control plane, a node, a pod, or an apiserver. */
-export type Victim = 'machine' | 'node' | 'pod' | 'api'
-
-function canHit({ takes }: FaultKind, victim: Victim): boolean {
-  if (victim === 'pod') return takes.includes('pod')
-  if (victim === 'api') return takes.includes('nothing')
-  return takes === 'node' ? victim === 'node' : takes !== 'pod' && takes !== 'future pod' && !takes.includes('nothing')
-}
-
-export const faultsFor = (victim: Victim): FaultKind[] => catalogue.filter(kind => kind.mends !== true && canHit(kind, victim))

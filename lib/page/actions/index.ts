@@ -1,4 +1,6 @@
 // actions: what somebody who looks at a cluster may do to it.
 
-export { type Action, isActionName, isFault, type ObjectAction, readAction, sentenceOf, textLengthMax } from './action.js'
-export { type Choice, choicesFor, faultsFor, type Subject, type Victim } from './choices.js'
+export { type Action, isActionName, isFault, readAction, sentenceOf } from './action.js'
+export { type Choice, choicesFor, type Subject } from './choices.js'
+export { type ObjectAction, textLengthMax } from './object-action.js'
+export { faultsFor, type Victim } from './offers.js'

@@ -133,7 +133,7 @@ export class Conductor {
     if (this.#goal !== undefined) this.#catchUp(this.#goal, isLate)
     else this.#play(passedMs, isLate)
     this.#questions = this.#questions.filter(({ id, pending }) => {
-      if (pending.done) this.#audience.answered(id, pending.value as Answer)
+      if (pending.done) this.#audience.answered(id, inPageWords(pending.value as Answer))
       return !pending.done
     })
     this.#tell(isCatchingUp)
@@ -204,9 +204,17 @@ export class Conductor {
         this.#pacing.heard(record)
         if (record.atUs > this.#knownUs) this.#records.push(record)
       },
-      refused: (what, reason) => this.#audience.told(`${what}: ${reason}`)
+      refused: (what, reason) => this.#audience.told(`${what}: ${inPageWords({ ok: false, text: reason }).text}`)
     })
   }
 }
 
 const seconds = (us: number): string => (us / 1_000_000).toFixed(1)
+
+/** The catalogue of faults advises commands, and no command reaches a cluster in a tab. */
+const inPageWords = ({ ok, text }: Answer): Answer => ({
+  ok,
+  text: text
+    .replace(/until `kabuki chaos (heal|resume)[^`]*`/g, 'until you heal it')
+    .replace(/[:;] (or )?(use )?`(kabuki|kubectl) .*$/gm, '')
+})

@@ -2,7 +2,9 @@
 
 export type { Answer } from '../manifests/index.js'
 export { Conductor, type Frame, type Piece } from './conductor.js'
-export { linkText, type PlaygroundLink, readLink, type SimLink, seedDefault } from './link.js'
+export { linkText, readLink, spelling } from './link.js'
+export { type PlaygroundLink, parseLink, type SimLink, type Spelling, writeLink } from './link-format.js'
 export { frameMs } from './pacing.js'
-export { type PlannedAction, Playground, playgroundShape } from './playground.js'
+export { type PlannedAction, Playground } from './playground.js'
+export { playgroundShape, seedDefault } from './setting.js'
 export type { FromWorld, ToSim, ToWorld, WorkerScope } from './world-messages.js'

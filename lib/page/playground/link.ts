@@ -1,205 +1,53 @@
-// Link: a run as what stands behind the `#` of an address, short enough to be sent and read:
+// Link: a run with its actions, as link-format.ts writes it. An action is its targets, then its options as the command's flags have them
+// (`for=10s`).
 //
-//   seed=7&deeds=2500:kill:control-0:power,9000:cut:worker-2&at=9020.5&span=40&view=messages
-//   seed=7&deeds=2500:lose:worker-1:share=0.5:for=10s
-//   sim=kubernetes:7&faults=none
-//
-// Times are milliseconds of virtual time, or words of what happens then (`at=status+409`, see `cue.ts`): what the page writes are times. Whoever opens it sees the same; a damaged link, or one of a later kabuki, is refused with a sentence.
+// The first links had their own words for a few options, and they stay: `kill:A:power:down`, `slow:A:200:B`, and `heal` for everything.
 
-import { percentDecoded } from '../../runtime/std/index.js'
-import { isActionName, readAction } from '../actions/index.js'
-import { fieldsOfWords, wordsOfAction } from './action-words.js'
-import type { Cue } from './cue.js'
-import type { PlannedAction } from './playground.js'
+import { camelCase, formatOption, kindNamed, kindOf, optionsOf } from '../../faults/index.js'
+import { type Action, isActionName, isFault, readAction } from '../actions/index.js'
+import { type PlaygroundLink, parseLink, type SimLink, type Spelling, type Words, writeLink } from './link-format.js'
 
-interface Shown {
-  /** How much time before it the diagrams show. */
-  readonly spanUs?: number
-  readonly view?: string
+export const spelling: Spelling = {
+  write: wordsOf,
+  read: (name, words) => (isActionName(name) ? readAction(fieldsOf(name, words)) : undefined)
 }
-
-export interface PlaygroundLink extends Shown {
-  readonly seed: number
-  readonly deeds: readonly PlannedAction[]
-  /** The moment that is looked at; absent: from the beginning. */
-  readonly at?: Cue
-}
-
-/** A run of `kabuki sim`, with its options. */
-export interface SimLink extends Shown {
-  readonly sim: { readonly workload: string; readonly seed: number; readonly options: SimOptions }
-  readonly atUs?: number
-}
-
-export interface SimOptions {
-  readonly forMs?: number
-  readonly faults?: readonly string[]
-  readonly strikes?: readonly number[]
-  readonly clients?: number
-  readonly watchers?: number
-  readonly operations?: number
-}
-
-export const seedDefault = 7
-const seedMax = 2 ** 32 - 1
-const actionsMax = 200
-const lengthMax = 16 * 1024 // What mail programs and chats leave whole.
-const atMsMax = 3_600_000 // An hour takes a minute to be played again.
-const countMax = 1_000_000
-
-class Damage extends Error {}
-
-const damaged = (what: string): never => {
-  throw new Damage(`This link is damaged: ${what}. Ask for it again, or open the page without what stands behind the #.`)
-}
-const later = (what: string): never => {
-  throw new Damage(`This link was made by a later kabuki: here ${what} is not known. Open it with that one.`)
-}
-
-// Writing --------------------------------------------------------------------------------------------
 
 /** Undefined: too much was done for a link, or too late. */
-export function linkText(link: PlaygroundLink | SimLink): string | undefined {
-  const { spanUs, view } = link
-  const at = 'sim' in link ? (link.atUs === undefined ? undefined : { atUs: link.atUs }) : link.at
-  const parts = 'sim' in link ? simParts(link) : [`seed=${link.seed}`]
-  if ('deeds' in link && link.deeds.length > 0) parts.push(`deeds=${link.deeds.map(actionText).join(',')}`)
-  if (at !== undefined) parts.push(`at=${cueText(at)}`)
-  if (spanUs !== undefined) parts.push(`span=${spanUs / 1000}`)
-  if (view !== undefined) parts.push(`view=${escaped(view)}`)
-  const text = parts.join('&')
-  const isLong = 'sim' in link ? (link.sim.options.forMs ?? 0) > atMsMax : link.deeds.length > actionsMax
-  return isLong || text.length > lengthMax || (at !== undefined && 'atUs' in at && at.atUs > atMsMax * 1000) ? undefined : text
-}
+export const linkText = (link: PlaygroundLink | SimLink): string | undefined => writeLink(link, spelling)
 
-const cueText = (cue: Cue): string => ('atUs' in cue ? String(cue.atUs / 1000) : escaped(cue.words))
+/** What it says, or why it cannot be opened. */
+export const readLink = (text: string): PlaygroundLink | SimLink | string => parseLink(text, spelling)
 
-function simParts({ sim: { workload, seed, options } }: SimLink): string[] {
-  const { forMs, faults, strikes, clients, watchers, operations } = options
-  const list = (values: readonly unknown[] | undefined): string | undefined =>
-    values === undefined ? undefined : values.length === 0 ? 'none' : values.join(',')
-  const all = { for: forMs, faults: list(faults), strikes: list(strikes), clients, watchers, operations }
-  const given = Object.entries(all).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]))
-  return [`sim=${workload}:${seed}`, ...given]
-}
-
-function actionText({ deed: action, ...cue }: PlannedAction): string {
-  const { words, options } = wordsOfAction(action)
-  return [cueText(cue), action.action, ...words.map(escaped), ...options.map(pair => pair.map(escaped).join('='))].join(':')
-}
-
-/** Spaces as `+` and line ends as `~`: YAML stays short, and can still be read. */
-const escaped = (text: string): string =>
-  encodeURIComponent(text.replaceAll('~', '\0')).replace(
-    /%(?:2F|20|0A|00)/g,
-    code => ({ '%2F': '/', '%20': '+', '%0A': '~' })[code] ?? '%7E'
+function wordsOf(action: Action): Words {
+  if (!isFault(action)) return { words: [action.action === 'apply' ? action.text : action.key], options: [] }
+  const words = [...action.targets]
+  const fields: Record<string, unknown> = { ...action }
+  if (action.action === 'kill') {
+    words.push(...(action.power === true ? ['power'] : []), ...(action.stayDown === true ? ['down'] : []))
+    Object.assign(fields, { power: undefined, stayDown: undefined })
+  } else if (action.action === 'slow') {
+    words.splice(1, 0, String(action.delayMs))
+    fields.delayMs = undefined
+  } else if (action.action === 'heal' && words.length === 0) fields.all = action.all === true ? undefined : false
+  const options = Object.entries(optionsOf(kindOf(action))).flatMap(([field, option]) =>
+    fields[field] === undefined ? [] : [[option.flag, formatOption(option, fields[field])]]
   )
-
-const unescaped = (text: string): string =>
-  percentDecoded(text.replaceAll('+', '%20').replaceAll('~', '%0A')) ?? damaged('it holds signs that stand for nothing')
-
-// Reading --------------------------------------------------------------------------------------------
-
-/** What it says, or why it cannot be opened. Nothing behind the `#` is the seed that everybody sees first. */
-export function readLink(text: string): PlaygroundLink | SimLink | string {
-  try {
-    if (text.length > lengthMax) damaged(`it is longer than ${lengthMax} characters`)
-    return linkOf(fieldsOf(text))
-  } catch (error) {
-    if (error instanceof Damage) return error.message
-    throw error
-  }
+  return { words, options: action.id === undefined ? options : [...options, ['id', action.id]] }
 }
 
-const common = ['at', 'span', 'view']
-const names = {
-  playground: ['seed', 'deeds', ...common],
-  sim: ['sim', 'for', 'faults', 'strikes', 'clients', 'watchers', 'operations', ...common]
+/** What `readAction` takes. */
+function fieldsOf(action: string, { words, options }: Words): object {
+  const [first, second, ...rest] = words
+  if (action === 'apply') return { action, text: first }
+  if (action === 'remove') return { action, key: first }
+  const kind = kindNamed(action)
+  const flags = Object.values(kind === undefined ? {} : optionsOf(kind)).flatMap(({ type, flag }) => (type === 'flag' ? [flag] : []))
+  const read = (flag: string, text = ''): unknown => (flags.includes(flag) && /^(true|false)$/.test(text) ? text === 'true' : text)
+  const given = Object.fromEntries(options.map(([flag = '', text]) => [camelCase(flag), read(flag, text)]))
+  const fault = { ...given, action, targets: words }
+  if (action === 'kill') return { ...fault, targets: words.slice(0, 1), ...killFlags(words.slice(1)) }
+  if (action === 'slow' && second !== undefined) return { ...fault, targets: [first, ...rest], delayMs: Number(second) }
+  return action === 'heal' && first === undefined ? { all: true, ...fault } : fault
 }
 
-function fieldsOf(text: string): ReadonlyMap<string, string> {
-  const fields = new Map<string, string>()
-  for (const part of text.replace(/^#/, '').split('&')) {
-    if (part === '') continue
-    const at = part.indexOf('=')
-    if (at < 1) damaged(`"${part.slice(0, 40)}" says nothing`)
-    const name = part.slice(0, at)
-    if (fields.has(name)) damaged(`${name} stands in it twice`)
-    fields.set(name, part.slice(at + 1))
-  }
-  return fields
-}
-
-function linkOf(fields: ReadonlyMap<string, string>): PlaygroundLink | SimLink {
-  const known = fields.has('sim') ? names.sim : names.playground
-  for (const name of fields.keys()) if (!known.includes(name)) later(`"${name.slice(0, 40)}"`)
-  const [at, span] = ['at', 'span'].map(name => fields.get(name))
-  const view = fields.get('view')
-  if (view !== undefined && !/^[a-z][a-z-]{0,31}$/.test(view)) damaged('its view has no name')
-  const shown = {
-    ...(span === undefined ? {} : { spanUs: Math.max(1, timeOf(span)) }),
-    ...(view === undefined ? {} : { view })
-  }
-  const sim = fields.get('sim')
-  if (sim !== undefined) return { sim: simOf(sim, fields), ...(at === undefined ? {} : { atUs: timeOf(at) }), ...shown }
-  const text = fields.get('seed')
-  const seed = text === undefined ? seedDefault : numberOf(text, 'seed', seedMax)
-  return { seed, deeds: actionsOf(fields.get('deeds') ?? ''), ...(at === undefined ? {} : { at: cueOf(at) }), ...shown }
-}
-
-function simOf(text: string, fields: ReadonlyMap<string, string>): SimLink['sim'] {
-  const [workload = '', seed = '', rest] = text.split(':')
-  if (!/^[a-z]{1,32}$/.test(workload) || rest !== undefined) damaged('sim names a workload and a seed, such as kubernetes:7')
-  const number = (name: string, most = countMax): number | undefined => {
-    const value = fields.get(name)
-    return value === undefined ? undefined : numberOf(value, name, most)
-  }
-  const list = (name: string): readonly string[] | undefined => {
-    const value = fields.get(name)
-    return value === undefined ? undefined : value === 'none' ? [] : value.split(',')
-  }
-  const options = {
-    forMs: number('for', atMsMax),
-    faults: list('faults'),
-    strikes: list('strikes')?.map(strike => numberOf(strike, 'strikes', countMax)),
-    clients: number('clients'),
-    watchers: number('watchers'),
-    operations: number('operations')
-  }
-  const given = Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as SimOptions
-  return { workload, seed: numberOf(seed, 'the seed', seedMax), options: given }
-}
-
-function numberOf(text: string, name: string, most: number): number {
-  const value = /^\d{1,10}$/.test(text) ? Number(text) : Number.NaN
-  return value <= most ? value : damaged(`${name} is a whole number up to ${most}`)
-}
-
-function timeOf(text: string): number {
-  const ms = /^\d{1,9}(\.\d{1,3})?$/.test(text) ? Number(text) : Number.NaN
-  return ms <= atMsMax ? Math.round(ms * 1000) : damaged('its times are milliseconds, within an hour')
-}
-
-/** Words begin with a letter. */
-const cueOf = (text: string): Cue => (/^[a-z]/i.test(text) ? { words: unescaped(text) } : { atUs: timeOf(text) })
-
-function actionsOf(text: string): readonly PlannedAction[] {
-  if (text === '') return []
-  const deeds = text.split(',').map(plannedOf)
-  if (deeds.length > actionsMax) damaged(`it has more than ${actionsMax} deeds`)
-  const times = deeds.flatMap(action => ('atUs' in action ? [action.atUs] : []))
-  if (times.some((time, at) => at > 0 && time < (times[at - 1] ?? 0))) damaged('its deeds are not in the order of time')
-  return deeds
-}
-
-function plannedOf(text: string): PlannedAction {
-  const [time = '', name = '', ...parts] = text.split(':')
-  if (name === '') damaged('its deeds have a time and a name')
-  const cue = cueOf(time)
-  if (!isActionName(name)) later(`the deed "${name.slice(0, 40)}"`)
-  const isOption = (part: string): boolean => name !== 'apply' && part.includes('=') // Whoever writes YAML by hand may not escape that sign.
-  const words = parts.filter(part => !isOption(part)).map(unescaped)
-  const options = parts.filter(isOption).map(part => part.split(/=(.*)/, 2).map(unescaped))
-  const action = readAction(fieldsOfWords(name, words, options))
-  return { ...cue, deed: typeof action === 'string' ? damaged(action) : action }
-}
+const killFlags = (words: readonly string[]): object => Object.fromEntries(words.map(word => [word === 'down' ? 'stayDown' : word, true]))

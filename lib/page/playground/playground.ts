@@ -11,9 +11,6 @@ import { ObjectTeller } from '../chronicle/index.js'
 import { type Answer, applyText, removeObject } from '../manifests/index.js'
 import { type Cue, Prompter } from './cue.js'
 
-/** What the plan of a cluster is asked for. Nodes are given up soon, so that one sees it. */
-export const playgroundShape = { runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 4_000 } as const
-
 /** What was done, and when: at the end of that microsecond. */
 export interface DoneAction {
   readonly atUs: number

@@ -4,7 +4,7 @@ import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { Piece } from './conductor.js'
 import type { Answer } from './index.js'
-import type { SimLink } from './link.js'
+import type { SimLink } from './link-format.js'
 import type { PlannedAction } from './playground.js'
 
 export type ToWorld =

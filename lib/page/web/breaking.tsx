@@ -1,7 +1,6 @@
 // Breaking: the buttons that break a machine or an actor, and those that heal it. A file has none.
 
 import { useState } from 'preact/hooks'
-import { kindOf } from '../../faults/index.js'
 import type { ActorRecord } from '../../runtime/trace/index.js'
 import { type Choice, choicesFor, type Subject } from '../actions/index.js'
 import { byNumber, isOutside, type Machine, machineOf, stageAt } from '../views/index.js'
@@ -10,7 +9,7 @@ import type { Play } from './play.js'
 
 const delaysMs = [20, 200, 2000]
 
-const isLink = ({ fault }: Choice): boolean => kindOf(fault).takes === 'link'
+const isLink = ({ fault }: Choice): boolean => ['cut', 'slow', 'heal'].includes(fault.action)
 
 export function Breaking({ play, subject: seen }: { readonly play: Play; readonly subject: Subject }) {
   const [stayDown, setStayDown] = useState(false)

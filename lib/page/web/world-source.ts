@@ -3,14 +3,28 @@
 import { type Case, commandOf } from '../../proof/chaos/index.js'
 import type { Action } from '../actions/index.js'
 import type { FromWorld, ToSim, ToWorld } from '../playground/index.js'
-import { type Answer, linkText, type PlannedAction, type PlaygroundLink, readLink, type SimLink } from '../playground/index.js'
+import {
+  type Answer,
+  type PlannedAction,
+  type PlaygroundLink,
+  parseLink,
+  type SimLink,
+  type Spelling,
+  writeLink
+} from '../playground/index.js'
+import { loadCatalogue, loaded } from './more-faults.js'
 import type { Pace, Source, SourceListener } from './source.js'
 import type { Started } from './start.js'
 
 const openingPaceMax = 0.01 // So slow is only the opening.
 
+/** For links without actions. */
+const noSpelling: Spelling = { write: () => ({ words: [], options: [] }), read: () => undefined }
+const spellingNow = (): Spelling => loaded.value?.spelling ?? noSpelling
+
 export async function openPlayground(): Promise<Source> {
-  const link = readLink(location.hash)
+  if (location.hash.includes('deeds=')) await loadCatalogue()
+  const link = parseLink(location.hash, spellingNow())
   if (typeof link === 'string') throw new Error(link)
   addEventListener('hashchange', () => location.reload()) // Another link: another run.
   return 'sim' in link ? simSource(link) : new WorldSource(link)
@@ -79,9 +93,9 @@ class WorldSource implements Source, Pace {
   }
 
   linkTo(atUs: number, spanUs: number, view: string): string | undefined {
-    if (!this.#isThere) return undefined
+    if (!this.#isThere || (this.#actions.length > 0 && loaded.value === undefined)) return undefined
     const link = { seed: this.#link.seed, deeds: this.#actions, view }
-    return linkText(this.#isOpening ? link : { ...link, at: { atUs }, spanUs })
+    return writeLink(this.#isOpening ? link : { ...link, at: { atUs }, spanUs }, spellingNow())
   }
 
   #send(message: ToWorld): void {
@@ -132,7 +146,7 @@ function simSource({ sim, view, spanUs, atUs }: SimLink): Source {
     spanUs,
     atUs,
     stop: () => worker.terminate(),
-    linkTo: (us, span, shown) => (isOver ? linkText({ sim, atUs: us, spanUs: span, view: shown }) : undefined),
+    linkTo: (us, span, shown) => (isOver ? writeLink({ sim, atUs: us, spanUs: span, view: shown }, noSpelling) : undefined),
     start(listener) {
       worker.onerror = event => listener.ended(`The run cannot play here: ${event.message || 'its script did not load'}`)
       worker.onmessage = ({ data }: { readonly data: FromWorld }) => {

@@ -1,10 +1,10 @@
 // World worker: the thread in which a playground plays, so that the page stays smooth.
 //
-// The actors are loaded by `import()`. Meanwhile the usual piece is shown as the build recorded it; the cluster then goes on from the last
+// The actors and the simulator are loaded by `import()`. Meanwhile the usual piece is shown as the build recorded it; the cluster then goes on from the last
 // frame that was shown, so it makes no difference to a run when they come.
 
 import {
-  Conductor,
+  type Conductor,
   type Frame,
   type FromWorld,
   frameMs,
@@ -36,7 +36,10 @@ async function begin(piece: Piece): Promise<void> {
     if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
     scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
   }, frameMs)
-  const cast = { ...(await loadCast().finally(() => clearInterval(showing))), machines: machinesOf(playgroundShape) }
+  const [actors, { Conductor }] = await Promise.all([loadCast(), import('../../page/playground/index.js')]).finally(() =>
+    clearInterval(showing)
+  )
+  const cast = { ...actors, machines: machinesOf(playgroundShape) }
   let isKnown = false
   const tell = (message: FromWorld): void => void (isKnown || scope.postMessage(message))
   conductor = new Conductor(cast, piece, {

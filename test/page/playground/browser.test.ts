@@ -148,6 +148,21 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     t.strictSame([...faults, ...other.faults], [])
   })
 
+  await t.test('a fault of the catalogue is injected with its options, and stands in the link', async t => {
+    const { page, faults } = await open(t, '#seed=7&at=100')
+    await page
+      .getByRole('navigation', { name: 'Stage' })
+      .getByRole('button', { name: /^worker-1/ })
+      .first()
+      .click()
+    await page.getByText('More faults').click()
+    await page.getByLabel('Which fault').selectOption('lose')
+    await page.getByLabel('for', { exact: true }).fill('10s')
+    await page.getByRole('button', { name: 'Inject' }).click()
+    await page.waitForFunction(() => location.hash.includes('deeds=100:lose:worker-1:share=10%25:for=10s'))
+    t.strictSame(faults, [])
+  })
+
   await t.test('a link that cannot be opened says so', async t => {
     const { page } = await open(t, '#seed=7&colour=red')
     await page.getByText(/made by a later kabuki/).waitFor()

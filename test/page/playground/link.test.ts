@@ -52,6 +52,18 @@ const links = [
     text: 'seed=7&deeds=1:apply:kind%3A+Pod~spec%3A~++a%3A+%7E',
     link: { seed: 7, deeds: [at(1000, { action: 'apply', text: 'kind: Pod\nspec:\n  a: ~' })] }
   },
+  {
+    text: 'seed=7&deeds=1:cut:store%3Aleader:a%2Cb:one-way=true:for=10s,2:kill:pod/app%3Dweb:pick=50%25:seed=3,3:shutdown:a:grace=0%3D5s,4:heal:all=false',
+    link: {
+      seed: 7,
+      deeds: [
+        at(1000, { action: 'cut', targets: ['store:leader', 'a,b'], oneWay: true, forMs: 10_000 }),
+        at(2000, { action: 'kill', targets: ['pod/app=web'], pick: '50%', seed: 3 }),
+        at(3000, { action: 'shutdown', targets: ['a'], graces: [{ priority: 0, seconds: 5 }] }),
+        at(4000, { action: 'heal', targets: [] })
+      ]
+    }
+  },
   { text: 'sim=kubernetes:7', link: { sim: { workload: 'kubernetes', seed: 7, options: {} } } },
   {
     text: 'sim=kv:12&for=5000&faults=none&strikes=1,5&clients=2&watchers=0&operations=9&at=1&view=raft',
@@ -93,6 +105,7 @@ t.test('one that cannot be opened is refused with what to do', async t => {
     ['seed=7&deeds=1:slow:a:9999999999', /damaged: delayMs: expected at most/],
     [`seed=7&deeds=${Array.from({ length: 201 }, () => '1:heal').join(',')}`, /damaged: it has more than 200 deeds/],
     [`seed=7&deeds=1:apply:${'a'.repeat(20_000)}`, /damaged: it is longer/],
+    ['seed=7&deeds=1:pause:a:for=soon', /damaged: for: expected a duration/],
     ['seed=7&deeds=1:burn:a', /later kabuki: here the deed "burn" is not known/],
     ['seed=7&colour=red', /later kabuki: here "colour" is not known/],
     ['sim=kubernetes', /damaged: the seed/],

@@ -143,6 +143,24 @@ t.test('machines are cut off, slowed and healed', async t => {
   t.equal(chronicle.actorAt('control-1/store', upUs)?.state, 'running')
 })
 
+t.test('a fault on a role waits for the election, is told before what comes of it, and ends in virtual time', async t => {
+  const { playground, chronicle, records } = newPlayground()
+  t.hasStrict(answerOf(playground, playground.perform({ action: 'kill', targets: ['store:leader'], forMs: 1_000 })), { ok: true })
+  playground.run(playground.nowUs + 0.9 * second)
+  const [leader] = leadersOf(records)
+  t.hasStrict(
+    records.find(({ what }) => what === 'deed'),
+    { text: `You kill ${leader}`, targets: [leader] }
+  )
+  t.equal(chronicle.actorAt(leader, playground.nowUs)?.state, 'down')
+  playground.run(playground.nowUs + 0.3 * second)
+  t.equal(chronicle.actorAt(leader, playground.nowUs)?.state, 'running')
+
+  const from = records.length
+  playground.perform({ action: 'pause', targets: ['scheduler'] })
+  t.hasStrict(records.slice(from), [{ what: 'deed' }, { what: 'actor', state: 'paused' }])
+})
+
 t.test('what cannot be done is refused, and is not told as done', async t => {
   const { playground, records } = newPlayground()
   playground.run(upUs)
@@ -266,6 +284,15 @@ t.test('it goes back and on from there, as if what came later had never been', a
   fresh.playground.run(6 * second)
   t.strictSame(show.deeds, fresh.playground.deeds)
   t.strictSame(contentOf(show.chronicle, 6 * second), contentOf(fresh.chronicle, 6 * second))
+})
+
+t.test('it advises no command, since none reaches it', async t => {
+  const show = newShow({ seed: 7, deeds: [], at: { atUs: tenth } })
+  show.conductor.perform(1, { action: 'lose', targets: ['worker-1'] })
+  show.conductor.perform(2, { action: 'kill', targets: ['worker-7'] })
+  t.ok(show.until(() => show.answers.size === 2))
+  t.match(show.answers.get(1).text, /until you heal it$/)
+  t.match(show.answers.get(2).text, /the nearest are [^`]+$/)
 })
 
 t.test('it begins with an election in slow motion; who causes one sees it so too', async t => {

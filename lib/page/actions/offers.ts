@@ -1,0 +1,14 @@
+// Offers: which faults of the catalogue the page offers where.
+
+import { catalogue, type FaultKind } from '../../faults/index.js'
+
+/** Where the page offers faults: at a machine of the control plane, a node, a pod, or an apiserver. */
+export type Victim = 'machine' | 'node' | 'pod' | 'api'
+
+function canHit({ takes }: FaultKind, victim: Victim): boolean {
+  if (victim === 'pod') return takes.includes('pod')
+  if (victim === 'api') return takes.includes('nothing')
+  return takes === 'node' ? victim === 'node' : takes !== 'pod' && takes !== 'future pod' && !takes.includes('nothing')
+}
+
+export const faultsFor = (victim: Victim): FaultKind[] => catalogue.filter(kind => kind.mends !== true && canHit(kind, victim))

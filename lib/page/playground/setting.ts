@@ -1,0 +1,6 @@
+// Setting: the cluster that a playground has, and the seed that everybody sees first.
+
+export const seedDefault = 7
+
+/** What the plan of a cluster is asked for. Nodes are given up soon, so that one sees it. */
+export const playgroundShape = { runtime: 'simulated', unknownImages: 'simulate', nodeGraceMs: 4_000 } as const

@@ -1,0 +1,103 @@
+// Fault form: every fault of the catalogue that can hit this machine, pod or apiserver, with its options as the command takes them.
+// It is folded until somebody wants it.
+
+import { useState } from 'preact/hooks'
+import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, optionsOf } from '../../faults/index.js'
+import { faultsFor, readAction, type Victim } from '../actions/index.js'
+import type { Play } from './play.js'
+
+export interface FaultFormProps {
+  readonly play: Play
+  readonly victim: Victim
+  /** Absent: the faults take none. */
+  readonly target?: string | undefined
+  /** Of a link; absent: all others. */
+  readonly other?: string | undefined
+}
+
+export function FaultForm(props: FaultFormProps) {
+  const kinds = faultsFor(props.victim)
+  const [name, setName] = useState('')
+  const kind = kinds.find(one => one.name === name) ?? kinds[0]
+  if (kind === undefined || props.play.source.perform === undefined) return null
+  return (
+    <details class="more-faults">
+      <summary>{props.victim === 'pod' ? 'Break it' : props.victim === 'api' ? 'Faults in the API' : 'More faults'}</summary>
+      {kinds.length > 1 && (
+        <select aria-label="Which fault" value={kind.name} onChange={event => setName(event.currentTarget.value)}>
+          {kinds.map(one => (
+            <option key={one.name}>{one.name}</option>
+          ))}
+        </select>
+      )}
+      <Form key={kind.name} {...props} kind={kind} />
+    </details>
+  )
+}
+
+function Form({ play, victim, target, other, kind }: FaultFormProps & { readonly kind: FaultKind }) {
+  // One target leaves nothing to draw from, and a pod has no power of its own.
+  const unfit = target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
+  const options = Object.entries(optionsOf(kind)).flatMap(([field, option]) => (unfit.includes(field) ? [] : [option]))
+  const ends = [target, kind.takes === 'link' ? other : undefined].filter(name => name !== undefined)
+  const submit = (form: HTMLFormElement): void => {
+    const data = new FormData(form)
+    const given = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
+    const action = readAction({ action: kind.name, targets: [...ends, ...data.getAll('word')], ...Object.fromEntries(given) })
+    if (typeof action === 'string') play.notice.value = { text: action, isBad: true }
+    else void play.perform(action)
+  }
+  return (
+    <form
+      onSubmit={event => {
+        event.preventDefault()
+        submit(event.currentTarget)
+      }}
+    >
+      <p class="soft">
+        {kind.summary}
+        {kind.takes === 'link' && `: ${target} and ${other ?? 'all others'}`}
+      </p>
+      {kind.word !== undefined && <Choices name="word" label={kind.word.name} choices={kind.word.choices} />}
+      {options.map(option => (
+        <Field key={option.flag} option={option} />
+      ))}
+      <p>
+        <button type="submit" class="harm">
+          Inject
+        </button>{' '}
+        <button type="button" onClick={() => play.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
+          Heal
+        </button>
+      </p>
+    </form>
+  )
+}
+
+const examples: Partial<Record<FaultOption['type'], string>> = { duration: 'such as 10s', share: 'such as 10%' }
+
+function Field({ option }: { readonly option: FaultOption }) {
+  const { flag, type, help, isRequired } = option
+  if (option.type === 'choice') return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} />
+  const usual = defaultOf(option)
+  const placeholder = usual === undefined ? examples[type] : formatOption(option, usual)
+  return (
+    <label title={help}>
+      {flag}
+      <input name={flag} {...(type === 'flag' ? { type: 'checkbox' } : { placeholder, required: isRequired })} />
+    </label>
+  )
+}
+
+function Choices({ name, label, choices }: { readonly name: string; readonly label: string; readonly choices: readonly string[] }) {
+  return (
+    <label>
+      {label}
+      <select name={name}>
+        {choices.map(choice => (
+          <option key={choice}>{choice}</option>
+        ))}
+      </select>
+    </label>
+  )
+}
