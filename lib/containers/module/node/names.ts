@@ -13,8 +13,11 @@ export type Find = (name: string, family?: 4 | 6) => Promise<readonly string[]>
 const timeoutMs = 2_000
 const nameserverPort = 53
 
-export function findIn(network: Network, resolving: Resolving): Find {
+export function findIn(network: Network, resolving: Resolving, podIp: string): Find {
   const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 2 })
+  // It asks from its node's address. So faults of the node's links hit it, and network policies do not: `kube-dns` has no pods for them to allow.
+  const nodeAddress = network.localAddress(podIp)?.replace(/\d+$/, '1')
+  if (nodeAddress !== undefined) resolver.setLocalAddress(nodeAddress)
   const ask = (name: string, family: 4 | 6): Promise<readonly string[] | 'none'> =>
     (family === 4 ? resolver.resolve4(name) : resolver.resolve6(name)).catch(({ code }) => (code === 'ENODATA' ? [] : 'none'))
   return async (name, family) => {

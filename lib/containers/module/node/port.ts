@@ -31,7 +31,7 @@ export const module =
     let waiting: Later<unknown> | undefined
     let files: ModuleFiles | undefined
     async function play(run: ModuleRun): Promise<void> {
-      const find = findIn(network, readResolvConf(run.resolvConf))
+      const find = findIn(network, readResolvConf(run.resolvConf), run.pod.ip)
       routeDials(network, run.pod.ip, find)
       routeLookups(find)
       routeListens(network.addresses)
