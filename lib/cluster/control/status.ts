@@ -39,6 +39,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
     leaders: leadersOf(actors),
     faults: cluster.faultsIfAny?.injector.inForce ?? [],
     cuts: runtime.faults.cut,
+    noise: runtime.faults.noise ?? {},
     slowMs: runtime.faults.slowMs
   }
 }

@@ -2,7 +2,7 @@
 
 import { type ApiClient, resources } from '../../kubernetes/client/index.js'
 import { ask, type Flow, machineOf, type Ref } from '../../runtime/actor/index.js'
-import { type Client, type ClientContext, rootMachine, type World } from '../../runtime/sim/index.js'
+import { type Client, type ClientContext, rootMachine, setLinks, type World } from '../../runtime/sim/index.js'
 import { unreachable } from '../../runtime/std/index.js'
 import {
   type Act,
@@ -150,6 +150,7 @@ export class SimulatedHost implements FaultHost {
   impose(conditions: Conditions): Answer<void> {
     const { world } = this.#options
     setLinks(world, conditions.links)
+    world.setClocks(conditions.clocks)
     this.#nodes.exhaust(conditions.exhausted)
     setDisks(world, this.#options.client, conditions.disks)
     this.#setPods(conditions.pods)
@@ -182,15 +183,4 @@ export class SimulatedHost implements FaultHost {
   #later<T>(work: (ctx: ClientContext) => Flow<T | FaultError>): Answer<T> {
     return later(this.#options.world, this.#options.client, work)
   }
-}
-
-function setLinks({ network, observation }: World, links: Conditions['links']): void {
-  for (const [from = '', to = ''] of Object.keys(links).map(way => way.split('>'))) network.lane(from, to)
-  for (const lane of network.lanes()) {
-    const { cut, delayMs = 0 } = links[`${lane.from}>${lane.to}`] ?? {}
-    lane.slow = 1 + (delayMs * 1000) / lane.baseUs
-    if (cut === true) lane.cut = true
-    else network.heal(lane)
-  }
-  observation?.survey()
 }

@@ -86,7 +86,10 @@ function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readon
     throw new FaultError(`that is ${count} ways between machines, and one fault takes ${waysMax}: name fewer`, ['targets'])
   const ways = ones.flatMap(a => ends.flatMap(b => (a === b ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`])))
   if (ways.length > 0) return { ...noHit, ways: [...new Set(ways)], sides: [ones, others] }
-  const why = others.length > 0 ? 'itself' : `another machine: ${ones.length === 1 ? 'it is the only one' : 'there is none'}`
+  const why =
+    others.length > 0
+      ? 'itself'
+      : `another machine: ${ones.length === 1 ? 'it is the only one' : 'there is none. Name them twice for the links among them'}`
   throw new FaultError(`${namesOf(ones)} has no link to ${why}`, ['targets'])
 }
 

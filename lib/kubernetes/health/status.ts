@@ -1,5 +1,7 @@
 // Status: the state of a running cluster's parts, and its problems, as `kabuki status -o json` prints them.
 
+import type { LinkCondition } from '../../runtime/actor/index.js'
+
 export interface ClusterStatus {
   readonly id: string
   readonly pid: number
@@ -18,6 +20,8 @@ export interface ClusterStatus {
   readonly leaders: Readonly<Record<string, string>> // Elected component -> the address of its leader.
   readonly faults?: readonly FaultLine[] // Those in force. Absent: the cluster was started by an earlier release.
   readonly cuts: readonly string[] // `from>to`
+  /** By `from>to`: the jitter of links, and the shares that they lose, double or reorder. Absent as `slowMs` is. */
+  readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
   readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
 }
 

@@ -5,6 +5,7 @@
 import type { Test } from 'tap'
 import { type Row, runRow, tidyUp } from './row.js'
 import { apiRows } from './rows/api.js'
+import { clockRows } from './rows/clocks.js'
 import { diskRows } from './rows/disks.js'
 import { linkRows } from './rows/links.js'
 import { nodeRows } from './rows/nodes.js'
@@ -19,6 +20,7 @@ export const rows: readonly Row[] = [
   ...linkRows,
   ...diskRows,
   ...podRows,
+  ...clockRows,
   ...nodeRows
 ]
 
