@@ -87,6 +87,9 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
   on: {
     request: (ctx, { server }, request) => server.request(ctx.from, request, ctx.leftMs),
     watch: (ctx, { server }, request) => server.watch(ctx, ctx.from, request),
+    *revise(_ctx, { server }, { nameServers = [], hasNodes = true }) {
+      return (yield* server.followNodes({ nameServers, hasNodes })) ? {} : refuse('unavailable', 'it is starting')
+    },
     fresh(ctx, { server }) {
       const later = ctx.defer()
       server.feed.awaitFresh(later)

@@ -18,14 +18,14 @@ import {
 } from '../lib/io/sockets/index.js'
 import { prefixOf, type RouterProtocol, type RouteTable, routerPort } from '../lib/kubernetes/network/index.js'
 import { addressHash, listenerText, ruleName, type ServiceListener } from '../lib/kubernetes/proxy/index.js'
-import { type Actor, ask, type Context, type Flow, type Ref, refuse, sleep } from '../lib/runtime/actor/index.js'
+import { type Actor, ask, type Context, type Flow, type Ref, type Running, refuse, sleep } from '../lib/runtime/actor/index.js'
 import { joinHostPort } from '../lib/runtime/std/index.js'
 import type { ApiserverRef } from './apiserver.js'
 import type { DashboardProtocol } from './dashboard.js'
 import type { KubeProxyProtocol } from './kube-proxy.js'
-import type { SupervisorProtocol } from './supervisor.js'
+import type { Revisable, SupervisorProtocol } from './supervisor.js'
 
-export interface FabricProtocol extends SocketsOwner {
+export interface FabricProtocol extends SocketsOwner, Revisable<FabricArgs> {
   /** Every listener that should exist, as the kube-proxy that tells it sees it. */
   listeners(told: { readonly listeners: readonly ServiceListener[] }): void
   /** From now on: whom network policies keep apart. */
@@ -57,7 +57,8 @@ export interface FabricNode {
 }
 
 interface FabricState {
-  readonly args: FabricArgs
+  args: FabricArgs
+  readonly learning: Map<string, Running> // By kube-proxy, of the nodes that there are.
   readonly told: Map<string, readonly ServiceListener[]> // By kube-proxy.
   readonly open: Map<string, ServiceListener> // By name: listening, or about to.
   readonly refused: Map<string, Listener> // By name: whoever dials these is refused.
@@ -89,6 +90,7 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
   init(ctx, args) {
     const state: FabricState = {
       args,
+      learning: new Map(),
       told: new Map(),
       open: new Map(),
       refused: new Map(),
@@ -99,12 +101,19 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       nextApi: 0,
       updating: false
     }
-    for (const node of args.nodes) ctx.run(learn(ctx, state, node))
+    followNodes(ctx, state)
     if (args.api !== undefined || args.page !== undefined) ctx.run(keepListening(ctx, state))
     return state
   },
   on: {
+    revise(ctx, state, args) {
+      state.args = args
+      followNodes(ctx, state)
+      if (!state.updating) ctx.run(keepListening(ctx, state))
+      return {}
+    },
     listeners(ctx, state, { listeners }) {
+      if (!state.learning.has(ctx.from)) return // Its node was removed, or is asked once it is known.
       state.told.set(ctx.from, listeners)
       if (!state.updating) ctx.run(keepListening(ctx, state))
     },
@@ -186,6 +195,19 @@ function* toPage(
 function nodesInTurn({ nowMs }: FabricContext, { args, silentUntilMs }: FabricState, turn: number): FabricNode[] {
   const answering = args.nodes.filter(({ proxy }) => (silentUntilMs.get(proxy) ?? 0) <= nowMs)
   return inTurn(answering.length > 0 ? answering : args.nodes, turn)
+}
+
+/** What the kube-proxy of a removed node wanted is forgotten. */
+function followNodes(ctx: FabricContext, state: FabricState): void {
+  const { args, learning, told } = state
+  const proxies = new Set<string>(args.nodes.map(({ proxy }) => proxy))
+  for (const [proxy, running] of learning) {
+    if (proxies.has(proxy)) continue
+    running.cancel()
+    learning.delete(proxy)
+    told.delete(proxy)
+  }
+  for (const node of args.nodes) if (!learning.has(node.proxy)) learning.set(node.proxy, ctx.run(learn(ctx, state, node)))
 }
 
 /** What that kube-proxy has to say: it may have run before this life of the fabric, or its word was lost. */

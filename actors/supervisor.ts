@@ -45,6 +45,11 @@ export interface Breakable<Faults = unknown> {
   setFaults(inForce: { readonly faults: Faults | undefined }): Record<string, never>
 }
 
+/** A child that can take other arguments while it runs. */
+export interface Revisable<Args> {
+  revise(args: Args): Record<string, never>
+}
+
 export interface SupervisorProtocol {
   /** Those children are not restarted until released. */
   hold(held: Held): void
@@ -56,6 +61,8 @@ export interface SupervisorProtocol {
   need(child: { readonly address: string }): void
   /** One more child, unless it is there already. */
   add(child: ChildSpec): void
+  /** That child has these arguments from now on. One that is not `Revisable` is restarted. */
+  revise(child: Pick<ChildSpec, 'address' | 'args'>): void
   /** Ends a child for good. */
   drop(child: { readonly address: string }): void
   /** Of the supervisor of a whole cluster: that actor is to run on its machine, which is started if need be. */
@@ -73,7 +80,7 @@ export interface ChildStatus {
 }
 
 interface Child {
-  readonly spec: ChildSpec
+  spec: ChildSpec
   state: 'up' | 'down' | 'given up'
   held: boolean
   heldBelow: readonly string[]
@@ -180,6 +187,12 @@ const growing = (start: (ctx: SupervisorContext, state: SupervisorState, child: 
     state.children.set(spec.address, child)
     if (spec.onDemand !== true) start(ctx, state, child)
   },
+  revise(ctx: SupervisorContext, state: SupervisorState, { address, args }: Pick<ChildSpec, 'address' | 'args'>): void {
+    const child = state.children.get(address)
+    if (child === undefined) return
+    child.spec = { ...child.spec, args }
+    ctx.run(tellArgs(ctx, state, child))
+  },
   drop(ctx: SupervisorContext, state: SupervisorState, { address }: { readonly address: string }): void {
     const child = state.children.get(address)
     if (child === undefined) return
@@ -279,4 +292,15 @@ function setFaults(ctx: SupervisorContext, state: SupervisorState, of: { readonl
 /** The child may be starting, or paused. */
 function* untilHeard(child: Child, tell: () => Flow<Outcome<unknown>>): Flow<void> {
   while (child.state === 'up' && !(yield* tell()).ok) yield* sleep('real', childRetryMs)
+}
+
+/** Until it has heard, or has ended: its next life starts with them. */
+function* tellArgs(ctx: SupervisorContext, { children }: SupervisorState, child: Child): Flow<void> {
+  const { address, args } = child.spec
+  while (children.get(address) === child && child.state === 'up' && child.spec.args === args) {
+    const told = yield* ask(address as Ref<Revisable<object>>, childTimeoutMs, 'revise', args as object)
+    if (told.ok) return
+    if (told.error.code === 'unknown message') return ctx.stopActor(address, 'its arguments have changed')
+    yield* sleep('real', childRetryMs)
+  }
 }

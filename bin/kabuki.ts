@@ -70,6 +70,9 @@ program
 
 defineStore(program.command('store').description('the store of a cluster: its members, backups, and new clusters from backups'))
 
+const node = program.command('node').description('add nodes to a running cluster, or remove them')
+if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
+
 program
   .command('demo')
   .description('start a temporary cluster and show what it does, step by step')

@@ -10,6 +10,7 @@ export {
   type KubernetesObject,
   type ListOptions,
   type Moment,
+  type NodeOptions,
   type ObjectReference,
   type Promised,
   type RuleHandle,

@@ -4,13 +4,13 @@ import * as path from 'node:path'
 import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
 import { serviceAddress } from '../kubernetes/network/index.js'
-import { type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, plan } from '../plan/index.js'
+import { type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, type NodeChanges, noNodeChanges, plan, supervisorSpec } from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import { answerControl } from './control/control.js'
 import { ActionLog, pageToken } from './control/page.js'
 import type { Remembered } from './control/reset.js'
 import { storesOf } from './control/store-members.js'
-import { readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
+import { type ClusterFacts, readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
 import type { FaultDriver } from './faults/driver.js'
 import { claimGround, type Ground } from './ground.js'
@@ -22,7 +22,7 @@ import { writeKubeconfig } from './pki/kubeconfig.js'
 import { certifyServer, type Pki } from './pki/pki.js'
 import { Entrance } from './start/entrance.js'
 import { untilReady } from './start/until-ready.js'
-import { readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
+import { nodeChangeLines, readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
 
 export interface ClusterOptions extends Partial<ClusterShape> {
   /** Undefined: a temporary directory that goes with the cluster. */
@@ -67,7 +67,9 @@ export class Cluster {
   /** The real etcd that keeps it, and where in it; empty: stores of its own do. */
   readonly keptIn: string
   readonly runtime: ClusterRuntime
-  readonly plan: ClusterPlan
+  readonly shape: ClusterShape
+  /** It changes as nodes come and go. */
+  plan: ClusterPlan
   readonly actions = new ActionLog()
   /** What `reset` goes back to. */
   remembered: Remembered | undefined
@@ -76,6 +78,8 @@ export class Cluster {
   readonly #pki: Pki | undefined
   readonly #stopping: AbortController
   readonly #entrance: Entrance
+  readonly #planOf: (nodes: NodeChanges) => ClusterPlan
+  #changing: Promise<unknown> = Promise.resolve()
   #stored: StoredCluster
   #faults: FaultDriver | undefined
   #stopped: Promise<void> | undefined
@@ -92,7 +96,9 @@ export class Cluster {
     token: string
     keptIn: string
     runtime: ClusterRuntime
+    shape: ClusterShape
     plan: ClusterPlan
+    planOf: (nodes: NodeChanges) => ClusterPlan
     stopping: AbortController
   }) {
     const { dataDir, port, pagePort } = parts.ground
@@ -104,7 +110,9 @@ export class Cluster {
     this.keptIn = parts.keptIn
     this.kubeconfig = path.join(dataDir, kubeconfigFile)
     this.runtime = parts.runtime
+    this.shape = parts.shape
     this.plan = parts.plan
+    this.#planOf = parts.planOf
     this.#ground = parts.ground
     this.#pki = parts.pki
     this.#stopping = parts.stopping
@@ -186,13 +194,13 @@ export class Cluster {
     progress('certificates ready')
     stopping.signal.throwIfAborted()
     const token = pki === undefined ? '' : pageToken(pki)
-    const made = plan(shape, {
+    const provided = {
       clusterId: facts.id,
       knownMembers,
       podOctet: addresses.podOctet,
       serviceOctet: addresses.serviceOctet,
       manyLoopbacks: addresses.loopback === 'many',
-      hasThreads: true,
+      hasThreads: true as const,
       hasOneClock: true,
       ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
       apiPort: port,
@@ -202,7 +210,10 @@ export class Cluster {
       issuers,
       ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
       page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir) }
-    })
+    }
+    const planOf = (nodeChanges: NodeChanges): ClusterPlan => plan(shape, { ...provided, nodeChanges })
+    const made = planOf(facts.nodes ?? noNodeChanges)
+    for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
     makeDriverFolders(made, shape.kubeletRoot)
     if (pki !== undefined)
       writeKubeconfig(path.join(dataDir, kubeconfigFile), {
@@ -226,18 +237,12 @@ export class Cluster {
     for (const place of made.places) runtime.addresses.place(place)
     if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
     const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
-    return new Cluster({ stored, ground, pki, token, keptIn, runtime, plan: made, stopping })
+    return new Cluster({ stored, ground, pki, token, keptIn, runtime, shape, plan: made, planOf, stopping })
   }
 
   async #begin(): Promise<void> {
     const { late } = this.#entrance
-    const children = this.plan.machines.map(({ name, children: its }) => ({
-      address: `root/${name}`,
-      actor: 'supervisor',
-      args: { children: its },
-      thread: 'root/main',
-      ...(late.has(name) && { onDemand: true })
-    }))
+    const children = this.plan.machines.map(machine => ({ ...supervisorSpec(machine), ...(late.has(machine.name) && { onDemand: true }) }))
     this.keepFacts() // First: a log must never be there without the name of its cluster.
     await this.#unlessStopped(this.runtime.startActor(clusterSupervisor, 'supervisor', { children }))
     this.#entrance.open()
@@ -285,10 +290,32 @@ export class Cluster {
     return { cert, key, ca: this.#pki.caPem }
   }
 
+  get nodeChanges(): NodeChanges {
+    return this.#stored.facts.nodes ?? noNodeChanges
+  }
+
+  /** Notes these nodes for the next start, and returns the plan that has them. This starts and stops nothing. */
+  replan(nodes: NodeChanges): ClusterPlan {
+    const made = this.#planOf(nodes)
+    makeDriverFolders(made, this.shape.kubeletRoot)
+    this.keepFacts({ nodes })
+    for (const place of made.places) this.runtime.addresses.place(place)
+    return made
+  }
+
+  /** Changes of its nodes take turns. */
+  inTurn<V>(change: () => Promise<V>): Promise<V> {
+    const changed = this.#changing.then(change)
+    this.#changing = changed.catch(() => undefined)
+    return changed
+  }
+
   /** Cluster time's distance to the machine's clock survives restarts. */
-  keepFacts(): void {
+  keepFacts(news: Partial<ClusterFacts> = {}): void {
+    const facts = { ...this.#stored.facts, ...news }
     const clusterMs = this.runtime.clock.nowMs()
-    writeFacts(this.dataDir, { ...this.#stored.facts, clockOffsetMs: clusterMs - Date.now(), clusterMs })
+    writeFacts(this.dataDir, { ...facts, clockOffsetMs: clusterMs - Date.now(), clusterMs })
+    this.#stored = { ...this.#stored, facts }
   }
 
   #tryToKeepFacts(): void {

@@ -13,6 +13,7 @@ import {
   removeControlSocket,
   serveControlOf
 } from '../io/control/node/index.js'
+import type { NodeChanges } from '../plan/index.js'
 import { removeScratch } from '../runtime/threads/index.js'
 import { exclusively } from './claim.js'
 import { kabukiCommand } from './command-line.js'
@@ -27,6 +28,8 @@ export interface ClusterFacts {
   readonly stores?: number
   /** Its store has not served yet, so a founder without files may be new. */
   readonly isNew?: true
+  /** Absent: no node was ever added or removed. */
+  readonly nodes?: NodeChanges
 }
 
 const factsFile = 'cluster.json'

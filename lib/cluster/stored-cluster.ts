@@ -6,6 +6,7 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { nanoid } from 'nanoid'
+import { type ClusterShape, noNodeChanges, workerIndex } from '../plan/index.js'
 import { markFileOf, marksFolder } from '../runtime/threads/index.js'
 import { clusterIdOf, segmentHeaderBytes } from '../store/wal/index.js'
 import { kabukiCommand } from './command-line.js'
@@ -65,6 +66,16 @@ export function storeAdvice(dataDir: string, { facts }: StoredCluster): string {
     `${founded} the files under ${path.join(dataDir, 'disks')} back, or start from a backup (\`kabuki store restore\`). ` +
     `\`${kabukiCommand('store save FILE --accept-loss', dataDir)}\` makes a backup of what is left. To start an empty cluster, delete ${dataDir}`
   )
+}
+
+/** Why a cluster that starts has other nodes than `--nodes` counts. */
+export function nodeChangeLines({ nodes }: ClusterShape, { added, removed } = noNodeChanges): string[] {
+  const more = added.map(({ name }) => name).filter(name => workerIndex(name) >= nodes)
+  const fewer = removed.filter(name => workerIndex(name) < nodes)
+  return [
+    ...(more.length === 0 ? [] : [`with ${more.join(', ')}, added by \`kabuki node add\``]),
+    ...(fewer.length === 0 ? [] : [`without ${fewer.join(', ')}, removed by \`kabuki node remove\``])
+  ]
 }
 
 /** The addresses that the machines in that folder would give their stores. */

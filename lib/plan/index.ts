@@ -1,5 +1,18 @@
 // plan: the shape of a cluster, and the actors, threads and machines that it comes to. Pure.
 
+export {
+  type AddedNode,
+  type NodeChanges,
+  nextNodeName,
+  nodeIndexes,
+  nodesMax,
+  noNodeChanges,
+  withNode,
+  withoutNode,
+  worker,
+  workerIndex,
+  zoneLabel
+} from './nodes.js'
 export type { ChildSpec, ClusterPlan, MachinePlan, PlannedArgs } from './plan.js'
-export { clusterSupervisor, dashboard, plan, rootSupervisor, simulatedGround } from './plan.js'
+export { clusterSupervisor, dashboard, plan, rootSupervisor, simulatedGround, supervisorSpec } from './plan.js'
 export { type ClusterShape, defaultShape } from './shape.js'

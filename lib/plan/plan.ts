@@ -20,6 +20,7 @@ import {
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
+import { type NodeChanges, nodeIndexes, worker, zoneLabel } from './nodes.js'
 import type { ClusterShape } from './shape.js'
 
 /** What the process provides. */
@@ -27,6 +28,8 @@ export interface ClusterGround extends AddressGround {
   readonly clusterId: string
   /** The members of the store that have saved something before. */
   readonly knownMembers?: readonly string[]
+  /** The nodes that were added to its shape, or removed from it. */
+  readonly nodeChanges?: NodeChanges
   readonly manyLoopbacks: boolean
   /** All machines go by one clock, as in one process: then a leader may count on time. */
   readonly hasOneClock?: boolean
@@ -108,7 +111,12 @@ const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const control = (index: number): string => `control-${index}`
 const etcdStorage = (index: number): string => `${control(index)}/etcd-storage`
-const worker = (index: number): string => `worker-${index + 1}`
+/** A cluster whose nodes were all removed keeps its network. */
+const hasNodes = (shape: ClusterShape, { nodeChanges }: ClusterGround): boolean => shape.nodes + (nodeChanges?.added.length ?? 0) > 0
+/** Simulated containers have no addresses. */
+const wiredNodes = (shape: ClusterShape, ground: ClusterGround): number[] =>
+  shape.runtime === 'simulated' ? [] : nodeIndexes(shape, ground.nodeChanges)
+const addedNode = ({ nodeChanges }: ClusterGround, index: number) => nodeChanges?.added.find(({ name }) => name === worker(index))
 /** The plan knows where an actor is, and not its protocol: this address fits any. */
 const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
@@ -127,7 +135,7 @@ function matesOf(
   { hasThreads }: ClusterGround,
   index: number
 ): { readonly first: number; readonly last: number } | undefined {
-  if (index < nodesAlone || hasThreads !== true) return undefined
+  if (index < nodesAlone || index >= nodes || hasThreads !== true) return undefined
   const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
   const first = index - ((index - nodesAlone) % count)
   return { first, last: Math.min(first + count, nodes) - 1 }
@@ -145,21 +153,20 @@ export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
   const controls = Math.max(storesOf(shape).length, shape.apiservers, shape.controllerManagers, shape.schedulers)
   const machines: MachinePlan[] = [
     ...upTo(controls).map(index => ({ name: control(index), children: controlPlane(shape, ground, index) })),
-    ...upTo(shape.nodes).map(index => ({
+    ...nodeIndexes(shape, ground.nodeChanges).map(index => ({
       name: worker(index),
-      ...(shape.zones.length > 0 && { zone: shape.zones[index % shape.zones.length] as string }),
+      ...(shape.zones.length > 0 && { zone: addedNode(ground, index)?.labels[zoneLabel] ?? (shape.zones[index % shape.zones.length] as string) }),
       children: workerMachine(shape, ground, index)
     }))
   ]
   return { machines: [...machines, { name: 'root', children: root(shape, ground) }], places: placesOf(shape, ground) }
 }
 
-/** Simulated containers have no addresses. */
 const placesOf = (shape: ClusterShape, ground: ClusterGround): readonly RangePlace[] =>
   rangePlaces(
     ground,
     shape.serviceCidr,
-    shape.runtime === 'simulated' ? [] : upTo(shape.nodes).map(worker),
+    upTo((wiredNodes(shape, ground).at(-1) ?? -1) + 1).map(worker),
     shape.apiservers === 1 ? apiHost(ground) : undefined
   )
 
@@ -174,6 +181,13 @@ const zonesOf = ({ nodes, zones }: ClusterShape): Record<string, string> =>
 
 /** The supervisor of all machines' supervisors. */
 export const clusterSupervisor = refTo('root/cluster')
+/** What that one starts for a machine. */
+export const supervisorSpec = ({ name, children }: MachinePlan): ChildSpec => ({
+  address: `root/${name}`,
+  actor: 'supervisor',
+  args: { children },
+  thread: 'root/main'
+})
 
 const storesOf = (shape: ClusterShape): string[] =>
   upTo(shape.etcd === undefined ? shape.stores : 0).map(index => `${control(index)}/store`)
@@ -219,10 +233,10 @@ const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: 
 })
 
 function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
-  const hasFabric = shape.runtime !== 'simulated' && shape.nodes > 0
+  const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(shape),
-    nodeRangeFamilies: shape.nodes > 0 ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network here.
+    nodeRangeFamilies: hasNodes(shape, ground) ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
     ...(hasFabric && { fabric: refTo('root/fabric'), balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
     rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
     ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
@@ -248,12 +262,11 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     listen: { address, port: ground.apiPort, tls: ground.tls },
     advertised: apiserverName(shape.serviceCidr, address, index),
     ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
-    hasNodes: shape.nodes > 0,
+    hasNodes: hasNodes(shape, ground),
     ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),
     ...(ground.kubelets && { kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem } }),
     ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
-    nameServers:
-      shape.runtime === 'simulated' ? [] : upTo(shape.nodes).map(node => ({ node: worker(node), address: nodeIp(shape, ground, node) })),
+    nameServers: wiredNodes(shape, ground).map(node => ({ node: worker(node), address: nodeIp(shape, ground, node) })),
     listedTokens: shape.listedTokens,
     admissionPlugins: shape.admissionPlugins,
     disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
@@ -298,8 +311,10 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
   const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
   const mates = matesOf(shape, ground, index)
   const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several within the grace, as upstream.
+  const added = addedNode(ground, index)
   return {
     node: machine,
+    ...(added && { labels: added.labels, taints: added.taints, capacity: added.capacity }),
     podPrefix,
     twinPrefix,
     clusterDns: serviceAddress(ground, shape.serviceCidr, clusterDnsIndex),
@@ -336,7 +351,7 @@ function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number
 /** What is on no machine that can fail: the wire, and the page that shows it all. */
 function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
   const { page } = ground
-  const hasWire = shape.runtime !== 'simulated' && (shape.nodes > 0 || shape.apiservers > 1)
+  const hasWire = shape.runtime !== 'simulated' && (hasNodes(shape, ground) || shape.apiservers > 1)
   const fabric = hasWire || page !== undefined ? [own('root/fabric', 'fabric', fabricArgs(shape, ground))] : []
   return page === undefined ? fabric : [...fabric, { ...own(dashboard, 'dashboard', dashboardArgs(shape, page)), onDemand: true }]
 }
@@ -359,10 +374,8 @@ function dashboardArgs(shape: ClusterShape, { token, controlSocket }: NonNullabl
 }
 
 function fabricArgs(shape: ClusterShape, ground: ClusterGround) {
-  // Simulated containers have no addresses.
-  const nodes = shape.runtime === 'simulated' ? 0 : shape.nodes
   return {
-    nodes: upTo(nodes).map(index => ({
+    nodes: wiredNodes(shape, ground).map(index => ({
       proxy: refTo(`${worker(index)}/kube-proxy`),
       prefix: prefixesOf(shape, ground, index)[0] as string
     })),

@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
-import type { PastReply } from '../cluster/index.js'
+import type { NodeChanged, NodeOptions, PastReply } from '../cluster/index.js'
 import { advance, processUrl, refuseWindows } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
@@ -103,6 +103,13 @@ export class RunningCluster {
 
   /** A method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */
   readonly chaos: ChaosMethods = chaosMethods((method, params) => this.#ask(method, params))
+
+  /** As `kabuki node`. `reset()` undoes both. */
+  readonly nodes = {
+    /** Resolves to its name when it is ready. */
+    add: async (options: NodeOptions = {}): Promise<string> => ((await this.#ask('addNode', options)) as NodeChanged).name,
+    remove: async (name: string): Promise<void> => void (await this.#ask('removeNode', { name }))
+  }
 
   readonly clock = {
     advance: (advanceMs: number) => this.advance(advanceMs),

@@ -304,7 +304,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/plan'
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],
-    parts: 'command-line claim addresses free-port data-dir stored-cluster ground pki start faults control backup'.split(' '),
+    parts: 'command-line claim addresses free-port data-dir stored-cluster ground pki start api faults control backup'.split(' '),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
     packages: ['nanoid'],
     node: true

@@ -5,6 +5,7 @@ import * as path from 'node:path'
 import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import type { Switches } from '../../../lib/kubernetes/gates/index.js'
 import type { ProxyMode } from '../../../lib/kubernetes/proxy/index.js'
+import { nodesMax } from '../../../lib/plan/index.js'
 import { settingFlags } from '../../settings/flags.js'
 import { settingsOf } from '../../settings/settings.js'
 import { tokensOf } from '../../settings/token-file.js'
@@ -13,8 +14,7 @@ import { type ApiOptions, apiOf } from './api-options.js'
 import { type EtcdOptions, etcdOf } from './etcd-options.js'
 import { moduleImages } from './module-images.js'
 
-/** Node N is 127.P.N.1; below and above are addresses of API servers and load balancers. */
-const standInNodesMax = 254
+const standInNodesMax = nodesMax['stand-in']
 
 export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly nodes: number

@@ -5,6 +5,7 @@ import type { ControlRequest } from '../../io/control/node/index.js'
 import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
+import type { NodeOptions } from './nodes.js'
 import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
 import { remember, reset } from './reset.js'
@@ -60,6 +61,10 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return changeMembers(cluster, params as MembersParams)
     case 'replaceMembers':
       return replaceMembers(cluster, params as ReplaceParams)
+    case 'addNode':
+      return cluster.inTurn(async () => (await import('./nodes.js')).addNode(cluster, params as NodeOptions))
+    case 'removeNode':
+      return cluster.inTurn(async () => (await import('./nodes.js')).removeNode(cluster, params as { readonly name: string }))
     case 'freshSnapshot':
       return freshSnapshot(cluster)
     case 'snapshotPart':

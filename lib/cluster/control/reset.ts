@@ -3,6 +3,7 @@
 // Everybody who watches sees objects change and go, as with any write. What a controller was about to write may still come a moment later; without
 // its owner it is collected. The leases of components, and events, are of now and stay.
 
+import type { NodeChanges } from '../../plan/index.js'
 import type { StoreKeyValue, StoreOp, StoreRangeAnswer, StoreRef, StoreTxnAnswer } from '../../store/storage/index.js'
 import type { Cluster } from '../cluster.js'
 import { storesOf } from './store-members.js'
@@ -12,6 +13,7 @@ export interface Remembered {
   /** What comes after this revision is of the present test. */
   since: number
   readonly values: ReadonlyMap<string, Uint8Array>
+  readonly nodes: NodeChanges
 }
 
 const askMs = 10_000
@@ -43,11 +45,12 @@ async function completed({ plan, runtime }: Cluster): Promise<void> {
 export async function remember(cluster: Cluster): Promise<Remembered> {
   await completed(cluster)
   const { kvs, revision } = await inStore<StoreRangeAnswer>(cluster, 'range', { key: root, end: rootEnd })
-  return { revision, since: revision, values: new Map(kvs.map(({ key, value }) => [key, value])) }
+  return { revision, since: revision, nodes: cluster.nodeChanges, values: new Map(kvs.map(({ key, value }) => [key, value])) }
 }
 
 /** How many objects and other entries were changed back. */
 export async function reset(cluster: Cluster, then: Remembered): Promise<number> {
+  if (cluster.nodeChanges !== then.nodes) await cluster.inTurn(async () => (await import('./machines.js')).changeMachines(cluster, then.nodes))
   const { kvs, revision } = await inStore<StoreRangeAnswer>(cluster, 'range', { key: root, end: rootEnd, keysOnly: true })
   const ops = changesBack(then, kvs)
   then.since = revision
@@ -59,7 +62,7 @@ export async function reset(cluster: Cluster, then: Remembered): Promise<number>
 }
 
 export function changesBack(
-  { revision, values }: Omit<Remembered, 'since'>,
+  { revision, values }: Pick<Remembered, 'revision' | 'values'>,
   now: readonly Pick<StoreKeyValue, 'key' | 'modRevision'>[]
 ): StoreOp[] {
   const there = new Set(now.map(({ key }) => key))

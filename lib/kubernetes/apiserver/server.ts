@@ -10,7 +10,7 @@ import { errors } from '../object/index.js'
 import { Availability } from './aggregation/availability.js'
 import { assemble, type Parts } from './assembly.js'
 import { repairAddresses } from './bootstrap/address-repair.js'
-import { bootstrap, type Surroundings } from './bootstrap/bootstrap.js'
+import { bootstrap, ensureClusterDns, type Surroundings } from './bootstrap/bootstrap.js'
 import { DefaultObjects } from './bootstrap/default-objects.js'
 import { keepOwnService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
@@ -59,6 +59,7 @@ export class ApiServer {
   readonly #chain: Chain
   readonly #watches = new OpenWatches()
   #rules: readonly ApiRule[] = []
+  #surroundings: Surroundings | undefined
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
@@ -116,9 +117,21 @@ export class ApiServer {
 
   /** Makes what every cluster has; `address` is where this server is reached. */
   *bootstrap(surroundings: Surroundings): Flow<void> {
-    yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, surroundings))
+    this.#surroundings = surroundings
+    yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, this.#surroundings as Surroundings))
     yield* repairAddresses(this.parts.bootstrap, this.#send)
     this.#loaded.hasBegun = true
+  }
+
+  /** The cluster's DNS follows the nodes, and the first node gets all that nodes need. False: this server has not begun yet. */
+  *followNodes(nodes: Pick<Surroundings, 'nameServers' | 'hasNodes'>): Flow<boolean> {
+    const before = this.#surroundings
+    if (before === undefined || !this.#loaded.hasBegun) return false
+    const after = { ...before, ...nodes }
+    if (before.nameServers.length > 0) yield* ensureClusterDns(this.#send, this.parts.bootstrap.serviceCidrs[0] ?? '', nodes.nameServers)
+    else yield* bootstrap(this.parts.bootstrap, this.#send, after)
+    this.#surroundings = after
+    return true
   }
 
   /** Writes the default roles, which have counted all the while. */

@@ -7,6 +7,7 @@ import { standardStorageClass, systemPriorityClasses } from '../../kinds/index.j
 import { clusterDnsIndex, firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
+import type { NameServer } from '../context/context.js'
 import type { Send } from '../context/loopback.js'
 import type { Storage } from '../storage/storage.js'
 import type { ClientTrust } from './authentication-info.js'
@@ -35,12 +36,6 @@ export interface Surroundings {
   readonly nameServers: readonly NameServer[]
   /** Else no claim would ever get a volume, and there is no class of them. */
   readonly hasNodes: boolean
-}
-
-/** Who answers the names of the cluster, on each node. */
-export interface NameServer {
-  readonly node: string
-  readonly address: string
 }
 
 const dnsPort = 53
@@ -130,7 +125,7 @@ export const firstRange = (cidrs: readonly string[], nowMs: number, isPlain = fa
 })
 
 /** The names of services. A node asks its own server: `internalTrafficPolicy: Local`. */
-function* ensureClusterDns(send: Send, serviceCidr: string, nameServers: readonly NameServer[]): Flow<void> {
+export function* ensureClusterDns(send: Send, serviceCidr: string, nameServers: readonly NameServer[]): Flow<void> {
   const clusterIP = addressAt(parseCidr(serviceCidr), clusterDnsIndex)
   const namespace = 'kube-system'
   yield* ensure(send, 'POST', `/api/v1/namespaces/${namespace}/services`, {

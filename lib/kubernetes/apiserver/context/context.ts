@@ -11,6 +11,8 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   fresh(): Reached
   /** Answered when the cache has reached that revision. */
   reach(target: Reached): Reached
+  /** Its supervisor tells it that nodes have come or gone. Refused while it starts. */
+  revise(args: { readonly nameServers?: readonly NameServer[]; readonly hasNodes?: boolean }): Record<string, never>
   /** Who watches what, and up to where all of them have been told. */
   watches(): { readonly revision: number; readonly watches: readonly AskedWatch[] }
   /** Answered when there are seats for that request. */
@@ -21,6 +23,12 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   setFaults(now: { readonly faults?: ApiFaults | undefined }): Record<string, never>
   /** Values of the store as they are for clients; null: it cannot be decrypted. Only the root machine may ask, which judges what happened. */
   reveal(values: readonly { readonly key: string; readonly value: Uint8Array }[]): readonly (Uint8Array | null)[]
+}
+
+/** Who answers the names of the cluster, on each node. */
+export interface NameServer {
+  readonly node: string
+  readonly address: string
 }
 
 export type ServerTimer = 'bookmarks' | 'expiry'

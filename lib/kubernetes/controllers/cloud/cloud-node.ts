@@ -26,6 +26,9 @@ export const cloudNodeController: ControllerDefinition = {
 
 const answerTimeoutMs = 2_000
 
+const lookUp = (name: string): Flow<Outcome<ReturnType<Instance['children']>>> =>
+  ask(`root/${name}` as string as Ref<Instance>, answerTimeoutMs, 'children')
+
 class CloudNodeController {
   readonly #scope: ControllerScope
   readonly #recorder: Recorder
@@ -40,15 +43,13 @@ class CloudNodeController {
   *#reconcile(node: Node): Flow<Reconciled> {
     const { cloud, nodeMonitorPeriodMs } = this.#scope.options
     const { name = '' } = node.metadata
-    const zone = cloud?.zones[name]
-    if (zone === undefined || isBeingDeleted(node)) return 'done'
+    if (cloud === undefined || isBeingDeleted(node)) return 'done'
+    // The kubelet of an instance that was added later says its zone itself.
+    const zone = node.metadata.labels?.['topology.kubernetes.io/zone'] ?? cloud.zones[name]
+    if (zone === undefined || (cloud.zones[name] === undefined && !(yield* lookUp(name)).ok)) return 'done'
     if (!isInitialized(node)) return yield* this.#initialize(node, zone)
     if (readyStatus(node) === 'True') return yield* this.#taint(node, withoutShutdown(node))
-    const found: Outcome<ReturnType<Instance['children']>> = yield* ask(
-      `root/${name}` as string as Ref<Instance>,
-      answerTimeoutMs,
-      'children'
-    )
+    const found = yield* lookUp(name)
     this.#nodes.again(name, nodeMonitorPeriodMs)
     if (!found.ok) return 'done'
     if (found.value.length === 0) return yield* this.#remove(node)

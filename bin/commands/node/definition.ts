@@ -1,0 +1,57 @@
+// The commands of `kabuki node`, with their arguments and options.
+
+import { type Command, InvalidArgumentError } from 'commander'
+import type { NodeChanged, NodeOptions } from '../../../lib/cluster/index.js'
+import { dataDir, output } from '../../arguments.js'
+import type { CommandOptions } from '../call.js'
+
+type Labels = NonNullable<NodeOptions['labels']>
+type Taints = NonNullable<NodeOptions['taints']>
+
+const timeoutMs = 120_000
+
+export function define(node: Command): void {
+  node
+    .command('add')
+    .description('start another node, and wait until it is ready; it stays when the cluster restarts')
+    .argument('[name]', 'worker-N; default: the one after the highest')
+    .option('--label <key=value>', 'a label; repeat it, or put commas between', labels)
+    .option('--taint <key=value:effect>', 'a taint, as `kubectl taint` takes it; repeat it, or put commas between', taints)
+    .option('--zone <name>', 'its zone; default: the next of `up --zones`')
+    .option('--cpu <amount>', 'how many processors it claims to have; default: 8')
+    .option('--memory <amount>', 'how much memory it claims to have; default: 16Gi')
+    .option('--pods <n>', 'how many pods fit on it; default: 110')
+    .addOption(dataDir())
+    .addOption(output())
+    .action((name, { label, taint, zone, cpu, memory, pods, ...options }) =>
+      change('addNode', { name, labels: label, taints: taint, zone, capacity: { cpu, memory, pods } }, options)
+    )
+  node
+    .command('remove')
+    .description('end a node for good, and delete its pods at once; `kubectl drain` before lets them end in order')
+    .argument('<name>', 'a node: worker-2')
+    .addOption(dataDir())
+    .addOption(output())
+    .action((name, options) => change('removeNode', { name }, options))
+}
+
+async function change(method: string, params: object, options: CommandOptions): Promise<void> {
+  const { call, print } = await import('../call.js')
+  const changed = await call<NodeChanged>(options, method, params, timeoutMs)
+  print(options, changed, changed.done)
+}
+
+function labels(text: string, before: Labels = {}): Labels {
+  const pairs = text.split(',').map(item => item.split('='))
+  if (pairs.some(pair => pair.length !== 2)) throw new InvalidArgumentError('a key and a value: disk=ssd')
+  return { ...before, ...Object.fromEntries(pairs) }
+}
+
+function taints(text: string, before: Taints = []): Taints {
+  const read = text.split(',').map(item => {
+    const [, key, value, effect] = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/.exec(item) ?? []
+    if (key === undefined || effect === undefined) throw new InvalidArgumentError('a key, perhaps a value, and an effect: gpu=true:NoSchedule')
+    return { key, ...(value && { value }), effect }
+  })
+  return [...before, ...read]
+}

@@ -1,0 +1,31 @@
+// Api: requests of the main thread to the cluster's own API. They are made as `system:root`, who may do everything.
+
+import type { ServerProtocol } from '../kubernetes/apiserver/index.js'
+import type { Ref } from '../runtime/actor/index.js'
+import type { Cluster } from './cluster.js'
+
+export interface ApiAnswer<T> {
+  /** 0: no API server answered, and a write may or may not have happened. */
+  readonly status: number
+  /** A failure has a `message`. */
+  readonly body: Partial<T> & { readonly message?: string }
+}
+
+type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE'
+
+const attemptMs = 5_000
+
+/** Tries each API server that runs. A PATCH is a strategic merge. */
+export async function askApi<T>({ plan, runtime }: Cluster, method: Method, path: string, sent?: object): Promise<ApiAnswer<T>> {
+  const contentType = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json'
+  const request = { method, path, contentType, ...(sent && { body: new TextEncoder().encode(JSON.stringify(sent)) }) }
+  for (const { actor, address } of plan.machines.flatMap(({ children }) => children)) {
+    if (actor !== 'apiserver' || runtime.threadOf(address) === undefined) continue
+    const answer = await runtime.call(address as Ref<ServerProtocol>, attemptMs, 'request', request)
+    if (answer.ok) return { status: answer.value.status, body: JSON.parse(new TextDecoder().decode(answer.value.body)) }
+  }
+  return { status: 0, body: { message: 'the API does not answer' } as ApiAnswer<T>['body'] }
+}
+
+/** A time as API objects have it. */
+export const secondsText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

@@ -1,0 +1,73 @@
+// Machines: makes the machines of a running cluster what its plan says after a change of its nodes. It writes no API object.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
+import type { SupervisorProtocol } from '../../../actors/roster.js'
+import { clusterSupervisor, type MachinePlan, type NodeChanges, supervisorSpec } from '../../plan/index.js'
+import { machineOf, type Ref } from '../../runtime/actor/index.js'
+import type { Cluster } from '../cluster.js'
+
+const tellMs = 10_000
+const lookMs = 20
+const endMsMax = 5_000
+const readyMsMax = 30_000
+const ofCluster = clusterSupervisor as Ref<SupervisorProtocol>
+
+/** Resolves when the nodes that go have ended, and those that come are ready. A node whose arguments change does both. */
+export async function changeMachines(cluster: Cluster, nodes: NodeChanges): Promise<void> {
+  const before = new Map(cluster.plan.machines.map(machine => [machine.name, machine]))
+  const plan = cluster.replan(nodes)
+  const after = new Map(plan.machines.map(machine => [machine.name, machine]))
+  const isNode = ({ children }: MachinePlan): boolean => children.some(({ actor }) => actor === 'kubelet')
+  const differing = (these: typeof before, those: typeof before): MachinePlan[] =>
+    [...these.values()].filter(machine => !isDeepStrictEqual(machine, those.get(machine.name)))
+  for (const { name } of differing(before, after).filter(isNode)) await end(cluster, name)
+  cluster.plan = plan // Not earlier: to end the faults on a machine, it must be known.
+  const changed = differing(after, before)
+  for (const machine of changed) if (!isNode(machine)) await revise(cluster, before.get(machine.name) as MachinePlan, machine)
+  for (const machine of changed.filter(isNode)) await begin(cluster, machine)
+}
+
+/** The components that know of nodes learn of them. One that starts on demand, the page, shows what it finds. */
+async function revise({ runtime }: Cluster, before: MachinePlan, after: MachinePlan): Promise<void> {
+  const supervisor = `root/${after.name}` as Ref<SupervisorProtocol>
+  for (const { address } of before.children)
+    if (!after.children.some(child => child.address === address)) await runtime.call(supervisor, tellMs, 'drop', { address })
+  for (const child of after.children) {
+    const old = before.children.find(({ address }) => address === child.address)
+    if (old === undefined) await runtime.call(supervisor, tellMs, 'add', child)
+    else if (child.onDemand !== true && !isDeepStrictEqual(old.args, child.args)) await runtime.call(supervisor, tellMs, 'revise', child)
+  }
+}
+
+async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
+  const { runtime } = cluster
+  await runtime.call(ofCluster, tellMs, 'add', supervisorSpec(machine))
+  const untilMs = performance.now() + readyMsMax
+  while (runtime.facts.of(`${machine.name}/kubelet`)?.ready !== true) {
+    if (cluster.isStopping || performance.now() > untilMs)
+      throw new Error(`${machine.name} was added, but is not ready after ${readyMsMax / 1000} s: \`kabuki status\` says what is wrong`)
+    await sleep(lookMs)
+  }
+}
+
+/** Its actors are killed: one that is paused or has no power would never stop by itself. */
+async function end(cluster: Cluster, machine: string): Promise<void> {
+  const { runtime } = cluster
+  const reason = 'its node was removed'
+  await runtime.call(ofCluster, tellMs, 'drop', { address: `root/${machine}` })
+  for (const untilMs = performance.now() + endMsMax; performance.now() < untilMs; await sleep(lookMs)) {
+    await Promise.all(runtime.where.threadsOf(machine).map(thread => runtime.killThread(thread, reason)))
+    const left = runtime.where.parts.filter(({ address }) => machineOf(address) === machine || address === `root/${machine}`)
+    if (left.length === 0) break
+    await Promise.all(left.map(({ address }) => runtime.killActor(address, reason)))
+  }
+  await endFaults(cluster, machine)
+  runtime.wipe(machine)
+}
+
+/** Its supervisor is gone, so this starts nothing. A later node of that name begins whole. */
+async function endFaults({ faultsIfAny: driver }: Cluster, machine: string): Promise<void> {
+  if (driver?.injector.inForce.some(({ targets }) => targets.some(target => machineOf(target) === machine)) !== true) return
+  await Promise.allSettled(['resume', 'heal'].map(action => driver.inject({ action, targets: [machine] })))
+}

@@ -1,0 +1,133 @@
+// Nodes: `kabuki node add` and `kabuki node remove`.
+//
+// Guarantee: a request that is refused has changed nothing, and the pods of a removed node are deleted only once nothing runs on it.
+
+import {
+  type AddedNode,
+  nextNodeName,
+  nodeIndexes,
+  nodesMax,
+  withNode,
+  withoutNode,
+  worker,
+  workerIndex,
+  zoneLabel
+} from '../../plan/index.js'
+import { type ApiAnswer, askApi, secondsText } from '../api.js'
+import type { Cluster } from '../cluster.js'
+import { changeMachines } from './machines.js'
+
+export interface NodeOptions {
+  /** `worker-N`. Default: the one after the highest. */
+  readonly name?: string
+  readonly labels?: AddedNode['labels']
+  readonly taints?: AddedNode['taints']
+  /** Default: in a cloud the next of its zones; otherwise none. */
+  readonly zone?: string
+  /** Its size: `{ cpu: '2', memory: '4Gi', pods: '20' }`. What is not named is as on every node. */
+  readonly capacity?: Readonly<Record<string, string | number>>
+}
+
+export interface NodeChanged {
+  readonly name: string
+  readonly done: string
+}
+
+interface Listed {
+  readonly items: readonly {
+    readonly metadata: { readonly name: string; readonly namespace?: string; readonly uid: string }
+    readonly status?: { readonly phase?: string }
+  }[]
+}
+
+/** Each has threads of its own, which take some 40 MB. */
+const addedNodesMax = 32
+/** A node has a /24 for itself and its pods. */
+const podsMax = 250
+const optionNames = ['name', 'labels', 'taints', 'zone', 'capacity']
+const nodesPath = '/api/v1/nodes'
+
+export async function addNode(cluster: Cluster, options: NodeOptions): Promise<NodeChanged> {
+  const unknown = Object.keys(options).find(name => !optionNames.includes(name))
+  if (unknown !== undefined) throw new Error(`a node has no option ${unknown}: there are ${optionNames.join(', ')}`)
+  const { nodeChanges } = cluster
+  if (nodeChanges.added.length >= addedNodesMax)
+    throw new Error(`at most ${addedNodesMax} nodes can be added: for more, start the cluster with --nodes`)
+  const node = await checked(cluster, await nameFor(cluster, options.name), options)
+  const { name } = node
+  const own = Object.entries(node.labels).filter(([key]) => key === zoneLabel || !/(^|\.)(kubernetes|k8s)\.io\//.test(key))
+  await changeMachines(cluster, withNode(nodeChanges, { ...node, labels: Object.fromEntries(own) }))
+  // A kubelet may not give its node most labels of Kubernetes, such as a role (NodeRestriction).
+  if (own.length < Object.keys(node.labels).length) {
+    const labelled = await askApi(cluster, 'PATCH', `${nodesPath}/${name}`, { metadata: { labels: node.labels } })
+    answered(labelled, `${name} was added, but lacks labels, which \`kubectl label\` can add`)
+  }
+  const zone = node.labels[zoneLabel]
+  return { name, done: `added ${name}${zone === undefined ? '' : ` in zone ${zone}`}; it is ready` }
+}
+
+export async function removeNode(cluster: Cluster, { name }: { readonly name: string }): Promise<NodeChanged> {
+  const { shape, nodeChanges } = cluster
+  if (!nodeIndexes(shape, nodeChanges).includes(workerIndex(String(name))))
+    throw new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
+  const path = `${nodesPath}/${name}`
+  answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), `${name} was not removed`)
+  await changeMachines(cluster, withoutNode(shape, nodeChanges, name))
+  answered(await askApi(cluster, 'DELETE', path), `${name} is gone, but its Node is left for \`kubectl delete node ${name}\``)
+  const count = await deletePods(cluster, name)
+  return { name, done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}` }
+}
+
+/** A Node that is left from an earlier start keeps its name: a kubelet would take it over as it is. */
+async function nameFor(cluster: Cluster, asked: string | undefined): Promise<string> {
+  const { shape, nodeChanges } = cluster
+  const max = nodesMax[shape.runtime]
+  if (asked !== undefined && !(workerIndex(String(asked)) < max))
+    throw new Error(`${JSON.stringify(asked)} cannot be a node's name: they are worker-1 to ${worker(max - 1)}`)
+  const running = nodeIndexes(shape, nodeChanges).map(worker)
+  if (asked !== undefined && running.includes(asked)) throw new Error(`${asked} is a node already`)
+  if (asked !== undefined) return asked
+  const { items = [] } = answered(await askApi<Listed>(cluster, 'GET', nodesPath), 'no node was added')
+  const name = nextNodeName(shape, [...running, ...items.map(({ metadata }) => metadata.name)])
+  if (name === undefined) throw new Error(`there are addresses for ${max} nodes, and all are taken`)
+  return name
+}
+
+/** The API judges labels, taints and amounts in a dry run, and writes the amounts as it will store them. */
+async function checked(cluster: Cluster, name: string, { labels = {}, taints = [], zone, capacity = {} }: NodeOptions): Promise<AddedNode> {
+  const { zones, runtime } = cluster.shape
+  const labelled = labels[zoneLabel]
+  if (zone !== undefined && labelled !== undefined && zone !== labelled)
+    throw new Error(`the zone is ${zone}, but the label ${zoneLabel} says ${labelled}: give one of them`)
+  const place = zone ?? labelled ?? zones[workerIndex(name) % zones.length]
+  const metadata = { name, labels: place === undefined ? labels : { ...labels, [zoneLabel]: place } }
+  const node = { apiVersion: 'v1', kind: 'Node', metadata, spec: { taints }, status: { capacity } }
+  const tried = await askApi<{ status: Pick<AddedNode, 'capacity'> }>(cluster, 'POST', `${nodesPath}?dryRun=All&fieldValidation=Strict`, node)
+  if (tried.status === 409) throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
+  const amounts = answered(tried, 'no node was added').status?.capacity ?? {}
+  if (runtime === 'stand-in' && amounts.pods !== undefined && !(Number(amounts.pods) <= podsMax))
+    throw new Error(`a node has addresses for ${podsMax} pods, not for ${amounts.pods}`)
+  return { name, labels: metadata.labels, taints, capacity: amounts }
+}
+
+/** The pod garbage collector would do the same a minute later, and does it for a pod that fails here. Answers how many were deleted. */
+async function deletePods(cluster: Cluster, node: string): Promise<number> {
+  const listed = await askApi<Listed>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${node}`)
+  const lastTransitionTime = secondsText(cluster.runtime.clock.nowMs())
+  const why = { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' }
+  const failed = { phase: 'Failed', conditions: [{ type: 'DisruptionTarget', status: 'True', lastTransitionTime, ...why }] }
+  const deleted = (listed.body.items ?? []).map(async ({ metadata: { namespace, name, uid }, status }) => {
+    const path = `/api/v1/namespaces/${namespace}/pods/${name}`
+    if (status?.phase !== 'Succeeded' && status?.phase !== 'Failed')
+      await askApi(cluster, 'PATCH', `${path}/status`, { metadata: { uid }, status: failed })
+    const answer = await askApi(cluster, 'DELETE', path, { gracePeriodSeconds: 0, preconditions: { uid } })
+    return [200, 404, 409].includes(answer.status) // Its controller may have been faster.
+  })
+  return (await Promise.all(deleted)).filter(Boolean).length
+}
+
+/** What is not found counts as done: the Node of a terminated instance is gone already. */
+function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
+  if ((status >= 200 && status < 300) || status === 404) return body
+  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; `kabuki status` says what is wrong' : ''}`)
+}

@@ -1,0 +1,59 @@
+// Nodes: which nodes a cluster has: those that its shape counts, without the removed ones, and those that were added. Pure.
+//
+// The number in a node's name decides its addresses, so a node keeps them whatever comes and goes beside it.
+
+import type { ClusterShape } from './shape.js'
+
+/** What the kubelet of an added node registers. */
+export interface AddedNode {
+  readonly name: string
+  readonly labels: Readonly<Record<string, string>>
+  readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
+  /** It replaces the default of each resource that it names. */
+  readonly capacity: Readonly<Record<string, string>>
+}
+
+/** What `kabuki node` has done to a cluster. No name is in both lists. */
+export interface NodeChanges {
+  readonly added: readonly AddedNode[]
+  readonly removed: readonly string[]
+}
+
+type Counted = Pick<ClusterShape, 'nodes' | 'runtime'>
+
+export const noNodeChanges: NodeChanges = { added: [], removed: [] }
+export const zoneLabel = 'topology.kubernetes.io/zone'
+/** With stand-ins, node N is 127.P.N.1; below and above are the addresses of API servers and load balancers. */
+export const nodesMax: Readonly<Record<ClusterShape['runtime'], number>> = { 'stand-in': 254, simulated: 5_000 }
+
+export const worker = (index: number): string => `worker-${index + 1}`
+/** Counts from 0. NaN: no node can have that name. */
+export const workerIndex = (name: string): number => Number(/^worker-([1-9]\d{0,5})$/.exec(name)?.[1]) - 1
+
+/** In rising order. A node that has no addresses under this runtime is left out. */
+export function nodeIndexes({ nodes, runtime }: Counted, { added, removed }: NodeChanges = noNodeChanges): number[] {
+  const indexes = new Set(Array.from({ length: nodes }, (_, index) => index))
+  for (const name of removed) indexes.delete(workerIndex(name))
+  for (const { name } of added) if (workerIndex(name) < nodesMax[runtime]) indexes.add(workerIndex(name))
+  return [...indexes].sort((a, b) => a - b)
+}
+
+/** The name after the highest that is taken, or else the lowest that is free. Undefined: all are taken. */
+export function nextNodeName({ runtime }: Counted, taken: readonly string[]): string | undefined {
+  const indexes = new Set(taken.map(workerIndex).filter(index => index < nodesMax[runtime]))
+  const next = Math.max(-1, ...indexes) + 1
+  if (next < nodesMax[runtime]) return worker(next)
+  for (let index = 0; index < next; index++) if (!indexes.has(index)) return worker(index)
+  return undefined
+}
+
+export const withNode = ({ added, removed }: NodeChanges, node: AddedNode): NodeChanges => ({
+  added: [...added, node],
+  removed: removed.filter(name => name !== node.name)
+})
+
+/** Only a node that the shape counts has to be remembered as removed. */
+export const withoutNode = ({ nodes }: Counted, { added, removed }: NodeChanges, name: string): NodeChanges => ({
+  added: added.filter(node => node.name !== name),
+  removed: workerIndex(name) < nodes ? [...removed, name] : removed
+})

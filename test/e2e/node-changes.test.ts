@@ -1,0 +1,78 @@
+// Nodes that come and go while a cluster runs.
+
+import t from 'tap'
+import { startCluster } from '../../lib/index.js'
+import { portStart, TestCluster, until } from './cluster.js'
+
+const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
+const limitMs = 60_000
+
+t.test('a cluster without nodes gets one, and reset takes it away', async t => {
+  const cluster = await startCluster({ nodes: 0, threads: 'one', port: portStart })
+  t.teardown(() => cluster.stop())
+  const { client } = cluster
+  await t.rejects(cluster.nodes.add({ labels: { 'a b': 'c' } }), /no node was added: .*metadata\.labels/)
+  await t.rejects(cluster.nodes.add({ capacity: { pods: 251 } }), /addresses for 250 pods/)
+  await t.rejects(cluster.nodes.add({ name: 'big' }), /worker-1 to worker-254/)
+  await t.rejects(cluster.nodes.remove('worker-1'), /runs no node "worker-1"/)
+  const name = await cluster.nodes.add({ labels: { 'node-role.kubernetes.io/edge': '' }, capacity: { cpu: '2000m' } })
+  const node: any = await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name } })
+  t.strictSame([name, node.metadata.labels['node-role.kubernetes.io/edge'], node.status.allocatable.cpu], ['worker-1', '', '2'])
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'registry.k8s.io/pause:3.10' }] } }
+  await until('the pod is made', () => client.create(pod), limitMs)
+  await client.until(pod, made => made?.status?.phase === 'Running')
+  t.strictSame((await client.list('storage.k8s.io/v1', 'StorageClass')).length, 1)
+  await cluster.reset()
+  t.strictSame(await client.list('v1', 'Node'), [])
+  await t.rejects(cluster.chaos.kill(name), /worker-1/)
+})
+
+t.test('an added node serves, is broken, is removed, and outlasts a restart', { skip }, async t => {
+  const args = ['--nodes', '2', '--stores', '1', '--zones', 'a,b']
+  let cluster = await TestCluster.up({ args })
+  t.teardown(async () => {
+    await cluster.end()
+    cluster.remove()
+  })
+  const nodes = async (): Promise<string[]> => (await cluster.get('nodes')).items.map(({ metadata }) => metadata.name)
+  const webs = async (): Promise<string[]> =>
+    (await cluster.get('pods', '-l', 'app=web')).items.filter(({ status }) => status.phase === 'Running').map(({ spec }) => spec.nodeName)
+  const fetchFrom = (pod: string) => until(`${pod} reaches web`, () => cluster.kubectlOk('exec', pod, '--', 'wget', '-qO-', '-T2', 'web'), limitMs)
+  const run = async (name: string, spec: object): Promise<void> => {
+    await cluster.kubectlOk('run', name, '--image=busybox', `--overrides=${JSON.stringify({ spec })}`, '--', 'sleep', '3600')
+    await cluster.kubectlOk('wait', '--for=condition=Ready', `pod/${name}`)
+  }
+
+  t.equal(await cluster.kabukiOk('node', 'add', '--zone', 'c', '--memory', '4Gi'), 'added worker-3 in zone c; it is ready\n')
+  await cluster.kubectlOk('cordon', 'worker-1', 'worker-2')
+  await cluster.kubectlOk('create', 'deployment', 'web', '--image=nginx')
+  await cluster.kubectlOk('expose', 'deployment', 'web', '--port=80')
+  await cluster.kubectlOk('rollout', 'status', 'deployment/web')
+  await cluster.kubectlOk('uncordon', 'worker-1', 'worker-2')
+  t.strictSame(await webs(), ['worker-3'])
+  t.equal((await cluster.get('node', 'worker-3')).spec.providerID, 'kabuki://c/worker-3')
+  await run('old', { nodeName: 'worker-1' })
+  t.match(await fetchFrom('old'), /nginx/, 'a pod on an old node reaches one on the new')
+
+  await cluster.kabukiOk('node', 'add', '--label', 'disk=ssd', '--taint', 'gpu=true:NoSchedule')
+  await run('new', { nodeSelector: { disk: 'ssd' }, tolerations: [{ key: 'gpu', operator: 'Exists' }] })
+  t.match(await fetchFrom('new'), /nginx/, 'a pod on a new node resolves and reaches a Service')
+
+  await cluster.kabukiOk('chaos', 'pause', 'worker-3')
+  await cluster.kabukiOk('chaos', 'cut', 'worker-3')
+  t.equal(await cluster.kabukiOk('node', 'remove', 'worker-3'), 'removed worker-3, and deleted its pod\n')
+  await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--stay-down')
+  await cluster.kabukiOk('node', 'remove', 'worker-2')
+  await until('web runs elsewhere', async () => String(await webs()) === 'worker-1', limitMs)
+  t.match(await fetchFrom('new'), /nginx/)
+  const { machines, faults, actors } = await cluster.status()
+  t.strictSame([machines.map(({ name }) => name), faults], [['control-0', 'worker-1', 'worker-4'], []])
+  t.strictSame(actors.filter(({ restarts }) => restarts > 0), [], 'nothing else restarted')
+
+  await cluster.end('SIGKILL')
+  cluster = await TestCluster.up({ args, dataDir: cluster.dataDir })
+  t.strictSame(await nodes(), ['worker-1', 'worker-4'])
+  t.match(await fetchFrom('new'), /nginx/)
+  await cluster.kabukiOk('node', 'add', 'worker-2')
+  t.strictSame(await nodes(), ['worker-1', 'worker-2', 'worker-4'])
+})
