@@ -3,6 +3,7 @@
 // Guarantee: what is acknowledged is in the store; reads without a resource version see every write acknowledged before them; a watch
 // tells each change once, in order. It keeps nothing of its own: any number of them serve one cluster.
 
+import { controlPort } from '../lib/io/control/index.js'
 import { cryptoPort } from '../lib/io/crypto/index.js'
 import { httpPort } from '../lib/io/http/index.js'
 import { localGrpcPort } from '../lib/io/local-grpc/index.js'
@@ -71,7 +72,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
   name: 'apiserver',
   guarded: true,
   mailboxMax: 65_536,
-  ports: [httpPort, processPort, resourcesPort, socketsPort, cryptoPort, namedFilesPort, localGrpcPort],
+  ports: [httpPort, processPort, resourcesPort, socketsPort, cryptoPort, namedFilesPort, localGrpcPort, controlPort],
   init(ctx, args) {
     const { supervisor, ranges = rangesDefault, signingKeyPem = args.listen?.tls?.keyPem } = args
     const findStores = supervisor === undefined ? undefined : () => storesPlaced(supervisor as Ref<SupervisorProtocol>)

@@ -1,7 +1,7 @@
 // Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
 //
 // Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules where only a flag
-// needs them; and what injects faults.
+// needs them; and what injects faults, shows them as objects, and changes nodes.
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -11,14 +11,18 @@ import { load } from '../../actors/roster.js'
 export const filesApart = {
   ports: 'lib/cluster/ports.js',
   server: 'lib/kubernetes/apiserver/index.js',
-  faults: 'lib/cluster/faults/driver.js'
+  faults: 'lib/cluster/faults/driver.js',
+  objects: 'lib/cluster/objects/objects.js',
+  nodes: 'lib/cluster/control/nodes.js'
 } as const
 
 /** How each is named where it is imported. */
 const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
   [/^\.\/ports\.js$/, 'ports'],
   [/\/apiserver\/index\.js$/, 'server'],
-  [/\/faults\/driver\.js$/, 'faults']
+  [/\/faults\/driver\.js$/, 'faults'],
+  [/\/objects\/objects\.js$/, 'objects'],
+  [/^\.\/nodes\.js$/, 'nodes']
 ]
 
 const portLoader = /^( *'?([\w-]+)'?: .*?)async \(\) => \(await import\('[^']+'\)\)\.\w+(?:\(\))?/gm

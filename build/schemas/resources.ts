@@ -23,6 +23,7 @@ import { etcdClientVersion, readEtcdProtos } from './etcd-protos.js'
 import { type GoField, type GoStruct, readGoTypes } from './go-types.js'
 import { buildModels } from './models.js'
 import { readOperations } from './operations.js'
+import { ownDocuments, ownSchemas } from './own-group.js'
 import { buildMessages } from './protobuf.js'
 import { buildSchemas, rootsOf } from './schemas.js'
 import { namedKinds, publishedKinds } from './served.js'
@@ -43,8 +44,10 @@ export function buildResources(): boolean {
   write('schemas.json', buildSchemas(models, namedKinds))
   write('protobuf.json', buildMessages(structs, rootsOf(models, namedKinds)))
   write('etcd.json', readEtcdProtos())
-  writeOpenApi(buildDocuments(models, operations, publishedKinds), buildSwagger(models, operations, publishedKinds))
-  write('openapi/machinery.json', machineryOf(models, all))
+  const machinery = machineryOf(models, all)
+  const documents = new Map([...buildDocuments(models, operations, publishedKinds), ...ownDocuments(machinery)])
+  writeOpenApi(documents, buildSwagger(models, operations, publishedKinds))
+  write('openapi/machinery.json', machinery)
   writeText(stampFile, stamp)
   return true
 }
@@ -76,7 +79,7 @@ function inputs(): string {
     const own = join(dist, folder)
     for (const file of readdirSync(own).sort()) if (file.endsWith('.js')) hash.update(readFileSync(join(own, file)))
   }
-  hash.update(JSON.stringify(publishedKinds))
+  hash.update(JSON.stringify([publishedKinds, ownSchemas]))
   return hash.digest('hex')
 }
 

@@ -4,7 +4,16 @@ import * as path from 'node:path'
 import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
 import { serviceAddress } from '../kubernetes/network/index.js'
-import { type ClusterPlan, type ClusterShape, clusterSupervisor, defaultShape, type NodeChanges, noNodeChanges, plan, supervisorSpec } from '../plan/index.js'
+import {
+  type ClusterPlan,
+  type ClusterShape,
+  clusterSupervisor,
+  defaultShape,
+  type NodeChanges,
+  noNodeChanges,
+  plan,
+  supervisorSpec
+} from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import { answerControl } from './control/control.js'
 import { ActionLog, pageToken } from './control/page.js'
@@ -17,6 +26,7 @@ import { claimGround, type Ground } from './ground.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
+import type { Objects } from './objects/objects.js'
 import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
 import { writeKubeconfig } from './pki/kubeconfig.js'
 import { certifyServer, type Pki } from './pki/pki.js'
@@ -82,6 +92,7 @@ export class Cluster {
   #changing: Promise<unknown> = Promise.resolve()
   #stored: StoredCluster
   #faults: FaultDriver | undefined
+  #objects: Objects | undefined
   #stopped: Promise<void> | undefined
   #ended: () => void = () => undefined
   /** Resolves when the cluster has stopped, for whatever reason. */
@@ -122,9 +133,16 @@ export class Cluster {
 
   /** Loads what breaks a cluster at its first use, so that no start pays for it. */
   async faults(): Promise<FaultDriver> {
-    const { FaultDriver } = await import('./faults/driver.js')
+    const [{ FaultDriver }, { Objects }] = await Promise.all([import('./faults/driver.js'), import('./objects/objects.js')])
     this.#faults ??= new FaultDriver(this)
+    this.#objects ??= new Objects(this, this.#faults) // The first fault leaves its Events, too.
     return this.#faults
+  }
+
+  /** Its actors and faults, as the API shows them. */
+  async objects(): Promise<Objects> {
+    await this.faults()
+    return this.#objects as Objects
   }
 
   /** Undefined: nobody has asked for a fault yet. */
@@ -204,6 +222,7 @@ export class Cluster {
       hasOneClock: true,
       ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
       apiPort: port,
+      controlSocket: controlSocketPath(dataDir),
       tls,
       rootCaPem,
       signingKeyPem,

@@ -20,6 +20,7 @@ export interface NodeChanges {
 }
 
 type Counted = Pick<ClusterShape, 'nodes' | 'runtime'>
+type Changed = { readonly nodeChanges?: NodeChanges }
 
 export const noNodeChanges: NodeChanges = { added: [], removed: [] }
 export const zoneLabel = 'topology.kubernetes.io/zone'
@@ -37,6 +38,13 @@ export function nodeIndexes({ nodes, runtime }: Counted, { added, removed }: Nod
   for (const { name } of added) if (workerIndex(name) < nodesMax[runtime]) indexes.add(workerIndex(name))
   return [...indexes].sort((a, b) => a - b)
 }
+
+/** A cluster whose nodes were all removed keeps its network. */
+export const hasNodes = (shape: Counted, { nodeChanges }: Changed): boolean => shape.nodes + (nodeChanges?.added.length ?? 0) > 0
+/** Simulated containers have no addresses. */
+export const wiredNodes = (shape: Counted, ground: Changed): number[] =>
+  shape.runtime === 'simulated' ? [] : nodeIndexes(shape, ground.nodeChanges)
+export const addedNode = ({ nodeChanges }: Changed, index: number) => nodeChanges?.added.find(({ name }) => name === worker(index))
 
 /** The name after the highest that is taken, or else the lowest that is free. Undefined: all are taken. */
 export function nextNodeName({ runtime }: Counted, taken: readonly string[]): string | undefined {

@@ -20,7 +20,7 @@ import {
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
-import { type NodeChanges, nodeIndexes, worker, zoneLabel } from './nodes.js'
+import { addedNode, hasNodes, type NodeChanges, nodeIndexes, wiredNodes, worker, zoneLabel } from './nodes.js'
 import type { ClusterShape } from './shape.js'
 
 /** What the process provides. */
@@ -49,6 +49,8 @@ export interface ClusterGround extends AddressGround {
   readonly frontProxy?: KeyPair & { readonly caPem: string }
   /** A thread takes memory and time: beyond the first few, nodes share them. */
   readonly hasThreads?: true
+  /** Where the main thread answers. Absent: there is none, as in the simulator. */
+  readonly controlSocket?: string
   /** Absent: nobody can look at it in a browser. */
   readonly page?: { readonly port: number; readonly token: string; readonly controlSocket: string } | undefined
 }
@@ -111,12 +113,6 @@ const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
 const control = (index: number): string => `control-${index}`
 const etcdStorage = (index: number): string => `${control(index)}/etcd-storage`
-/** A cluster whose nodes were all removed keeps its network. */
-const hasNodes = (shape: ClusterShape, { nodeChanges }: ClusterGround): boolean => shape.nodes + (nodeChanges?.added.length ?? 0) > 0
-/** Simulated containers have no addresses. */
-const wiredNodes = (shape: ClusterShape, ground: ClusterGround): number[] =>
-  shape.runtime === 'simulated' ? [] : nodeIndexes(shape, ground.nodeChanges)
-const addedNode = ({ nodeChanges }: ClusterGround, index: number) => nodeChanges?.added.find(({ name }) => name === worker(index))
 /** The plan knows where an actor is, and not its protocol: this address fits any. */
 const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
@@ -155,7 +151,9 @@ export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
     ...upTo(controls).map(index => ({ name: control(index), children: controlPlane(shape, ground, index) })),
     ...nodeIndexes(shape, ground.nodeChanges).map(index => ({
       name: worker(index),
-      ...(shape.zones.length > 0 && { zone: addedNode(ground, index)?.labels[zoneLabel] ?? (shape.zones[index % shape.zones.length] as string) }),
+      ...(shape.zones.length > 0 && {
+        zone: addedNode(ground, index)?.labels[zoneLabel] ?? (shape.zones[index % shape.zones.length] as string)
+      }),
       children: workerMachine(shape, ground, index)
     }))
   ]
@@ -266,6 +264,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),
     ...(ground.kubelets && { kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem } }),
     ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
+    ...(ground.controlSocket !== undefined && { controlSocket: ground.controlSocket }),
     nameServers: wiredNodes(shape, ground).map(node => ({ node: worker(node), address: nodeIp(shape, ground, node) })),
     listedTokens: shape.listedTokens,
     admissionPlugins: shape.admissionPlugins,

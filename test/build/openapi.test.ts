@@ -28,7 +28,7 @@ t.test('the index names a document for each group version, by the hash of its co
       .filter(({ plural }) => plural !== '')
       .map(({ group, version }) => (group === '' ? `api/${version}` : `apis/${group}/${version}`))
   )
-  t.strictSame(new Set(Object.keys(index.paths)), expected)
+  t.strictSame(new Set(Object.keys(index.paths)), expected.add('apis/kabuki.dev/v1'))
   for (const [name, { serverRelativeURL }] of Object.entries(index.paths)) {
     t.match(serverRelativeURL, new RegExp(`^/openapi/v3/${name}\\?hash=[0-9A-F]{128}$`))
     t.equal(read(`openapi/v3/${name}.json`).openapi, '3.0.0', name)

@@ -30,6 +30,12 @@ export const known: readonly Known[] = [
     why: 'upstream stores these kinds in older versions, which kabuki does not have; the hash tells what is stored'
   },
 
+  {
+    at: /^discovery/,
+    is: /^\[kabuki\.dev\]: absent \| /,
+    why: 'actors and faults are a group of their own, which a test uses to break its cluster; it has no APIService and no definition'
+  },
+
   // Absent, and said so in docs/fidelity.
   {
     at: /^new-server/,

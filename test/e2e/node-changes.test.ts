@@ -18,7 +18,12 @@ t.test('a cluster without nodes gets one, and reset takes it away', async t => {
   const name = await cluster.nodes.add({ labels: { 'node-role.kubernetes.io/edge': '' }, capacity: { cpu: '2000m' } })
   const node: any = await client.read({ apiVersion: 'v1', kind: 'Node', metadata: { name } })
   t.strictSame([name, node.metadata.labels['node-role.kubernetes.io/edge'], node.status.allocatable.cpu], ['worker-1', '', '2'])
-  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'registry.k8s.io/pause:3.10' }] } }
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'p' },
+    spec: { containers: [{ name: 'c', image: 'registry.k8s.io/pause:3.10' }] }
+  }
   await until('the pod is made', () => client.create(pod), limitMs)
   await client.until(pod, made => made?.status?.phase === 'Running')
   t.strictSame((await client.list('storage.k8s.io/v1', 'StorageClass')).length, 1)
@@ -37,7 +42,8 @@ t.test('an added node serves, is broken, is removed, and outlasts a restart', { 
   const nodes = async (): Promise<string[]> => (await cluster.get('nodes')).items.map(({ metadata }) => metadata.name)
   const webs = async (): Promise<string[]> =>
     (await cluster.get('pods', '-l', 'app=web')).items.filter(({ status }) => status.phase === 'Running').map(({ spec }) => spec.nodeName)
-  const fetchFrom = (pod: string) => until(`${pod} reaches web`, () => cluster.kubectlOk('exec', pod, '--', 'wget', '-qO-', '-T2', 'web'), limitMs)
+  const fetchFrom = (pod: string) =>
+    until(`${pod} reaches web`, () => cluster.kubectlOk('exec', pod, '--', 'wget', '-qO-', '-T2', 'web'), limitMs)
   const run = async (name: string, spec: object): Promise<void> => {
     await cluster.kubectlOk('run', name, '--image=busybox', `--overrides=${JSON.stringify({ spec })}`, '--', 'sleep', '3600')
     await cluster.kubectlOk('wait', '--for=condition=Ready', `pod/${name}`)
@@ -67,7 +73,11 @@ t.test('an added node serves, is broken, is removed, and outlasts a restart', { 
   t.match(await fetchFrom('new'), /nginx/)
   const { machines, faults, actors } = await cluster.status()
   t.strictSame([machines.map(({ name }) => name), faults], [['control-0', 'worker-1', 'worker-4'], []])
-  t.strictSame(actors.filter(({ restarts }) => restarts > 0), [], 'nothing else restarted')
+  t.strictSame(
+    actors.filter(({ restarts }) => restarts > 0),
+    [],
+    'nothing else restarted'
+  )
 
   await cluster.end('SIGKILL')
   cluster = await TestCluster.up({ args, dataDir: cluster.dataDir })

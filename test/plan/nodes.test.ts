@@ -46,6 +46,9 @@ t.test('only the fabric and the apiservers learn of a change, so nothing else re
     )
   const [before, after] = [argsOf(noNodeChanges), argsOf({ added: [node('worker-13')], removed: ['worker-10'] })]
   const changed = [...after].filter(([address, text]) => before.has(address) && before.get(address) !== text)
-  t.strictSame(changed.map(([address]) => address), ['control-0/apiserver', 'root/fabric'])
+  t.strictSame(
+    changed.map(([address]) => address),
+    ['control-0/apiserver', 'root/fabric']
+  )
   t.equal(JSON.parse(after.get('worker-13/kubelet')).thread, 'worker-13/kubelet')
 })

@@ -297,14 +297,14 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...realPorts,
       ...of('store', 'wal member'),
-      ...of('kubernetes', 'gates health network network/ingress-router/node'),
+      ...of('kubernetes', 'gates names health network network/ingress-router/node'),
       ...of('containers', 'shell/node module/node'),
       'lib/faults',
       'lib/proof/probe',
       'lib/plan'
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],
-    parts: 'command-line claim addresses free-port data-dir stored-cluster ground pki start api faults control backup'.split(' '),
+    parts: 'command-line claim addresses free-port data-dir stored-cluster ground pki start api faults control objects backup'.split(' '),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
     packages: ['nanoid'],
     node: true
@@ -352,6 +352,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'protobuf threads'),
       ...api,
       ...of('kubernetes', 'openapi controllers'),
+      'lib/faults',
       'lib/page/playground',
       'lib/plan',
       'actors',

@@ -50,7 +50,8 @@ function labels(text: string, before: Labels = {}): Labels {
 function taints(text: string, before: Taints = []): Taints {
   const read = text.split(',').map(item => {
     const [, key, value, effect] = /^([^=:]+)(?:=([^=:]*))?:([^=:]+)$/.exec(item) ?? []
-    if (key === undefined || effect === undefined) throw new InvalidArgumentError('a key, perhaps a value, and an effect: gpu=true:NoSchedule')
+    if (key === undefined || effect === undefined)
+      throw new InvalidArgumentError('a key, perhaps a value, and an effect: gpu=true:NoSchedule')
     return { key, ...(value && { value }), effect }
   })
   return [...before, ...read]

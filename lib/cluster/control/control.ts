@@ -2,6 +2,7 @@
 
 import type { Wanted } from '../../faults/index.js'
 import type { ControlRequest } from '../../io/control/node/index.js'
+import type { OwnRequest } from '../../kubernetes/apiserver/index.js'
 import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
@@ -37,6 +38,8 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return (await cluster.faults()).list()
     case 'targets':
       return (await cluster.faults()).topology({ pods: false, ...(params as Partial<Wanted>) })
+    case 'objects':
+      return (await cluster.objects()).answer(params as OwnRequest)
     case 'page':
       return openPage(cluster)
     case 'deeds':

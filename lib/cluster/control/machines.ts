@@ -6,6 +6,7 @@ import type { SupervisorProtocol } from '../../../actors/roster.js'
 import { clusterSupervisor, type MachinePlan, type NodeChanges, supervisorSpec } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Cluster } from '../cluster.js'
+import { imposePods } from '../faults/pod-faults.js'
 
 const tellMs = 10_000
 const lookMs = 20
@@ -43,6 +44,7 @@ async function revise({ runtime }: Cluster, before: MachinePlan, after: MachineP
 async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
   const { runtime } = cluster
   await runtime.call(ofCluster, tellMs, 'add', supervisorSpec(machine))
+  if (cluster.faultsIfAny !== undefined) imposePods(cluster, cluster.faultsIfAny.injector.conditions.pods)
   const untilMs = performance.now() + readyMsMax
   while (runtime.facts.of(`${machine.name}/kubelet`)?.ready !== true) {
     if (cluster.isStopping || performance.now() > untilMs)

@@ -17,6 +17,8 @@ import { type ApiAnswer, askApi, secondsText } from '../api.js'
 import type { Cluster } from '../cluster.js'
 import { changeMachines } from './machines.js'
 
+export { changeMachines }
+
 export interface NodeOptions {
   /** `worker-N`. Default: the one after the highest. */
   readonly name?: string
@@ -102,7 +104,12 @@ async function checked(cluster: Cluster, name: string, { labels = {}, taints = [
   const place = zone ?? labelled ?? zones[workerIndex(name) % zones.length]
   const metadata = { name, labels: place === undefined ? labels : { ...labels, [zoneLabel]: place } }
   const node = { apiVersion: 'v1', kind: 'Node', metadata, spec: { taints }, status: { capacity } }
-  const tried = await askApi<{ status: Pick<AddedNode, 'capacity'> }>(cluster, 'POST', `${nodesPath}?dryRun=All&fieldValidation=Strict`, node)
+  const tried = await askApi<{ status: Pick<AddedNode, 'capacity'> }>(
+    cluster,
+    'POST',
+    `${nodesPath}?dryRun=All&fieldValidation=Strict`,
+    node
+  )
   if (tried.status === 409) throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
   const amounts = answered(tried, 'no node was added').status?.capacity ?? {}
   if (runtime === 'stand-in' && amounts.pods !== undefined && !(Number(amounts.pods) <= podsMax))

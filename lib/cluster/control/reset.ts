@@ -50,7 +50,7 @@ export async function remember(cluster: Cluster): Promise<Remembered> {
 
 /** How many objects and other entries were changed back. */
 export async function reset(cluster: Cluster, then: Remembered): Promise<number> {
-  if (cluster.nodeChanges !== then.nodes) await cluster.inTurn(async () => (await import('./machines.js')).changeMachines(cluster, then.nodes))
+  if (cluster.nodeChanges !== then.nodes) await cluster.inTurn(async () => (await import('./nodes.js')).changeMachines(cluster, then.nodes))
   const { kvs, revision } = await inStore<StoreRangeAnswer>(cluster, 'range', { key: root, end: rootEnd, keysOnly: true })
   const ops = changesBack(then, kvs)
   then.since = revision

@@ -36,7 +36,7 @@ import { type VirtualContext, virtualsOf } from './virtual/virtual-resources.js'
 export type Parts = ReturnType<typeof assemble>
 
 export function assemble(ctx: ServerContext, options: ServerOptions) {
-  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, signingKeyPem, settings = {} } = options
+  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, signingKeyPem, controlSocket, settings = {} } = options
   const { isPlain = false, schedulerLease = 'kube-scheduler', proxies } = settings
 
   const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
@@ -74,8 +74,9 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const admission = new AdmissionChain(plugins, pluginContext, { wanted, unwanted, gates })
   const registry: SubresourceRegistry = { ...storage, ...scheme, admission, authorization, schedulerLease, gates, authentication }
 
-  const virtuals = virtualsOf(isPlain)
-  const virtual: VirtualContext = { ...reader, resources: virtuals, decoders, authorization, authentication, authenticator }
+  const virtuals = virtualsOf(isPlain, controlSocket !== undefined)
+  const own = { controlSocket, keyedQueue, schemas: schemas.schemas, ownWatches: { count: 0 } }
+  const virtual: VirtualContext = { ...reader, ...own, resources: virtuals, decoders, authorization, authentication, authenticator }
   const aggregation: Aggregating = { ...reader, kubeletClient, frontProxy, remotes: new Remotes(cache, catalogue, virtuals) }
   const monitoring: Monitoring = { ...storage, metrics, flowControl, audit }
   const paths: PathContext = { discovery: { ...aggregation, virtuals }, monitoring, authentication }

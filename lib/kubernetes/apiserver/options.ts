@@ -37,6 +37,8 @@ export interface ServerOptions {
   /** Admission plugins that are not there, though they are by default. */
   readonly disabledAdmissionPlugins?: readonly string[] | undefined
   readonly settings?: ApiserverSettings | undefined
+  /** Where the main thread answers for the group kabuki.dev. Absent: that group is not served. */
+  readonly controlSocket?: string | undefined
   /** Whoever no authorizer has an opinion on may do everything: upstream's authorization mode AlwaysAllow. */
   readonly allowsAll?: boolean | undefined
 }

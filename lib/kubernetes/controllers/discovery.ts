@@ -3,6 +3,7 @@
 import type { Flow } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
 import { type ApiClient, groupResource, type Resource, type Result } from '../client/index.js'
+import { ownGroup } from '../names/index.js'
 import { apiVersionOf } from '../object/index.js'
 
 export interface Discovered extends Resource {
@@ -86,9 +87,11 @@ function* discoverVersion(client: ApiClient, { group, version }: GroupVersion): 
   return { ok: true, value: plain.map(({ name, kind, namespaced, verbs }) => ({ group, version, kind, plural: name, namespaced, verbs })) }
 }
 
-/** What the garbage collector looks after: all that can be listed, watched and deleted, but events, which own nothing. */
+/** What the garbage collector looks after: all that can be listed, watched and deleted, but events, which own nothing, and kabuki's own objects, which have no owners. */
 export const isCollectable = ({ group, plural, verbs }: Discovered): boolean =>
-  ['list', 'watch', 'delete'].every(verb => verbs.includes(verb)) && !(plural === 'events' && (group === '' || group === 'events.k8s.io'))
+  ['list', 'watch', 'delete'].every(verb => verbs.includes(verb)) &&
+  group !== ownGroup &&
+  !(plural === 'events' && (group === '' || group === 'events.k8s.io'))
 
 /** Whether both are read at the same path, and hold the same kind. */
 const isSameResource = (one: Resource, other: Resource): boolean =>

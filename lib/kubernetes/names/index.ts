@@ -160,3 +160,4 @@ export const bodies = {
 
 export { clusterDnsIndex, firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from './addresses.js'
 export { providedAddress, uninitializedTaint } from './cloud.js'
+export { type OwnPlural, ownGroup, ownNames, ownVersion } from './own.js'

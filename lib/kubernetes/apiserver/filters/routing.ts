@@ -2,6 +2,7 @@
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import type { Verb } from '../../kinds/index.js'
+import { ownGroup } from '../../names/index.js'
 import { errors, StatusError } from '../../object/index.js'
 import type { Aggregating } from '../aggregation/forwarding.js'
 import type { User } from '../authentication/user.js'
@@ -47,9 +48,10 @@ export function routing(parts: Routing): Filter {
   }
 }
 
-function responseOf({ origin: { by }, incoming, call, remote }: Exchange): Exchange['response'] {
+function responseOf({ origin: { by }, incoming, call, remote, target }: Exchange): Exchange['response'] {
   if (by === 'message' || by === 'loopback') return 'answer'
-  if (call?.target.verb === 'watch') return 'watch'
+  if (target.resource?.verb === 'watch' && (call !== undefined || (remote === undefined && target.resource.group === ownGroup)))
+    return 'watch'
   if (call?.handler !== undefined && 'stream' in call.handler) return 'log'
   if (by === 'watch') throw errors.badRequest('not a watch')
   if (remote !== undefined) return 'relay'

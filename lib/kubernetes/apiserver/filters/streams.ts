@@ -7,17 +7,22 @@ import type { ServerContext } from '../context/context.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import { jsonType, protobufType } from '../request/negotiation.js'
 import { respond } from '../request/replies.js'
-import { type RoutedCall, type SubresourceRegistry, wayOf } from '../subresources/handlers.js'
+import type { ResourceRequest } from '../request/request-info.js'
+import { type SubresourceRegistry, wayOf } from '../subresources/handlers.js'
 import { relay } from '../subresources/kubelets.js'
 import type { LogChannel } from '../subresources/logs.js'
 import type { Channel } from '../verbs/open-watch.js'
 import { type Watching, watch } from '../verbs/watching.js'
+import { ownCallOf } from '../virtual/own/asking.js'
+import { watchOwn } from '../virtual/own/watching.js'
+import type { VirtualContext } from '../virtual/virtual-resources.js'
 import type { Exchange, Origin } from './filter.js'
 import { type Measuring, measuredStay } from './metrics.js'
 
 export interface Streaming extends Measuring, Watching {
   readonly registry: SubresourceRegistry
   readonly aggregation: Aggregating
+  readonly virtual: VirtualContext
   readonly flowControl: FlowControl
 }
 
@@ -26,10 +31,14 @@ export function* stream(parts: Streaming, exchange: Exchange): Flow<undefined> {
   const { origin, incoming, response } = exchange
   if (origin.by === 'http' && (response === 'relay' || response === 'connection'))
     return void (yield* relayed(parts, exchange, origin.request))
-  const call = exchange.call as RoutedCall
+  const { call, target } = exchange
   const joined = (): void => parts.flowControl.leave(exchange.seat)
   const channel =
     origin.by === 'http' ? httpChannel(parts.ctx, exchange, origin, joined) : messageChannel(exchange, origin as ByWatch, joined)
+  if (call === undefined) {
+    yield* watchOwn(ownCallOf(parts.virtual, target.resource as ResourceRequest, target.query, incoming), channel)
+    return void (origin.by === 'http' && origin.stream.end())
+  }
   const { handler } = call
   const stay = handler !== undefined && 'stream' in handler ? handler.stream(registry, call, channel) : watch(parts, call, channel)
   yield* measuredStay(parts, incoming, call, stay)

@@ -11,13 +11,18 @@ const schemaName = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions'
 const policies = ['Foreground', 'Background', 'Orphan']
 
 export function deleteOptionsOf(scheme: Scheme, call: Call): DeleteOptions {
-  const options = call.body.length > 0 ? bodyOptions(scheme, call) : queryOptions(call.query, call.target.name !== '')
+  const options = statedOptions(scheme, call)
   if (call.body.length > 0) call.audited?.patches({ ...options, kind: 'DeleteOptions', apiVersion: 'meta.k8s.io/__internal' }) // As upstream's log has it.
   const { orphanWarning } = call.resource.kind
   const isSilent = options.propagationPolicy === undefined && options.orphanDependents === undefined
   if (orphanWarning !== undefined && isSilent) warn(call, [orphanWarning])
   return checkedOptions(options)
 }
+
+type Stating = Pick<Call, 'body' | 'contentType' | 'query' | 'target'>
+
+export const statedOptions = (scheme: Pick<Scheme, 'decoders'>, call: Stating): DeleteOptions =>
+  call.body.length > 0 ? bodyOptions(scheme, call) : queryOptions(call.query, call.target.name !== '')
 
 /** Throws if they cannot be. */
 export function checkedOptions(options: DeleteOptions): DeleteOptions {
@@ -35,7 +40,7 @@ export function checkedOptions(options: DeleteOptions): DeleteOptions {
   return (options.gracePeriodSeconds ?? 0) < 0 ? { ...options, gracePeriodSeconds: 1 } : options
 }
 
-function bodyOptions({ decoders }: Scheme, { body, contentType }: Call): DeleteOptions {
+function bodyOptions({ decoders }: Pick<Scheme, 'decoders'>, { body, contentType }: Stating): DeleteOptions {
   const { value } = parseBody(body, contentType, 'DeleteOptions')
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw errors.badRequest('the body of a deletion must be DeleteOptions')

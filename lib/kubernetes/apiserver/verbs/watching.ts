@@ -51,7 +51,7 @@ interface WatchOptions {
 /** Throws a StatusError only before `begin`. */
 export function* watch({ registry, broadcast, watches }: Watching, call: Call, channel: Channel): Flow<void> {
   const { ctx } = registry
-  const options = optionsOf(call.query, () => ctx.random())
+  const options = watchOptionsOf(call.query, () => ctx.random())
   const selection = selectionOf(call)
   const presentation = new Presentation(call.resource, call.accepted, call.protobuf)
   const endsMs = ctx.nowMs + options.timeoutMs
@@ -177,7 +177,7 @@ export function bookmark(presentation: Presentation, revision: number, endsState
   return presentation.eventOf('BOOKMARK', shown)
 }
 
-function optionsOf(query: Query, random: () => number): WatchOptions {
+export function watchOptionsOf(query: Query, random: () => number): WatchOptions {
   const { watch: asked, version, sendInitialEvents: sends, bookmarks, timeoutSeconds } = listOptionsOf(query)
   if (version !== '') parseRevision(version)
   // As upstream: without a revision to start from, the state comes first, as events.

@@ -1,26 +1,25 @@
 // Virtual resources: those that store nothing: a POST is a question, or a command; a GET shows what somebody else knows. A new one is a line in the list.
 
 import type { Flow } from '../../../runtime/actor/index.js'
+import { ownGroup, ownNames, ownVersion } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { RequestAuthenticator } from '../authentication/request-authenticator.js'
 import type { Authenticating } from '../authentication/token-authenticator.js'
 import type { User } from '../authentication/user.js'
-import type { Authorizing } from '../authorization/authorizer.js'
 import type { Reply } from '../request/call.js'
 import { decodeObject, type Expected, fieldValidationOf } from '../request/decoding.js'
 import type { Incoming } from '../request/incoming.js'
 import { isShapedOnly, jsonType } from '../request/negotiation.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
-import type { Decoder } from '../resources/schemas.js'
 import type { CacheReader } from '../storage/storage.js'
+import { type OwnContext, ownCallOf } from './own/asking.js'
+import { answerOwn } from './own/verbs.js'
 import { nodeMetrics, podMetrics } from './resource-metrics.js'
 import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './reviews.js'
 
-export interface VirtualContext extends CacheReader {
+export interface VirtualContext extends CacheReader, OwnContext {
   readonly resources: readonly VirtualResource[]
-  readonly decoders: Decoder
-  readonly authorization: Authorizing
   readonly authentication: Authenticating
   readonly authenticator: RequestAuthenticator
 }
@@ -36,6 +35,8 @@ export interface VirtualResource {
     | { readonly answer: Answer }
     /** One, or a list of all that are selected. */
     | { readonly read: (context: VirtualContext, target: ResourceRequest, query: Query) => Flow<object> }
+    /** Actors and faults, which the main thread holds, with these verbs. */
+    | { readonly verbs: readonly string[] }
     /** The path that the request should have gone to. */
     | { readonly forward: (target: RequestTarget, incoming: Incoming) => string }
 }
@@ -64,7 +65,8 @@ const usage = (kind: string, plural: string, namespaced: boolean, read: typeof n
   serve: { read }
 })
 
-export const verbsOf = ({ serve }: VirtualResource): readonly string[] => ('read' in serve ? ['get', 'list'] : ['create'])
+export const verbsOf = ({ serve }: VirtualResource): readonly string[] =>
+  'verbs' in serve ? serve.verbs : 'read' in serve ? ['get', 'list'] : ['create']
 
 export const virtualResources: readonly VirtualResource[] = [
   { group: '', version: 'v1', kind: 'Binding', plural: 'bindings', singular: 'binding', namespaced: true, serve: { forward: boundPod } },
@@ -78,14 +80,29 @@ export const virtualResources: readonly VirtualResource[] = [
 
 const withUsage = [...virtualResources, usage('NodeMetrics', 'nodes', false, nodeMetrics), usage('PodMetrics', 'pods', true, podMetrics)]
 
-/** Usage is an add-on's to tell upstream, so a plain server does not. */
-export const virtualsOf = (isPlain: boolean): readonly VirtualResource[] => (isPlain ? virtualResources : withUsage)
+const own = Object.entries(ownNames).map(
+  ([plural, { kind, verbs }]): VirtualResource => ({
+    group: ownGroup,
+    version: ownVersion,
+    kind,
+    plural,
+    singular: kind.toLowerCase(),
+    namespaced: false,
+    serve: { verbs }
+  })
+)
+
+/** Usage is an add-on's to tell upstream, so a plain server does not. Without a main thread there is nobody to ask for actors and faults. */
+export const virtualsOf = (isPlain: boolean, hasMain: boolean): readonly VirtualResource[] => [
+  ...(isPlain ? virtualResources : withUsage),
+  ...(hasMain ? own : [])
+]
 
 export function virtualOf({ resources }: VirtualContext, { resource }: RequestTarget): VirtualResource | undefined {
   if (resource === undefined) return undefined
   const { name, group, version, resource: plural } = resource
   const found = resources.find(one => one.plural === plural && one.group === group && one.version === version)
-  return found !== undefined && (name === '' || 'read' in found.serve) ? found : undefined
+  return found !== undefined && (name === '' || verbsOf(found).includes('get')) ? found : undefined
 }
 
 /** `again`: serves the same request at another path. */
@@ -99,6 +116,7 @@ export function* answerVirtual(
 ): Flow<Reply> {
   const { group, version, kind, serve } = virtual
   if (target.resource === undefined || !verbsOf(virtual).includes(target.resource.verb)) throw errors.unknownMethod()
+  if ('verbs' in serve) return yield* answerOwn(ownCallOf(context, target.resource, target.query, incoming), warnings)
   if ('read' in serve) return jsonReply(yield* serve.read(context, target.resource, target.query))
   if (virtual.namespaced !== (target.resource.namespace !== '')) throw errors.unknownPath()
   if (isShapedOnly(incoming.accept)) throw errors.notAcceptable([jsonType])

@@ -1,0 +1,35 @@
+// Actors: the actors of a cluster as API objects. An object is one life: after a restart it has the same name and another uid.
+
+import { createHash } from 'node:crypto'
+import type { OwnObject } from '../../kubernetes/apiserver/index.js'
+import type { ActorLine } from '../../kubernetes/health/index.js'
+import { ownGroup } from '../../kubernetes/names/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
+
+const states = { running: 'Running', paused: 'Paused', down: 'Down', held: 'HeldDown', 'given up': 'Down' } as const
+
+/** `process` tells this start of the cluster from others. What has never been needed is left out. */
+export const actorObjects = (lines: readonly ActorLine[], process: string): OwnObject[] =>
+  lines
+    .filter(({ onDemand, removed, actor }) => onDemand !== true && removed !== true && actor !== 'client')
+    .map(line => objectOf(line, process))
+
+function objectOf(line: ActorLine, process: string): OwnObject {
+  const { address, actor, thread, state, restarts, mailbox } = line
+  const machine = machineOf(address)
+  const role = actor === 'controller' ? address.slice(machine.length + 1) : (actor.split(':')[0] as string)
+  const rank = actor === 'store' ? line.role : line.leader === true ? 'leader' : line.leader === false ? 'follower' : undefined
+  const uid = createHash('sha256').update(`${process} ${address} ${restarts}`).digest('hex')
+  return {
+    metadata: {
+      name: address
+        .toLowerCase()
+        .replaceAll('/', '.')
+        .replace(/[^a-z0-9.]+/g, '-')
+        .replace(/-$/, ''),
+      uid: uid.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5'),
+      labels: { [`${ownGroup}/machine`]: machine, [`${ownGroup}/role`]: role }
+    },
+    status: { address, machine, thread, role: rank === undefined ? role : `${role}:${rank}`, state: states[state], restarts, mailbox }
+  }
+}

@@ -1,0 +1,53 @@
+// Events: what faults leave in the namespace `default`. They wait, in order, while the API is down: it is often the fault that took it.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ownGroup, ownVersion } from '../../kubernetes/names/index.js'
+import { askApi, secondsText } from '../api.js'
+import type { Cluster } from '../cluster.js'
+
+/** Beyond so many the oldest is dropped. */
+const waitingMax = 256
+const retryMs = 500
+const messageLengthMax = 1_000
+const baseLengthMax = 200 // Of its name.
+
+export class FaultEvents {
+  readonly #cluster: Cluster
+  readonly #waiting: object[] = []
+  #isSending = false
+  #count = 0
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  tell({ name, uid }: { readonly name: string; readonly uid: string }, reason: 'Injected' | 'Ended' | 'Failed', message: string): void {
+    const nowMs = this.#cluster.runtime.clock.nowMs()
+    const time = secondsText(nowMs)
+    const suffix = (BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(this.#count++ % 1_000_000)).toString(16)
+    this.#waiting.push({
+      metadata: { name: `${name.slice(0, baseLengthMax).replace(/[-.]+$/, '')}.${suffix}` },
+      involvedObject: { apiVersion: `${ownGroup}/${ownVersion}`, kind: 'Fault', name, uid },
+      type: reason === 'Ended' ? 'Normal' : 'Warning',
+      reason,
+      message: message.slice(0, messageLengthMax),
+      source: { component: 'kabuki' },
+      firstTimestamp: time,
+      lastTimestamp: time,
+      count: 1
+    })
+    if (this.#waiting.length > waitingMax) this.#waiting.shift()
+    if (!this.#isSending) void this.#send()
+  }
+
+  /** An event that is sent twice has the same name, and is refused the second time. */
+  async #send(): Promise<void> {
+    this.#isSending = true
+    for (let event = this.#waiting[0]; event !== undefined && !this.#cluster.isStopping; event = this.#waiting[0]) {
+      const { status } = await askApi(this.#cluster, 'POST', '/api/v1/namespaces/default/events', event)
+      if (status === 0 || status === 429 || status >= 500) await sleep(retryMs, undefined, { ref: false })
+      else if (this.#waiting[0] === event) this.#waiting.shift()
+    }
+    this.#isSending = false
+  }
+}

@@ -1,0 +1,57 @@
+// Journal: gives objects that are only ever looked at their resource versions, and keeps their latest changes for watches.
+//
+// Guarantee: the changes since a revision lead from the objects of then to those of now. What came and went between two looks is not in it.
+
+import type { OwnChange, OwnObject } from '../../kubernetes/apiserver/index.js'
+
+const changesMax = 1_000
+
+export class Journal {
+  readonly #objects = new Map<string, { readonly text: string; readonly object: OwnObject }>()
+  #changes: OwnChange[] = []
+  #revision: number
+
+  /** `revision`: higher than any of an earlier process, whose watches must not go on. */
+  constructor(revision: number) {
+    this.#revision = revision
+  }
+
+  get revision(): number {
+    return this.#revision
+  }
+
+  /** By their names. */
+  get objects(): OwnObject[] {
+    return [...this.#objects.keys()].sort().map(name => this.get(name) as OwnObject)
+  }
+
+  get(name: string): OwnObject | undefined {
+    return this.#objects.get(name)?.object
+  }
+
+  /** These are all that there are now. One with another uid is another object. */
+  see(objects: readonly OwnObject[]): void {
+    const uids = new Map(objects.map(({ metadata }) => [metadata.name, metadata.uid]))
+    for (const [name, { object }] of this.#objects) {
+      if (uids.get(name) === object.metadata.uid) continue
+      this.#objects.delete(name)
+      this.#changes.push({ before: object, revision: ++this.#revision })
+    }
+    for (const seen of objects) {
+      const [name, text] = [seen.metadata.name ?? '', JSON.stringify(seen)]
+      const known = this.#objects.get(name)
+      if (known?.text === text) continue
+      const revision = ++this.#revision
+      const object = { ...seen, metadata: { ...seen.metadata, resourceVersion: String(revision) } }
+      this.#objects.set(name, { text, object })
+      this.#changes.push({ ...(known && { before: known.object }), after: object, revision })
+    }
+    this.#changes = this.#changes.slice(-changesMax)
+  }
+
+  /** Undefined: they are forgotten, or that revision is none of this journal. */
+  since(revision: number): readonly OwnChange[] | undefined {
+    const count = this.#revision - revision
+    return count < 0 || count > this.#changes.length ? undefined : this.#changes.slice(this.#changes.length - count)
+  }
+}

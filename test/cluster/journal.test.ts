@@ -1,0 +1,35 @@
+// The journal of actors and faults: resource versions, and the changes that a watch is told.
+
+import t from 'tap'
+import { Journal } from '../../lib/cluster/objects/journal.js'
+
+const object = (name: string, uid: string, state = 'Running') => ({ metadata: { name, uid }, status: { state } })
+
+t.test('each change has a revision, and another uid is another object', async t => {
+  const journal = new Journal(100)
+  journal.see([object('b', '1'), object('a', '2'), object('c', '3')])
+  journal.see([object('b', '1'), object('a', '2'), object('c', '3')])
+  t.strictSame([journal.revision, journal.since(103)], [103, []])
+  journal.see([object('b', '1', 'Paused'), object('a', '4')])
+  const told = journal.since(103).map(({ before, after, revision }) => [revision, before?.metadata.uid, after?.metadata.uid])
+  t.strictSame(told, [
+    [104, '2', undefined],
+    [105, '3', undefined],
+    [106, '1', '1'],
+    [107, undefined, '4']
+  ])
+  t.strictSame(
+    journal.objects.map(({ metadata }) => [metadata.name, metadata.resourceVersion]),
+    [
+      ['a', '107'],
+      ['b', '106']
+    ]
+  )
+})
+
+t.test('a revision that is forgotten, or of another process, has no changes', async t => {
+  const journal = new Journal(100)
+  t.strictSame([journal.since(99), journal.since(101)], [undefined, undefined])
+  for (let life = 0; life < 501; life++) journal.see([object('a', String(life))])
+  t.strictSame([journal.since(100), journal.since(101).length], [undefined, 1_000])
+})

@@ -1,0 +1,103 @@
+// Actors and faults as API objects, by the real kubectl.
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { TestCluster, until } from './cluster.js'
+
+const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
+const limitMs = 60_000
+const cluster = await TestCluster.up({ args: ['--nodes', '1', '--stores', '1'] })
+t.teardown(async () => {
+  await cluster.end()
+  cluster.remove()
+})
+
+function fileOf(name: string, spec: object): string {
+  const file = join(cluster.dataDir, `${name}.json`)
+  writeFileSync(file, JSON.stringify({ apiVersion: 'kabuki.dev/v1', kind: 'Fault', metadata: { name }, spec }))
+  return `--filename=${file}`
+}
+const apply = (name: string, spec: object, ...flags: string[]) => cluster.kubectl('apply', fileOf(name, spec), ...flags)
+const actor = async (address: string) => (await cluster.status()).actors.find(one => one.address === address)
+const pause = { action: 'pause', targets: ['scheduler'] }
+
+t.test('an actor is listed, and killed by its deletion', async t => {
+  const table = await cluster.kubectlOk('get', 'actors')
+  t.match(table, /^NAME +MACHINE +ROLE +STATE +RESTARTS +MAILBOX\n/)
+  t.match(table, /^control-0\.store +control-0 +store:leader +Running +0 +\d+$/m)
+  await cluster.kubectlOk('delete', 'actor', 'worker-1.kube-proxy')
+  await until('it runs again', async () => (await actor('worker-1/kube-proxy')).restarts === 1, limitMs)
+})
+
+t.test('a fault is applied, and healed by its deletion', async t => {
+  t.equal((await apply('still', pause)).stdout, 'fault.kabuki.dev/still created\n')
+  t.equal((await actor('control-0/scheduler')).state, 'paused')
+  t.match(await cluster.kubectlOk('get', 'faults'), /^still +pause +control-0\/scheduler +Active /m)
+  await cluster.kubectlOk('delete', 'fault', 'still')
+  t.equal((await actor('control-0/scheduler')).state, 'running')
+  const reasons = async () => (await cluster.get('events', '--field-selector=involvedObject.name=still')).items.map(({ reason }) => reason)
+  await until('it left events', async () => String(await reasons()) === 'Injected,Ended', limitMs)
+})
+
+t.test('what is refused names its field, and breaks nothing', { skip }, async t => {
+  const cases = [
+    [{ ...pause, targets: ['sheduler'] }, /spec\.targets\[0\]: Invalid value: "sheduler": .*scheduler/s],
+    [{ ...pause, for: 'soon' }, /spec\.for: Invalid value: "soon"/],
+    [{ ...pause, colour: 'red' }, /spec\.colour: /],
+    [{ action: 'heal', all: true }, /spec\.action: .*delete its object/],
+    [{}, /spec: .*needs an action/]
+  ] as const
+  for (const [spec, text] of cases) t.match((await apply('bad', spec)).stderr, text)
+  t.match((await apply('dry', pause, '--dry-run=server')).stdout, /created \(server dry run\)/)
+  t.strictSame([(await cluster.get('faults')).items, (await cluster.status()).faults], [[], []])
+  t.match((await cluster.kubectl('delete', 'actor', 'root.worker-1')).stderr, /cannot be killed/)
+})
+
+t.test('only labels and annotations change, and a watch tells it all', { skip }, async t => {
+  await apply('still', pause)
+  const watching = cluster.kubectlProcess('get', 'faults', '-w', '--output-watch-events')
+  t.teardown(() => void watching.kill())
+  let seen = ''
+  watching.stdout.on('data', text => (seen += text))
+  await until('it is listed', async () => /^ADDED +still /m.test(seen), limitMs)
+  t.match((await apply('still', pause)).stdout, /unchanged/)
+  t.match((await apply('still', { ...pause, for: '1m' })).stderr, /cannot be changed/)
+  await cluster.kubectlOk('label', 'fault', 'still', 'team=a')
+  t.equal((await cluster.get('faults', '-l', 'team=a')).items.length, 1)
+  const { id } = JSON.parse(await cluster.kabukiOk('chaos', 'cut', 'worker-1', '-o', 'json'))
+  await until('the fault of a command is told', async () => new RegExp(`^ADDED +${id} +cut +worker-1 +Active`, 'm').test(seen), limitMs)
+  await cluster.kabukiOk('chaos', 'heal', '--all')
+  await until('their ends are told', async () => /^MODIFIED +still .*Ended/m.test(seen) && seen.match(/^DELETED +cut/m) !== null, limitMs)
+  await cluster.kubectlOk('delete', 'faults', '--all')
+})
+
+t.test('RBAC decides, and who may patch cannot create by an apply', { skip }, async t => {
+  await cluster.kubectlOk('create', 'clusterrolebinding', 'ann', '--clusterrole=admin', '--user=ann')
+  t.match((await cluster.kubectl('get', 'actors', '--as=ann')).stderr, /Forbidden/)
+  await cluster.kubectlOk('create', 'clusterrole', 'patcher', '--verb=get,patch', '--resource=faults')
+  await cluster.kubectlOk('create', 'clusterrolebinding', 'patcher', '--clusterrole=patcher', '--user=ann')
+  t.match((await apply('anns', pause, '--server-side', '--as=ann')).stderr, /cannot create resource "faults"/)
+  t.match((await apply('ours', pause, '--server-side')).stdout, /serverside-applied/)
+  await cluster.kubectlOk('delete', 'fault', 'ours')
+  t.strictSame((await cluster.get('crds')).items, [])
+  t.match(await cluster.kubectlOk('explain', 'fault.spec.for'), /end it after that long/)
+})
+
+t.test('a fault that takes the API down is answered, and ends on time', { skip }, async t => {
+  t.equal((await apply('dark', { action: 'kill', targets: ['apiserver'], for: '1s' })).code, 0)
+  await until('it has ended', async () => (await cluster.get('fault', 'dark')).status.state === 'Ended', limitMs)
+  t.equal((await actor('control-0/apiserver')).restarts, 1)
+  await until('its events came late', async () => /Injected.*Ended/s.test(await cluster.kubectlOk('describe', 'fault', 'dark')), limitMs)
+})
+
+t.test('a rule of the API is an object, and its status has its hits', { skip }, async t => {
+  await apply('once', { action: 'api', verb: 'create', resource: 'configmaps', fail: 500, times: 1 })
+  t.match((await cluster.kubectl('create', 'configmap', 'a')).stderr, /Internal error/)
+  await cluster.kubectlOk('create', 'configmap', 'a')
+  t.equal((await cluster.get('fault', 'once')).status.hits, 1)
+  await apply('all', { action: 'api', fail: 503 })
+  t.not((await cluster.kubectl('get', 'configmaps')).code, 0)
+  await cluster.kubectlOk('delete', 'faults', '--all')
+  await cluster.kubectlOk('get', 'configmap', 'a')
+})
