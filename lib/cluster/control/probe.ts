@@ -9,12 +9,13 @@ import type { Cluster } from '../cluster.js'
 const aliveMs = 300
 const callersMax = 8
 
-export async function probeService({ runtime, plan }: Cluster, { namespace, name, port, path }: Probe): Promise<ProbeAnswer> {
+export async function probeService({ runtime, plan, faultsIfAny }: Cluster, { namespace, name, port, path }: Probe): Promise<ProbeAnswer> {
   const nodes = plan.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kube-proxy')).map(machine => machine.name)
   if (nodes.length === 0) throw new Error('this cluster has no node that runs containers, so nothing can call or serve a Service')
   const proxyOf = (node: string) => `${node}/kube-proxy` as Ref<KubeProxyProtocol>
   const running = nodes.filter(node => runtime.where.of(proxyOf(node))?.paused === false && !runtime.where.isSilent(proxyOf(node)))
-  for (const node of callersOf(running, runtime.faults.cut).slice(0, callersMax)) {
+  const brokenWays = Object.keys(faultsIfAny?.injector.conditions.links ?? {})
+  for (const node of callersOf(running, brokenWays).slice(0, callersMax)) {
     if (!(await runtime.call(proxyOf(node), aliveMs, 'resolve', { name: '' })).ok) continue
     const call = { namespace, name, port, path, timeoutMs: probeTimeoutMs }
     const answer = await runtime.call(proxyOf(node), 2 * probeTimeoutMs, 'callService', call)
