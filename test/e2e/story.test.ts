@@ -37,9 +37,12 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
     t.match((await chaos('run --probe service/other')).stderr, /there is no such Service. Nothing was broken/)
     const { code, said } = await chaos('run --probe service/web --faults crash --for 2s --seed 1')
     t.equal(code, 0)
-    const [{ share, outages }] = said.probes
+    const [{ share, outages, longestOutageMs }] = said.probes
     t.ok(share > 0 && share < 1, `${share} of the calls`)
-    t.match(outages[0], { fault: /^crash of a pod .*pod\/default\/web-/, isOver: true })
+    t.match(
+      outages.find(({ lastedMs }: { lastedMs: number }) => lastedMs === longestOutageMs),
+      { fault: /^crash of a pod .*pod\/default\/web-/, isOver: true }
+    )
     t.strictSame((await chaos('run --faults crash --for 2s --seed 1')).said.drawn, said.drawn)
     await cluster.kubectlOk('delete', 'pods', '--all')
     await cluster.kubectlOk('rollout', 'status', 'deployment/web', '--timeout', '60s')
