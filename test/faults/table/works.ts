@@ -29,6 +29,10 @@ const components: Readonly<Record<string, (cluster: Subject) => Promise<boolean>
   scheduler: cluster => isDone(cluster, podsPath, { spec: { ...podSpec, nodeSelector: { no: 'where' } } }, ({ conditions }) => conditions),
   'deployment-controller': cluster => isDone(cluster, '/apis/apps/v1/namespaces/default/deployments', workload, isObserved),
   'statefulset-controller': cluster => isDone(cluster, '/apis/apps/v1/namespaces/default/statefulsets', workload, isObserved),
+  'daemonset-controller': cluster => {
+    const spec = { selector: workload.spec.selector, template: { ...template, spec: { ...podSpec, nodeSelector: { no: 'where' } } } }
+    return isDone(cluster, '/apis/apps/v1/namespaces/default/daemonsets', { spec }, isObserved)
+  },
   'replication-controller': cluster =>
     isDone(cluster, '/api/v1/namespaces/default/replicationcontrollers', { spec: { replicas: 0, template } }, isObserved)
 }

@@ -203,6 +203,18 @@ t.test('watches are held back, and then miss nothing', async t => {
   await close(early, later, spared)
 })
 
+t.test('a watch that holds back too much ends behind what it has', async t => {
+  const watching = await watchFromNow()
+  await enforce({ effect: { is: 'watch', how: 'hold' } })
+  await held(1)
+  const names = Array.from({ length: 20 }, (_, at) => `large-${at}`)
+  for (const name of names) await cluster.post(path, { metadata: { name }, data: { large: 'x'.repeat(1_000_000) } })
+  for (const name of names) await cluster.remove(`${path}/${name}`)
+  await tell('release', {})
+  await cluster.until('it ends', () => watching.ended !== undefined)
+  t.strictSame([watching.types, watching.ended], [names.slice(0, 17).map(name => `ADDED ${name}`), 'end'])
+})
+
 t.test('a late watch keeps its order, and its end comes last', async t => {
   await enforce({ effect: { is: 'watch', how: 'hold', delayMs: 50 } })
   const watching = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')

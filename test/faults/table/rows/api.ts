@@ -20,6 +20,6 @@ export const apiRows: readonly Row[] = [
     aims: [nobody],
     isWell: isAnswered
   })),
-  { fault: { action: 'api', verb: 'update,patch', fail: 503 }, aims: [components, unstarted], isWell: works },
+  { fault: { action: 'api', verb: 'update,patch', fail: 503 }, aims: [components, unstarted('daemonset-controller')], isWell: works },
   { fault: { action: 'api', resource: 'pods', watch: 'hold' }, aims: [schedulersUser], isWell: works, mend: 'release' }
 ]
