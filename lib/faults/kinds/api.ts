@@ -33,10 +33,23 @@ type ApiFault = FaultBase & ApiOptions
 const countMax = 1_000_000_000
 const delayMsMax = 600_000
 const codes = [403, 409, 429, 500, 503, 504]
+const watchEffects = ['hold', 'end', 'reset', 'silence', 'expire'] as const
 const writes = ['create', 'update', 'patch', 'delete', 'deletecollection']
 const verbs = ['get', 'list', 'watch', ...writes]
 /** These send the API no requests. */
 const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container']
+
+/** Without 409 and 403: a checker takes the one for a broken promise, and users give up on the other. */
+const drawnEffects: readonly ApiOptions[] = [
+  ...[429, 500, 503].map(fail => ({ fail })),
+  { loseAnswer: true },
+  { reset: true },
+  { delayMs: 500 },
+  { hold: 'before' },
+  { hold: 'after' },
+  ...watchEffects.map(watch => ({ watch })),
+  { stale: 5 }
+]
 
 const text = (flag: string, help: string): FaultOption => ({ type: 'text', flag, help })
 
@@ -62,7 +75,7 @@ export const api: FaultKind<'api', ApiOptions> = {
     reset: { type: 'flag', flag: 'reset', help: 'store it, and reset the connection' },
     delayMs: { type: 'duration', flag: 'delay', help: 'serve it that much later; with --watch hold, each event', min: 1, max: delayMsMax },
     hold: { type: 'choice', flag: 'hold', help: 'hold it before or after the commit, until `release`', choices: ['before', 'after'] },
-    watch: { type: 'choice', flag: 'watch', help: 'what befalls watches', choices: ['hold', 'end', 'reset', 'silence', 'expire'] },
+    watch: { type: 'choice', flag: 'watch', help: 'what befalls watches', choices: watchEffects },
     stale: { type: 'integer', flag: 'stale', help: 'lists with resourceVersion=0 lack the last n changes', min: 1, max: 1024 }
   },
   check(fault) {
@@ -85,7 +98,8 @@ export const api: FaultKind<'api', ApiOptions> = {
     const targets = aimed.hit.parts.map(({ name }) => name)
     return `${aimed.id}: ${subjectOf({ ...aimed.fault, targets })} will ${effectInWords(aimed.fault)}, ${untilOf(aimed)}`
   },
-  sentence: fault => `You make ${subjectOf(fault)} ${effectInWords(fault)}`
+  sentence: fault => `You make ${subjectOf(fault)} ${effectInWords(fault)}`,
+  draws: { options: drawnEffects.map(effect => ({ ...effect, share: 0.3 })) }
 }
 
 function effectOf({ fail, retryAfterMs, loseAnswer, reset, delayMs, hold, watch, stale }: ApiFault): ApiRule['effect'] {
