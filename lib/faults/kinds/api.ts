@@ -1,7 +1,7 @@
 // api: a rule for the requests or watches of one client: who, what, when, and one effect (docs/api-faults.md).
 
 import type { ApiRule } from '../../kubernetes/apiserver/index.js'
-import { type KindNames, names } from '../../kubernetes/names/index.js'
+import { type KindNames, names, ownGroup } from '../../kubernetes/names/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import type { FaultKind } from '../kind.js'
 import { camelCase, exactDuration, type FaultOption, percent } from '../options.js'
@@ -154,8 +154,8 @@ function checkResource(given: string, namespace: string | undefined): void {
     throw new FaultError(why, [field])
   }
   const [, plural = '', group] = /^([\w-]+)(?:\.([a-z0-9.-]+))?(?:\/(?:[a-z]+|\*))?$/.exec(given) ?? []
-  if (group === 'kabuki.dev' || (group === undefined && ['faults', 'actors'].includes(plural)))
-    refuse('no rule hits the group kabuki.dev, by which rules are ended')
+  if (group === ownGroup || (group === undefined && ['faults', 'actors'].includes(plural)))
+    refuse(`no rule hits the group ${ownGroup}, by which rules are ended`)
   const kinds = (Object.values(names) as KindNames[]).filter(kind => group === undefined || kind.group === group)
   const known = kinds.find(kind => kind.plural === plural)
   const word = plural.toLowerCase()

@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import { connect } from 'node:http2'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { RuleCounter, ruleCounterAddress } from '../../../lib/faults/index.js'
 import type { ApiRule } from '../../../lib/kubernetes/apiserver/index.js'
@@ -21,6 +22,9 @@ const component = 'control-9/apiserver' // It may do everything.
 let made = 0
 let ruleId = ''
 
+/** Some of these waits take a second, which the fixture would spend spinning. */
+const until = (what: string, holds: () => boolean): Promise<void> => cluster.until(what, () => holds() || sleep(10, false))
+
 async function tell(type: string, body: object): Promise<void> {
   cluster.host.dispatcher.deliver({ kind: 'tell', from: 'root/test', to: ruleCounterAddress, life: 0, id: 0, type, body, count: 0 })
   cluster.host.posted()
@@ -31,7 +35,7 @@ const enforce = (...rules: Omit<ApiRule, 'id'>[]): Promise<void> => {
   const named = rules.map((rule, at) => ({ ...rule, id: at === 0 ? ruleId : `${ruleId}-${at}` }))
   return tell('enforce', { rules: named, apiservers: ['control-0/apiserver', 'control-1/apiserver'] })
 }
-const held = (count: number): Promise<void> => cluster.until(`${count} held`, () => counter.counts[ruleId]?.held === count)
+const held = (count: number): Promise<void> => until(`${count} held`, () => counter.counts[ruleId]?.held === count)
 const create = (name: string) => overHttps(cluster, { path, body: { metadata: { name } } })
 const store = (name: string) => cluster.post(path, { metadata: { name } })
 const isStored = async (name: string): Promise<boolean> => (await cluster.get(`${path}/${name}`)).status === 200
@@ -62,7 +66,7 @@ t.test('a refusal has upstream’s Status, and stores nothing', async t => {
   await enforce({ effect: { is: 'fail', code: 429, retryAfterSeconds: 7 } })
   t.hasStrict(await cluster.get(path, component), { status: 429, body: { details: { retryAfterSeconds: 7 } } })
   const watching = cluster.watch(`${path}?watch=true`, { from: component })
-  await cluster.until('the watch is refused', () => watching.refused?.status === 429)
+  await until('the watch is refused', () => watching.refused?.status === 429)
 })
 
 t.test('a rule matches all that it names', async t => {
@@ -176,7 +180,7 @@ t.test('a stale list is the snapshot of an older revision', async t => {
   t.equal((await overHttps(cluster, { path: '/api/v1/secrets?resourceVersion=0' })).status, 200)
   t.equal(counter.counts[ruleId]?.hits, 1)
   const watching = cluster.watch(`${path}?watch=true&resourceVersion=${before.metadata.resourceVersion}`)
-  await cluster.until('the rest', () => watching.events.length === 3)
+  await until('the rest', () => watching.events.length === 3)
   t.strictSame(watching.types, ['DELETED stale-gone', 'MODIFIED stale-changed', 'ADDED stale-new'])
   await close(watching)
 })
@@ -194,11 +198,11 @@ t.test('watches are held back, and then miss nothing', async t => {
   const later = await watchFromNow()
   await held(2)
   for (const name of ['w1', 'w2']) await store(name)
-  await cluster.until('others are told', () => spared.events.length === 2)
+  await until('others are told', () => spared.events.length === 2)
   t.strictSame([early.types, later.types], [[], []])
   await tell('release', {})
   await store('w3')
-  await cluster.until('all are told', () => early.events.length + later.events.length === 6)
+  await until('all are told', () => early.events.length + later.events.length === 6)
   for (const one of [early, later]) t.strictSame([one.types, one.ended], [['ADDED w1', 'ADDED w2', 'ADDED w3'], undefined])
   await close(early, later, spared)
 })
@@ -211,7 +215,7 @@ t.test('a watch that holds back too much ends behind what it has', async t => {
   for (const name of names) await cluster.post(path, { metadata: { name }, data: { large: 'x'.repeat(1_000_000) } })
   for (const name of names) await cluster.remove(`${path}/${name}`)
   await tell('release', {})
-  await cluster.until('it ends', () => watching.ended !== undefined)
+  await until('it ends', () => watching.ended !== undefined)
   t.strictSame([watching.types, watching.ended], [names.slice(0, 17).map(name => `ADDED ${name}`), 'end'])
 })
 
@@ -220,10 +224,10 @@ t.test('a late watch keeps its order, and its end comes last', async t => {
   const watching = await watchFromNow(component, '&timeoutSeconds=1&allowWatchBookmarks=true')
   const beganMs = performance.now()
   await store('late-1')
-  await cluster.until('it comes', () => watching.events.length > 0)
+  await until('it comes', () => watching.events.length > 0)
   t.ok(performance.now() - beganMs >= 50)
   await held(0)
-  await cluster.until('it ends', () => watching.ended !== undefined)
+  await until('it ends', () => watching.ended !== undefined)
   t.strictSame([watching.types, watching.ended], [['ADDED late-1', 'BOOKMARK'], 'end'])
 })
 
@@ -235,7 +239,7 @@ t.test('a silent watch says nothing, and ends when it is healed', async t => {
   await close(leaving)
   await held(1)
   await enforce()
-  await cluster.until('it ends', () => watching.ended !== undefined)
+  await until('it ends', () => watching.ended !== undefined)
   t.strictSame([watching.types, watching.ended], [[], 'end'])
 })
 
@@ -257,10 +261,10 @@ for (const [how, ended, codes, resetCode] of [
     await closed
     t.strictSame([text === '' ? [] : [JSON.parse(text).object.code], stream.rstCode], [codes, resetCode])
     const later = await watchFromNow()
-    await cluster.until('it ends', () => later.ended !== undefined)
+    await until('it ends', () => later.ended !== undefined)
     t.strictSame([later.events.map(({ object }) => object.code), later.ended], [codes, ended])
     const third = await watchFromNow()
     await store(`after-${how}`)
-    await cluster.until('the rule is spent', () => third.events.length === 1)
+    await until('the rule is spent', () => third.events.length === 1)
     await close(third)
   })

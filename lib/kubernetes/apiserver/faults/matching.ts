@@ -4,6 +4,7 @@
 // API group.
 
 import { ask, type Flow, machineOf } from '../../../runtime/actor/index.js'
+import { ownGroup } from '../../names/index.js'
 import type { User } from '../authentication/user.js'
 import type { Attributes } from '../authorization/authorizer.js'
 import type { ApiFaults, ApiRule } from '../context/api-rule.js'
@@ -15,7 +16,6 @@ export interface Asked {
   readonly attributes: Attributes
 }
 
-const ownGroup = 'kabuki.dev'
 /** The page and the commands ask as this user. They have to work whatever is broken, so a rule hits them only if it names them. */
 const toolsUser = 'system:root'
 export const counterTimeoutMs = 10_000
