@@ -53,13 +53,6 @@ const drawnEffects: readonly ApiOptions[] = [
 
 const text = (flag: string, help: string): FaultOption => ({ type: 'text', flag, help })
 
-/** A 409 or a 403 says something about the cluster that is not so, and the checkers of a run would rightly object. */
-const drawnEffects = [
-  ...[429, 500, 503].map(fail => ({ fail })),
-  ...[{ loseAnswer: true }, { reset: true }, { delayMs: 500 }, { hold: 'before' }, { hold: 'after' }, { stale: 5 }],
-  ...['hold', 'end', 'reset', 'silence', 'expire'].map(watch => ({ watch }))
-]
-
 export const api: FaultKind<'api', ApiOptions> = {
   name: 'api',
   summary: 'fail, lose, delay or hold the requests or watches of one client',
@@ -95,7 +88,6 @@ export const api: FaultKind<'api', ApiOptions> = {
     const silent = hit.parts.find(({ kind, name }) => kind !== 'machine' && !asks(name))
     return silent && `${silent.name} is no client of the API: name a machine, a controller, a scheduler or a kubelet, or use --user`
   },
-  draws: { options: drawnEffects.map(effect => ({ ...effect, share: 0.3 })) },
   impose(conditions, { id, fault, hit }) {
     const { user, group, verb, resource, namespace, name, nth, times, share, seed } = fault
     const from = hit.parts.length === 0 ? undefined : hit.parts.map(part => part.name)
