@@ -96,7 +96,8 @@ export class RunningCluster {
    * `chaos` broke, and waits until the cluster has become what was asked for. `assert.ok(verdict.ok, verdict.text)`
    */
   async check(options: CheckOptions = {}): Promise<Verdict> {
-    await this.chaos.heal({ all: true })
+    await this.chaos.heal() // Not `all`: a node that was terminated stays gone.
+    await this.chaos.resume()
     await this.#ask('ready', {})
     return judge(params => this.#ask('past', params) as Promise<PastReply>, options, this.client.sightings.all)
   }
