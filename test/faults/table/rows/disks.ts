@@ -23,26 +23,29 @@ async function hasNoAlarm(cluster: Subject, machine: string): Promise<boolean> {
 /** The segments in which the members' logs ended before. One that rejoins begins a new log behind its damaged one. */
 const segments = new Map<string, number | undefined>()
 
-async function hasSameLog(cluster: Subject, machine: string): Promise<boolean> {
-  const { threads, simulated } = cluster
+function segmentOf({ threads, simulated }: Subject, machine: string): number | undefined {
   const address = `${machine}/store`
-  const mark =
-    threads === undefined ? simulated?.world.machine(machine).disk.volume(address).mark : readMark(markFileOf(threads.dataDir, address))
-  if (!segments.has(machine)) segments.set(machine, mark?.sequence)
-  return segments.get(machine) === mark?.sequence
+  if (threads !== undefined) return readMark(markFileOf(threads.dataDir, address))?.sequence
+  return simulated?.world.machine(machine).disk.volume(address).mark?.sequence
 }
 
-/** Until all members are whole again, the next corruption would be refused. */
-async function rejoined(cluster: Subject): Promise<void> {
-  const areAllWhole = async () =>
-    (await Promise.all([0, 1, 2].map(at => factsOf(cluster, `control-${at}`)))).every(votes) && writes(cluster)
-  segments.clear()
-  if (!(await becomes(cluster, areAllWhole, 60_000))) throw new Error('the member does not vote again')
+const machines = ['control-0', 'control-1', 'control-2']
+
+/** Until all members are whole, a corruption would be refused. */
+async function noteLogs(cluster: Subject): Promise<void> {
+  const areAllWhole = async () => (await Promise.all(machines.map(machine => factsOf(cluster, machine)))).every(votes) && writes(cluster)
+  if (!(await becomes(cluster, areAllWhole, 60_000))) throw new Error('a member does not vote')
+  for (const machine of machines) segments.set(machine, segmentOf(cluster, machine))
+}
+
+async function hasSameLog(cluster: Subject, machine: string): Promise<boolean> {
+  if (segments.size === 0) await noteLogs(cluster)
+  return segments.get(machine) === segmentOf(cluster, machine)
 }
 
 export const diskRows: readonly Row[] = [
   { fault: { action: 'slow-disk', delayMs: 2_000 }, aims: [neededMembers], isWell: writes },
   { fault: { action: 'fill-disk' }, aims: [neededMembers], isWell: hasNoAlarm },
   { fault: { action: 'fail-disk' }, aims: [neededMembers], isWell: writes },
-  { fault: { action: 'corrupt-disk' }, aims: [members], isOnce: true, isWell: hasSameLog, afterwards: rejoined }
+  { fault: { action: 'corrupt-disk' }, aims: [members], isOnce: true, isWell: hasSameLog, afterwards: noteLogs }
 ]
