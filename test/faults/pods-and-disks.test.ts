@@ -57,6 +57,7 @@ t.test('what cannot have its effect is refused', async t => {
 t.test('a corruption needs a whole majority beside it, or --accept-loss', async t => {
   const rows: [string, string, RegExp?][] = [
     ['leader follower follower', 'control-0'],
+    ['leader follower follower removed', 'control-0'],
     ['leader follower follower', 'control-0,control-1', /1 of 3 members .*name fewer/],
     ['leader', 'control-0', /it is the only member: start a cluster with --stores 3, or add --accept-loss$/],
     ['leader follower', 'control-1', /1 of 2 members/],

@@ -1,9 +1,10 @@
 // Survey: finds the topology of a cluster on threads. The main thread knows machines and parts; only pods and labels need the API.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ControllerManagerProtocol } from '../../../actors/roster.js'
+import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import { type PartInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
+import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Part } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
@@ -42,7 +43,7 @@ export class Survey {
       wanted.zones === true ? this.#list('nodes') : [],
       this.#learnControllers()
     ])
-    const parts = this.#parts()
+    const parts = await this.#withRemoved(this.#parts())
     const kubelets = new Set(parts.filter(({ role }) => role === 'kubelet').map(({ address }) => machineOf(address)))
     // The plan knows the zones also while the API is down.
     const zones = new Map(this.#cluster.plan.machines.map(({ name, zone }) => [name, zone]))
@@ -101,6 +102,15 @@ export class Survey {
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
       return { ...part, ...(elected.includes(actor) && { leads: leaders.has(address) }), ...(typeof standing === 'string' && { standing }) }
     })
+  }
+
+  /** A member that was removed from the store does not count towards its majority. */
+  async #withRemoved(parts: PartInfo[]): Promise<PartInfo[]> {
+    const isMissed = ({ role, state }: PartInfo): boolean => role === 'store' && state === 'down'
+    if (!parts.some(isMissed)) return parts
+    const placed = await this.#cluster.runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'placed', { actor: 'store' })
+    if (!placed.ok || placed.value.length === 0) return parts
+    return parts.map(part => (isMissed(part) && !placed.value.includes(part.address) ? { ...part, standing: 'removed' } : part))
   }
 
   /** One that is paused or cut off may still think that it leads. */

@@ -6,7 +6,8 @@ import type { Aimed } from '../kind.js'
 import type { PartInfo, Topology } from '../targets/topology.js'
 import { namesOf } from '../words.js'
 
-export const membersOf = ({ parts }: Topology): readonly PartInfo[] => parts.filter(({ role }) => role === 'store')
+export const membersOf = ({ parts }: Topology): readonly PartInfo[] =>
+  parts.filter(({ role, standing }) => role === 'store' && standing !== 'removed')
 
 export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefined {
   const keepers = membersOf(topology).map(({ address }) => machineOf(address))

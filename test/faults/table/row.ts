@@ -18,6 +18,8 @@ export interface Row {
   readonly mend?: string
   /** It happens once and is never in force, so nothing has to end it. */
   readonly isOnce?: true
+  /** Without KABUKI_LONG only its first two kinds of target are tried. */
+  readonly isCostly?: true
   /** Long enough to be seen. Default: six times the cluster's patience. */
   readonly forMs?: number
   /** What the victims need before they are well again, such as time. */

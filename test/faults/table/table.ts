@@ -34,6 +34,7 @@ export async function runTable(t: Test, cluster: Subject): Promise<void> {
     const seenWell = new Set<string>()
     for (const [at, [kind, aimAt]] of aims.entries()) {
       const title = `${titleOf(row)}: ${kind}`
+      if (row.isCostly === true && at > 1 && process.env.KABUKI_LONG === undefined) break
       if (!title.includes(process.env.ONLY ?? '')) continue
       const isTimed = at === 0 && row.mend === undefined && row.isOnce !== true
       const failure = await runRow(cluster, row, await aimAt(cluster), isTimed, seenWell).catch((error: Error) => error.message)

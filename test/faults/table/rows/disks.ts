@@ -1,15 +1,21 @@
 // Rows of the faults of disks.
 
+import { callControl, controlSocketPath } from '../../../../lib/io/control/node/index.js'
+import type { ClusterStatus } from '../../../../lib/kubernetes/health/index.js'
 import { markFileOf, readMark } from '../../../../lib/runtime/threads/index.js'
 import { members, neededMembers } from '../aims.js'
 import type { Row } from '../row.js'
 import { becomes, type Subject } from '../subject.js'
 import { writes } from '../works.js'
 
+const statusOf = (dataDir: string) =>
+  callControl(controlSocketPath(dataDir), { method: 'status', params: {} }, 60_000) as Promise<ClusterStatus>
+
 /** As `kabuki status --all` shows them. */
 async function factsOf({ threads, simulated }: Subject, machine: string): Promise<Readonly<Record<string, unknown>>> {
   const address = `${machine}/store`
-  const actors = threads === undefined ? simulated?.world.place(address)?.dispatcher?.metrics() : (await threads.status()).actors
+  if (threads !== undefined) return (await statusOf(threads.dataDir)).actors.find(actor => actor.address === address) ?? {}
+  const actors = simulated?.world.place(address)?.dispatcher?.metrics()
   return actors?.find(actor => actor.address === address)?.facts ?? {}
 }
 
@@ -44,8 +50,8 @@ async function hasSameLog(cluster: Subject, machine: string): Promise<boolean> {
 }
 
 export const diskRows: readonly Row[] = [
-  { fault: { action: 'slow-disk', delayMs: 2_000 }, aims: [neededMembers], isWell: writes },
-  { fault: { action: 'fill-disk' }, aims: [neededMembers], isWell: hasNoAlarm },
-  { fault: { action: 'fail-disk' }, aims: [neededMembers], isWell: writes },
-  { fault: { action: 'corrupt-disk' }, aims: [members], isOnce: true, isWell: hasSameLog, afterwards: noteLogs }
+  { fault: { action: 'slow-disk', delayMs: 2_000 }, isCostly: true, aims: [neededMembers], isWell: writes },
+  { fault: { action: 'fill-disk' }, isCostly: true, aims: [neededMembers], isWell: hasNoAlarm },
+  { fault: { action: 'fail-disk' }, isCostly: true, aims: [neededMembers], isWell: writes },
+  { fault: { action: 'corrupt-disk' }, isCostly: true, aims: [members], isOnce: true, isWell: hasSameLog, afterwards: noteLogs }
 ]
