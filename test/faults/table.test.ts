@@ -41,6 +41,7 @@ function simulatedSubject(): Subject {
     sleep: async ms => world.run(world.nowMs + ms),
     async advance(ms) {
       advancedMs += ms
+      world.run(world.nowMs + 20) // What was told before arrives before.
       world.cluster.jump(ms) // At once: every heartbeat on the way would cost more than the rest of the table.
       world.clocksChanged()
     },

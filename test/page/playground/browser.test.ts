@@ -157,7 +157,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
       .click()
     await page.getByText('More faults').click()
     await page.getByLabel('Which fault').selectOption('lose')
-    await page.getByLabel('for', { exact: true }).fill('10s')
+    await page.locator('.more-faults [name=for]').fill('10s')
     await page.getByRole('button', { name: 'Inject' }).click()
     await page.waitForFunction(() => location.hash.includes('deeds=100:lose:worker-1:share=10%25:for=10s'))
     t.strictSame(faults, [])
