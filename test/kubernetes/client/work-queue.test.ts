@@ -19,6 +19,16 @@ t.test('fair and stingy', async t => {
   t.equal(queue.take(), undefined)
 })
 
+t.test('a delay keeps its length when the clock is set back', async t => {
+  const clocks = clocksAt()
+  const queue = new WorkQueue(clocks)
+  queue.addAfter('a', 100, 'cluster')
+  clocks.clusterMs -= 500_000
+  t.equal(queue.take(), undefined)
+  clocks.clusterMs += 100
+  t.equal(queue.take(), 'a')
+})
+
 t.test('delays name their clock, and the shorter counts', async t => {
   const clocks = clocksAt()
   const queue = new WorkQueue(clocks)

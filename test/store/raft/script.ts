@@ -106,6 +106,7 @@ const silently: Readonly<Record<string, (cluster: Cluster, args: readonly string
 class Stage {
   #cluster: Cluster | undefined
   #nowMs = 0
+  #clocksAgree = true
   readonly #seen = new Set<string>()
 
   get #made(): Cluster {
@@ -146,6 +147,9 @@ class Stage {
       case 'clock':
         this.#nowMs += Number(first)
         return []
+      case 'clocks':
+        this.#clocksAgree = first === 'agree'
+        return []
       case 'drop':
         return this.#drop(args)
       case 'deliver':
@@ -180,7 +184,9 @@ class Stage {
           return ++lives / 100
         }
       },
-      ...(leaseMs === undefined ? {} : { leaseReads: () => ({ nowMs: () => this.#nowMs, leaseMs: Number(leaseMs) }) })
+      ...(leaseMs === undefined
+        ? {}
+        : { leaseReads: () => ({ nowMs: () => this.#nowMs, leaseMs: Number(leaseMs), clocksAgree: () => this.#clocksAgree }) })
     })
     return []
   }

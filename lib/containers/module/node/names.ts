@@ -15,7 +15,7 @@ const nameserverPort = 53
 
 export function findIn(network: Network, resolving: Resolving, podIp: string): Find {
   const resolver = new dns.promises.Resolver({ timeout: timeoutMs, tries: 2 })
-  // It asks from its node's address. So faults of the node's links hit it, and network policies do not: `kube-dns` has no pods for them to allow.
+  // It asks from its node's address. So its own node answers, never one beyond a cut, and no network policy stands in its way.
   const nodeAddress = network.localAddress(podIp)?.replace(/\d+$/, '1')
   if (nodeAddress !== undefined) resolver.setLocalAddress(nodeAddress)
   const ask = (name: string, family: 4 | 6): Promise<readonly string[] | 'none'> =>

@@ -1,0 +1,46 @@
+// Faults of links, as pods feel them: on their way to a pod, a Service and the API. Their own node answers DNS, so that goes on.
+
+import t from 'tap'
+import { TestCluster, until } from './cluster.js'
+
+const skip = process.env.KABUKI_LONG === undefined && 'set KABUKI_LONG, as npm run test:long does'
+
+t.test('cuts, delays and losses hit what crosses their link, and nothing else', { skip, timeout: 900_000 }, async t => {
+  const cluster = await TestCluster.up({ args: ['--nodes', '2', '--stores', '1'] })
+  t.teardown(() => cluster.end())
+  const run = (name: string, nodeName: string, image: string, ...more: string[]): Promise<string> =>
+    cluster.kubectlOk('run', name, '--image', image, `--overrides=${JSON.stringify({ spec: { nodeName } })}`, ...more)
+  await run('web', 'worker-2', 'nginx', '--port', '80', '--expose')
+  await run('client', 'worker-1', 'curlimages/curl', '--command', '--', 'sleep', 'infinity')
+  await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod', '--all', '--timeout=60s')
+  const web = (await cluster.get('pod', 'web')).status.podIP
+
+  const curl = (...args: string[]) => cluster.kubectl('exec', 'client', '--', 'curl', '-sk', ...args)
+  const answers = async (url: string): Promise<boolean> => (await curl('-m', '2', url)).code === 0
+  const reached = async (): Promise<string> => {
+    const ways = {
+      pod: answers(`http://${web}`),
+      service: answers('http://web'),
+      api: answers('https://kubernetes/version'),
+      dns: cluster.kubectl('exec', 'client', '--', 'nslookup', 'web.default.svc.cluster.local').then(({ code }) => code === 0)
+    }
+    const each = await Promise.all(Object.entries(ways).map(async ([name, isReached]) => ((await isReached) ? [name] : [])))
+    return each.flat().join(' ')
+  }
+  const all = 'pod service api dns'
+  await until('all is reached', async () => (await reached()) === all)
+  for (const [fault, left] of [
+    ['slow worker-1 worker-2 --by 1s --jitter 100ms', 'api dns'],
+    ['cut worker-2 worker-1 --one-way', 'api dns'],
+    ['lose worker-1 worker-2 --share 100%', 'api dns'],
+    ['slow worker-1 control-0 --by 1s --one-way', 'pod service dns']
+  ] as const) {
+    await cluster.kabukiOk('chaos', ...fault.split(' '))
+    await t.resolves(
+      until(`only ${left} is reached`, async () => (await reached()) === left, 60_000),
+      fault
+    )
+    await cluster.kabukiOk('chaos', 'heal')
+    await until('all is reached again', async () => (await reached()) === all, 60_000)
+  }
+})
