@@ -13,6 +13,7 @@ t.test('a cluster without nodes gets one, and reset takes it away', async t => {
   const { client } = cluster
   await t.rejects(cluster.nodes.add({ labels: { 'a b': 'c' } }), /no node was added: .*metadata\.labels/)
   await t.rejects(cluster.nodes.add({ capacity: { pods: 251 } }), /addresses for 250 pods/)
+  await t.rejects(cluster.nodes.add({ capacity: { cpu: 'lots' } }), /amounts are written as .*: lots$/)
   await t.rejects(cluster.nodes.add({ name: 'big' }), /worker-1 to worker-254/)
   await t.rejects(cluster.nodes.remove('worker-1'), /runs no node "worker-1"/)
   const name = await cluster.nodes.add({ labels: { 'node-role.kubernetes.io/edge': '' }, capacity: { cpu: '2000m' } })
@@ -85,4 +86,20 @@ t.test('an added node serves, is broken, is removed, and outlasts a restart', { 
   t.match(await fetchFrom('new'), /nginx/)
   await cluster.kabukiOk('node', 'add', 'worker-2')
   t.strictSame(await nodes(), ['worker-1', 'worker-2', 'worker-4'])
+})
+
+t.test('a fault of pods holds on a node that comes later, and no promise is broken by a removal', { skip }, async t => {
+  const cluster = await startCluster({ runtime: 'simulated', port: portStart })
+  t.teardown(() => cluster.stop())
+  const { client } = cluster
+  await cluster.break({ action: 'fail-pull', targets: ['pod/app=late'] })
+  const nodeName = await cluster.nodes.add()
+  const spec = { nodeName, containers: [{ name: 'c', image: 'nginx' }] }
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p', labels: { app: 'late' } }, spec }
+  await client.create(pod)
+  await client.until(pod, made => /Pull/.test(made?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? ''))
+  await cluster.nodes.remove(nodeName)
+  t.strictSame(await client.list('v1', 'Pod'), [])
+  const verdict = await cluster.check()
+  t.ok(verdict.ok, verdict.text)
 })

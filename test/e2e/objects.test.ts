@@ -3,6 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { isCollectable } from '../../lib/kubernetes/controllers/discovery.js'
 import { TestCluster, until } from './cluster.js'
 
 const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
@@ -38,6 +39,12 @@ t.test('a fault is applied, and healed by its deletion', async t => {
   t.equal((await actor('control-0/scheduler')).state, 'running')
   const reasons = async () => (await cluster.get('events', '--field-selector=involvedObject.name=still')).items.map(({ reason }) => reason)
   await until('it left events', async () => String(await reasons()) === 'Injected,Ended', limitMs)
+})
+
+t.test('the garbage collector has no reason to watch them', async t => {
+  const { resources } = JSON.parse(await cluster.kubectlOk('get', '--raw', '/apis/kabuki.dev/v1'))
+  const collected = resources.map(({ name, ...resource }) => [name, isCollectable({ ...resource, group: 'kabuki.dev', plural: name })])
+  t.strictSame(Object.fromEntries(collected), { actors: false, faults: false })
 })
 
 t.test('what is refused names its field, and breaks nothing', { skip }, async t => {

@@ -44,13 +44,14 @@ async function revise({ runtime }: Cluster, before: MachinePlan, after: MachineP
 async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
   const { runtime } = cluster
   await runtime.call(ofCluster, tellMs, 'add', supervisorSpec(machine))
-  if (cluster.faultsIfAny !== undefined) imposePods(cluster, cluster.faultsIfAny.injector.conditions.pods)
   const untilMs = performance.now() + readyMsMax
   while (runtime.facts.of(`${machine.name}/kubelet`)?.ready !== true) {
     if (cluster.isStopping || performance.now() > untilMs)
       throw new Error(`${machine.name} was added, but is not ready after ${readyMsMax / 1000} s: \`kabuki status\` says what is wrong`)
     await sleep(lookMs)
   }
+  // Not earlier: its supervisor would not be there to hear it.
+  if (cluster.faultsIfAny !== undefined) imposePods(cluster, cluster.faultsIfAny.injector.conditions.pods)
 }
 
 /** Its actors are killed: one that is paused or has no power would never stop by itself. */

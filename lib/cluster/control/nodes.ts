@@ -110,6 +110,8 @@ async function checked(cluster: Cluster, name: string, { labels = {}, taints = [
     `${nodesPath}?dryRun=All&fieldValidation=Strict`,
     node
   )
+  if (tried.body.message?.includes('quantities must match') === true)
+    throw new Error(`amounts are written as 2, 500m or 4Gi, and not all of these are: ${Object.values(capacity).join(', ')}`)
   if (tried.status === 409) throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
   const amounts = answered(tried, 'no node was added').status?.capacity ?? {}
   if (runtime === 'stand-in' && amounts.pods !== undefined && !(Number(amounts.pods) <= podsMax))
