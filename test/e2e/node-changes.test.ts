@@ -7,7 +7,7 @@ import { portStart, TestCluster, until } from './cluster.js'
 const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
 const limitMs = 60_000
 
-t.test('a cluster without nodes gets one, and reset takes it away', async t => {
+t.test('a cluster without nodes gets one, and reset takes it away', { skip }, async t => {
   const cluster = await startCluster({ nodes: 0, threads: 'one', port: portStart })
   t.teardown(() => cluster.stop())
   const { client } = cluster
