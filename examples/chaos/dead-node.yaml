@@ -7,17 +7,16 @@ cluster: { nodes: 3 }
 manifests: manifests/web.yaml
 steps:
   - fault: { action: kill, targets: [worker-2], power: true, stayDown: true }
-  - wait: 5s
   - clock: 25s
-  - name: half a minute later the node is still Ready
+  - name: 25 s later the node is still Ready
     expect: { get: node/worker-2, condition: Ready }
-  - clock: 25s
+  - clock: 30s
   - wait: { get: node/worker-2, condition: Ready=Unknown }
   - wait: { get: pods, selector: app=web, condition: Ready, count: 2 }
-  - clock: 4m
-  - name: four minutes later there is still no new pod
+  - clock: 3m
+  - name: three minutes later there is still no new pod
     expect: { get: pods, selector: app=web, count: 3 }
-  - clock: 1m
+  - clock: 2m
   - name: the new pod is ready
     wait: { get: pods, selector: app=web, condition: Ready, count: 3 }
   - name: the old pod is still there

@@ -1,6 +1,6 @@
 question: Every node is drained in turn, as for an upgrade. What do the users of one replica see, and those of three with a budget?
 answer: >-
-  One replica is down each time: an eviction ends the old pod before the new one
+  One replica is down whenever its node is drained: an eviction ends the old pod before the new one
   is ready, unlike a rollout. Three with a budget answer throughout, because the
   second drain waits until the pod of the first is ready again.
 cluster: { nodes: 3 }

@@ -17,7 +17,7 @@ steps:
   - patch: deployment/web
     with:
       spec:
-        minReadySeconds: 3
+        minReadySeconds: 5
         template: { spec: { containers: [{ name: web, image: "nginx:1.28" }] } }
   - name: the first new pod is ready
     wait: &new { get: pods, selector: app=web, condition: Ready, where: { "spec.containers[0].image": "nginx:1.28" }, count: 1 }

@@ -30,6 +30,13 @@ const counts = {
   schedulers: { min: 1, max: 3 }
 }
 
+/** YAML's own words for these name nothing that one can see in the line. */
+const usualCauses = [
+  [/^ *\t/, 'this line is indented with a tab: YAML takes only spaces'],
+  [/^```/, 'this line is a fence of Markdown: remove it'],
+  [/\u00a0/, 'this line has a no-break space, as text from a web page does: type a plain one']
+] as const
+
 /** Throws an ExperimentError. */
 export function readExperiment(file: string, text: string, load: Load): Experiment {
   const fields = new Fields(documentOf(file, text))
@@ -67,7 +74,9 @@ function documentOf(file: string, text: string): object {
     document = readSettings(text)
   } catch (error) {
     const [, line, why] = /^(?:yaml: )?(?:line (\d+): )?([\s\S]*)$/.exec((error as Error).message) ?? []
-    throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${why}`)
+    const written = text.split(/\r\n?|\n/)[Number(line) - 1] ?? ''
+    const [, cause] = usualCauses.find(([pattern]) => pattern.test(written)) ?? []
+    throw new ExperimentError(`${file}${line === undefined ? '' : `:${line}`}: ${cause ?? why}`)
   }
   if (!isMap(document)) throw new ExperimentError(`${file}:1: an experiment is a map that has at least \`steps\``)
   if (document.kind === undefined) return document

@@ -6,8 +6,14 @@ import { type Bounds, durationMsMax } from './experiment.js'
 
 export type ValueReader = (fields: Fields, name: string) => number | undefined
 
+/** A bound whose value was forgotten would otherwise always hold. */
+function givenValue(fields: Fields, name: string): unknown {
+  if (!fields.has(name) && fields.names.includes(name)) fields.fault(name, 'has no value')
+  return fields.raw(name)
+}
+
 export function durationOf(fields: Fields, name: string, msMin = 0): number | undefined {
-  const value = fields.raw(name)
+  const value = givenValue(fields, name)
   if (value === undefined) return undefined
   const ms = typeof value === 'string' || value === 0 ? parseDuration(String(value)) : undefined
   if (ms === undefined) fields.fault(name, 'must be a duration with its unit, such as 500ms, 10s or 1m30s')
@@ -17,14 +23,15 @@ export function durationOf(fields: Fields, name: string, msMin = 0): number | un
 
 /** Always with its sign: a bare `1` could be all or a hundredth. */
 export const shareOf: ValueReader = (fields, name) => {
-  const value = fields.raw(name)
+  const value = givenValue(fields, name)
   if (value === undefined) return undefined
   const percent = Number(/^(\d+(?:\.\d+)?) ?%$/.exec(String(value))?.[1])
   if (!(percent <= 100)) fields.fault(name, 'must be a share from 0% to 100%, such as 99.5%')
   return percent / 100
 }
 
-export const countOf: ValueReader = (fields, name) => (fields.raw(name) === undefined ? undefined : fields.whole(name, 0, { min: 0 }))
+export const countOf: ValueReader = (fields, name) =>
+  givenValue(fields, name) === undefined ? undefined : fields.whole(name, 0, { min: 0 })
 
 export function boundsOf(fields: Fields, read: ValueReader): Bounds {
   const [atLeast, atMost] = [read(fields, 'atLeast'), read(fields, 'atMost')]

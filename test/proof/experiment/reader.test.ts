@@ -28,6 +28,8 @@ t.test('what is wrong is refused with its line and its path', async t => {
     ['kind: Pod', 'x.yaml:1: this is a Kubernetes object'],
     ['question: why\nsteps: [', 'x.yaml:2: did not find expected node content'],
     [`${step('wait: 1s')}steps: []`, 'x.yaml:4: key "steps" already set'],
+    ['steps:\n\t- wait: 1s', 'x.yaml:2: this line is indented with a tab'],
+    [step('expect:\n      get: pods\n      atMost:'), 'x.yaml:5: steps[1].expect.atMost: has no value'],
     ['question: why', 'x.yaml:1: steps: needs at least one step'],
     [`${step('wait: 1s')}alway: []`, 'x.yaml:4: alway: is not known; there are question,'],
     [`cluster:\n  nodes: 2\n  stores: 2\n${step('wait: 1s')}`, 'x.yaml:3: cluster.stores: must be an odd number'],

@@ -40,11 +40,12 @@ eventually: [{ get: cm/other, within: 1s }]`)
 
 t.test('a step that fails ends those beside and after it, and the faults', async t => {
   const report = await play(`${small}steps:
-  - fault: { action: pause, targets: [scheduler] }
+  - fault: { action: api, user: ann, fail: 500 }
   - together: [{ wait: 1m }, { wait: { get: pods }, within: 1s }]
   - fault: { action: kill, targets: [store] }`)
   t.strictSame(results(report), ['step passed', 'step skipped', 'step failed', 'step skipped', 'eventually skipped'])
-  t.strictSame(report.deeds, ['pause', 'heal'])
+  t.strictSame(report.deeds, ['api', 'heal'])
+  t.strictSame(report.notes, ['x.yaml:3: steps[0]: this rule never fired'])
 })
 
 t.test('what the cluster lacks is refused before the first fault', async t => {
