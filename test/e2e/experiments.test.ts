@@ -62,7 +62,8 @@ t.test('interrupted, it heals what it broke and nothing else', options, async t 
     (await cluster.chaos.list()).faults.map(({ text }) => text),
     ['pause worker-2/kube-proxy']
   )
-  t.notOk((await cluster.client.get({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'worker-1' } }))?.spec?.unschedulable)
+  const unschedulable = ['get', 'node', 'worker-1', '-o', 'jsonpath={.spec.unschedulable}']
+  t.hasStrict(await kabuki('kubectl', '--data-dir', cluster.dataDir, ...unschedulable), { code: 0, stdout: '' })
   t.throws(() => process.kill(Number(readFileSync(path.join(directory, 'pid'), 'utf8')), 0), { code: 'ESRCH' })
 })
 
