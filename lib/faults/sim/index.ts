@@ -1,4 +1,4 @@
 // faults/sim: a whole cluster in a simulated world, which takes every fault of the catalogue.
 
 export type { SimulatedCast } from './cast.js'
-export { type FaultOutcome, SimulatedCluster } from './simulated-cluster.js'
+export { SimulatedCluster } from './simulated-cluster.js'
