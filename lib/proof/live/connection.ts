@@ -16,6 +16,9 @@ export interface ApiRequest {
 
 export type Protocol = 'HTTP/1.1' | 'HTTP/2'
 
+/** Takes a piece of an answer's body, and says whether it wants more. */
+type Read = (piece: string, status: number) => boolean
+
 const connectTimeoutMs = 3_000
 /** As client-go, but sooner: a stream that is silent may be one of a server that is paused. */
 const pingAfterMs = 3_000
@@ -68,7 +71,12 @@ export class Connection {
   async watch(path: string, limitMs: number, told: (line: string) => boolean): Promise<ApiError | undefined> {
     let rest = ''
     try {
-      const status = await this.#exchange({ method: 'GET', path }, limitMs, piece => {
+      const status = await this.#exchange({ method: 'GET', path }, limitMs, (piece, answered) => {
+        // The body of a refusal holds no events, and that of a 429 is not even JSON.
+        if (answered >= 400) {
+          rest += piece
+          return true
+        }
         const lines = (rest + piece).split('\n')
         rest = lines.pop() ?? ''
         return lines.every(line => line === '' || line.startsWith('{"kind":"Status"') || told(line))
@@ -88,11 +96,11 @@ export class Connection {
   }
 
   /** The status; what is read is handed on until it says that it has enough. */
-  #exchange(request: ApiRequest, timeoutMs: number, read: (piece: string) => boolean): Promise<number> {
+  #exchange(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
     return this.#protocol === 'HTTP/2' ? this.#overHttp2(request, timeoutMs, read) : this.#overHttp1(request, timeoutMs, read)
   }
 
-  #overHttp1(request: ApiRequest, timeoutMs: number, read: (piece: string) => boolean): Promise<number> {
+  #overHttp1(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
     const { method, path } = request
     const { hostname, port } = this.#credentials.server
     const { headers, payload } = sentOf(request)
@@ -104,7 +112,7 @@ export class Connection {
         }
         response.setEncoding('utf8')
         response.on('data', (piece: string) => {
-          if (read(piece)) return
+          if (read(piece, response.statusCode ?? 0)) return
           done()
           sent.destroy()
         })
@@ -123,7 +131,7 @@ export class Connection {
     })
   }
 
-  async #overHttp2(request: ApiRequest, timeoutMs: number, read: (piece: string) => boolean): Promise<number> {
+  async #overHttp2(request: ApiRequest, timeoutMs: number, read: Read): Promise<number> {
     const { method, path } = request
     const { headers, payload } = sentOf(request)
     const session = await this.#connect()
@@ -153,7 +161,7 @@ export class Connection {
       })
       stream.on('data', (piece: string) => {
         heardMs = performance.now()
-        if (read(piece)) return
+        if (read(piece, status)) return
         finish(() => resolve(status))
         stream.destroy()
       })
