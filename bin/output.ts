@@ -13,6 +13,9 @@ const unread = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'] // EIO: the terminal is 
 export const write = (text: string): void => void process.stdout.write(printable(text))
 export const writeError = (text: string, written?: () => void): void => void process.stderr.write(printable(text), written)
 
+/** Ends the process once all that was printed has left it. */
+export const exitWhenWritten = (): void => void process.stdout.write('', () => writeError('', () => process.exit()))
+
 /** To be called once, before anything is printed. */
 export function forgiveReaders(): void {
   process.stderr.on('error', () => undefined)

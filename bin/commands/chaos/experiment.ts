@@ -19,7 +19,7 @@ import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
 import { folded } from '../../format/lines.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { Interruption } from '../../interruption.js'
-import { fail, failureText, write } from '../../output.js'
+import { exitWhenWritten, fail, failureText, write } from '../../output.js'
 import { Progress } from '../../progress.js'
 import { textOf } from '../../settings/file-text.js'
 import type { CommandOptions } from '../call.js'
@@ -61,8 +61,7 @@ export async function runExperiment(file: string, options: ExperimentOptions): P
   }
   progress.end()
   tell(report, options)
-  // Connections that were cut short may hold the process. What was printed has to leave first.
-  process.stdout.write('', () => process.stderr.write('', () => process.exit()))
+  exitWhenWritten() // Connections that were cut short may hold the process.
 }
 
 function tell(report: Report, { output, junit }: ExperimentOptions): void {
