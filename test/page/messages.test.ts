@@ -15,7 +15,7 @@ function played() {
   const records = []
   const playground = new Playground({ cast, seed: 7, record: record => records.push(record) })
   playground.run(2 * second)
-  playground.perform({ deed: 'apply', text: web })
+  playground.perform({ action: 'apply', text: web })
   playground.run(3 * second)
   const chronicle = new Chronicle()
   chronicle.add(records)

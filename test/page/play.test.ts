@@ -31,7 +31,7 @@ function open(source) {
   const play = new Play({
     ...own,
     start: listener => void listeners.push(listener),
-    perform: async ({ target }) => `${done.push(target)} done`
+    perform: async ({ targets }) => `${done.push(targets[0])} done`
   })
   play.start()
   const [listener] = listeners

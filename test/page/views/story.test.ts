@@ -254,10 +254,10 @@ t.test('a cluster that plays: an election, a deployment, a node that is lost', a
     story.add([told])
   }
   const script = [
-    { atUs: 2 * second, deed: { deed: 'apply', text: web } },
-    { atUs: 5 * second, deed: { deed: 'kill', target: 'control-0', power: true } },
-    { atUs: 15 * second, deed: { deed: 'kill', target: 'worker-1', stayDown: true } },
-    { atUs: 25 * second, deed: { deed: 'resume', target: 'worker-1' } }
+    { atUs: 2 * second, deed: { action: 'apply', text: web } },
+    { atUs: 5 * second, deed: { action: 'kill', targets: ['control-0'], power: true } },
+    { atUs: 15 * second, deed: { action: 'kill', targets: ['worker-1'], stayDown: true } },
+    { atUs: 25 * second, deed: { action: 'resume', targets: ['worker-1'] } }
   ]
   new Playground({ cast, seed: 7, script, record }).run(35 * second)
   const texts = story.sentences().map(({ text, after }) => `${text} ${after}`)
@@ -295,9 +295,9 @@ t.test('nobody says that everything is as asked for while something is not', asy
     story.add([told])
   }
   const script = [
-    { atUs: 2 * second, deed: { deed: 'apply', text: web.replace('containers:', 'nodeSelector: {some: where}\n      containers:') } },
-    { atUs: 3 * second, deed: { deed: 'kill', target: 'control-0/store' } },
-    { atUs: 6 * second, deed: { deed: 'remove', key: 'deployments/default/web' } }
+    { atUs: 2 * second, deed: { action: 'apply', text: web.replace('containers:', 'nodeSelector: {some: where}\n      containers:') } },
+    { atUs: 3 * second, deed: { action: 'kill', targets: ['control-0/store'] } },
+    { atUs: 6 * second, deed: { action: 'remove', key: 'deployments/default/web' } }
   ]
   const playground = new Playground({ cast, seed: 7, script, record })
   const saidUs = () => story.sentences().flatMap(({ text, atUs }) => (text.startsWith('Everything is') ? [atUs] : []))
