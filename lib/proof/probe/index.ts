@@ -3,4 +3,4 @@
 export { callersOf, type Probe, type ProbeAnswer, probeEveryMs, probeTimeoutMs, readProbe } from './probe.js'
 export { probeLines } from './report.js'
 export { simulatedAnswer } from './simulated.js'
-export { type Outage, type ProbeReport, ProbeTally } from './tally.js'
+export { type ProbeReport, ProbeTally } from './tally.js'
