@@ -1,12 +1,13 @@
 // Manifest files: the objects in files and folders, as operators' repositories keep them.
 //
-// Of a folder with a `kustomization.yaml` (kubebuilder's `config/crd`) it is the resources that count; of any other all files of YAML and JSON, and
-// if it has none, its folders. What is named and is not there, or is no object, is told before a cluster starts in vain.
+// A folder with a `kustomization.yaml` (kubebuilder's `config/crd`) stands for the resources that it lists. Any other folder stands for its YAML and
+// JSON files, or if it has none, for its subfolders. Hidden files are left out. Reading needs no cluster, so a bad file is reported before one starts.
 
 import * as fs from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { objectsIn, readDocuments } from '../kubernetes/yaml/index.js'
 import { savedText } from '../runtime/std/index.js'
-import { type KubernetesObject, objectsOf } from './client.js'
+import type { KubernetesObject } from './client.js'
 
 export interface ManifestFile {
   readonly path: string
@@ -37,12 +38,15 @@ function filesAt(path: string, depthLeft: number, customize: Customize | undefin
   if (found === undefined) throw new Error(`there is no ${path} in ${process.cwd()}`)
   if (!found.isDirectory())
     return kustomizations.includes(basename(path)) ? listedBy(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
-  const names = fs.readdirSync(path).sort()
+  const names = fs
+    .readdirSync(path)
+    .filter(name => !name.startsWith('.'))
+    .sort()
   const kustomization = kustomizations.find(name => names.includes(name))
   if (kustomization !== undefined) return listedBy(join(path, kustomization), depthLeft, customize)
   if (names.includes('Chart.yaml')) throw new Error(`${path} is a Helm chart: give the file that \`helm template --include-crds\` writes`)
   const files = names.filter(name => /\.(ya?ml|json)$/i.test(name))
-  const isFolder = (name: string): boolean => !/^\.|^node_modules$/.test(name) && fs.lstatSync(join(path, name)).isDirectory()
+  const isFolder = (name: string): boolean => name !== 'node_modules' && fs.lstatSync(join(path, name)).isDirectory()
   const taken = files.length > 0 || depthLeft === 0 ? files : names.filter(isFolder)
   return taken.flatMap(name => filesAt(join(path, name), depthLeft - 1, customize))
 }
@@ -59,17 +63,21 @@ function listedBy(path: string, depthLeft: number, customize: Customize | undefi
   })
 }
 
-function readObjects(file: string): readonly KubernetesObject[] {
-  const objects = documentsOf(file)
-  if (objects.some(object => object?.kind === undefined || object.apiVersion === undefined))
-    throw new Error(`${file}: an object without apiVersion or kind`)
-  return objects
+const readObjects = (file: string): readonly KubernetesObject[] => objectsIn(documentsOf(file).flat()).map(one => manifestOf(file, one))
+
+/** The object without the metadata that `kubectl get -o yaml` saves and another cluster refuses. Throws an Error that begins with `source`. */
+export function manifestOf(source: string, value: unknown): KubernetesObject {
+  const object = value as KubernetesObject | null
+  if (typeof object?.kind !== 'string' || typeof object.apiVersion !== 'string')
+    throw new Error(`${source}: an object without apiVersion or kind`)
+  const { uid: _, resourceVersion: __, managedFields: ___, creationTimestamp: ____, ...metadata } = object.metadata ?? {}
+  return { ...object, metadata }
 }
 
-/** Throws an Error that names the file. */
+/** Its documents, unchecked. Throws an Error that names the file. */
 export function documentsOf(file: string): readonly KubernetesObject[] {
   try {
-    return objectsOf(savedText(fs.readFileSync(file)))
+    return readDocuments(savedText(fs.readFileSync(file))) as readonly KubernetesObject[]
   } catch (error) {
     throw new Error(`${file}: ${(error as Error).message}`)
   }

@@ -78,6 +78,8 @@ const release = (namespace?: string) =>
     ...(namespace === undefined ? [] : [object('Namespace', namespace)])
   )
 
+const savedMetadata = { name: 'a', uid: 'u', resourceVersion: '7', managedFields: [{}], creationTimestamp: '2026-01-01T00:00:00Z' }
+
 const folder = t.testdir({
   project: config('namespace: shop-system\nresources: [../crd, ../rbac, ../webhook]'),
   unhooked: config('namespace: shop-system\nresources: [../crd, ../rbac]'),
@@ -88,7 +90,28 @@ const folder = t.testdir({
   chart: { 'Chart.yaml': 'name: shop' },
   remote: { 'kustomization.yaml': 'resources: ["https://example.com/a.yaml"]' },
   unpatched: { 'kustomization.yaml': 'resources: [../helm.yaml]\npatches: [{path: none.yaml}]' },
-  'nameless.yaml': 'apiVersion: v1\nkind: Role'
+  aimless: { 'kustomization.yaml': 'resources: [../helm.yaml]\npatches: [{patch: "[{op: remove, path: /spec}]"}]' },
+  'nameless.yaml': 'apiVersion: v1\nkind: Role',
+  'lower-case.yaml': documents(object('Role', 'a'), object('Rolebinding', 'a')),
+  'least.yaml': documents(object('ClusterRole', 'least')),
+  saved: {
+    '._roles.yaml': '\0\x05\x16\x07',
+    'roles.yaml': documents({ apiVersion: 'v1', kind: 'RoleList', items: [{ ...object('Role', 'a'), metadata: savedMetadata }] }),
+    'more.json': JSON.stringify([object('Role', 'b')])
+  },
+  overlay: {
+    'all.yaml': documents(object('Role', 'a', 'one'), object('Role', 'b', 'two'), object('Role', 'c')),
+    'kustomization.yaml': documents({
+      resources: ['all.yaml'],
+      patches: [
+        ...[{ group: 'apps' }, { version: 'v2' }, { namespace: 'tw.' }].map(target => ({
+          patch: JSON.stringify([{ op: 'add', path: `/${Object.keys(target)}`, value: 'patched' }]),
+          target
+        })),
+        { patch: documents({ ...object('Role', 'c'), $patch: 'delete' }) }
+      ]
+    })
+  }
 })
 
 function read(options: InstallOptions) {
@@ -116,6 +139,7 @@ const table: readonly (readonly [InstallOptions, namespace: string, grants: stri
   [{ rbac: 'unhooked/config/rbac/role.yaml' }, 'default', 'manager-role', []],
   [{ crds: 'install.yaml', rbac: 'install.yaml' }, 'shops', 'manager-role', ['shop', 'pod', 'other']],
   [{ crds: 'install.yaml' }, 'shops', undefined, ['shop', 'pod', 'other']],
+  [{ crds: 'install.yaml', rbac: 'least.yaml' }, 'shops', 'least', ['shop', 'pod', 'other']],
   [{ rbac: 'helm.yaml' }, 'default', 'manager-role', ['shop', 'pod', 'other']],
   [{ rbac: 'rendered' }, 'default', 'manager-role', ['shop', 'pod', 'other']]
 ]
@@ -153,6 +177,26 @@ t.test('patches of webhooks are merged by name', async t => {
   ])
 })
 
+t.test('lists, what kubectl saved, and hidden files', async t => {
+  t.strictSame(
+    read({ rbac: 'saved' }).objects.map(({ object }) => object.metadata),
+    ['b', 'a'].map(name => ({ name, namespace: 'default' }))
+  )
+})
+
+t.test('a patch hits only its target, and may delete it', async t => {
+  t.strictSame(
+    read({ rbac: 'overlay' }).objects.map(({ object }) => object),
+    [object('Role', 'a', 'one'), object('Role', 'b', 'two', { namespace: 'patched' })]
+  )
+})
+
+t.test('a custom kind is not the built-in kind of its name', async t => {
+  const custom = ['Role', 'Service'].map(kind => ({ ...object(kind, 'custom'), apiVersion: 'example.com/v1' }))
+  const { objects, grants, skipped } = read({ rbac: [object('ClusterRole', 'own'), ...custom] })
+  t.strictSame([objects.length, grants, skipped], [1, [{ kind: 'ClusterRole', name: 'own' }], ['Role custom', 'Service custom']])
+})
+
 t.test('what is refused', async t => {
   for (const [options, why] of [
     [{ rbac: 'none' }, /^rbac: there is no .*none in /],
@@ -163,7 +207,10 @@ t.test('what is refused', async t => {
     [{ crds: 'chart' }, /is a Helm chart: .*helm template/],
     [{ crds: 'remote' }, /not fetched: .*kustomize build/],
     [{ crds: 'unpatched' }, /^crds: there is no patch none.yaml/],
+    [{ crds: 'aimless' }, /^crds: a patch in .*aimless needs a target/],
     [{ rbac: 'nameless.yaml' }, /nameless.yaml: a Role without metadata.name/],
+    [{ rbac: 'lower-case.yaml' }, /lower-case.yaml: there is no kind Rolebinding: write RoleBinding/],
+    [{ rbac: [null] }, /^rbac: an object without apiVersion or kind/],
     [{ namespace: 'A b' }, /no name of a namespace/]
   ] as const)
     t.throws(() => read(options), why, JSON.stringify(options))

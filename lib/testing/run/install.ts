@@ -11,7 +11,7 @@ export interface BoundRole extends Grant {
   readonly rules: readonly object[]
 }
 
-/** Where webhooks are to be called, and who vouches for what answers there. */
+/** The port on which webhooks are called, and the CA of the certificate there. */
 export interface WebhookAddress {
   readonly port: number
   readonly ca: string
@@ -95,7 +95,7 @@ function pointed(given: KubernetesObject, { port, ca }: WebhookAddress): Kuberne
   return object
 }
 
-/** For `catch`: that answer of the API is no failure. */
+/** A handler for `catch` that swallows an ApiError of this status, and throws all else. */
 export const unless =
   (status: number) =>
   (error: unknown): undefined => {

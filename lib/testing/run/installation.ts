@@ -1,15 +1,16 @@
 // Installation: what a cluster needs for an operator that runs outside it, read from the operator's own manifests.
 //
-// They may be a kubebuilder project's `config`, the one file of a release, or what `helm template` writes. Reading needs no cluster, so what is wrong
-// with a file is told before one starts.
+// They may be a kubebuilder project's `config`, the one file of a release, or what `helm template` writes. Reading needs no cluster, so a bad
+// file is reported before one starts.
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import type { KubernetesObject } from '../client.js'
-import { documentsOf, type ManifestFile, manifestFilesIn } from '../manifest-files.js'
+import { documentsOf, type ManifestFile, manifestFilesIn, manifestOf } from '../manifest-files.js'
 import {
   bindingKinds,
   installedKinds,
+  isCustom,
   isOf,
   moved,
   namespacePlaceholder,
@@ -60,14 +61,16 @@ const wanted = {
   webhooks: { kinds: webhookKinds, text: 'webhook configuration' }
 }
 const namespaceForm = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
-const configDepthMax = 4 // As of config/components/crd/bases/shops.yaml.
+const configDepthMax = 4 // Enough for config/components/crd/bases/shops.yaml.
 
 /** Throws an Error that names the option and the file. */
 export function readInstallation(options: InstallOptions): Installation {
   if (options.namespace !== undefined && !namespaceForm.test(options.namespace))
     throw new Error(`namespace: ${JSON.stringify(options.namespace)} is no name of a namespace`)
   const files = new Map<string, readonly ManifestFile[]>() // One release may be given three times, and have megabytes.
-  const read = (['crds', 'rbac', 'webhooks'] as const).flatMap(option => readOption(option, options[option], files))
+  const ofOption = (option: keyof typeof wanted): Sourced[] => readOption(option, options[option], files)
+  const [crds, rbac] = [ofOption('crds'), ofOption('rbac')]
+  const read = [...crds, ...rbac, ...ofOption('webhooks')]
   const project = projectAround([options.rbac ?? [], options.crds ?? []].flat())
   // ENABLE_WEBHOOKS is how kubebuilder's main.go is told to serve none.
   const mayHaveWebhooks = options.webhooks === undefined && options.env?.ENABLE_WEBHOOKS !== 'false'
@@ -75,13 +78,14 @@ export function readInstallation(options: InstallOptions): Installation {
     read.push(...readOption('webhooks', project.webhooks, files))
   const written = namespaceIn(read.map(({ object }) => object))
   const namespace = options.namespace ?? (written === namespacePlaceholder ? project.namespace : undefined) ?? written ?? 'default'
-  const placed = read.map(({ source, object }) => ({ source, object: moved(object, [written, namespacePlaceholder], namespace) }))
-  const distinct = [...new Map(placed.map(one => [`${nameOf(one.object)} ${one.object.metadata.namespace}`, one])).values()]
+  const place = ({ object }: Sourced): KubernetesObject => moved(object, [written, namespacePlaceholder], namespace)
+  const placed = read.map(one => ({ ...one, object: place(one) }))
+  const distinct = [...new Map(placed.map(one => [keyOf(one.object), one])).values()]
   const all = distinct.map(({ object }) => object)
   return {
     namespace,
-    objects: installedKinds.flatMap(kind => distinct.filter(({ object }) => object.kind === kind)),
-    grants: options.rbac === undefined ? undefined : grantsIn(all),
+    objects: installedKinds.flatMap(kind => distinct.filter(({ object }) => isOf([kind])(object))),
+    grants: options.rbac === undefined ? undefined : grantsIn(rbac.map(place), all.filter(isOf(workloadKinds))),
     env: Object.fromEntries([...(project.variables ?? []), ...all.flatMap(namespaceVariablesOf)].map(name => [name, namespace])),
     skipped: all.filter(object => !isOf(installedKinds)(object)).map(nameOf)
   }
@@ -89,22 +93,30 @@ export function readInstallation(options: InstallOptions): Installation {
 
 export const nameOf = ({ kind, metadata }: KubernetesObject): string => `${kind} ${metadata.name}`
 
+const keyOf = (object: KubernetesObject): string => `${nameOf(object)} ${object.metadata.namespace} ${isCustom(object)}`
+
 function readOption(option: keyof typeof wanted, given: Manifests | undefined, known: Map<string, readonly ManifestFile[]>): Sourced[] {
   const list = [given ?? []].flat()
   const read = list.flatMap((one): readonly Sourced[] => {
-    if (typeof one !== 'string') return [{ source: option, object: one }]
+    if (typeof one !== 'string') return [{ source: option, object: manifestOf(option, one) }]
     const files = known.get(one) ?? manifestFilesIn(option, one, customize)
     known.set(one, files)
     return files.flatMap(({ path, objects }) => objects.map(object => ({ source: `${option}: ${path}`, object })))
   })
-  for (const { source, object } of read)
-    if (isOf([...installedKinds, ...workloadKinds])(object) && typeof object.metadata?.name !== 'string')
-      throw new Error(`${source}: a ${object.kind} without metadata.name`)
+  for (const one of read) refuseMalformed(one)
   const { kinds, text } = wanted[option]
   // No roles at all would be a program that may do nothing.
   if ((list.length > 0 || (option === 'rbac' && given !== undefined)) && !read.some(({ object }) => isOf(kinds)(object)))
     throw new Error(`${option}: there is no ${text} in ${list.filter(one => typeof one === 'string').join(', ') || 'what was given'}`)
-  return read.map(one => ({ ...one, object: { ...one.object, metadata: one.object.metadata ?? {} } }))
+  return read
+}
+
+function refuseMalformed({ source, object }: Sourced): void {
+  const kind = [...installedKinds, ...workloadKinds].find(known => known.toLowerCase() === object.kind.toLowerCase())
+  if (kind === undefined || isCustom(object)) return
+  // It would be skipped unnoticed, as the kinds are that are not installed.
+  if (kind !== object.kind) throw new Error(`${source}: there is no kind ${object.kind}: write ${kind}`)
+  if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} without metadata.name`)
 }
 
 /** Where its manifests put the operator. */
@@ -133,12 +145,12 @@ function projectAround(given: readonly (string | KubernetesObject)[]): Project {
   const candidates = (deployed === undefined ? [join(config, 'webhook')] : listed).filter(folder => basename(folder) === 'webhook')
   const webhooks = candidates.find(folder => existsSync(join(folder, 'manifests.yaml')))
   const manager = folders.slice(0, folders.indexOf(config) + 1).flatMap(folder => documentsIfAny(join(folder, 'manager', 'manager.yaml')))
-  // Nobody has asked for that file, so it must not narrow what the operator looks at.
+  // The user did not name that file, so its WATCH_NAMESPACE must not narrow what the operator watches.
   const variables = manager.flatMap(namespaceVariablesOf).filter(name => !/WATCH/.test(name))
   return { variables, ...(deployed?.namespace && { namespace: deployed.namespace }), ...(webhooks !== undefined && { webhooks }) }
 }
 
-/** Of a file that the user did not name. It may be missing, or be a template. */
+/** The user did not name this file, so it may be missing or be a template. */
 function documentsIfAny(path: string): readonly KubernetesObject[] {
   try {
     return documentsOf(path)

@@ -5,10 +5,10 @@ import type { KubernetesObject } from '../client.js'
 export const webhookKinds = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']
 export const roleKinds = ['ClusterRole', 'Role']
 export const bindingKinds = ['ClusterRoleBinding', 'RoleBinding']
-/** What would run the operator a second time. */
+/** These are never installed: they would run the operator a second time. */
 export const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
-/** In the order of their installation. What can refuse others comes last. */
+/** In the order of installation. Kinds that can refuse other objects come last. */
 export const installedKinds: readonly string[] = [
   ...['Namespace', 'CustomResourceDefinition', 'PriorityClass', 'StorageClass', 'IngressClass'],
   ...['ServiceAccount', 'ConfigMap', 'Secret', 'Service', ...roleKinds, ...bindingKinds],
@@ -26,14 +26,18 @@ export interface Subject {
   readonly namespace?: string
 }
 
+/** A custom kind may have the name of a built-in one, as Knative's Service has. */
+export const isCustom = ({ apiVersion }: KubernetesObject): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
+
+/** Whether an object is of one of these built-in kinds. */
 export const isOf =
   (kinds: readonly string[]) =>
-  ({ kind }: KubernetesObject): boolean =>
-    kinds.includes(kind)
+  (object: KubernetesObject): boolean =>
+    kinds.includes(object.kind) && !isCustom(object)
 
 export const subjectsOf = (object: KubernetesObject): readonly Subject[] => (isOf(bindingKinds)(object) ? (object.subjects ?? []) : [])
 
-/** What is in one of these namespaces, or should be in one and is in none, is then in the other. So are the service accounts that it names. */
+/** Moves an object, and the service accounts that it binds, to the namespace `to` if they are in one of `from` or name none. */
 export function moved(object: KubernetesObject, from: readonly (string | undefined)[], to: string): KubernetesObject {
   const placeOf = (namespace: string | undefined): string => (!namespace || from.includes(namespace) ? to : namespace)
   const { namespace, ...metadata } = object.metadata

@@ -1,18 +1,22 @@
-// Kustomization: what one does to the objects that are installed for a program: its patches, and its namespace.
+// Kustomization: applies the patches and the namespace of a kustomization.yaml to the objects that are installed for a program.
 //
-// That is where kubebuilder keeps conversion webhooks and the selectors of webhooks. Prefixes of names, labels, generators, components and
-// replacements are left out: objects that name each other still do.
+// kubebuilder keeps conversion webhooks and the selectors of webhooks in such patches. Name prefixes, labels, generators, components and
+// replacements are left out. No name changes, so references between the objects still hold.
 
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { applyJsonPatch, applyMergePatch, type Json } from '../../kubernetes/object/index.js'
-import { type KubernetesObject, objectsOf } from '../client.js'
+import { readDocuments } from '../../kubernetes/yaml/index.js'
+import type { KubernetesObject } from '../client.js'
 import { type Customize, documentsOf } from '../manifest-files.js'
 import { installedKinds, isOf, moved, namespacePlaceholder, webhookKinds } from './kinds.js'
 
+/** All but the selectors are regular expressions. */
 interface Target {
+  readonly group?: string
+  readonly version?: string
   readonly kind?: string
-  /** A regular expression. */
+  readonly namespace?: string
   readonly name?: string
   readonly labelSelector?: string
   readonly annotationSelector?: string
@@ -33,29 +37,45 @@ export const customize: Customize = (files, kustomization, path) => {
     field => kustomization[field] ?? []
   )
   const patches = listed.flatMap(one => patchesOf(one, dirname(path)))
-  const from = [namespacePlaceholder, ...files.flatMap(({ objects }) => objects.map(({ metadata }) => metadata?.namespace))]
-  const customized = (given: KubernetesObject): KubernetesObject => {
+  const from = [namespacePlaceholder, ...files.flatMap(({ objects }) => objects.map(({ metadata }) => metadata.namespace))]
+  const customized = (given: KubernetesObject): KubernetesObject[] => {
     let object = given
-    for (const { target, body } of patches) if (isTarget(object, target)) object = patched(object, body, path)
-    return kustomization.namespace ? moved(object, from, kustomization.namespace) : object
+    for (const { target, body } of patches) {
+      if (!isTarget(object, target)) continue
+      if (body.$patch === 'delete') return []
+      object = patched(object, body, path)
+    }
+    return [kustomization.namespace ? moved(object, from, kustomization.namespace) : object]
   }
-  return files.map(file => ({ ...file, objects: file.objects.map(customized) }))
+  return files.map(file => ({ ...file, objects: file.objects.flatMap(customized) }))
 }
 
 function patchesOf(listed: string | Listed, folder: string): readonly { readonly target: Target; readonly body: KubernetesObject }[] {
   const isText = typeof listed === 'string' && listed.includes('\n')
   const { path, patch = '', target }: Listed = typeof listed !== 'string' ? listed : isText ? { patch: listed } : { path: listed }
   if (path !== undefined && !existsSync(join(folder, path))) throw new Error(`there is no patch ${path} in ${folder}`)
-  const bodies = path === undefined ? objectsOf(patch) : documentsOf(join(folder, path))
-  return bodies.map(body => ({ target: target ?? { kind: body.kind ?? '', name: body.metadata?.name ?? '' }, body }))
+  const bodies = path === undefined ? (readDocuments(patch) as readonly KubernetesObject[]) : documentsOf(join(folder, path))
+  return bodies.map(body => {
+    const named = { kind: body.kind, name: body.metadata?.name ?? '' }
+    if (!target && !(named.kind && named.name)) throw new Error(`${path ?? 'a patch'} in ${folder} needs a target, or a kind and a name`)
+    return { target: target ?? named, body }
+  })
 }
 
 /** A patch that chooses by labels or annotations is left out, since those that kustomize adds are not there. */
-const isTarget = (object: KubernetesObject, { kind = object.kind, name = '.*', labelSelector, annotationSelector }: Target): boolean =>
-  isOf(installedKinds)(object) &&
-  (labelSelector ?? annotationSelector) === undefined &&
-  new RegExp(`^(${kind})$`).test(object.kind) &&
-  new RegExp(`^(${name})$`).test(object.metadata?.name ?? '')
+function isTarget(object: KubernetesObject, target: Target): boolean {
+  if (!isOf(installedKinds)(object) || (target.labelSelector ?? target.annotationSelector) !== undefined) return false
+  const [version, group] = object.apiVersion.split('/').reverse()
+  const { namespace = 'default', name } = object.metadata
+  const matches = (pattern: string | undefined, text = ''): boolean => !pattern || new RegExp(`^(${pattern})$`).test(text)
+  return (
+    matches(target.group, group) &&
+    matches(target.version, version) &&
+    matches(target.kind, object.kind) &&
+    matches(target.namespace, namespace) &&
+    matches(target.name, name)
+  )
+}
 
 function patched(object: KubernetesObject, body: KubernetesObject, path: string): KubernetesObject {
   const apply = (target: unknown, patch: unknown): unknown => {
@@ -67,7 +87,7 @@ function patched(object: KubernetesObject, body: KubernetesObject, path: string)
   if (Array.isArray(body)) return apply(object, body) as KubernetesObject
   const { apiVersion, kind, metadata } = object
   const patch: KubernetesObject = { ...body, apiVersion, kind, metadata: { ...body.metadata, name: metadata.name ?? '' } }
-  // Of these kinds' lists, only that of webhooks is merged by name.
+  // A merge patch replaces lists. kustomize merges webhooks by name, and kubebuilder's patches rely on that.
   if (isOf(webhookKinds)(object) && Array.isArray(body.webhooks)) {
     const hooks = new Map<string, unknown>((object.webhooks ?? []).map((hook: Named) => [hook.name, hook]))
     for (const hook of body.webhooks as readonly (Named & { readonly $patch?: string })[])

@@ -1,7 +1,7 @@
 // Rights: which of the roles in an operator's manifests are its own.
 
 import type { KubernetesObject } from '../client.js'
-import { isOf, roleKinds, type Subject, subjectsOf, workloadKinds } from './kinds.js'
+import { isOf, roleKinds, type Subject, subjectsOf } from './kinds.js'
 
 /** A role, and where it holds. Without a namespace it holds everywhere. */
 export interface Grant {
@@ -14,11 +14,11 @@ export interface Grant {
 const sampleName = /(^|[-_])(admin|editor|viewer)([-_]role)?$|metrics-reader$/
 
 /**
- * What is bound to the service account of its workload; without a workload, to any service account. If nothing is, as in the `role.yaml` that
- * controller-gen writes, it has all roles but those for its users. Every object is in its namespace by now.
+ * The roles that `objects` bind to the service account of a workload, or else to any service account. If they bind none, as in the `role.yaml` that
+ * controller-gen writes, it is all roles but those for the operator's users. Namespaces must be filled in already.
  */
-export function grantsIn(objects: readonly KubernetesObject[]): readonly Grant[] {
-  const accounts = objects.filter(isOf(workloadKinds)).map(accountOf)
+export function grantsIn(objects: readonly KubernetesObject[], workloads: readonly KubernetesObject[]): readonly Grant[] {
+  const accounts = workloads.map(accountOf)
   const boundTo = (isOwn: (subject: Subject) => boolean): readonly Grant[] =>
     objects.filter(one => subjectsOf(one).some(isOwn)).map(({ roleRef, metadata }) => grant(roleRef?.kind, roleRef?.name, metadata))
   const roles = objects.filter(isOf(roleKinds))
