@@ -1,4 +1,4 @@
-// Accounts: kubeconfigs for others than the administrator.
+// Accounts: kubeconfigs for users other than the administrator.
 //
 // Each has a client certificate, not a token: it holds after `reset()`, and however far the cluster's clock is moved.
 
@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { readKubeconfig, writeKubeconfig } from '../cluster/index.js'
 
-/** A service account as `namespace/name`, or any user. `namespace` is where its requests go that name none. */
+/** A service account as `namespace/name`, or any user. `namespace` is the default namespace of its kubeconfig. */
 export type Account = string | { readonly user: string; readonly groups?: readonly string[]; readonly namespace?: string }
 
 type Certify = (client: { user: string; groups: readonly string[] }) => Promise<{ readonly cert: string; readonly key: string }>
@@ -17,7 +17,8 @@ export async function kubeconfigFor(
   account: Account,
   certify: Certify
 ): Promise<string> {
-  const { user, groups = [], namespace } = typeof account === 'string' ? serviceAccount(account) : (account ?? {})
+  const { user, groups = [], namespace, ...rest } = typeof account === 'string' ? serviceAccount(account) : (account ?? {})
+  if (Object.keys(rest).length > 0) throw new TypeError(`${forms}, not ${Object.keys(rest).join(', ')}`)
   if (!Array.isArray(groups) || [user, ...groups].some(name => typeof name !== 'string' || name === '')) throw new TypeError(forms)
   const { server, ca } = readKubeconfig(cluster.kubeconfig)
   const { cert, key } = await certify({ user, groups })
@@ -35,7 +36,7 @@ export async function kubeconfigFor(
   return path
 }
 
-const forms = "an account is a service account as 'namespace/name', or { user, groups }"
+const forms = "an account is a service account as 'namespace/name', or { user, groups, namespace }"
 
 function serviceAccount(text: string): Exclude<Account, string> {
   const [, namespace, name] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(text) ?? /^system:serviceaccount:([^:]+):([^:]+)$/.exec(text) ?? []

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http'
 import * as https from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { readKubeconfig } from '../cluster/index.js'
-import { readDocuments } from '../kubernetes/yaml/index.js'
+import { objectsIn, readDocuments } from '../kubernetes/yaml/index.js'
 import { Sightings } from './sightings.js'
 
 /** Any object of the API: what it holds beside these depends on its kind. */
@@ -99,7 +99,7 @@ export class Client {
   async list<T extends KubernetesObject = KubernetesObject>(apiVersion: string, kind: string, options: ListOptions = {}): Promise<T[]> {
     const { namespace, ...selectors } = options
     const path = await this.#pathOf(apiVersion, kind, namespace, undefined)
-    const { items } = await this.request('GET', `${path}?${new URLSearchParams(selectors)}`)
+    const { items } = await this.request('GET', `${path}?${queryOf(selectors)}`)
     return items.map((item: T) => ({ ...item, apiVersion, kind }))
   }
 
@@ -144,7 +144,7 @@ export class Client {
         return undefined // The server is away: it comes back, or the time ends.
       })
       if (listed !== undefined) {
-        last = listed.items[0]
+        last = listed.items[0] && { ...listed.items[0], apiVersion, kind }
         if (isWanted(last)) return last
         const from = `${query}&watch=true&resourceVersion=${listed.metadata.resourceVersion}`
         for await (const { type, object } of this.#events(`${path}?${from}`, AbortSignal.timeout(leftMs(untilMs)))) {
@@ -176,7 +176,7 @@ export class Client {
     signal?.addEventListener('abort', end)
     this.#watches.add(ending)
     try {
-      const path = `${await this.#pathOf(apiVersion, kind, namespace, undefined)}?${new URLSearchParams(selectors)}`
+      const path = `${await this.#pathOf(apiVersion, kind, namespace, undefined)}?${queryOf(selectors)}`
       // The first events of a watch are in no order of versions, so it could not go on from one of them.
       const listed =
         resourceVersion && resourceVersion !== '0' ? { items: [], metadata: { resourceVersion } } : await this.request('GET', path)
@@ -246,7 +246,7 @@ export class Client {
   }
 
   #send(method: string, path: string, body: unknown, contentType: string, signal?: AbortSignal): Promise<IncomingMessage> {
-    const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body, nearly))
+    const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body, bigintAsNumber))
     const headers = payload === undefined ? {} : { 'content-type': contentType, 'content-length': payload.length }
     const { hostname, port } = this.#server
     return new Promise((resolve, reject) => {
@@ -292,14 +292,18 @@ export class Client {
   }
 }
 
+/** URLSearchParams would send the word `undefined`, which is a valid selector. */
+const queryOf = (parameters: Readonly<Record<string, string | undefined>>): URLSearchParams =>
+  new URLSearchParams(Object.entries(parameters).filter((entry): entry is [string, string] => entry[1] !== undefined))
+
 const timerMaxMs = 2 ** 31 - 1
 const leftMs = (untilMs: number): number => Math.min(Math.max(0, Math.ceil(untilMs - performance.now())), timerMaxMs)
 
-/** JSON has no word for a bigint, which a long number in YAML becomes. */
-const nearly = (_name: string, value: unknown): unknown => (typeof value === 'bigint' ? Number(value) : value)
+/** A long number in YAML becomes a bigint, which JSON.stringify refuses. */
+const bigintAsNumber = (_name: string, value: unknown): unknown => (typeof value === 'bigint' ? Number(value) : value)
 
 /** Throws an Error if it is no YAML. */
 export function objectsOf(manifests: string | KubernetesObject | readonly KubernetesObject[]): readonly KubernetesObject[] {
   if (typeof manifests !== 'string') return 'kind' in manifests ? [manifests] : manifests
-  return (readDocuments(manifests) as readonly KubernetesObject[]).flatMap(object => (object.kind === 'List' ? object.items : [object]))
+  return objectsIn(readDocuments(manifests)) as readonly KubernetesObject[]
 }

@@ -146,6 +146,14 @@ t.test('what it starts with', async t => {
   t.not(first, second)
   t.equal(program.log, `|${program.dir}|${program.kubeconfig}|default:${second}|${first}\n`)
   t.strictSame(program.exits, [{ code: 3, signal: null }])
+  const dotted = await cluster.run(['printenv', 'log.level'], { env: { 'log.level': 'debug' } })
+  await until(
+    () => dotted.exits.length > 0,
+    () => 'printenv does not end'
+  )
+  t.equal(dotted.log, 'debug\n', 'a name that a shell would drop')
+  await t.rejects(dotted.replica({ env: {} }), /replica has no option env/)
+  await dotted.stop()
   t.equal((await outputOf('yes | head -c 5000000')).log.length, 1 << 20)
 })
 
@@ -156,11 +164,24 @@ t.test('what is refused', async t => {
     [['sh -c true'], {}, /each of its words apart/],
     [[manifests.crds], {}, /make it executable/],
     [['sh'], { roles: 'a' }, /no option roles/],
+    [['sh'], { isolate: 'true' }, /isolate must be a boolean/],
+    [['sh'], { env: ['A=b'] }, /env must be an object/],
     [['sh'], { cwd: 'none' }, /no folder/],
     [['sh'], { crds: `${folder}/old.yaml` }, /old.yaml: .*olds.example.com: apiextensions.k8s.io\/v1beta1 is not served/]
   ] as const)
     await t.rejects(cluster.run(words, options), why)
   await t.rejects(cluster.kubeconfigFor('manager'), /namespace\/name/)
+  await t.rejects(cluster.kubeconfigFor({ user: 'ann', group: 'staff' }), /not group$/)
+})
+
+t.test('a selector may be undefined, and what `until` gives can be written back', async t => {
+  const account = await client.create({ apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'listed' } })
+  const selectors = { labelSelector: undefined, fieldSelector: 'metadata.name=listed' }
+  t.equal((await client.list('v1', 'ServiceAccount', selectors)).length, 1)
+  const watch = client.watch('v1', 'ServiceAccount', { ...selectors, signal: AbortSignal.timeout(10_000) })
+  t.equal((await watch.next()).value?.type, 'ADDED')
+  await watch.return()
+  t.strictSame(await client.until(account, Boolean), account)
 })
 
 t.test('a watch tells each change once, also if its stream breaks', async t => {

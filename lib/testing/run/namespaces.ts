@@ -1,5 +1,5 @@
-// Namespaces: two things of a pod that Linux can give to a plain process, where it allows `unshare`: files at fixed paths, and a network
-// of its own.
+// Namespaces: those of Linux, not of Kubernetes. Where `unshare` is allowed, they give a plain process two things that a pod has: files at fixed
+// paths, and a network of its own.
 //
 // Neither is a boundary of security. Nothing changes for any other process.
 
@@ -16,7 +16,7 @@ const probeTimeoutMs = 30_000
 /** Root needs no user namespace, and would lose rights to files by one. */
 const userFlags: readonly (readonly string[])[] = [[], ['--map-root-user']]
 
-/** The first of these beginnings of a command that works here. */
+/** The first of these command prefixes under which `true` runs on this machine. */
 async function working(choices: readonly (readonly string[])[]): Promise<readonly string[] | undefined> {
   if (process.platform !== 'linux') return undefined
   for (const [program = '', ...words] of choices) {
@@ -28,13 +28,13 @@ async function working(choices: readonly (readonly string[])[]): Promise<readonl
 
 // The files --------------------------------------------------------------------------------------------
 
-/** It takes `mount`, pairs of what is to be seen where, `--`, and a command. */
+/** Its arguments: the path of `mount`, pairs of source and mount point, `--`, and a command. */
 const mountScript = 'mount=$1; shift; while [ "$1" != -- ]; do "$mount" -n --rbind "$1" "$2" || exit; shift 2; done; shift; exec "$@"'
 
 /**
- * The words before a command that let it read its namespace where a pod does; none where that cannot be. controller-runtime elects no leader without.
- * It sees `folder` as /var/run, with links to all that is really there, except the secrets of a pod that kabuki itself may run in. It sees the
- * certificates of `home` in /tmp too, for many operators spell that path out.
+ * A command prefix that puts the namespace file where a pod has it, or no words if the system forbids that. controller-runtime elects no leader
+ * without that file. The command sees `folder` as /var/run, with links to all that is really there except `secrets`, since kabuki itself may run in
+ * a pod. It also sees the certificates of `home` in /tmp, because many operators hard-code that path.
  */
 export async function asInPod(folder: string, namespace: string, home: string | undefined): Promise<readonly string[]> {
   try {
@@ -44,7 +44,7 @@ export async function asInPod(folder: string, namespace: string, home: string | 
     writeFileSync(join(account, 'namespace'), namespace)
     for (const name of readdirSync(run)) if (name !== 'secrets' && name !== '.host') symlinkSync(`.host/${name}`, join(folder, name))
     const mounts = [run, join(folder, '.host'), folder, run]
-    if (home !== undefined && isMade(`/tmp/${webhookFolder}`)) mounts.unshift(join(home, webhookFolder), `/tmp/${webhookFolder}`)
+    if (home !== undefined && makeMountPoint(`/tmp/${webhookFolder}`)) mounts.unshift(join(home, webhookFolder), `/tmp/${webhookFolder}`)
     const mounting = ['--mount', '/bin/sh', '-c', mountScript, 'kabuki', tool('mount'), ...mounts, '--']
     return (await working(userFlags.map(flags => [tool('unshare'), ...flags, ...mounting]))) ?? []
   } catch {
@@ -52,8 +52,14 @@ export async function asInPod(folder: string, namespace: string, home: string | 
   }
 }
 
-/** It stays: to remove it would take it from the other programs that have something mounted there. */
-function isMade(folder: string): boolean {
+/** The words that follow those of `asInPod`, whose shell drops variables with names such as `log.level`. */
+export function restoring(env: Readonly<Record<string, string>>): readonly string[] {
+  const dropped = Object.entries(env).filter(([name]) => !/^[A-Za-z_]\w*$/.test(name))
+  return dropped.length === 0 ? [] : [tool('env'), '--', ...dropped.map(([name, value]) => `${name}=${value}`)]
+}
+
+/** Says whether the folder is there now. It is never removed: other programs may have something mounted on it. */
+function makeMountPoint(folder: string): boolean {
   try {
     if (process.platform === 'linux') mkdirSync(folder, { recursive: true })
     return lstatSync(folder).isDirectory()
@@ -97,7 +103,7 @@ function isolatingWords(): Promise<readonly string[] | undefined> {
 /** Whether this system lets a program have a network of its own. */
 export const canIsolate = async (): Promise<boolean> => (await isolatingWords()) !== undefined
 
-/** It runs inside, and makes sockets there for others: one that listens where the API should be, and those that `connector` asks for. */
+/** Runs in the new network, and hands sockets of it to this process: one that listens on the API's port, and those that `connector` asks for. */
 const insideScript = `
   const server = net.createServer().listen(port, '127.0.0.1', () => process.send(0, server, () => server.close()))
   process.on('message', ({ id, port }) => {
@@ -105,8 +111,8 @@ const insideScript = `
   })`
 
 /**
- * It runs outside, and passes on what comes to that socket. This is a process of its own so that `settled` can see whether it has work. Node never
- * ends if a socket that is shutting down is reset.
+ * Runs in the host's network, and relays the connections of that listening socket to the API. It is a process of its own so that `settled` can see
+ * whether it has work. It resets only writable sockets: Node never exits after the reset of one that is shutting down.
  */
 const outsideScript = `
   process.on('message', (_, server) => {
@@ -120,7 +126,7 @@ const outsideScript = `
     process.send(0)
   })`
 
-/** A network with nothing in it but the API, at its usual address. Only if `isCalled` can it be connected to. Rejects where the system forbids that. */
+/** A network with nothing in it but the API, at its usual address. `connect` works only with `isCalled`. Rejects where the system forbids that. */
 export async function ownNetwork(apiPort: number, isCalled: boolean): Promise<Network> {
   const words = await isolatingWords()
   if (words === undefined) throw new Error('isolate: that needs Linux, `unshare`, `nsenter` and `ip`, and the right to make namespaces')

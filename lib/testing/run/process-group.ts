@@ -25,11 +25,11 @@ interface Launch {
   readonly isAwaited: boolean
 }
 
-const outputTimeoutMs = 1_000 // Who escaped may hold its output open.
+const outputTimeoutMs = 1_000 // A descendant that left the group may hold the pipes open.
 
 export class ProcessGroup {
   readonly pid: number
-  /** Resolves when all are gone, and their last output is told. */
+  /** Resolves when all are gone, and their last output has been passed on. */
   readonly ended: Promise<Exit>
   readonly #child: ChildProcess
   #hasEnded = false
@@ -71,7 +71,7 @@ export class ProcessGroup {
   }
 }
 
-/** It hears of each group by a line, and acts when the system closes its input. What is being killed may still write a file. */
+/** Reads the current group from its input. When that closes, it kills the group and removes the folder: twice, if a dying process still wrote to it. */
 const guardScript =
   'while read -r line; do group=$line; done; [ -z "$group" ] || kill -9 "-$group"; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }'
 

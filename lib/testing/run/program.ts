@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { ClaimedPort } from '../../cluster/index.js'
 import type { BoundRole } from './install.js'
-import { asInPod, hostNetwork, type Network } from './namespaces.js'
+import { asInPod, hostNetwork, type Network, restoring } from './namespaces.js'
+import { checkOptions, type OptionTypes } from './options.js'
 import { claimProgramPort, ephemeralPortFirst, portsOf } from './ports.js'
 import { type Exit, Guard, ProcessGroup } from './process-group.js'
 import { type Backend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
@@ -20,7 +21,9 @@ export interface ReplicaOptions {
   readonly onExit?: (exit: Exit) => void
 }
 
-/** All of a cluster that are not stopped, each with the other processes that work for it. */
+export const replicaOptionTypes: OptionTypes = { start: 'boolean', onExit: 'function' }
+
+/** A cluster's programs that are not stopped, each with the pids of the processes that relay its requests. */
 export type Programs = Map<Program, readonly number[]>
 
 /** What a program and its replicas share. */
@@ -71,6 +74,7 @@ export class Program {
   readonly #guard: Guard
   readonly #claims: ClaimedPort[] = []
   #network = hostNetwork
+  /** The words before its command that mount the files of a pod. */
   #asInPod: readonly string[] = []
   #process: ProcessGroup | undefined
   /** The process whose end was asked for. */
@@ -79,6 +83,7 @@ export class Program {
   #isPaused = false
   #log = ''
   #exits: readonly Exit[] = []
+  /** The end of the queue in which starts and kills wait for each other. */
   #turn: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | undefined
 
@@ -153,7 +158,7 @@ export class Program {
     return this.#inTurn(() => killed.then(() => this.#kill()).then(() => this.#start()))
   }
 
-  /** SIGSTOP: it keeps its connections and its beliefs, and does nothing. */
+  /** SIGSTOP: it keeps its connections and its memory, and does nothing. */
   pause(): void {
     if (this.#process === undefined) throw new Error(`${this.user} does not run`)
     this.#process.signal('SIGSTOP')
@@ -174,6 +179,7 @@ export class Program {
   /** Another process of the same command, with the same rights and webhooks, and a user, ports and a folder of its own. */
   async replica(options: ReplicaOptions = {}): Promise<Program> {
     this.#refuseIfStopped()
+    checkOptions('replica', options, replicaOptionTypes)
     return Program.of(this.#template, options)
   }
 
@@ -224,11 +230,12 @@ export class Program {
       text.replace(placeholder, (_, name: 'port' | 'dir' | 'kubeconfig' | 'namespace') =>
         name === 'port' ? `${ports.shift()}` : this[name]
       )
-    const words = [...this.#network.words, ...this.#asInPod, ...this.#template.words.map(filled)]
+    const command = this.#template.words.map(filled)
     const given = Object.fromEntries(Object.entries(this.#template.env).map(([name, value]) => [name, filled(value)]))
     const env = { HOME: this.dir, TMPDIR: this.dir, KUBECONFIG: this.kubeconfig, ...given }
+    const inPod = this.#asInPod.length === 0 ? [] : [...this.#asInPod, ...restoring(env)]
     const started = await ProcessGroup.start({
-      words,
+      words: [...this.#network.words, ...inPod, ...command],
       env,
       cwd: this.#template.cwd,
       guard: this.#guard,
@@ -252,7 +259,7 @@ export class Program {
     await this.#process?.ended
   }
 
-  /** As a new container: what the last one wrote is gone. */
+  /** As in a new container, the files of the last process are gone. */
   #renewFolder(): void {
     rmSync(this.dir, { recursive: true, force: true })
     for (const [name, text] of Object.entries(this.#files)) {

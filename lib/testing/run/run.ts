@@ -2,14 +2,16 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { isMap } from '../../kubernetes/object/index.js'
 import type { Account } from '../accounts.js'
 import type { Client } from '../client.js'
 import { install, webhooksOf } from './install.js'
 import { type InstallOptions, readInstallation } from './installation.js'
 import { freeLeases } from './leases.js'
 import { hostNetwork, ownNetwork } from './namespaces.js'
+import { checkOptions, type OptionTypes } from './options.js'
 import { executable } from './process-group.js'
-import { Program, type Programs, type ReplicaOptions } from './program.js'
+import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program.js'
 import { WebhookRelay, webhookFolder } from './webhook-relay.js'
 
 export interface RunOptions extends InstallOptions, ReplicaOptions {
@@ -19,7 +21,7 @@ export interface RunOptions extends InstallOptions, ReplicaOptions {
   readonly isolate?: boolean
 }
 
-/** What of a cluster a program needs. */
+/** The part of a cluster that a program needs. */
 export interface ProgramHost {
   readonly api: string
   readonly client: Client
@@ -31,10 +33,13 @@ export interface ProgramHost {
   leaseWriters(): Promise<Readonly<Record<string, string>>>
 }
 
-const optionNames = ['crds', 'rbac', 'webhooks', 'namespace', 'env', 'cwd', 'isolate', 'start', 'onExit']
+const optionTypes: OptionTypes = {
+  ...{ crds: undefined, rbac: undefined, webhooks: undefined, namespace: 'string', env: undefined, cwd: 'string', isolate: 'boolean' },
+  ...replicaOptionTypes
+}
 const certificateFolders = ['.', `${webhookFolder}/serving-certs`]
 
-/** Rejects with what is wrong; if that is the command, an option or a file, before anything is installed. */
+/** A wrong command, option or file is refused before anything is installed. */
 export async function run(host: ProgramHost, command: readonly string[], options: RunOptions): Promise<Program> {
   const { client } = host
   const { words, cwd } = readCommand(command, options)
@@ -69,12 +74,12 @@ export async function run(host: ProgramHost, command: readonly string[], options
   }
 }
 
-/** Its words, with the whole path of its program. Needs no cluster. Throws an Error that says what to do. */
+/** Checks the command and the options, and finds the absolute path of the program. Needs no cluster. Throws an Error that says what to do. */
 export function readCommand(command: readonly string[], options: RunOptions): { readonly words: readonly string[]; readonly cwd: string } {
   if (!Array.isArray(command) || !command[0] || command.some(word => typeof word !== 'string'))
     throw new TypeError("a command is a list of words, such as ['./bin/manager', '--leader-elect']")
-  const unknown = Object.keys(options).find(name => !optionNames.includes(name))
-  if (unknown !== undefined) throw new TypeError(`run has no option ${unknown}; it has ${optionNames.join(', ')}`)
+  checkOptions('run', options, optionTypes)
+  if (!isMap(options.env ?? {})) throw new TypeError("env must be an object, such as { LOG_LEVEL: 'debug' }")
   for (const [name, value] of Object.entries(options.env ?? {}))
     if (typeof value !== 'string') throw new TypeError(`env: the value of ${name} is no string`)
   const cwd = resolve(options.cwd ?? '.')
