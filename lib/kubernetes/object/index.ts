@@ -16,6 +16,7 @@ export {
 export { findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.js'
 export { Fields } from './configuration.js'
 export { conversionText } from './conversion-text.js'
+export { isCustom } from './custom.js'
 export { age, humanDuration, shortHumanDuration } from './duration.js'
 export { readJson, writeJson } from './exact-json.js'
 export type { FieldError } from './field.js'

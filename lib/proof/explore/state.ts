@@ -1,23 +1,23 @@
-// State: the objects at one moment, in a form in which two runs can be compared: each as its fields by path, without chance.
+// State: the objects at one moment, in a form in which two runs can be compared: each as its fields by path, with random values replaced.
 //
 // A time keeps its presence and loses its value. The order of lists does not count. What Kubernetes only derives from other objects is left
-// out, since it says nothing new and depends on the way that was taken.
+// out, since it says nothing new and depends on the order of events.
 
-import { type ApiObject, controllerOf, isMap } from '../../kubernetes/object/index.js'
+import { type ApiObject, controllerOf, isCustom, isMap } from '../../kubernetes/object/index.js'
 import { addTo, binaryOfBase64 } from '../../runtime/std/index.js'
 import type { Names } from './names.js'
 
 /** By key, as `Secret default/web`. */
 export type State = ReadonlyMap<string, Group>
 
-/** The objects of one key: one, unless their names are by chance. */
+/** The objects of one key: one, unless their names are generated. */
 export interface Group {
   readonly objects: readonly ApiObject[]
   /** By path, as `.spec.containers[main].image`. The distinct values of several objects are joined. */
   readonly fields: Fields
 }
 
-type Fields = ReadonlyMap<string, string>
+export type Fields = ReadonlyMap<string, string>
 type Field = readonly [path: string, value: string]
 
 export function stateOf(objects: readonly ApiObject[], names: Names, isIgnored?: (text: string) => boolean): State {
@@ -40,9 +40,10 @@ function joined(all: readonly Fields[]): Fields {
   return new Map([...values].sort(byFirst).map(([path, its]) => [path, [...new Set(its)].sort().join(' | ')]))
 }
 
-/** Made by a controller of Kubernetes for its own books, or at a time of day. */
+/** Whether it is the bookkeeping of a Kubernetes controller, or comes of a CronJob and so depends on the time of day. */
 export function isDerived(object: ApiObject, names: Names): boolean {
-  const { kind, metadata } = object
+  const { metadata } = object
+  const kind = isCustom(object) ? undefined : object.kind // Cluster API has an IPAddress of its own.
   const owner = controllerOf(object)
   if (kind === 'Event' || kind === 'Lease' || kind === 'IPAddress' || kind === 'VolumeAttachment') return true
   if (kind === 'ReplicaSet' || kind === 'ControllerRevision') return owner?.apiVersion === 'apps/v1'
@@ -55,14 +56,14 @@ export function isDerived(object: ApiObject, names: Names): boolean {
   return owner.kind === 'CronJob' || (job !== undefined && isDerived(job, names))
 }
 
-/** It tells whether the work is done. Runs that differ in it do not agree, and it is never masked. */
+/** Whether a field tells if the work is done. Runs that differ in such a field do not agree, and it is never masked. */
 export function isVital(path: string, value = ''): boolean {
   if (/^(true|false)$/.test(value) || /^\.metadata\.(deletionTimestamp|finalizers)$/.test(path)) return true
   const isPlain = /^([A-Za-z]*|\d{1,4})$/.test(value)
   return isPlain && /(conditions\[.*\]\.status|replicas|members|\.size|ready|phase|\.state|observedGeneration)$/i.test(path)
 }
 
-/** What is left out of all objects. Of a condition only type and status count: its reason and message tell the way that was taken. */
+/** What is left out of all objects. Of a condition only type and status count: its reason and message depend on the order of events. */
 const bookkeeping = [
   /^\.(kind|apiVersion|metadata\.(name|namespace|generateName|uid|resourceVersion|generation|creationTimestamp|managedFields))$/,
   /^\.metadata\.(deletionGracePeriodSeconds|labels\.pod-template-generation)$/,
@@ -84,9 +85,10 @@ const ofBuiltInKinds: Readonly<Record<string, RegExp>> = {
 const assigned = /(\.nodeName|\.nodePort|\.healthCheckNodePort|\/selected-node|resource-?version)$/i
 const duration = /^(\d+(\.\d+)?(h|m|s|ms|µs|ns))+$/
 
-/** A run is looked at again and again while few of its objects change. Their fields hold as long as their texts read the same. */
+/** A cache: a run is judged again and again while few of its objects change. An entry holds while `plain` gives the same for each of its texts. */
 const known = new WeakMap<ApiObject, { readonly texts: readonly Field[]; readonly fields: Fields }>()
 
+/** `plain` replaces what is random in a text: see `Names.text`. */
 export function fieldsOf(object: ApiObject, plain: (text: string) => string): Fields {
   const old = known.get(object)
   if (old?.texts.every(([text, read]) => plain(text) === read)) return old.fields
@@ -99,7 +101,8 @@ export function fieldsOf(object: ApiObject, plain: (text: string) => string): Fi
 
 function flattened(object: ApiObject, plain: (text: string) => string): Field[] {
   const isBuiltIn = !object.apiVersion.includes('.')
-  const leftOut = [...bookkeeping, ...((isBuiltIn && ofBuiltInKinds[object.kind] && [ofBuiltInKinds[object.kind] as RegExp]) || [])]
+  const ofKind = isBuiltIn ? ofBuiltInKinds[object.kind] : undefined
+  const leftOut = ofKind === undefined ? bookkeeping : [...bookkeeping, ofKind]
   const scalar = (value: unknown, path: string): string => {
     if (assigned.test(path)) return '<set>'
     if (path.endsWith('.observedGeneration')) return value === object.metadata.generation ? 'current' : 'behind'

@@ -5,12 +5,12 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
+import { isCustom } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
 import { documentsOf, type ManifestFile, manifestFilesIn, manifestOf } from '../manifest-files.js'
 import {
   bindingKinds,
   installedKinds,
-  isCustom,
   isOf,
   moved,
   namespacePlaceholder,

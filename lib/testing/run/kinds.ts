@@ -1,5 +1,6 @@
 // Kinds: what of an operator's manifests is installed for a program that runs outside the cluster, and how such objects change their namespace.
 
+import { isCustom } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
 
 export const webhookKinds = ['MutatingWebhookConfiguration', 'ValidatingWebhookConfiguration']
@@ -25,9 +26,6 @@ export interface Subject {
   readonly name: string
   readonly namespace?: string
 }
-
-/** A custom kind may have the name of a built-in one, as Knative's Service has. */
-export const isCustom = ({ apiVersion }: KubernetesObject): boolean => apiVersion.includes('.') && !apiVersion.includes('.k8s.io/')
 
 /** Whether an object is of one of these built-in kinds. */
 export const isOf =

@@ -270,6 +270,11 @@ const guilty: Record<string, Row> = {
     harm: 'create secrets default/internal never came',
     waits: true
   },
+  'a custom object is missing whose kind has the name of a derived one': {
+    play: (s, hit) => hit || s.operator.put('IPAddress web', { apiVersion: 'ipam.example.com/v1' }),
+    says: ['missing:ipaddress:default/web'],
+    waits: true
+  },
   'an object is made twice, under generated names': {
     plan: { kind: 'lose' },
     play: (s, hit) => [generated(s), hit && generated(s)],
