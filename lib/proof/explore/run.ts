@@ -13,7 +13,7 @@ export interface Run {
   readonly fired?: { readonly step: string; readonly revision: number }
   /** A prefix of all steps: a run ends after the first step that ends wrong, or some steps after its fault. */
   readonly steps: readonly PlayedStep[]
-  /** Those that the player did not cause. It starts the operator again, as a kubelet would, a few times. */
+  /** The operator's exits that the player did not cause. It starts the operator again, as a kubelet would, a few times. */
   readonly exits: readonly OperatorExit[]
   /** This process could not renew its lease, which ran out in real time. Another process had taken it by that revision. */
   readonly deposed?: { readonly user: string; readonly revision: number }
@@ -25,7 +25,7 @@ export interface Run {
   readonly isPatient?: true
   /** The end of the operator's output. */
   readonly log: string
-  /** Those that were there before the run. Their values must stay out of reports too. */
+  /** The Secrets that were there before the run. Their values must stay out of reports too. */
   readonly secrets?: readonly ApiObject[]
   /** Everybody's writes. */
   readonly history: readonly HistoryEntry[]
@@ -53,7 +53,7 @@ export interface PlayedStep extends Stretch {
   readonly restart?: Stretch
 }
 
-/** A part of a run, and how it ended. */
+/** A step, or the restart after one: what happened in it, and how it ended. */
 export interface Stretch {
   /** The writes of all the operator's processes, also those that failed or changed nothing, and whatever it was denied. */
   readonly requests: readonly HistoryEntry[]
@@ -68,6 +68,10 @@ export interface Stretch {
   /** The longest silence that the operator ended with a change. */
   readonly silenceMs: number
 }
+
+/** The steps and their restarts, in the order in which they were played. */
+export const stretchesOf = ({ steps }: Run): Stretch[] =>
+  steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
 
 /** A change in the store, by anybody. Events, leases and nodes are left out. */
 export interface Change {

@@ -5,13 +5,14 @@
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { discreet, type TracedObject, type TraceRecord, traceLine, traceVersion } from '../../runtime/trace/index.js'
 import type { Finding } from './findings.js'
-import type { Change, Mark, Run, Stretch } from './run.js'
+import { Names, noPatterns } from './names.js'
+import { type Change, type Mark, type Run, stretchesOf } from './run.js'
 
 const server = 'control-0/apiserver'
 const methods: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', patch: 'PATCH', get: 'GET', list: 'GET', watch: 'GET' }
 /** So long after the last change, a restart and requests that change nothing are still shown. */
 const afterChangeMs = 2_000
-/** When a request arrived nobody recorded. It is drawn as soon after its sending, since a fault may hold its answer for long. */
+/** The history lacks when a request arrived. It is drawn as soon after its sending, since a fault may hold its answer for long. */
 const wayMsMax = 10
 const marginUs = 20_000
 const shownUsMax = 60_000_000 // The page shows no more at once.
@@ -21,7 +22,7 @@ type Clock = (atMs: number) => number
 export function traceOf({ run, title, lines, step, id }: Finding): string {
   const beganMs = Math.min(run.marks[0]?.atMs ?? Number.POSITIVE_INFINITY, ...run.history.slice(0, 1).map(one => one.atMs - one.tookMs))
   const clock: Clock = atMs => Math.max(0, Math.round((atMs - beganMs) * 1000))
-  const stretches = run.steps.flatMap((played): Stretch[] => [played, ...(played.restart ? [played.restart] : [])])
+  const stretches = stretchesOf(run)
   const operators = new Set(stretches.flatMap(({ requests }) => requests.map(({ user }) => user)))
   const changes = stretches.flatMap(({ changes }) => changes)
   const addressOf = (user: string): string => (operators.has(user) ? `operator/${user}` : componentOf(user))
@@ -32,7 +33,7 @@ export function traceOf({ run, title, lines, step, id }: Finding): string {
     ...[...operators].flatMap(user => livesOf(user, run.marks, clock)),
     ...run.marks.filter(({ what }) => what !== 'judged').map(({ atMs, what, text }) => deedOf(clock(atMs), what, text)),
     ...writes.flatMap((entry, at) => messagesOf(entry, 2 * at + 1, addressOf(entry.user), pathOf(entry, changes), clock)),
-    ...objectsOf(changes, run.history, clock),
+    ...objectsOf(changes, run, clock),
     { what: 'verdict', atUs: shown.toUs - marginUs / 2, guarantee: title, excerpt: lines.join('\n') },
     // The trace lasts until what is shown ends.
     { what: 'clock', atUs: shown.toUs + 1, clusterMs: beganMs + shown.toUs / 1000, scale: 1 }
@@ -110,13 +111,20 @@ function messagesOf(entry: HistoryEntry, id: number, client: string, path: strin
 }
 
 /** A change has the time of the request that made it, and never one before that of an earlier change. */
-function objectsOf(changes: readonly Change[], history: readonly HistoryEntry[], clock: Clock): TraceRecord[] {
+function objectsOf(changes: readonly Change[], { history, secrets = [] }: Run, clock: Clock): TraceRecord[] {
+  const names = new Names([...secrets, ...changes.map(({ object }) => object)], noPatterns)
   const times = new Map(history.flatMap(entry => entry.changes.map(({ revision }) => [revision, arrivalMs(entry)])))
   let atUs = 0
   return changes.map(({ revision, key, type, object }) => {
     atUs = Math.max(atUs, clock(times.get(revision) ?? 0))
     const { managedFields: _, ...metadata } = object.metadata
-    const traced = type === 'deleted' ? null : ({ ...object, metadata } as TracedObject)
+    const traced = type === 'deleted' ? null : withoutSecrets({ ...object, metadata } as TracedObject, names)
     return discreet({ what: 'object', atUs, revision, key: key.replace(/^\/registry\//, ''), object: traced })
   })
+}
+
+/** Operators copy the values of Secrets into ConfigMaps, variables and statuses. `discreet` hides them only in the Secret itself. */
+function withoutSecrets(object: TracedObject, names: Names): TracedObject {
+  const text = JSON.stringify(object, (_, value) => (typeof value === 'string' ? names.withoutSecrets(value) : value))
+  return { ...JSON.parse(text), kind: object.kind }
 }

@@ -94,3 +94,14 @@ t.test('the trace opens at the fault, and has no value of a Secret', async t => 
   const { fromUs, toUs } = reader.head.shown
   t.ok(fromUs > 4_000_000 && fromUs < 5_000_000 && toUs > 5_011_000 && toUs < 6_000_000, 'the step, without the wait after it')
 })
+
+t.test('the trace has no copy of such a value either', async t => {
+  const object = (kind: string, more: object) => ({ apiVersion: 'v1', kind, metadata: { name: 'web', uid: kind }, ...more })
+  const copy = object('ConfigMap', { data: { url: 'db://web:sesame@db', encoded: btoa('sesame') } })
+  const steps = [{ name: 'a', requests: [], changes: [{ revision: 7, key: '/registry/configmaps/web', type: 'created', object: copy }] }]
+  const secrets = [object('Secret', { data: { password: btoa('sesame') } })]
+  const records = new TraceReader().take(
+    traceOf(finding({ run: { steps, secrets, marks: [{ atMs: 1, what: 'step', text: 'a' }], history: [] } }))
+  )
+  t.strictSame(records.find(({ what }) => what === 'object').object.data, { url: 'db://web:<secret>@db', encoded: '<secret>' })
+})
