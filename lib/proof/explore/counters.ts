@@ -2,13 +2,11 @@
 
 import { addTo } from '../../runtime/std/index.js'
 import type { Reading } from './reading.js'
-import { fieldsOf, isVital } from './state.js'
+import { type Fields, fieldsOf, isVital } from './state.js'
 
 /** A number that counts work grows along with other changes, or in one burst. */
 const ticksMin = 4
 const tickingMsMin = 3_000
-
-type Fields = ReadonlyMap<string, string>
 
 /** As `key path`: those that grew again and again while nothing else changed. */
 export function countersOf(reading: Reading): string[] {

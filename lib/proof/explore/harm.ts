@@ -3,7 +3,7 @@
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
 import { isExtra } from './differences.js'
 import type { Reading } from './reading.js'
-import type { Stretch } from './run.js'
+import { type Stretch, stretchesOf } from './run.js'
 import type { Difference, Scene } from './scene.js'
 import { fieldsOf } from './state.js'
 
@@ -47,8 +47,8 @@ export const neverCame = (reading: Reading, write: HistoryEntry | undefined): st
 /** The operator's last write in the stretch that gave the field this value. Being made without a field sets nothing. */
 function writeThatSet(reading: Reading, stretch: Stretch, key: string, path: string, value: string | undefined): HistoryEntry | undefined {
   const living = new Set(stretch.objects.map(({ metadata }) => metadata.uid ?? ''))
-  const changes = reading.run.steps
-    .flatMap(step => [...step.changes, ...(step.restart?.changes ?? [])])
+  const changes = stretchesOf(reading.run)
+    .flatMap(one => one.changes)
     .filter(({ object, revision }) => revision <= (stretch.changes.at(-1)?.revision ?? 0) && reading.names.key(object) === key)
   const values = changes.map(({ object }) => fieldsOf(object, text => reading.names.text(text, living)).get(path))
   const last = changes.findLast(

@@ -1,12 +1,12 @@
-// Names: the texts of one run without what Kubernetes makes by chance: generated names, hashes, uids, addresses and times.
+// Names: replaces what is random in the texts of one run: generated names, hashes, uids, addresses and times.
 //
-// What points at an object says whose it is, and whether that object lives. So an owner or an address that is out of date still shows.
+// A uid or an address becomes the key of its object, and says whether that object still exists. So a stale owner or address still shows.
 
 import { type ApiObject, isMap, nameAlphabet } from '../../kubernetes/object/index.js'
 import { decodeBase64, utf8Text } from '../../runtime/std/index.js'
-import { wordsFilling } from './patterns.js'
+import { words, wordsFilling } from './patterns.js'
 
-/** Names that an operator makes by chance, each as `Kind name`. */
+/** Random names that an operator makes itself, each as `Kind name`. */
 export interface NamePatterns {
   readonly patterns: readonly string[]
   /** All runs have these, so no pattern applies to them. */
@@ -21,7 +21,6 @@ const times =
   /\d{4}-\d\d-\d\d[T ]\d\d[:-]\d\d[:-]\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d(?: [A-Z]{3,4})?)?(?: m=[+-][\d.]+)?|\b20[23]\d[01]\d[0-3]\d[tT-]?\d{6}[zZ]?\b|\b(?:1[789]|2[01])\d{8}(?:\d{3}){0,3}(?:\.\d+)?\b/g
 const uids = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g
 const addresses = /\b\d{1,3}(?:\.\d{1,3}){3}\b|\b[0-9a-f]{1,4}(?::[0-9a-f]{0,4}){2,7}/g
-const words = /[a-zA-Z0-9]+/g
 const generatedEnd = new RegExp(`^[${nameAlphabet}]{5}$`)
 const tokenVolume = 'kube-api-access-'
 const generatedPrefixMax = 58
@@ -30,9 +29,10 @@ const hashLabels = ['pod-template-hash', 'controller-revision-hash', 'controller
 const secretLengthMin = 6
 
 export class Names {
+  /** Each random word, and what stands for it. */
   readonly #words = new Map<string, string>()
   readonly #objects = new Map<string, ApiObject>()
-  /** The uids of all that had an address, which is given out again. */
+  /** By address: the uids of all objects that had it, since addresses are reused. */
   readonly #holders = new Map<string, Set<string>>()
   readonly #hosts = new Set<string>()
   readonly #secrets = new Set<string>()

@@ -28,12 +28,13 @@ export interface StepOutline {
   readonly applied: readonly string[]
   /** Those that the operator has listed with `resourceVersion=0` so far. */
   readonly listedAtAnyVersion: readonly string[]
-  /** What the step deleted stayed until somebody let it go. */
+  /** A finalizer held back what the step deleted. */
   readonly waitsForFinalizer: boolean
   /** What the operator has made so far, and is still there. */
   readonly children: readonly Made[]
 }
 
+/** An object that the operator made. */
 export interface Made {
   readonly resource: string
   readonly namespace: string

@@ -1,6 +1,6 @@
 // Patterns: texts with `*` where runs differ by chance, learnt from what several runs have in the same place.
 
-const words = /[a-zA-Z0-9]+/g
+export const words = /[a-zA-Z0-9]+/g
 /** A shorter word is an ordinal or a count. If runs differ in it, they differ. */
 const chanceLengthMin = 4
 

@@ -1,18 +1,19 @@
-// Reading: a run without chance: its states, the lives of its objects, and its commands. What it computes it keeps.
+// Reading: a run in the form in which it is compared with others: its states, the lives of its objects, and its commands, all with random
+// values replaced. Results are cached.
 
 import type { HistoryEntry } from '../../kubernetes/apiserver/index.js'
-import type { ApiObject } from '../../kubernetes/object/index.js'
+import { type ApiObject, isCustom } from '../../kubernetes/object/index.js'
 import { addTo } from '../../runtime/std/index.js'
 import { type NamePatterns, Names, noPatterns } from './names.js'
 import { wordsFilling } from './patterns.js'
-import { matchesPattern } from './requests.js'
-import type { Run, Stretch } from './run.js'
+import { objectName } from './requests.js'
+import { type PlayedStep, type Run, type Stretch, stretchesOf } from './run.js'
 import { isDerived, type State, stateOf } from './state.js'
 
-/** What it takes to read the runs of one exploration alike. */
+/** What is random or ignored in all runs of one exploration. It is learnt from those without faults. */
 export interface Vocabulary {
   readonly names: NamePatterns
-  /** Commands with words by chance. */
+  /** Commands in pods, with `*` for their random words. */
   readonly commands: readonly string[]
   /** The user's patterns of what does not count. */
   readonly ignore: readonly string[]
@@ -37,7 +38,7 @@ export interface Life {
   readonly isDoomed: boolean
 }
 
-/** Of one command. Pods with generated names have one text. */
+/** How often one command ran. Pods whose names differ only in a generated part count for the same command. */
 export interface Executions {
   readonly pods: number
   /** In each of them. */
@@ -55,7 +56,7 @@ export class Reading {
   readonly #states = new Map<Stretch, State>()
 
   constructor(run: Run, vocabulary: Vocabulary) {
-    const stretches = run.steps.flatMap(step => (step.restart === undefined ? [step] : [step, step.restart]))
+    const stretches = stretchesOf(run)
     const forms = stretches.flatMap(({ changes }) => changes.map(({ object }) => object))
     this.run = run
     this.names = new Names([...(run.secrets ?? []), ...forms], vocabulary.names)
@@ -72,6 +73,12 @@ export class Reading {
     const state = this.#states.get(stretch) ?? stateOf(stretch.objects, this.names, isIgnored)
     this.#states.set(stretch, state)
     return state
+  }
+
+  /** The state at the end of the step before. Undefined for the first. */
+  stateBefore(step: PlayedStep): State | undefined {
+    const previous = this.run.steps[this.run.steps.indexOf(step) - 1]
+    return previous && this.state(previous)
   }
 
   /** The operator's request that made this revision. */
@@ -116,13 +123,12 @@ export class Reading {
 
   /** `update configmaps default/web`. */
   textOf({ verb, resource, subresource, namespace, name }: HistoryEntry): string {
-    const object = [namespace, name].filter(part => part !== '').join('/')
-    return `${verb} ${resource}${subresource && `/${subresource}`} ${this.names.name(object)}`.trim()
+    return `${verb} ${resource}${subresource && `/${subresource}`} ${this.names.name(objectName(namespace, name))}`.trim()
   }
 
   #isIgnored(text: string): boolean {
     const { ignore, counters } = this.#vocabulary
-    return counters.includes(text) || ignore.some(pattern => matchesPattern(`*${pattern}*`, text))
+    return counters.includes(text) || ignore.some(pattern => containsPattern(text, pattern))
   }
 
   #follow(stretch: Stretch, going: Set<string>): void {
@@ -135,12 +141,23 @@ export class Reading {
       if (life === undefined) {
         const key = this.names.key(object)
         if (isDerived(object, this.names) || this.#isIgnored(key)) continue
-        const isCustom = object.apiVersion.includes('.') && !object.apiVersion.includes('.k8s.io/')
-        life = { key, kind: object.kind, isCustom, isDoomed, ...(type === 'created' && { born: { stretch, revision }, creation: writer }) }
+        const birth = type === 'created' && { born: { stretch, revision }, creation: writer }
+        life = { key, kind: object.kind, isCustom: isCustom(object), isDoomed, ...birth }
         this.lives.set(uid, life)
       }
       if (writer?.verb.startsWith('delete')) life.deletion ??= writer
       if (type === 'deleted') life.ended = { stretch, revision }
     }
   }
+}
+
+/** `*` stands for any characters, slashes too. */
+function containsPattern(text: string, pattern: string): boolean {
+  let at = 0
+  for (const part of pattern.split('*')) {
+    const found = text.indexOf(part, at)
+    if (found < 0) return false
+    at = found + part.length
+  }
+  return true
 }

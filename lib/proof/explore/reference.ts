@@ -54,13 +54,13 @@ export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?:
   const all = runs.map(run => new Reading(run, vocabulary))
   const isLenient = all.filter(isComplete).length >= lenientFrom
   const sound = all.map(reading => untilRevival(reading, vocabulary))
-  // An operator may mean to keep an object of its own kind in being. Then it does so every time.
+  // An operator may mean to re-create an object of its own kind. Then it does so every time.
   const readings = isLenient && !sound.some(isComplete) ? all : sound
   const complete = readings.filter(isComplete)
   let differences: string[] = []
   for (const isStrict of isLenient ? [true, false] : [true]) {
-    const outlines = outlinesOf(readings, isStrict)
-    const texts = new Map([...outlines].map(([reading, steps]) => [reading, steps.map(lines => lines.join('\n'))]))
+    const factsByRun = factsOf(readings, isStrict)
+    const texts = new Map([...factsByRun].map(([reading, steps]) => [reading, steps.map(lines => lines.join('\n'))]))
     const agreeingWith = (one: Reading): Reading[] =>
       readings.filter(other => texts.get(other)?.every((text, at) => text === texts.get(one)?.[at]))
     const wholeOf = (group: readonly Reading[]): Reading[] => group.filter(reading => complete.includes(reading))
@@ -71,7 +71,7 @@ export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?:
       const outliers = runs.filter(run => !agreeing.some(reading => reading.run === run))
       return { reference: { runs: whole.map(({ run }) => run), given: runs, vocabulary, ...learnt }, outliers }
     }
-    differences = disagreementOf(complete.map(reading => outlines.get(reading) ?? []))
+    differences = disagreementOf(complete.map(reading => factsByRun.get(reading) ?? []))
   }
   return { differences }
 }
@@ -83,13 +83,13 @@ function untilRevival(reading: Reading, vocabulary: Vocabulary): Reading {
   return at < 0 ? reading : new Reading({ ...run, steps: run.steps.slice(0, at) }, vocabulary)
 }
 
-const readings = new WeakMap<Run, { readonly vocabulary: Vocabulary; readonly reading: Reading }>()
+const cachedReadings = new WeakMap<Run, { readonly vocabulary: Vocabulary; readonly reading: Reading }>()
 
 export function readingOf({ vocabulary }: Reference, run: Run): Reading {
-  const known = readings.get(run)
+  const known = cachedReadings.get(run)
   if (known?.vocabulary === vocabulary) return known.reading
   const reading = new Reading(run, vocabulary)
-  readings.set(run, { vocabulary, reading })
+  cachedReadings.set(run, { vocabulary, reading })
   return reading
 }
 
@@ -143,8 +143,8 @@ function vocabularyOf(runs: readonly Run[], ignore: readonly string[]): Vocabula
 const fieldsIn = (state: State): string[] => [...state].flatMap(([key, { fields }]) => [...fields.keys()].map(path => `${key} ${path}`))
 
 /** For each run and step, the facts in which runs must agree. */
-function outlinesOf(readings: readonly Reading[], isStrict: boolean): Map<Reading, string[][]> {
-  const outlines = new Map<Reading, string[][]>()
+function factsOf(readings: readonly Reading[], isStrict: boolean): Map<Reading, string[][]> {
+  const factsByRun = new Map<Reading, string[][]>()
   for (const [name, samples] of byStep(readings)) {
     const fields = samples.map(({ reading, step }) => new Set(fieldsIn(reading.state(step))))
     const all = [...new Set(fields.flatMap(its => [...its]))]
@@ -155,10 +155,10 @@ function outlinesOf(readings: readonly Reading[], isStrict: boolean): Map<Readin
       const facts = [...stateFacts(reading.state(step)), ...(isStrict ? [...lacking, ...effectFacts(reading, step)] : [])]
       if (!step.isAtRest) facts.push('it does not come to rest')
       if (step.refusal !== undefined) facts.push('the API refuses the step')
-      addTo(outlines, reading, [...new Set(facts)].map(fact => `after ${name}: ${reading.names.withoutSecrets(fact)}`).sort())
+      addTo(factsByRun, reading, [...new Set(facts)].map(fact => `after ${name}: ${reading.names.withoutSecrets(fact)}`).sort())
     })
   }
-  return outlines
+  return factsByRun
 }
 
 function stateFacts(state: State): string[] {
@@ -183,13 +183,13 @@ function effectFacts(reading: Reading, step: PlayedStep): string[] {
 }
 
 /** The facts of the first step in which the runs differ. */
-function disagreementOf(outlines: readonly (readonly string[])[][]): string[] {
-  for (const at of outlines[0]?.keys() ?? []) {
+function disagreementOf(factsByRun: readonly (readonly string[])[][]): string[] {
+  for (const at of factsByRun[0]?.keys() ?? []) {
     const counts = new Map<string, number>()
-    for (const steps of outlines) for (const fact of steps[at] ?? []) counts.set(fact, (counts.get(fact) ?? 0) + 1)
+    for (const steps of factsByRun) for (const fact of steps[at] ?? []) counts.set(fact, (counts.get(fact) ?? 0) + 1)
     const lines = [...counts]
-      .filter(([, count]) => count < outlines.length)
-      .map(([fact, count]) => `${fact} (${count} of ${outlines.length} runs)`)
+      .filter(([, count]) => count < factsByRun.length)
+      .map(([fact, count]) => `${fact} (${count} of ${factsByRun.length} runs)`)
     if (lines.length > 0) return lines.sort().slice(0, differencesMax)
   }
   return []

@@ -20,17 +20,5 @@ export const shortResource = (target: string): string => target.replace(/\.[^/]*
 export const isBackground = ({ resource, apiGroup }: About): boolean =>
   (resource === 'leases' && apiGroup === 'coordination.k8s.io') || (resource === 'events' && ['', 'events.k8s.io'].includes(apiGroup))
 
-/** `*` stands for any characters. */
-export function matchesPattern(pattern: string, text: string): boolean {
-  const [first = '', ...rest] = pattern.split('*')
-  const last = rest.pop()
-  if (last === undefined) return text === first
-  if (!text.startsWith(first)) return false
-  let at = first.length
-  for (const part of rest) {
-    const found = text.indexOf(part, at)
-    if (found < 0) return false
-    at = found + part.length
-  }
-  return text.length - last.length >= at && text.endsWith(last)
-}
+/** `default/web`, or `web` without a namespace. */
+export const objectName = (namespace: string, name: string): string => [namespace, name].filter(part => part !== '').join('/')

@@ -4,6 +4,7 @@
 // be needed by something that the steps do not do. What is kept does not grow with the number of runs.
 
 import type { Asked, HistoryEntry } from '../../kubernetes/apiserver/index.js'
+import { targetOf } from './requests.js'
 
 /** A role that is bound to the operator. */
 export interface BoundRole {
@@ -38,7 +39,7 @@ export interface UnusedRights {
   readonly verbs: readonly string[]
 }
 
-/** Of one right. Names made by chance would be ever more: beyond this many, it counts as used for every name and namespace. */
+/** The objects that are remembered for one right. Generated names would grow without end, so beyond this a right counts as used everywhere. */
 const placesMax = 256
 const lackedMax = 1_000
 
@@ -89,7 +90,7 @@ export class Rights {
 
   #lack(right: Asked, plan: string | undefined): void {
     const { verb, namespace } = right
-    const resource = inWords(right.apiGroup, pathOf(right))
+    const resource = targetOf(right)
     const key = `${resource} ${verb} ${namespace}`
     if (this.#lacked.has(key) ? plan === undefined : this.#lacked.size < lackedMax)
       this.#lacked.set(key, { verb, resource, namespace, ...(plan !== undefined && { plan }) })
@@ -101,11 +102,12 @@ export class Rights {
     for (const rule of rules) {
       const here = uses.filter(use => isPlaced(use, namespace, rule.resourceNames ?? []))
       for (const [group, resource] of resourcesOf(rule)) {
-        // No request asks for this one. Clusters with OwnerReferencesPermissionEnforcement want it of who blocks an owner's deletion.
+        // No request asks for this one. Clusters with OwnerReferencesPermissionEnforcement require it for `blockOwnerDeletion`.
         if (resource.endsWith('/finalizers')) continue
         const used = here.filter(use => isAlike(group, use.apiGroup) && isResource(resource, use.resource))
         const verbs = (rule.verbs ?? []).filter(verb => !used.some(use => isAlike(verb, use.verb)))
-        const words = inWords(group, resource)
+        const [plural = '', subresource = ''] = resource.split('/')
+        const words = targetOf({ apiGroup: group, resource: plural, subresource })
         if (verbs.length > 0) unused.set(words, new Set([...(unused.get(words) ?? []), ...verbs]))
       }
     }
@@ -132,6 +134,3 @@ const resourcesOf = ({ apiGroups = [], resources = [] }: Rule): (readonly [group
   apiGroups.flatMap(group => resources.map(resource => [group, resource] as const))
 
 const pathOf = ({ resource, subresource }: Asked): string => (subresource === '' ? resource : `${resource}/${subresource}`)
-
-/** As kubectl and the rules of the API name it. */
-const inWords = (group: string, path: string): string => (group === '' ? path : path.replace(/^[^/]*/, plural => `${plural}.${group}`))

@@ -16,7 +16,7 @@ export interface Scene {
   /** The fault, once it has fired. */
   readonly fault: PlanKind | undefined
   readonly isStepOfFault: boolean
-  /** The operator never saw this earlier step, so it may rightly have taken a shorter way. */
+  /** The operator never saw this earlier step, so it may rightly have done less than in the reference. */
   readonly unseen: PlayedStep | undefined
   /** That was the step before this one. */
   readonly isAfterUnseen: boolean
@@ -60,7 +60,7 @@ export interface Symptom {
   readonly title: string
   /** The title with its details. */
   readonly line: string
-  /** An operator that is only slow looks the same. */
+  /** It may still come right: an operator that is only slow shows it too. */
   readonly mayHeal: boolean
   /** Why it is only a note. */
   readonly excuse?: string | undefined

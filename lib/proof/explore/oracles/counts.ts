@@ -11,7 +11,7 @@ const collected =
 
 export const counts: Oracle = scene => {
   const { reading, stretch, step, fault, isStepOfFault, isAfterUnseen } = scene
-  // Whatever is deleted or edited behind its back takes its dependents along, and a shorter way has other counts.
+  // Whatever is deleted or edited behind its back takes its dependents along, and an operator that missed a step has other counts.
   if ((fault === 'drift' && isStepOfFault) || isAfterUnseen) return []
   const usual = stretch === step ? scene.expected.samples.map(sample => endsOf(sample.reading, sample.step)) : [[]]
   const ends = endsOf(reading, stretch)
@@ -83,10 +83,7 @@ function tooMany(scene: Scene, key: string, ends: readonly End[], usual: readonl
 
 /** How many more the run began the step with than the reference. They were judged then, and it is no loss if they go. */
 function spareAtStart({ reading, step, expected }: Scene, key: string): number {
-  const countBefore = (its: Reading, now: PlayedStep): number => {
-    const previous = its.run.steps[its.run.steps.indexOf(now) - 1]
-    return (previous && its.state(previous).get(key)?.objects.length) ?? 0
-  }
+  const countBefore = (its: Reading, now: PlayedStep): number => its.stateBefore(now)?.get(key)?.objects.length ?? 0
   const [usual] = expected.samples
   return Math.max(0, countBefore(reading, step) - countBefore(usual.reading, usual.step))
 }

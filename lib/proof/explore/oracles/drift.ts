@@ -4,7 +4,7 @@
 import { isMissing } from '../differences.js'
 import { resourceOf } from '../requests.js'
 import type { Oracle } from '../scene.js'
-import { isTrace } from './traces.js'
+import { isBenign } from './benign.js'
 
 export const drift: Oracle = scene => {
   const { reading, step, isStepOfFault, differences } = scene
@@ -14,7 +14,7 @@ export const drift: Oracle = scene => {
   const end = ` ${child.namespace && `${child.namespace}/`}${child.name}`
   const isLeft = (one: (typeof differences)[number]): boolean =>
     one.key.endsWith(end) && (isDeleted ? isMissing(one) : one.path === `.${child.path?.join('.')}`)
-  const left = differences.find(one => isLeft(one) && !isTrace(scene, one))
+  const left = differences.find(one => isLeft(one) && !isBenign(scene, one))
   if (left === undefined) return []
   const made = reading.run.steps.flatMap(({ requests }) => requests).filter(({ changes }) => changes.some(({ type }) => type === 'created'))
   const watchesChildren = made.some(request => step.watched.includes(resourceOf(request)))

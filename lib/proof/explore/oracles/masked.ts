@@ -1,6 +1,5 @@
-// A value by chance may be anything, but not just anything: a password stays what it was, and its copies are copies.
+// A masked value is not compared with the reference, but within its run: a password stays what it was, and its copies match it.
 
-import type { Sample } from '../reference.js'
 import { idOf, type Oracle, type Scene, type Symptom } from '../scene.js'
 import type { State } from '../state.js'
 
@@ -35,12 +34,9 @@ function changed({ reading, step, stretch, expected }: Scene, place: Place): Sym
     .get(place.key)
     ?.objects.some(object => reading.lifeOf(object)?.born?.stretch === stretch)
   if (isNew || /^\.(status|metadata)\./.test(place.path)) return []
-  const before = ({ reading: its, step: now }: Omit<Sample, 'state'>): State | undefined => {
-    const previous = its.run.steps[its.run.steps.indexOf(now) - 1]
-    return previous && its.state(previous)
-  }
-  const isKept = stretch !== step || expected.samples.every(sample => valueAt(before(sample), place) === valueAt(sample.state, place))
-  const was = valueAt(stretch === step ? before({ reading, step }) : reading.state(step), place)
+  const isKept =
+    stretch !== step || expected.samples.every(one => valueAt(one.reading.stateBefore(one.step), place) === valueAt(one.state, place))
+  const was = valueAt(stretch === step ? reading.stateBefore(step) : reading.state(step), place)
   if (!isKept || was === undefined || was === valueAt(reading.state(stretch), place)) return []
   const title = `${place.key} gets a new ${place.path}`
   return [{ oracle: 'state', id: idOf('renewed', place.key, place.path), rank: 'field', title, line: title, mayHeal: false }]

@@ -3,13 +3,13 @@
 import { isExtra, isMissing } from '../differences.js'
 import { harmOf } from '../harm.js'
 import { type Difference, idOf, type Oracle, type Scene, type Symptom } from '../scene.js'
-import { excuseOf, isTrace } from './traces.js'
+import { excuseOf, isBenign } from './benign.js'
 
 const valueLengthMax = 60
 
 export const state: Oracle = scene =>
   scene.differences
-    .filter(difference => !isTrace(scene, difference))
+    .filter(difference => !isBenign(scene, difference))
     .map(difference => ({
       mayHeal: true,
       harm: () => harmOf(scene, difference),

@@ -2,7 +2,7 @@
 
 import { type Outline, type StepOutline, writeKey } from '../outline.js'
 import type { Plan, WriteName } from '../plan.js'
-import { shortResource } from '../requests.js'
+import { objectName, shortResource } from '../requests.js'
 
 export type Planner = (outline: Outline) => Draft[]
 
@@ -17,7 +17,7 @@ export interface PlannedWrite extends Pick<Draft, 'step' | 'words'> {
   readonly write: WriteName
   /** `its 2nd update of configmaps default/web`. */
   readonly phrase: string
-  /** It writes a status, or is one of many to the same object. Few bugs hang on these. */
+  /** It writes a status, or is one of many to the same object. Few bugs depend on these. */
   readonly isRoutine: boolean
 }
 
@@ -41,8 +41,6 @@ export function phraseOf({ verb, resource, namespace, name, nth }: WriteName): s
   const ordinal = nth === 1 ? '' : `${nth}${nth % 100 >= 11 && nth % 100 <= 13 ? 'th' : (['th', 'st', 'nd', 'rd'][nth % 10] ?? 'th')} `
   return `its ${ordinal}${verb} of ${resource} ${objectName(namespace, name)}`.trimEnd()
 }
-
-export const objectName = (namespace: string, name: string): string => (namespace === '' ? name : `${namespace}/${name}`)
 
 /** How a plan about watches names what it hits. */
 export interface Watches extends Pick<Draft, 'words'> {
@@ -87,7 +85,7 @@ export function missableSteps({ steps }: Outline): (readonly [StepOutline, StepO
   })
 }
 
-/** The cache of that plan catches up in the middle of a pass, which then acts on two views. */
+/** A variant of the plan in which the cache catches up in the middle of a reconcile, which then acts on two views. */
 export const waking = (draft: Draft): Draft => ({
   ...draft,
   wakes: true,

@@ -1,8 +1,8 @@
 // Drift: somebody deletes or edits what the operator made. It finds children that nobody looks after.
 
 import type { Made } from '../outline.js'
-import { shortResource } from '../requests.js'
-import { type Draft, objectName, type Planner } from './draft.js'
+import { objectName, shortResource } from '../requests.js'
+import type { Draft, Planner } from './draft.js'
 
 /** Their data is gone with them, or all that is in them. No operator can bring that back. */
 const irreplaceable = ['persistentvolumeclaims', 'persistentvolumes', 'namespaces', 'customresourcedefinitions.apiextensions.k8s.io']

@@ -22,7 +22,7 @@ export const oldLists: Planner = outline => {
   )
 }
 
-/** Of a kind that the steps write: an old wish, or an old deletion, is what does harm. */
+/** Of a kind that the steps write: an old spec, or an old deletion, is what does harm. */
 function viewsOf(step: StepOutline, resource: string, then: StepOutline): Draft[] {
   const before = draftOf(step, resource, then, 'before', then === step && step.role === 'user' ? 1 : 2)
   // Without a finalizer the deleted object is gone at once, as it is before the next step.

@@ -1,17 +1,17 @@
-// Traces: differences that only tell which way was taken. An operator that met a fault and recovered need not end as if it had met none.
+// Benign: differences that are no bug, and are dropped or only noted. An operator that met a fault and recovered need not end as if it had met none.
 
 import { isExtra, isMissing } from '../differences.js'
 import { time } from '../names.js'
 import type { Difference, Scene } from '../scene.js'
 import { isVital } from '../state.js'
 
-/** These are kept as a record of earlier wishes, or of work that is done. */
+/** These are kept as a record of earlier specs, or of work that is done. */
 const records = /^(ControllerRevision|Job|PersistentVolumeClaim) /
 const workloads = /^(Pod|Deployment|StatefulSet|DaemonSet|ReplicaSet) /
 const tallies = /^\.status\..*(retr(y|ies)|attempt|failure|error|reconcil)[^.]*$/i
 
-/** It is not worth a word. */
-export function isTrace(scene: Scene, difference: Difference): boolean {
+/** Whether it is dropped without even a note. */
+export function isBenign(scene: Scene, difference: Difference): boolean {
   const { key, path, expected, actual } = difference
   if (scene.fault === 'drift' && isClaimOfPassingPod(scene, difference)) return true
   if (path === undefined) return isMissing(difference) && isRecordOfWhatWasSpared(scene, key)
@@ -58,7 +58,7 @@ function isOfShorterWay(scene: Scene, { key, path, actual }: Difference, isSoftS
   // For all that it can know, the user's object was made as the next step has it.
   if (!unseen.changes.some(({ object }) => reading.lifeOf(object) !== undefined && reading.lifeOf(object)?.born?.stretch !== unseen))
     return true
-  // What runs, and how it is set up, must follow from the last wish alone.
+  // What runs, and how it is set up, must follow from the last spec alone.
   return path === undefined ? !workloads.test(key) || isOfJob(scene, key) : isSoftStatus || /\.metadata\.(annotations|labels)\./.test(path)
 }
 
