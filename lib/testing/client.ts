@@ -136,7 +136,7 @@ export class Client {
     const { apiVersion, kind, metadata } = reference
     const untilMs = performance.now() + timeoutMs
     const path = await this.#pathOf(apiVersion, kind, metadata.namespace ?? 'default', undefined)
-    const query = `fieldSelector=${encodeURIComponent(`metadata.name=${metadata.name}`)}`
+    const query = `fieldSelector=${encodeURIComponent(`metadata.name=${nameIn(reference)}`)}`
     let last: T | undefined
     for (;;) {
       const listed = await this.request('GET', `${path}?${query}`).catch(error => {
@@ -263,9 +263,9 @@ export class Client {
     })
   }
 
-  #at({ apiVersion, kind, metadata }: ObjectReference, isNamed = true): Promise<string> {
-    if (isNamed && metadata?.name === undefined) throw new TypeError(`which ${kind}? metadata.name is missing`)
-    return this.#pathOf(apiVersion, kind, metadata?.namespace ?? 'default', isNamed ? metadata.name : undefined)
+  #at(reference: ObjectReference, isNamed = true): Promise<string> {
+    const { apiVersion, kind, metadata } = reference
+    return this.#pathOf(apiVersion, kind, metadata?.namespace ?? 'default', isNamed ? nameIn(reference) : undefined)
   }
 
   async #pathOf(apiVersion: string, kind: string, namespace: string | undefined, name: string | undefined): Promise<string> {
@@ -290,6 +290,11 @@ export class Client {
     if (found === undefined) throw new Error(`this cluster has no kind ${kind} in ${apiVersion}`)
     return found
   }
+}
+
+function nameIn({ kind, metadata }: ObjectReference): string {
+  if (metadata?.name === undefined) throw new TypeError(`which ${kind}? metadata.name is missing`)
+  return metadata.name
 }
 
 /** URLSearchParams would send the word `undefined`, which is a valid selector. */

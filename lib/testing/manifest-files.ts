@@ -36,7 +36,9 @@ export function manifestFilesIn(option: string, paths: string | readonly string[
 function filesAt(path: string, depthLeft: number, customize: Customize | undefined): readonly ManifestFile[] {
   const found = fs.statSync(path, { throwIfNoEntry: false })
   if (found === undefined) throw new Error(`there is no ${path} in ${process.cwd()}`)
-  if (!found.isDirectory())
+  // Each cluster of an exploration reads it anew, and a pipe can be read once.
+  if (!found.isDirectory() && !found.isFile()) throw new Error(`${path} is no regular file: save the manifests in one`)
+  if (found.isFile())
     return kustomizations.includes(basename(path)) ? listedBy(path, depthLeft, customize) : [{ path, objects: readObjects(path) }]
   const names = fs
     .readdirSync(path)

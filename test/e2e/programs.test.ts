@@ -182,6 +182,10 @@ t.test('a selector may be undefined, and what `until` gives can be written back'
   t.equal((await watch.next()).value?.type, 'ADDED')
   await watch.return()
   t.strictSame(await client.until(account, Boolean), account)
+  await t.rejects(
+    client.until({ ...account, metadata: {} }, one => one === undefined),
+    /metadata.name is missing/
+  )
 })
 
 t.test('a watch tells each change once, also if its stream breaks', async t => {

@@ -210,6 +210,8 @@ t.test('what is refused', async t => {
     [{ crds: 'aimless' }, /^crds: a patch in .*aimless needs a target/],
     [{ rbac: 'nameless.yaml' }, /nameless.yaml: a Role without metadata.name/],
     [{ rbac: 'lower-case.yaml' }, /lower-case.yaml: there is no kind Rolebinding: write RoleBinding/],
+    [{ crds: ['/dev/null'] }, /^crds: .dev.null is no regular file: /],
+    [{ rbac: [object('RoleBinding', 'a', 'b', { subjects: { kind: 'User' } })] }, /^rbac: RoleBinding a: subjects must be a list/],
     [{ rbac: [null] }, /^rbac: an object without apiVersion or kind/],
     [{ namespace: 'A b' }, /no name of a namespace/]
   ] as const)

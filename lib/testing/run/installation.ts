@@ -5,7 +5,7 @@
 
 import { existsSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
-import { isCustom } from '../../kubernetes/object/index.js'
+import { isCustom, isMap } from '../../kubernetes/object/index.js'
 import type { KubernetesObject } from '../client.js'
 import { documentsOf, type ManifestFile, manifestFilesIn, manifestOf } from '../manifest-files.js'
 import {
@@ -117,6 +117,10 @@ function refuseMalformed({ source, object }: Sourced): void {
   // It would be skipped unnoticed, as the kinds are that are not installed.
   if (kind !== object.kind) throw new Error(`${source}: there is no kind ${object.kind}: write ${kind}`)
   if (typeof object.metadata.name !== 'string') throw new Error(`${source}: a ${kind} without metadata.name`)
+  for (const field of ['subjects', 'webhooks']) {
+    const list = object[field] ?? []
+    if (!Array.isArray(list) || !list.every(isMap)) throw new Error(`${source}: ${nameOf(object)}: ${field} must be a list of objects`)
+  }
 }
 
 /** Where its manifests put the operator. */
