@@ -1,6 +1,6 @@
 // cluster.settled() and cluster.reset(). Nothing here waits for a condition: what is read after `settled()` has to be there.
 
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync } from 'node:fs'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
 
@@ -140,5 +140,7 @@ t.test('the store forgets the tests before the last', { skip }, async t => {
   await t.resolves(listThen())
   await cluster.reset()
   await t.rejects(listThen(), { status: 410 })
+  const files = readdirSync(cluster.dataDir, { recursive: true, encoding: 'utf8' })
+  t.equal(files.filter(name => /snapshot-\d+$/.test(name)).length, 1, 'and a snapshot has replaced its log')
   t.hasStrict(await cluster.check(), { ok: true })
 })

@@ -5,7 +5,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeChanges } from '../../plan/index.js'
+import type { Ref } from '../../runtime/actor/index.js'
 import { survey } from '../../runtime/threads/index.js'
+import type { StoreMemberProtocol } from '../../store/member/index.js'
 import type { StoreKeyValue, StoreOp, StoreRangeAnswer, StoreRef, StoreTxnAnswer } from '../../store/storage/index.js'
 import type { Cluster } from '../cluster.js'
 import { storesOf } from './store-members.js'
@@ -110,12 +112,13 @@ async function healAll(cluster: Cluster): Promise<void> {
   await cluster.ready()
 }
 
-/** Nobody reads what came before the test that ends now. Without this a thousand tests would fill the store's history. */
+/** Nobody reads what came before the test that ends now. Without this a thousand tests would fill the store's history and its log. */
 async function compact(cluster: Cluster, then: Remembered): Promise<void> {
   if (then.since - then.compacted < compactEveryRevisions) return
   then.compacted = then.since
   // It refuses if it has compacted further by itself.
   await inStore(cluster, 'compact', { revision: then.since }).catch(() => undefined)
+  await Promise.all(storesOf(cluster).map(store => cluster.runtime.call(store as Ref<StoreMemberProtocol>, askMs, 'freshSnapshot')))
 }
 
 /** False: all was as it should be. */

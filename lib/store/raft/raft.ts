@@ -42,7 +42,7 @@ import { Core, type ReadState, type Recovered, type Role } from './core.js'
 import { campaign, hintElection, mayCampaign, ownVoteSaved, quietElectionTicks, release, tickElection } from './election.js'
 import { forwardReads, hasToForward } from './follower.js'
 import { addRead, flush, hasToFlush, ownLogSaved, quietLeaderTicks, tickLeader } from './leader.js'
-import type { ChangeMisfit, Membership, ProposedChange } from './membership.js'
+import { type ChangeMisfit, type Membership, membersOf, type ProposedChange } from './membership.js'
 import type { Decided, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
 import type { ProgressState } from './progress.js'
 import { step } from './step.js'
@@ -287,13 +287,13 @@ export class Raft {
     leaveIfJoint(core)
   }
 
-  /** The owner has a durable snapshot of its state, of which it asked for this meta then: forget the log below, but for the tail. */
+  /** The owner has a durable snapshot of its state, of which it asked for this meta then: forget the log below, but for a tail for followers. */
   compact(meta: SnapshotMeta): void {
-    const { log, settings, snapshotMeta } = this.#core
+    const { log, membership, settings, snapshotMeta } = this.#core
     if (snapshotMeta !== null && meta.index <= snapshotMeta.index) return
     assert(log.termAt(meta.index) === meta.term && meta.index <= log.applied, 'a snapshot is of what was applied', { index: meta.index })
     this.#core.snapshotMeta = meta
-    log.compact(meta.index, settings.tailEntriesMax, settings.tailBytesMax)
+    log.compact(meta.index, membersOf(membership).length > 1 ? settings.tailEntriesMax : 0, settings.tailBytesMax)
   }
 
   /**

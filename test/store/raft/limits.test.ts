@@ -73,6 +73,14 @@ t.test('a tail of the log is kept for a follower a little behind, bounded in ent
   t.equal(made.member('c').disk.snapshot, null)
 })
 
+t.test('a member that is alone keeps no tail', async t => {
+  const made = led(1)
+  proposeMany(made, 'a', 20)
+  made.settle()
+  made.compact('a')
+  t.equal(made.raft('a').status().firstIndex, 22)
+})
+
 t.test('compaction may not pass what was applied', async t => {
   const made = led(3)
   t.throws(() => made.raft('a').compact({ ...made.raft('a').snapshotMeta(), index: 2 }), /a snapshot is of what was applied/)
