@@ -41,7 +41,8 @@ export class Cacher {
   /** Set in a copy that shows an older state: the revision of that state. */
   frozenAt: number | undefined
   #entries: Tree = emptyTree()
-  #history: CacheEvent[] = []
+  /** Empty before `#first`. */
+  #history: (CacheEvent | undefined)[] = []
   #first = 0
   #historyBytes = 0
 
@@ -85,7 +86,7 @@ export class Cacher {
       if ((history[middle] as CacheEvent).revision <= revision) low = middle + 1
       else high = middle
     }
-    return history.slice(low)
+    return history.slice(low) as CacheEvent[]
   }
 
   /** A copy with the objects as they were at a revision that the history still has. */
@@ -144,11 +145,11 @@ export class Cacher {
     this.#historyBytes += event.entry.keptBytes
     for (let count = this.#history.length - this.#first; count > 1; count--) {
       if (count <= historyEventsMax && this.#historyBytes <= historyBytesMax) break
-      const oldest = this.#history[this.#first++] as CacheEvent
+      const oldest = this.#history[this.#first] as CacheEvent
+      this.#history[this.#first++] = undefined
       this.#historyBytes -= oldest.entry.keptBytes
       this.since = oldest.revision
     }
-    // What is passed over is let go of in large pieces.
     if (this.#first > Math.min(historyEventsMax, this.#history.length / 2)) {
       this.#history = this.#history.slice(this.#first)
       this.#first = 0
