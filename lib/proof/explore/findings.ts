@@ -3,9 +3,10 @@
 
 import { type Alarm, alarmsOf, isRight } from './alarms.js'
 import type { Plan } from './plan.js'
-import { type Reference, readingOf } from './reference.js'
+import type { Reference } from './reference.js'
 import type { Run } from './run.js'
-import { idOf, type OracleName, ranks, type Symptom } from './scene.js'
+import { type OracleName, ranks, type Symptom } from './scene.js'
+import { type Generalising, generalOf } from './siblings.js'
 
 export interface Trial {
   /** A run with an alarm. */
@@ -81,7 +82,7 @@ export function fold(reference: Reference, trials: readonly Trial[]): Finding[] 
 }
 
 /** Alarms are of one cause if they share a symptom that leads, or if one shows only consequences, and the other has them all. */
-function groupsOf(sightings: readonly Sighting[], general: (id: string) => string): Sighting[][] {
+function groupsOf(sightings: readonly Sighting[], general: Generalising): Sighting[][] {
   const rankOf = ({ alarm }: Sighting): number => ranks.indexOf(alarm.symptoms[0].rank)
   const groups: { readonly leads: Set<string>; readonly members: Sighting[] }[] = []
   for (const sighting of sightings.toSorted((a, b) => rankOf(a) - rankOf(b))) {
@@ -99,15 +100,6 @@ function groupsOf(sightings: readonly Sighting[], general: (id: string) => strin
     }
   }
   return groups.map(({ members }) => members)
-}
-
-/** What goes wrong for one of the user's objects goes wrong for the next, and children are named after them. */
-function generalOf(reference: Reference): (id: string) => string {
-  const lives = reference.runs.slice(0, 1).flatMap(run => [...readingOf(reference, run).lives.values()])
-  const own = lives.filter(({ isCustom, creation }) => isCustom && creation === undefined)
-  const names = own.map(({ key }) => idOf('', key).replace(/.*[:/]/, '')).sort((a, b) => b.length - a.length)
-  const within = (id: string, name: string): string => id.replace(new RegExp(`(?<=[:/-])${name.replace(/[.*]/g, '\\$&')}(?![a-z0-9])`), '?')
-  return id => names.map(name => within(id, name)).find(one => one !== id) ?? id
 }
 
 /** A promise says that something is wrong, and the next symptom what. */

@@ -1,7 +1,17 @@
 // Trials: confirms alarms. One plan of each cause is played again with full patience, and once without its fault; the others of that cause wait for
 // how that ends, and are played again only if it did not repeat.
 
-import { type Alarm, alarmsOf, type Finding, fold, learn, type Reference, type Run, type Trial } from '../../proof/explore/index.js'
+import {
+  type Alarm,
+  alarmsOf,
+  type Finding,
+  fold,
+  generalOf,
+  learn,
+  type Reference,
+  type Run,
+  type Trial
+} from '../../proof/explore/index.js'
 import type { Lesson } from './learning.js'
 import type { Part } from './play.js'
 
@@ -123,8 +133,10 @@ export class Trials {
     return run
   }
 
+  /** Siblings share a key. It is by the first reference, since it must stay the same while masks are added. */
   #keysOf({ omitted }: OpenTrial, run: Run): string[] {
-    return alarmsOf(this.#reference, run, omitted).flatMap(({ isNote, key }: Alarm) => (isNote ? [] : [key]))
+    const general = generalOf(this.#lesson.reference)
+    return alarmsOf(this.#reference, run, omitted).flatMap(({ isNote, key }: Alarm) => (isNote ? [] : [general(key)]))
   }
 }
 

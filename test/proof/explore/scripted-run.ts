@@ -80,7 +80,7 @@ export class Script {
     return this.#stretch
   }
 
-  /** Objects are named as `Secret web`. */
+  /** Objects are named as `Secret web`, or outside `default` as `Secret shop/web`. */
   #writer(user?: string) {
     const write = (verb: string, type: string, key: string, object) => {
       const revision = ++this.#revision
@@ -91,7 +91,7 @@ export class Script {
         apiGroup: '',
         resource: `${object.kind.toLowerCase()}s`,
         subresource: '',
-        namespace: 'default',
+        namespace: object.metadata.namespace,
         name: object.metadata.name
       }
       const entry = {
@@ -109,12 +109,13 @@ export class Script {
       if (user) this.#stretch.requests.push(entry)
     }
     const put = (key: string, patch = {}) => {
-      const [kind = '', name] = key.split(' ')
+      const [kind = '', place = ''] = key.split(' ')
+      const [name, namespace = 'default'] = place.split('/').reverse()
       const uid = `${String(++uids).padStart(8, 'a')}-0000-4000-8000-000000000000`
       const fresh = {
         apiVersion: versions[kind] ?? 'v1',
         kind,
-        metadata: { name, namespace: 'default', uid, creationTimestamp: this.time() }
+        metadata: { name, namespace, uid, creationTimestamp: this.time() }
       }
       const old = this.get(key)
       write(old ? 'update' : 'create', old ? 'updated' : 'created', key, merged(old ?? fresh, patch))

@@ -1,0 +1,97 @@
+// Siblings: objects that one loop of an operator makes, such as a copy in each namespace. What goes wrong for one goes wrong for the next.
+//
+// To fold two causes into one would hide the second. So siblings have one kind and the same fields in the reference, and their names differ
+// at most in what the user named: an object, a namespace, or an item of a list. Objects that the reference lacks have no siblings.
+
+import { isMap } from '../../kubernetes/object/index.js'
+import type { Reading } from './reading.js'
+import { type Reference, readingOf } from './reference.js'
+import { idOf } from './scene.js'
+
+/** From the id of a symptom to a text that is the same for that symptom of each sibling. */
+export type Generalising = (id: string) => string
+
+const known = new WeakMap<Reference, Generalising>()
+
+export function generalOf(reference: Reference): Generalising {
+  const [run] = reference.runs
+  const general = known.get(reference) ?? (run === undefined ? id => id : generalIn(readingOf(reference, run)))
+  known.set(reference, general)
+  return general
+}
+
+function generalIn(reading: Reading): Generalising {
+  const withoutOwner = withoutOwnerIn(reading)
+  const lists = listsOfItems(reading)
+  const items = [...lists.keys()].sort(longestFirst)
+  /** By `:kind:namespace/name:`, as ids have it. */
+  const families = new Map<string, string>()
+  for (const step of reading.run.steps)
+    for (const [key, { fields }] of reading.state(step)) {
+      const place = withoutOwner(idOf('', key))
+      if (families.has(`${place}:`)) continue
+      const [, kind = '', name = ''] = /^:([^:]*):(?:[^/]*\/)?(.*)$/.exec(place) ?? []
+      const item = items.find(one => hasWord(name, one))
+      const stem = item === undefined ? name : `-${name}`.replace(wordPattern(item), () => `<${lists.get(item)}>`)
+      // Owners are listed by their names, and a status is not what the loop made.
+      const paths = [...fields.keys()].filter(path => !/^\.(status|metadata\.ownerReferences)\b/.test(path))
+      families.set(`${place}:`, `${kind} ${stem} ${paths}`)
+    }
+  const numbers = new Map([...families.values()].map((family, at) => [family, at]))
+  return given => {
+    const id = withoutOwner(given)
+    const parts = id.split(':')
+    // A name may have colons, so the longest that is known counts.
+    for (let end = parts.length; end > 2; end--) {
+      const family = families.get(`:${parts.slice(1, end).join(':')}:`)
+      if (family !== undefined) return [parts[0], `#${numbers.get(family)}`, ...parts.slice(end)].join(':')
+    }
+    return id
+  }
+}
+
+/** Children are named after the user's objects. */
+function withoutOwnerIn({ lives }: Reading): Generalising {
+  const own = [...lives.values()].filter(({ isCustom, creation }) => isCustom && creation === undefined)
+  const patterns = own
+    .map(({ key }) => idOf('', key).replace(/.*[:/]/, ''))
+    .sort(longestFirst)
+    .map(wordPattern)
+  const within = (text: string): string => patterns.map(pattern => text.replace(pattern, '?')).find(one => one !== text) ?? text
+  // A namespace may be named as the object in it.
+  return id =>
+    id
+      .split(/(?=\/)/)
+      .map(within)
+      .join('')
+}
+
+/** The namespaces that the user made, and the items of the lists in the user's custom objects, each with where it stands. */
+function listsOfItems(reading: Reading): Map<string, string> {
+  const lists = new Map<string, string>()
+  const add = (item: unknown, list: string): void => {
+    const word = typeof item === 'string' && itemPattern.test(item) ? idOf('', item).slice(1) : undefined
+    if (word !== undefined && !lists.has(word)) lists.set(word, list)
+  }
+  const walk = (value: unknown, path: string): void => {
+    if (isMap(value)) for (const [name, one] of Object.entries(value)) walk(one, `${path}.${name}`)
+    for (const item of Array.isArray(value) ? value : []) {
+      add(isMap(item) ? item.name : item, path)
+      walk(item, path)
+    }
+  }
+  for (const { object } of reading.run.steps.flatMap(({ changes }) => changes)) {
+    const life = reading.lifeOf(object)
+    if (life === undefined || life.creation !== undefined) continue
+    if (life.kind === 'Namespace') add(object.metadata.name, life.kind)
+    else if (life.isCustom) walk({ ...object, metadata: undefined, status: undefined }, life.kind)
+  }
+  return lists
+}
+
+/** What can be a part of a name. */
+const itemPattern = /^[a-z0-9][a-z0-9.-]{0,62}$/
+
+const wordPattern = (word: string): RegExp => new RegExp(`(?<=[:/-])${word.replace(/[.*]/g, '\\$&')}(?![a-z0-9])`)
+const hasWord = (name: string, word: string): boolean => name.includes(word) && wordPattern(word).test(`-${name}`)
+const longestFirst = (a: string, b: string): number => b.length - a.length
