@@ -4,7 +4,7 @@
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { readDocuments } from '../../kubernetes/yaml/index.js'
+import { objectsIn, readDocuments } from '../../kubernetes/yaml/index.js'
 import { savedText } from '../../runtime/std/index.js'
 import type { KubernetesObject } from '../client.js'
 import type { RunningCluster } from '../start-cluster.js'
@@ -58,7 +58,7 @@ function stepsOf(step: ExploreStep, at: number): Step[] {
   const isWhole = (apply === undefined ? typeof run === 'function' : run === undefined) && Object.keys(rest).length === 0
   if (typeof name !== 'string' || !isWhole) throw new Error(`step ${at + 1} must be a path, { name, apply } or { name, run(cluster) }`)
   if ('run' in step && apply === undefined) return [{ name, run: cluster => step.run(cluster) }]
-  return [{ name, objects: within(`step ${name}`, () => objectsIn(typeof apply === 'string' ? readDocuments(apply) : [apply])) }]
+  return [{ name, objects: within(`step ${name}`, () => manifestsIn(typeof apply === 'string' ? readDocuments(apply) : [apply])) }]
 }
 
 // Files -----------------------------------------------------------------------------------------------
@@ -90,7 +90,7 @@ function refuseChanges(file: string): void {
   throw new Error(`${file} has ${change}, which steps do not follow: give the output of \`kubectl kustomize ${path.dirname(file)}\``)
 }
 
-const stepInFile = (file: string): Step => ({ name: path.parse(file).name, objects: within(file, () => objectsIn(documentsIn(file))) })
+const stepInFile = (file: string): Step => ({ name: path.parse(file).name, objects: within(file, () => manifestsIn(documentsIn(file))) })
 
 function documentsIn(file: string): readonly unknown[] {
   if (isModule(file)) throw new Error('a module is all the steps: give it alone to the command, or import it in a test')
@@ -110,13 +110,8 @@ function within<T>(place: string, read: () => T): T {
 
 // Objects ---------------------------------------------------------------------------------------------
 
-const isList = (document: unknown): document is { readonly items: readonly unknown[] } => {
-  const { kind, items } = { ...(document as Partial<KubernetesObject>) }
-  return String(kind).endsWith('List') && Array.isArray(items)
-}
-
-function objectsIn(documents: readonly unknown[]): KubernetesObject[] {
-  const found = documents.flat().flatMap(document => (isList(document) ? document.items : [document])) as Partial<KubernetesObject>[]
+function manifestsIn(documents: readonly unknown[]): KubernetesObject[] {
+  const found = objectsIn(documents.flat()) as Partial<KubernetesObject>[]
   return found.map((object, at) => {
     const which = found.length === 1 ? 'it' : `its object ${at + 1}`
     if (typeof object !== 'object' || object === null) throw new Error(`${which} is no object of Kubernetes`)
