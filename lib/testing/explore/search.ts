@@ -1,7 +1,7 @@
 // Search: plays all plans against one reference. Meanwhile a run without faults lingers after each step: if the operator writes there later than
 // the reference has waited, the reference is wrong, and the search ends so that it can be learnt anew.
 
-import { alarmsOf, type Finding, type Plan, type PlanKind, type Run } from '../../proof/explore/index.js'
+import { alarmsOf, type Finding, type Plan, type PlanKind, patienceFor, type Run, usualTimerMsMax } from '../../proof/explore/index.js'
 import type { LateWrite, Lesson } from './learning.js'
 import type { PlanResult, SearchOptions } from './options.js'
 import { type Part, wakingsMax } from './play.js'
@@ -19,13 +19,9 @@ export interface Setting {
   notice(text: string): void
 }
 
-/** Longer than the usual 30 s after which an operator looks again. */
-const lingerMsMax = 35_000
 const shortPatienceMsMin = 4_000
 /** For a timer's jitter. */
 export const marginMs = 2_000
-/** When time is short, an alarm is confirmed with less patience, but never with less than an operator's usual timer takes. */
-const hurriedPatienceMsMin = lingerMsMax
 /** What `--plan none` plays. */
 const plainRuns = 8
 
@@ -86,15 +82,10 @@ export class Search implements Bench {
     return (await this.#play(part, urgency)).run
   }
 
-  /** Within `--for`, what is left has to do, unless a write of the operator failed: it may be about to try that again. */
   patienceFor(run: Run): number {
     const { patienceMs, deadlineMs } = this.#setting
     const leftMs = deadlineMs - performance.now() - run.ms - marginMs
-    const codes = run.steps.at(-1)?.requests.map(({ code }) => code) ?? []
-    // It may note a failure in a status before it waits, so that need not be its last write.
-    const hasFailed = (codes.at(-1) ?? 0) >= 400 || codes.some(code => code >= 500) || this.#healsMs.size > 0
-    const allowedMs =
-      hasFailed || leftMs < Math.max(hurriedPatienceMsMin, 2 * this.shortPatienceMs) ? patienceMs : Math.min(patienceMs, leftMs)
+    const allowedMs = patienceFor(run, { patienceMs, shortPatienceMs: this.shortPatienceMs, leftMs, hasHealedLate: this.#healsMs.size > 0 })
     if (run.plan !== undefined) this.#confirmedByMs = Math.max(this.#confirmedByMs, performance.now() + allowedMs + run.ms)
     return allowedMs
   }
@@ -139,7 +130,7 @@ export class Search implements Bench {
   }
 
   async #linger(lastStep: string): Promise<void> {
-    const lingerMs = Math.min(lingerMsMax, this.#setting.patienceMs)
+    const lingerMs = Math.min(usualTimerMsMax, this.#setting.patienceMs)
     this.#lingeredByMs = performance.now() + lingerMs
     const { run, wakings } = await this.#play(() => ({ lastStep, lingerMs, patienceMs: this.shortPatienceMs }), 'first')
     // What changes again and again, such as a counter, differs by chance.
