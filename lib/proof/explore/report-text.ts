@@ -3,7 +3,7 @@
 // Ids, paths and commands are never broken, so that they can be pasted. No text of a user begins a line of its own.
 
 import { folded, formatDuration, listed, printable, printableLine } from '../../runtime/std/index.js'
-import { counted, type Refusal, type Report, type ReportedFinding, type ReportedPlan } from './report.js'
+import { counted, hasFired, type Refusal, type Report, type ReportedFinding, type ReportedPlan } from './report.js'
 
 const width = 80
 const labelWidth = 11
@@ -126,9 +126,20 @@ function summaryLines(report: Report): string[] {
   })
   const cut = ended === 'time' ? ['The time was up.'] : ended === 'interrupted' && report.result === 'failed' ? ['Interrupted.'] : []
   const played = ended === 'listed' || plans.length === 0 ? [] : [`${counted(plans.length, 'plan')}: ${counts.join(', ')}.`]
-  return [...notices, [...played, ...cut].join(' '), `${verdictOf(report)} (${formatDuration(tookMs)})`]
+  return [...notices, [...played, ...cut].join(' '), leftOutOf(report), `${verdictOf(report)} (${formatDuration(tookMs)})`]
     .filter(text => text !== '')
     .flatMap(text => hanging('', text))
+}
+
+/** By the kind of fault, with which an id begins. */
+function leftOutOf({ plans, ended }: Report): string {
+  const kindOf = ({ id }: ReportedPlan): string => id.replace(/:.*/, '')
+  const left = ended === 'listed' ? [] : plans.filter(({ outcome }) => outcome === 'not-played')
+  const shares = [...new Set(left.map(kindOf))].map(kind => {
+    const [some, all] = [left, plans].map(those => those.filter(plan => kindOf(plan) === kind).length)
+    return `${some} of ${all} ${kind}`
+  })
+  return shares.length === 0 ? '' : `Not played: ${shares.join(', ')}.`
 }
 
 function verdictOf({ result, ended, findings, accepted, doubts, plans }: Report): string {
@@ -136,7 +147,7 @@ function verdictOf({ result, ended, findings, accepted, doubts, plans }: Report)
   if (result === 'failed') return `FAILED: ${counted(findings.length, 'finding')}${beside}`
   if (result === 'error') return `no verdict: ${doubts.join('; ')}`
   if (ended === 'listed') return `${counted(plans.length, 'plan')}; --plan ID plays one`
-  const fired = plans.filter(({ outcome }) => outcome !== 'not-played' && outcome !== 'not-fired').length
+  const fired = plans.filter(hasFired).length
   return `passed: no findings${fired < plans.length ? ` in ${fired} of ${plans.length} plans` : ''}${beside}`
 }
 

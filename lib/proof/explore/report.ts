@@ -1,6 +1,7 @@
 // Report: what came of an exploration, as `-o json` prints it.
 //
-// Guarantee: it passes only if a fault fired, and no alarm and no plan was left undecided. It holds no run, and so no value of a Secret.
+// Guarantee: it passes only if a fault fired, no alarm and no plan was left undecided, and the time did not end after only a few
+// plans. It holds no run, and so no value of a Secret.
 
 import type { Finding } from './findings.js'
 import type { Plan } from './plan.js'
@@ -100,6 +101,11 @@ export interface Reporting {
   readonly pointers: (finding: Finding) => Pick<ReportedFinding, 'replay' | 'log' | 'trace'>
 }
 
+/** When the time ends, half of the plans are enough for a verdict, and of many plans this number: the likeliest are played first. */
+const enoughPlans = 50
+
+export const hasFired = ({ outcome }: ReportedPlan): boolean => outcome !== 'not-fired' && outcome !== 'not-played'
+
 export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 /** For an exploration that did not begin. */
@@ -136,13 +142,17 @@ function doubtsOf({ ended, plans, unconfirmed, accepted }: Omit<Report, 'result'
   // The alarms of these plans are counted as such.
   const alarmed = new Set([...unconfirmed, ...accepted].flatMap(({ plan, otherPlans }) => [plan?.id, ...otherPlans]))
   const undecided = plans.filter(({ id, outcome }) => outcome === 'undecided' && !alarmed.has(id)).length
-  const hasFired = plans.some(({ outcome }) => outcome !== 'not-fired' && outcome !== 'not-played')
+  const fired = plans.filter(hasFired).length
+  // More time would not make the others fire.
+  const needed = Math.min(enoughPlans, Math.ceil(plans.filter(({ outcome }) => outcome !== 'not-fired').length / 2))
+  const isTooFew = ended === 'time' && fired < needed
   const wantsNoFault = asked === 'some' && plans.length === 0 && ended === 'done'
   return [
     ended === 'interrupted' && 'it was interrupted',
     unconfirmed.length > 0 && `${counted(unconfirmed.length, 'alarm')} could not be played again in time`,
     undecided > 0 && `${counted(undecided, 'plan')} stayed undecided`,
-    !hasFired && !wantsNoFault && 'no fault fired'
+    isTooFew && `the time ended after ${fired} of ${counted(plans.length, 'plan')}, and a pass takes ${needed}; give it a longer --for`,
+    fired === 0 && !isTooFew && !wantsNoFault && 'no fault fired'
   ].filter(doubt => doubt !== false)
 }
 

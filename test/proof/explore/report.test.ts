@@ -42,6 +42,35 @@ t.test('it passes only if a fault fired and nothing is open', async t => {
   t.hasStrict(report({ plans: played('not-played') }, { asked: 'list' }), { result: 'passed', ended: 'listed' })
 })
 
+t.test('when the time ends, it passes only after half of the plans, or 50', async t => {
+  const cut = (passed: number, notPlayed: number, notFired = 0, more = {}) => {
+    const outcomes = Object.entries({ passed, 'not-played': notPlayed, 'not-fired': notFired })
+    return report({ ended: 'time', plans: played(...outcomes.flatMap(([outcome, count]) => Array(count).fill(outcome))), ...more })
+  }
+  const rows: [passed: number, notPlayed: number, notFired: number, result: string][] = [
+    [0, 57, 0, 'error'],
+    [1, 56, 0, 'error'],
+    [28, 29, 0, 'error'],
+    [29, 28, 0, 'passed'],
+    [49, 300, 0, 'error'],
+    [50, 300, 0, 'passed'],
+    [1, 10, 46, 'error'],
+    [0, 0, 3, 'error'],
+    [3, 0, 9, 'passed']
+  ]
+  for (const [passed, notPlayed, notFired, result] of rows)
+    t.equal(cut(passed, notPlayed, notFired).result, result, `${passed} passed, ${notPlayed} not played, ${notFired} did not fire`)
+  t.strictSame(cut(1, 56).doubts, ['the time ended after 1 of 57 plans, and a pass takes 29; give it a longer --for'])
+  t.equal(cut(1, 56, 0, { findings: [finding()] }).result, 'failed', 'a finding is a verdict, however early')
+})
+
+t.test('the text says which kinds of fault were left out', async t => {
+  const outcomes = { 'kill:a:1': 'passed', 'lose:a:1': 'passed', 'kill:a:2': 'not-played', 'old-list:a': 'not-played' }
+  const plans = Object.entries(outcomes).map(([id, outcome]) => ({ plan: { ...plan, id }, outcome, ms: 5 }))
+  t.match(reportText(report({ ended: 'time', plans })), '\nNot played: 1 of 2 kill, 1 of 1 old-list.\npassed: no findings in 2 of 4 plans')
+  t.notMatch(reportText(report({ plans }, { asked: 'list' })), 'Not played')
+})
+
 t.test('a finding is accepted by any of its ids, and only a whole exploration misses one', async t => {
   const accepted = ['missing:y', 'gone']
   const whole = report({ findings: [finding()] }, { accepted })
