@@ -76,6 +76,19 @@ export function learn(runs: readonly Run[], { ignore = [] }: { readonly ignore?:
   return { differences }
 }
 
+/** The first step by which no two of the runs have had the same states. More runs would hardly find a majority then. */
+export function splitOf(
+  runs: readonly Run[],
+  { ignore = [] }: { readonly ignore?: readonly string[] | undefined } = {}
+): string | undefined {
+  const vocabulary = vocabularyOf(runs, ignore)
+  const readings = runs.map(run => new Reading(run, vocabulary))
+  const facts = [...factsOf(readings, false).values()]
+  const isSplit = (at: number): boolean =>
+    facts.every(steps => at < steps.length) && new Set(facts.map(steps => steps.slice(0, at + 1).join('\n'))).size === runs.length
+  return runs[0]?.steps.find((_, at) => isSplit(at))?.name
+}
+
 /** That a deleted object comes back is wrong even if most runs show it, as they may on a busy machine. Their steps before it still count. */
 function untilRevival(reading: Reading, vocabulary: Vocabulary): Reading {
   const { run } = reading

@@ -82,7 +82,7 @@ class Explorer {
   async explore(): Promise<void> {
     const { pool, options, signal, patienceMs } = this.#setting
     options.onProgress?.({ type: 'learning', runs: 0 })
-    const { fixedPorts, silenceMs } = await probe(pool, patienceMs, signal)
+    const { fixedPorts, silenceMs } = await probe(pool, options, patienceMs, signal)
     if (fixedPorts.length > 0) {
       pool.size = 1
       pool.spare = 0

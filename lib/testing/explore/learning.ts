@@ -1,9 +1,10 @@
 // Learning: plays the steps without a fault until enough runs agree. Whatever is wrong with the operator or the steps shows here, and is said at once.
 
-import { learn, type Reference, type Run } from '../../proof/explore/index.js'
+import { isBackground, isBlind, learn, type Reference, type Run, resourceOf, splitOf, stepsUser } from '../../proof/explore/index.js'
+import { formatDuration } from '../../runtime/std/index.js'
 import { ExploreError } from './explore-error.js'
 import type { SearchOptions } from './options.js'
-import { hasActed, wakingsMax } from './play.js'
+import { hasActed, type Part, wakingsMax } from './play.js'
 import type { Pool } from './pool.js'
 import type { Played } from './worker.js'
 
@@ -26,22 +27,33 @@ const runsMax = 9
 /** When runs disagree, each step is watched for so long. */
 const doubtMs = 16_000
 const hastyQuietMs = 500
+const firstWriteMsMin = 1_000
 /** An operator that polls, or collects events before it acts, takes a while. */
 const firstWriteMsMax = 11_000
 
 /**
- * Plays once, alone and in haste, until the operator has acted on a step. Resolves to the ports that keep a second one from running beside it, and
+ * Plays alone and in haste, until the operator has acted on a step. Resolves to the ports that keep a second one from running beside it, and
  * to how long it was silent first.
  */
 export async function probe(
   pool: Pool,
+  options: SearchOptions,
   patienceMs: number,
   signal: AbortSignal
 ): Promise<{ readonly fixedPorts: readonly number[]; readonly silenceMs: number }> {
-  const part = { patienceMs: hastyQuietMs, firstWriteMs: Math.min(firstWriteMsMax, patienceMs) }
-  const played = await pool.play(() => part, 'first', signal)
+  const play = (part: Part): Promise<Played> => pool.play(() => part, 'first', signal)
+  const isIdle = (played: Played): boolean => failureOf(played) === undefined && !played.run.steps.some(hasActed)
+  const lastStep = options.steps.at(-1)?.name ?? 'start'
+  let played = await play({ patienceMs: hastyQuietMs, firstWriteMs: Math.min(firstWriteMsMin, patienceMs), lastStep })
+  const written = played.run.history.filter(({ user }) => user === stepsUser)
+  if (isIdle(played) && !isBlind(played.asked, written)) {
+    const firstWriteMs = Math.min(firstWriteMsMax, patienceMs)
+    const text = `The operator has changed nothing so far. It gets ${formatDuration(firstWriteMs)}, in case it polls.`
+    options.onProgress?.({ type: 'notice', text })
+    played = await play({ patienceMs: hastyQuietMs / 2, firstWriteMs })
+  }
   const { steps } = played.run
-  const error = failureOf(played) ?? (steps.some(hasActed) ? undefined : neverWrites(played))
+  const error = isIdle(played) ? neverWrites(played) : failureOf(played)
   // An exit in a step may be a race, and an operator that writes as it starts may be about to install the kind that a step needs.
   const mayPass = error?.reason === 'exited' || (error?.reason === 'unknown-kind' && steps[0]?.requests.some(({ changed }) => changed))
   if (error !== undefined && !mayPass) throw error
@@ -55,36 +67,51 @@ export async function learnFrom(pool: Pool, options: SearchOptions, quietMs: num
     all.push(await pool.play(() => ({ patienceMs: quietMs }), 'first', signal))
     options.onProgress?.({ type: 'learning', runs: all.length })
   }
-  for (let count = firstRuns; ; count = Math.min(all.length / 2, runsMax - all.length)) {
-    const isInDoubt = all.length > 0 && quietMs < doubtMs
-    const looking = isInDoubt ? lateWrite(pool, options, quietMs, signal) : undefined
-    const [late] = await Promise.all([looking, ...Array.from({ length: count }, playOne)])
-    if (late !== undefined) return late
+  const playMore = (count: number): Promise<unknown> => Promise.all(Array.from({ length: count }, playOne))
+  await playMore(firstRuns)
+  for (;;) {
     const failures = all.flatMap(played => failureOf(played) ?? [])
     if (2 * failures.length > all.length) throw failures[0]
     const runs = all.map(({ run }) => run)
-    const learnt = learn(runs, { ignore: options.ignore ?? [] })
+    const learnt = learn(runs, options)
     if (learnt.reference !== undefined) return { reference: learnt.reference, runs, quietMs }
-    if (all.length < runsMax) continue
+    const split = splitOf(runs, options)
+    const isFirstDoubt = runs.length === firstRuns
+    if (isFirstDoubt) options.onProgress?.({ type: 'notice', text: doubtText(learnt.differences) })
+    const suspects = isFirstDoubt && quietMs < doubtMs ? stepsUpTo(options, split) : []
+    const left = split === undefined ? runsMax - runs.length : 0
+    // Runs mostly wait, so two rounds take twice as long as one, if there is room for it.
+    const count = suspects.length + left <= pool.size ? left : Math.min(left, runs.length >> 1)
+    const [late] = await Promise.all([lateWrite(pool, options, suspects, quietMs, signal), playMore(count)])
+    if (late !== undefined) return late
+    if (count > 0) continue
     throw new ExploreError(
       'disagree',
-      `${runsMax} runs without any fault do not end alike:\n${learnt.differences.join('\n')}`,
+      `${runs.length} runs without any fault do not end alike:\n${learnt.differences.join('\n')}`,
       'If that is meant to differ, name it with --ignore. If not, the operator has a race that needs no fault.',
       runs.at(-1)?.log
     )
   }
 }
 
+const doubtText = ([first]: readonly string[]): string =>
+  `Runs without faults differ${first === undefined ? '' : ` ${first}`}. Looking for the reason.`
+
+/** The user's steps. What follows a difference cannot explain it. */
+function stepsUpTo({ steps }: SearchOptions, last: string | undefined): string[] {
+  const names = steps.map(({ name }) => name)
+  return names.slice(0, names.indexOf(last ?? '') + 1 || names.length)
+}
+
 async function lateWrite(
   pool: Pool,
-  { steps, patienceMs = doubtMs }: SearchOptions,
+  { patienceMs = doubtMs }: SearchOptions,
+  steps: readonly string[],
   quietMs: number,
   signal: AbortSignal
 ): Promise<LateWrite | undefined> {
   const lingerMs = Math.min(doubtMs, patienceMs) - quietMs
-  const all = await Promise.all(
-    steps.map(({ name }) => pool.play(() => ({ patienceMs: quietMs, lastStep: name, lingerMs }), 'first', signal))
-  )
+  const all = await Promise.all(steps.map(lastStep => pool.play(() => ({ patienceMs: quietMs, lastStep, lingerMs }), 'first', signal)))
   const last = all.find(({ wakings }) => wakings > 0 && wakings < wakingsMax)?.run.steps.at(-1)
   return last && { step: last.name, silenceMs: quietMs + last.silenceMs }
 }
@@ -112,9 +139,10 @@ function failureOf({ run, asked }: Played): ExploreError | undefined {
   return undefined
 }
 
-function neverWrites({ run }: Played): ExploreError {
-  const watched = run.steps.at(-1)?.watched ?? []
-  const watches = watched.length === 0 ? 'It watches nothing.' : `It watches ${watched.join(', ')}.`
+function neverWrites({ run, asked }: Played): ExploreError {
+  const open = asked.filter(entry => entry.verb === 'watch' && entry.code === 200 && !isBackground(entry))
+  const watched = new Set(open.map(entry => `${resourceOf(entry)}${entry.namespace && ` in ${entry.namespace}`}`))
+  const watches = watched.size === 0 ? 'It watches nothing.' : `It watches ${[...watched].join(', ')}.`
   const requests = run.steps.flatMap(step => step.requests)
   const advice = deniedAdvice(requests) ?? `${watches} See that the steps make an object of its kind, in a namespace that it looks at.`
   return new ExploreError('never-writes', 'the operator changes nothing in any step', advice, run.log)

@@ -1,7 +1,7 @@
 // What is learnt from runs without faults, and how alarms become findings.
 
 import t from 'tap'
-import { fold, learn, type PlanKind, type Reference, type Run, stateText, type Trial } from '../../../lib/proof/explore/index.js'
+import { fold, learn, type PlanKind, type Reference, type Run, splitOf, stateText, type Trial } from '../../../lib/proof/explore/index.js'
 import { Script } from './scripted-run.js'
 
 /** An operator that makes two Secrets, marks its widget and runs a command, but for what `flaws` says. */
@@ -54,6 +54,16 @@ t.test('learning', async t => {
       'after create: Secret default/first exists (2 of 3 runs)'
     ]
   })
+})
+
+t.test('more runs are in vain if no two have the same states', async t => {
+  const rows: [name: string, runs: string[], step: string | undefined][] = [
+    ['each ends in its own way', ['', 'first', 'ready', 'first ready'], 'create'],
+    ['two part only later', ['', 'first', 'ready', 'back'], 'delete'],
+    ['two are alike', ['', 'first', 'ready', ''], undefined],
+    ['two differ only in their commands', ['', 'first', 'ready', 'command'], undefined]
+  ]
+  for (const [name, flaws, step] of rows) t.equal(splitOf(flaws.map(one => played(one))), step, name)
 })
 
 t.test('a state is the same while only times are written', async t => {
