@@ -10,9 +10,12 @@ import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { command } from './cluster.js'
 
 const skip = process.env.KABUKI_LONG === '1' ? false : 'only in test:long'
+t.setTimeout(900_000)
+
 const { NODE_OPTIONS: _, npm_lifecycle_script: __, ...env } = process.env
 const kill = 'kill:2-change:patch:configmaps:shop:1'
-const quick = ['--crds', 'crd.yaml', '--patience', '3s', '--jobs', '2']
+/** Each step of a run without faults waits for so long. The example tries again after 0.2 s, and a busy process is not taken for quiet. */
+const quick = ['--crds', 'crd.yaml', '--patience', '500ms', '--jobs', '2']
 const operator = ['--', 'node', 'operator.mjs']
 
 function project(t: Test, files: Record<string, string> = {}): string {
@@ -38,7 +41,7 @@ t.test('the bundled command fills in {port}, and shows the last words of an oper
   const words = ['steps', ...quick, '--', 'sh', '-c', 'echo "listening on $0"; exit 3', '{port}']
   const { code, stderr } = await explore(project(t), ...words)
   t.equal(code, 2)
-  t.match(stderr, /ended with code 3 as it started.*listening on \d{5}/s)
+  t.match(stderr, /ended with code 3 as it started.*\| listening on \d{5}/s)
 })
 
 t.test('a wrong command line ends with 2, since 1 means findings', async t => {
@@ -48,6 +51,12 @@ t.test('a wrong command line ends with 2, since 1 means findings', async t => {
   t.strictSame([code, JSON.parse(stdout).result], [2, 'error'])
   t.match(stderr, /^kabuki: name the steps before --/)
   t.match(readFileSync(join(folder, 'old.xml'), 'utf8'), 'tests="1" failures="0" errors="1"')
+})
+
+t.test('a time that ends before anything is learnt is no pass', async t => {
+  const { code, stdout } = await explore(project(t), 'steps', ...quick, '--for', '1s', ...operator)
+  t.equal(code, 2)
+  t.match(stdout, /^no verdict: it ended before it had learnt/m)
 })
 
 t.test('a finding has its files, its line plays it again, and it can be accepted', { skip }, async t => {
@@ -70,7 +79,7 @@ t.test('a finding has its files, its line plays it again, and it can be accepted
 t.test('the module of the page plays, and its promises are judged', { skip }, async t => {
   const [, module] = /```js\n(const site .*?)```/s.exec(readFileSync('docs/explore.md', 'utf8'))
   const never = "export const eventually = { 'no site says Good day': now => now.find(site)?.spec.greeting === 'Good day' && 'one does' }"
-  const folder = project(t, { 'steps.mjs': module, 'strict.mjs': `${module}${never}` })
+  const folder = project(t, { 'steps.mjs': module, 'strict.mjs': `${module}steps.pop()\n${never}` })
   const listed = await explore(folder, 'steps.mjs', ...quick, '--list', ...operator)
   t.equal(listed.code, 0)
   t.match(listed.stdout, /^Steps: start, 1-create, greet, lose-config, delete, again\n.*\n {2}kill:lose-config:patch:configmaps:shop:1\n/s)
@@ -81,22 +90,30 @@ t.test('the module of the page plays, and its promises are judged', { skip }, as
 
 t.test('what does not work without a fault is said, with what to try', { skip }, async t => {
   const site = 'apiVersion: example.com/v1\nkind: Site\nmetadata: { name: shop }\n'
+  const watching = `import { Client } from 'kabuki'
+    const client = new Client(process.env.KUBECONFIG)
+    for await (const { type } of client.watch('example.com/v1', 'Site', { namespace: 'default' })) if (type === 'ADDED')`
   const folder = project(t, {
+    'idle.mjs': `${watching} console.log('seen')`,
+    // Whether it is done is never masked, and each process has another number.
+    'fickle.mjs': `${watching} await client.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { replicas: String(process.pid % 10_000) } })`,
     'typo.yaml': `${site}spec: { greting: Hello }`,
-    'other.yaml': 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a, namespace: unmade }',
+    'other.yaml': 'apiVersion: v1\nkind: Secret\nmetadata: { name: a, namespace: unmade }',
     'typo.mjs': 'export const step = []'
   })
   const cases: [string[], RegExp][] = [
-    [['steps', '--', 'sh', '-c', 'echo "no token"; exit 3'], /code 3 as it started.*\| no token/s],
     [['steps', '--jobs', '2', ...operator], /no kind Site in example\.com\/v1.*--crds/s],
     [['typo.yaml', ...quick, ...operator], /step typo failed.*greting/s],
     [['other.yaml', ...quick, ...operator], /changes nothing in any step.*sites\.example\.com/s],
+    [['steps', ...quick, '--', 'node', 'idle.mjs'], /in case it polls.*changes nothing in any step.*sites\.example\.com in default/s],
+    [['steps/1-create.yaml', ...quick, '--', 'node', 'fickle.mjs'], /Looking for the reason.* 4 runs without any fault do not end alike/s],
     [['typo.mjs', ...operator], /exports step; /]
   ]
   for (const [words, said] of cases) {
     const { code, stdout, stderr } = await explore(folder, ...words)
     t.strictSame([code, stdout], [2, ''])
-    t.match(stderr.replace(/(?<=\S)\n(?=\S)/g, ' '), said)
+    t.match(stderr.replace(/(?<=\S)\n *(?=\S)/g, ' '), said)
+    t.equal(stderr.includes('changed nothing so far'), words.includes('idle.mjs'), 'only an operator that sees the steps is waited for')
   }
 })
 
@@ -120,7 +137,7 @@ t.test('Ctrl-C reports what was found, and leaves no operator', { skip }, async 
 
 t.test('explore() of the package passes the mended operator', { skip }, async t => {
   const report = await createRequire(import.meta.url)('kabuki').explore({
-    ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [kill], patienceMs: 3_000, jobs: 2 },
+    ...{ steps: 'examples/explore/steps', crds: 'examples/explore/crd.yaml', plans: [kill], patienceMs: 500, jobs: 2 },
     command: [process.execPath, 'examples/explore/operator.mjs', '--mended']
   })
   t.ok(report.ok, report.text)
