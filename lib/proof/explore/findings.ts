@@ -36,15 +36,15 @@ export interface Finding {
   readonly isMendedByRestart?: boolean
   /** Absent: no fault is to blame. */
   readonly plan?: Plan
-  readonly withFault: Share
-  readonly withoutFault: Share
+  readonly withFault: Repeats
+  readonly withoutFault: Repeats
   /** The ids of the other plans that showed it. */
   readonly otherPlans: readonly string[]
   /** One that shows it. It has Secrets. */
   readonly run: Run
 }
 
-interface Share {
+export interface Repeats {
   readonly times: number
   readonly of: number
 }
@@ -113,20 +113,22 @@ function findingOf(reference: Reference, group: readonly Sighting[], played: rea
   const isSure = ({ alarm, run }: Sighting): boolean => run.isPatient === true || alarm.symptoms.some(isLasting)
   const withFault = group.filter(({ alarm }) => !alarm.isBeforeFault)
   const without = group.filter(({ alarm }) => alarm.isBeforeFault)
-  const shareOf = ({ run }: Sighting): Share => shareWith(run.plan, group, played)
+  const repeatsOf = ({ run }: Sighting): Repeats => repeatsWith(run.plan, group, played)
   const as = (verdict: Finding['verdict'], sighting: Sighting, isBlamed: boolean): Finding => ({
     ...describe(reference, group, sighting, played, isBlamed),
     verdict
   })
-  const rateOf = ({ times, of }: Share): number => times / Math.max(1, of)
-  const [repeated] = withFault.filter(one => shareOf(one).times > 1 && isSure(one)).sort((a, b) => rateOf(shareOf(b)) - rateOf(shareOf(a)))
+  const rateOf = ({ times, of }: Repeats): number => times / Math.max(1, of)
+  const [repeated] = withFault
+    .filter(one => repeatsOf(one).times > 1 && isSure(one))
+    .sort((a, b) => rateOf(repeatsOf(b)) - rateOf(repeatsOf(a)))
   if (repeated !== undefined) {
-    const usual = rateOf(shareWithout(repeated.alarm.step, group.filter(isSure), played))
-    return as('finding', repeated, usual === 0 || (usual <= 1 / 4 && rateOf(shareOf(repeated)) === 1))
+    const usual = rateOf(repeatsWithout(repeated.alarm.step, group.filter(isSure), played))
+    return as('finding', repeated, usual === 0 || (usual <= 1 / 4 && rateOf(repeatsOf(repeated)) === 1))
   }
   const unprovoked = without.find(({ alarm }) => alarm.symptoms.some(isLasting)) ?? without.filter(isSure)[1]
   if (unprovoked !== undefined) return as('finding', unprovoked, false)
-  const replayed = withFault.filter(one => shareOf(one).of > 1)
+  const replayed = withFault.filter(one => repeatsOf(one).of > 1)
   const sure = withFault.filter(one => one.alarm.symptoms.some(isLasting))
   if (sure[0] !== undefined && replayed.length > 0 && sure.length >= racySightingsMin) return as('finding', sure[0], false)
   const open = withFault.find(({ run }) => !replayed.some(other => other.run.plan?.kind === run.plan?.kind))
@@ -140,12 +142,12 @@ function findingOf(reference: Reference, group: readonly Sighting[], played: rea
 const isOfState = ({ symptoms }: Alarm): boolean => symptoms.some(({ oracle }) => ['state', 'left-over', 'finalizer'].includes(oracle))
 const isLasting = ({ mayHeal }: Symptom): boolean => !mayHeal
 
-function shareWith(plan: Plan | undefined, group: readonly Sighting[], played: readonly Run[]): Share {
+function repeatsWith(plan: Plan | undefined, group: readonly Sighting[], played: readonly Run[]): Repeats {
   const runs = played.filter(run => plan !== undefined && run.plan?.id === plan.id && run.fired !== undefined)
   return { times: runs.filter(run => group.some(one => one.run === run && !one.alarm.isBeforeFault)).length, of: runs.length }
 }
 
-function shareWithout(step: string, group: readonly Sighting[], played: readonly Run[]): Share {
+function repeatsWithout(step: string, group: readonly Sighting[], played: readonly Run[]): Repeats {
   const showing = new Set(group.filter(({ alarm }) => alarm.isBeforeFault).map(({ run }) => run))
   const clean = played.filter(run => run.plan === undefined && !showing.has(run) && run.steps.some(({ name }) => name === step))
   return { times: showing.size, of: showing.size + clean.length }
@@ -176,8 +178,8 @@ function describe(
       alarm.symptoms.some(({ mayHeal }) => mayHeal) &&
       isOfState(alarm) && { isMendedByRestart: isRight(reference, run, step, restart) }),
     ...(plan !== undefined && { plan }),
-    withFault: shareWith(run.plan, group, played),
-    withoutFault: shareWithout(alarm.step, group, played),
+    withFault: repeatsWith(run.plan, group, played),
+    withoutFault: repeatsWithout(alarm.step, group, played),
     otherPlans: [...plans].filter(id => id !== plan?.id),
     run
   }

@@ -3,7 +3,7 @@
 // Guarantee: it passes only if a fault fired, no alarm and no plan was left undecided, and the time did not end after only a few
 // plans. It holds no run, and so no value of a Secret.
 
-import type { Finding } from './findings.js'
+import type { Finding, Repeats } from './findings.js'
 import type { Plan } from './plan.js'
 import type { RightsReport } from './rights.js'
 
@@ -55,11 +55,6 @@ export interface ReportedFinding {
   readonly replay?: string
   readonly log?: string
   readonly trace?: string
-}
-
-export interface Repeats {
-  readonly times: number
-  readonly of: number
 }
 
 export interface ReportedPlan {

@@ -139,6 +139,10 @@ function refuseMalformed(options: ExploreOptions): void {
     [setup === undefined || typeof setup === 'function', 'setup must be a function'],
     [areTexts(ignore) && areTexts(plans), 'ignore and plans must be arrays of strings'],
     [
+      !areTexts(ignore) || ignore.every(one => /[^\s*]/.test(one)),
+      'a pattern of ignore must name something: this one hides every difference'
+    ],
+    [
       all(always, 'function') && all(eventually, 'function'),
       'always and eventually must be objects of functions, each named by its promise'
     ],
