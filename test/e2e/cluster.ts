@@ -78,7 +78,7 @@ export class TestCluster {
   }: UpOptions = {}): Promise<TestCluster> {
     const startedMs = performance.now()
     const options =
-      uid === undefined ? { env: { ...process.env, ...env } } : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir } }
+      uid === undefined ? { env: { ...process.env, ...env } } : { uid, gid: uid, env: { PATH: process.env.PATH, HOME: dataDir, ...env } }
     const [file, ...words] = node
     const child = spawn(file, [...words, command, 'up', '--data-dir', dataDir, '--port', String(port), ...args], {
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -1,0 +1,88 @@
+// Images: real ones for tests without the internet, made of Debian's packages. All have BusyBox.
+
+import { execFileSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { unpacked } from '../../debian.js'
+
+export interface TestImage {
+  /** Archives of tar, not compressed. */
+  readonly layers: readonly Buffer[]
+  readonly config: object
+}
+
+interface Recipe {
+  readonly package?: string
+  /** Makes the top layer in an empty folder. `$FILES` is the folder of the package. */
+  readonly script: string
+  readonly owner?: number
+  readonly config: object
+}
+
+const nginxConf = `user nginx; pid /tmp/nginx.pid; events {}
+http { server { listen 80; location / { return 200 "real $hostname sees $remote_addr\\n"; } } }`
+
+/** As the official image does it: root prepares the folder, and the server runs as postgres. */
+const postgresStart = `#!/bin/sh -e
+if [ "$(id -u)" = 0 ]; then
+  mkdir -p "$PGDATA"; chown postgres "$PGDATA"; chmod 700 "$PGDATA"
+  exec start-stop-daemon -S -c postgres -p /none -x /bin/sh -- -e "$0"
+fi
+[ -e "$PGDATA/PG_VERSION" ] || { initdb --auth=trust --no-locale && echo host all all all trust >>"$PGDATA/pg_hba.conf"; }
+exec postgres -c listen_addresses='*' -c unix_socket_directories=/tmp -c jit=off`
+
+const recipes = {
+  busybox: { script: '', config: { Cmd: ['sh'] } },
+  nginx: {
+    package: 'nginx',
+    script: `mkdir -p etc/nginx var/lib/nginx var/log/nginx; cat >etc/nginx/nginx.conf <<'END'\n${nginxConf}\nEND
+      ln -s /dev/stdout var/log/nginx/access.log; ln -s /dev/stderr var/log/nginx/error.log`,
+    config: { Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' }
+  },
+  redis: {
+    package: 'redis-tools',
+    script: 'mkdir -m 700 data; mkdir -p opt; ln -s /usr/bin/redis-check-rdb opt/redis-server',
+    owner: 999,
+    config: { Entrypoint: ['/opt/redis-server', '--protected-mode', 'no'], User: 'redis', WorkingDir: '/data' }
+  },
+  postgres: {
+    package: 'postgresql',
+    script: `mkdir -p usr/local; ln -s "$(cd "$FILES"; echo usr/lib/postgresql/*/bin | sed s,^,/,)" usr/local/bin
+      cat >start <<'END'\n${postgresStart}\nEND\nchmod +x start`,
+    config: { Cmd: ['/start'], StopSignal: 'SIGINT', Env: ['PGDATA=/var/lib/postgresql/data', 'PGHOST=/tmp', 'PGUSER=postgres'] }
+  }
+} satisfies Record<string, Recipe>
+
+export type ImageName = keyof typeof recipes
+
+const users = { root: 0, nginx: 101, postgres: 998, redis: 999 }
+const base = `mkdir -p bin etc root tmp; chmod 1777 tmp; cp "$(find "$FILES" -path '*bin/busybox')" bin
+  for name in $(bin/busybox --list); do [ -e bin/$name ] || ln -s busybox bin/$name; done
+  ${Object.entries(users)
+    .map(([name, id]) => `echo ${name}:x:${id}:${id}::/:/bin/sh >>etc/passwd; echo ${name}:x:${id}: >>etc/group`)
+    .join('\n')}`
+
+const isNeeded = (name: string): boolean => /^(lib(?!llvm|perl|pam-)|zlib|postgresql(-client)?-\d)/.test(name)
+const unread = ['doc', 'man', 'locale', 'gconv', 'bitcode'].map(name => `--exclude=./usr/*/${name}`)
+
+export function imageOf(name: ImageName, scratch: string): TestImage {
+  const recipe: Recipe = recipes[name]
+  const made = (script: string, files: string, owner = 0): Buffer => {
+    const cwd = fs.mkdtempSync(path.join(scratch, 'layer-'))
+    fs.chmodSync(cwd, 0o755)
+    execFileSync('sh', ['-ec', script], { cwd, env: { ...process.env, FILES: files } })
+    return tarOf(cwd, owner)
+  }
+  const layers = [made(base, unpacked('busybox-static'))]
+  if (recipe.package !== undefined) {
+    const files = unpacked(recipe.package, isNeeded)
+    layers.push(tarOf(files, 0), made(recipe.script, files, recipe.owner))
+  }
+  const { Env = [], ...config } = recipe.config as { Env?: string[] }
+  return { layers, config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config } }
+}
+
+function tarOf(cwd: string, owner: number): Buffer {
+  const words = ['c', '--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`, ...unread]
+  return execFileSync('tar', [...words, ...fs.readdirSync(cwd).map(name => `./${name}`)], { cwd, maxBuffer: 1 << 30 })
+}

@@ -1,0 +1,33 @@
+// System: what real containers need of it. Tools that are not on the PATH are Debian's, and join the PATH of this process.
+
+import { spawnSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { cached, unpacked } from '../../debian.js'
+
+const packages = { runc: 'runc', ip: 'iproute2', nft: 'nftables' }
+
+/** Why real containers cannot run here, which a test is skipped with. Undefined: they can. */
+export function whyNoContainers(): string | undefined {
+  if (spawnSync('unshare', ['--user', '--map-root-user', '--mount', '--net', 'true']).status !== 0) return 'NO USER NAMESPACES HERE'
+  for (const [tool, name] of Object.entries(packages)) {
+    if (spawnSync(tool, ['--help']).error === undefined) continue
+    try {
+      process.env.PATH += `:${wrapped(tool, name)}`
+    } catch (error) {
+      return `NO ${tool.toUpperCase()} ON THE PATH, and Debian's ${name} cannot be unpacked: ${(error as Error).message}`
+    }
+  }
+  return undefined
+}
+
+/** A folder with a script that runs the tool with its libraries. */
+const wrapped = (tool: string, name: string): string =>
+  cached(`tool-${tool}`, folder => {
+    const root = unpacked(name, need => /^lib(?!c6$)/.test(need))
+    const files = fs.readdirSync(root, { recursive: true, encoding: 'utf8' }).map(file => path.join(root, file))
+    const libraries = new Set(files.filter(file => /-linux-gnu\/[^/]+\.so\./.test(file)).map(file => path.dirname(file)))
+    const program = files.find(file => file.endsWith(`bin/${tool}`) && fs.lstatSync(file).isFile())
+    const script = `#!/bin/sh\nLD_LIBRARY_PATH='${[...libraries].join(':')}' exec '${program}' "$@"\n`
+    fs.writeFileSync(path.join(folder, tool), script, { mode: 0o755 })
+  })
