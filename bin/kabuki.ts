@@ -73,6 +73,9 @@ defineStore(program.command('store').description('the store of a cluster: its me
 const node = program.command('node').description('add nodes to a running cluster, or remove them')
 if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
 
+const image = program.command('image').description('the images that pods can run: load, list and remove them')
+if (isCalled('image')) (await import('./commands/image/definition.js')).define(image)
+
 program
   .command('demo')
   .description('start a temporary cluster and show what it does, step by step')

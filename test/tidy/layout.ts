@@ -178,6 +178,14 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/kubernetes/proxy': { imports: component },
 
+  'lib/containers/registry': { imports: ['lib/runtime/std'] },
+  'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/containers/registry'], node: true },
+  'lib/containers/image-store': { imports: ['lib/runtime/std', 'lib/containers/registry'] },
+  'lib/containers/image-store/node': {
+    imports: ['lib/runtime/std', ...of('containers', 'registry registry/node image-store')],
+    packages: ['fzstd'],
+    node: true
+  },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/filesystem': {
@@ -195,7 +203,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/images': { imports: [...component, 'lib/containers/shell'], types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell')], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
@@ -343,7 +351,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'threads sim trace'),
       'lib/io/control/node',
       ...of('kubernetes', 'health yaml apiserver scheduler'),
-      'lib/containers/images',
+      ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
       ...of('proof', 'probe check chaos experiment explore search live'),
       ...of('page', 'chronicle stream playground views'),

@@ -13,7 +13,7 @@ import { pause } from './pause.js'
 import { perl } from './perl.js'
 import type { Image } from './program.js'
 import { bitnamiRedis, redis, redisFollower, redisSlave } from './redis/redis.js'
-import { formatImage, parseImage, standInDigest } from './reference.js'
+import { formatImage, parseImage, standInDigest } from '../registry/index.js'
 import { originOf } from './registries.js'
 import { sampleApiserver } from './sample-apiserver.js'
 import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot, ubuntu } from './shells.js'
@@ -44,7 +44,7 @@ export {
   runningOf,
   type Usage
 } from './program.js'
-export { parseImage } from './reference.js'
+export { parseImage } from '../registry/index.js'
 
 export const images: readonly Image[] = [
   nginx,

@@ -1,0 +1,3 @@
+// The cache of images on the disk.
+
+export { ImageStore, type ImageStoreOptions, type PullOptions, type UsedImage } from './store.js'
