@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { cached, unpacked } from '../../debian.js'
+import { cached, unpacked } from '../../../build/debian.js'
 
 const packages = { runc: 'runc', ip: 'iproute2', nft: 'nftables' }
 

@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process'
 import * as path from 'node:path'
-import { unpacked } from '../../debian.js'
+import { unpacked } from '../../../build/debian.js'
 
 type Found = { readonly path: string } | { readonly missing: string }
 

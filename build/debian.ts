@@ -1,4 +1,4 @@
-// Debian: packages of the system's distribution for tests, unpacked into dist/cache.
+// Debian: packages of the system's distribution for tests and benchmarks, unpacked into dist/cache.
 //
 // Guarantee: nothing is installed, and nothing outside that cache is written, not even as root.
 

@@ -1,9 +1,9 @@
-// Images: real ones for tests without the internet, made of Debian's packages. All have BusyBox.
+// Images: real ones for tests and benchmarks without the internet, made of Debian's packages. All have BusyBox.
 
 import { execFileSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
-import { unpacked } from '../../debian.js'
+import { unpacked } from '../debian.js'
 
 export interface TestImage {
   /** Archives of tar, not compressed. */
@@ -33,6 +33,7 @@ exec postgres -c listen_addresses='*' -c unix_socket_directories=/tmp -c jit=off
 
 const recipes = {
   busybox: { script: '', config: { Cmd: ['sh'] } },
+  pause: { package: 'catatonit', script: '', config: { Entrypoint: ['catatonit', '-P'] } },
   nginx: {
     package: 'nginx',
     script: `mkdir -p etc/nginx var/lib/nginx var/log/nginx; cat >etc/nginx/nginx.conf <<'END'\n${nginxConf}\nEND
@@ -76,7 +77,7 @@ export function imageOf(name: ImageName, scratch: string): TestImage {
   const layers = [made(base, unpacked('busybox-static'))]
   if (recipe.package !== undefined) {
     const files = unpacked(recipe.package, isNeeded)
-    layers.push(tarOf(files, 0), made(recipe.script, files, recipe.owner))
+    layers.push(tarOf(files, 0), ...(recipe.script === '' ? [] : [made(recipe.script, files, recipe.owner)]))
   }
   const { Env = [], ...config } = recipe.config as { Env?: string[] }
   return { layers, config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config } }

@@ -1,0 +1,92 @@
+// Registry: Debian's docker-registry on loopback, with the images of images.ts as `HOST/test/NAME:1`.
+
+import { spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
+import { tmpdir } from 'node:os'
+import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { gzipSync } from 'node:zlib'
+import { cached, unpacked } from '../debian.js'
+import { type ImageName, imageOf, type TestImage } from './images.js'
+
+export interface Registry {
+  /** `127.0.0.1:PORT`. */
+  readonly host: string
+  image(name: ImageName): string
+  stop(): Promise<void>
+}
+
+const startMsMax = 60_000
+const pollMs = 50
+const oci = 'application/vnd.oci.image'
+const digestOf = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`
+const json = (value: object): Buffer => Buffer.from(JSON.stringify(value))
+
+/** Throws if Debian's packages cannot be had. Images are made once, for each version of their recipes. */
+export function startRegistry(names: readonly ImageName[]): Promise<Registry> {
+  const version = digestOf(fs.readFileSync(new URL('images.js', import.meta.url))).slice(-8)
+  const make = (folder: string): void => {
+    const scratch = fs.mkdtempSync(path.join(folder, 'scratch-'))
+    for (const name of names) store(path.join(folder, 'docker/registry/v2'), name, imageOf(name, scratch))
+    fs.rmSync(scratch, { recursive: true })
+  }
+  return serve(cached(`images-${names.join('-')}-${version}`, make))
+}
+
+/** Never with the package's own configuration, which listens on all addresses. */
+async function serve(rootdirectory: string): Promise<Registry> {
+  const program = path.join(unpacked('docker-registry'), 'usr/bin/docker-registry')
+  const probe = createServer().listen(0, '127.0.0.1')
+  await once(probe, 'listening')
+  const host = `127.0.0.1:${(probe.address() as AddressInfo).port}`
+  await once(probe.close(), 'close')
+  const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-registry-'))
+  const log = { level: 'error', accesslog: { disabled: true } }
+  const config = { version: 0.1, log, storage: { filesystem: { rootdirectory } }, http: { addr: host, secret: 'test' } }
+  fs.writeFileSync(`${folder}/config.yml`, json(config))
+  const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, 'serve', `${folder}/config.yml`], { stdio: 'ignore' })
+  const ended = once(child, 'close')
+  await answered(host).finally(() => fs.rmSync(folder, { recursive: true }))
+  return {
+    host,
+    image: name => `${host}/test/${name}:1`,
+    async stop() {
+      child.kill('SIGKILL')
+      await ended
+    }
+  }
+}
+
+async function answered(host: string): Promise<void> {
+  for (const endMs = performance.now() + startMsMax; !(await fetch(`http://${host}/v2/`).catch(() => false)); await sleep(pollMs)) {
+    if (performance.now() > endMs) throw new Error(`the registry does not answer after ${startMsMax / 1000} s`)
+  }
+}
+
+/** As the registry keeps what is pushed. */
+function store(root: string, name: string, { layers, config }: TestImage): void {
+  const write = (file: string, content: string | Buffer): void => {
+    fs.mkdirSync(path.dirname(path.join(root, file)), { recursive: true })
+    fs.writeFileSync(path.join(root, file), content)
+  }
+  const add = (kind: '_layers' | '_manifests/revisions', mediaType: string, bytes: Buffer) => {
+    const digest = digestOf(bytes)
+    const hex = digest.slice('sha256:'.length)
+    write(`blobs/sha256/${hex.slice(0, 2)}/${hex}/data`, bytes)
+    write(`repositories/test/${name}/${kind}/sha256/${hex}/link`, digest)
+    return { mediaType, digest, size: bytes.length }
+  }
+  const addManifest = (mediaType: string, fields: object) =>
+    add('_manifests/revisions', mediaType, json({ schemaVersion: 2, mediaType, ...fields }))
+  const platform = { os: 'linux', architecture: process.arch === 'x64' ? 'amd64' : process.arch }
+  const rootfs = { type: 'layers', diff_ids: layers.map(digestOf) }
+  const manifest = addManifest(`${oci}.manifest.v1+json`, {
+    config: add('_layers', `${oci}.config.v1+json`, json({ ...platform, config, rootfs })),
+    layers: layers.map(layer => add('_layers', `${oci}.layer.v1.tar+gzip`, gzipSync(layer, { level: 1 })))
+  })
+  const index = addManifest(`${oci}.index.v1+json`, { manifests: [{ ...manifest, platform }] })
+  write(`repositories/test/${name}/_manifests/tags/1/current/link`, index.digest)
+}
