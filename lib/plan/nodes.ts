@@ -25,7 +25,7 @@ type Changed = { readonly nodeChanges?: NodeChanges }
 export const noNodeChanges: NodeChanges = { added: [], removed: [] }
 export const zoneLabel = 'topology.kubernetes.io/zone'
 /** With stand-ins, node N is 127.P.N.1; below and above are the addresses of API servers and load balancers. */
-export const nodesMax: Readonly<Record<ClusterShape['runtime'], number>> = { 'stand-in': 254, simulated: 5_000 }
+export const nodesMax: Readonly<Record<ClusterShape['runtime'], number>> = { 'stand-in': 254, runc: 254, simulated: 5_000 }
 
 export const worker = (index: number): string => `worker-${index + 1}`
 /** Counts from 0. NaN: no node can have that name. */

@@ -23,7 +23,8 @@ export interface ClusterShape {
   readonly schedulerConfiguration: unknown
   /** JS modules of the user's that have a say in where pods go. */
   readonly schedulerPlugins: readonly UserPlugin[]
-  readonly runtime: 'stand-in' | 'simulated'
+  /** What runs a pod that names no RuntimeClass. Nodes with `runc` have the stand-in runtime as well. */
+  readonly runtime: 'stand-in' | 'simulated' | 'runc'
   readonly unknownImages: 'fail' | 'simulate'
   /**
    * Under the simulated runtime, pods have addresses of 127.0.0.0/8 as under the other, so that a program that dials a pod stays on this machine.

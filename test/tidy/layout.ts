@@ -204,7 +204,8 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell')], types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'shell module images')] },
+  'lib/containers/runtime': { imports: component, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
 
   'lib/faults': { imports: [...base, ...of('kubernetes', 'names object')], types: of('kubernetes', 'apiserver kubelet') },
@@ -275,7 +276,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
-      ...of('containers', 'shell module images stand-in simulated'),
+      ...of('containers', 'runtime shell module images stand-in simulated'),
       'lib/page/live',
       'lib/plan'
     ],

@@ -114,7 +114,7 @@ async function checked(cluster: Cluster, name: string, { labels = {}, taints = [
     throw new Error(`amounts are written as 2, 500m or 4Gi, and not all of these are: ${Object.values(capacity).join(', ')}`)
   if (tried.status === 409) throw new Error(`there is a Node ${name} without a machine: \`kubectl delete node ${name}\` first`)
   const amounts = answered(tried, 'no node was added').status?.capacity ?? {}
-  if (runtime === 'stand-in' && amounts.pods !== undefined && !(Number(amounts.pods) <= podsMax))
+  if (runtime !== 'simulated' && amounts.pods !== undefined && !(Number(amounts.pods) <= podsMax))
     throw new Error(`a node has addresses for ${podsMax} pods, not for ${amounts.pods}`)
   return { name, labels: metadata.labels, taints, capacity: amounts }
 }

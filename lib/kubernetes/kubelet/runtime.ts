@@ -9,6 +9,82 @@ import type { Flow, Outcome, Ref, Stream } from '../../runtime/actor/index.js'
 import type { Written } from '../client/index.js'
 import type { Pod } from '../kinds/index.js'
 
+/** What the containers of one pod share. It is known by the pod's uid. */
+export interface SandboxConfig {
+  readonly pod: PodIdentity // With `hostNetwork`, its address is the node's.
+  readonly addresses: readonly string[] // One of each family; the first is `pod.ip`.
+  readonly resolvConf: string // The content of /etc/resolv.conf.
+  readonly hosts: string // The content of /etc/hosts.
+  readonly sysctls: readonly { readonly name: string; readonly value: string }[]
+  /** The ports of all its containers that have a `hostPort`. */
+  readonly portMappings: readonly PortMapping[]
+  readonly hostNetwork: boolean
+  readonly hostPid: boolean
+  readonly hostIpc: boolean
+  readonly sharesProcesses: boolean // shareProcessNamespace.
+  readonly hasOwnUsers: boolean // `hostUsers: false`.
+}
+
+export interface PortMapping {
+  readonly protocol: string // TCP, UDP, SCTP
+  readonly containerPort: number
+  readonly hostPort: number
+  readonly hostIP?: string
+}
+
+export interface SandboxReport {
+  readonly pod: PodIdentity
+  /** A path at which this process can open the pod's network namespace: `/proc/PID/ns/net`. Absent: it has none of its own. */
+  readonly networkNamespace?: string
+  readonly events?: readonly RuntimeEvent[]
+}
+
+/** What a user should know of a sandbox or a container, such as a limit that is not enforced. The kubelet records it as an Event. */
+export interface RuntimeEvent {
+  readonly type: 'Normal' | 'Warning'
+  readonly reason: string
+  readonly message: string
+}
+
+/** As CRI's LinuxContainerResources. A limit of the whole pod counts for a container that has none. */
+export interface ContainerResources {
+  readonly cpuShares: number // 1024 for each core requested; from 2 to 262144.
+  readonly cpuPeriodMicros: number
+  readonly cpuQuotaMicros?: number
+  readonly memoryLimitBytes?: number
+}
+
+export interface ImageStatus {
+  readonly image: string // Normalised: `docker.io/library/nginx:latest`.
+  /** `docker.io/library/nginx@sha256:…`. The status shows it, and containers and volumes name their image by it. */
+  readonly imageId: string
+  readonly sizeBytes?: number
+  /** As a Dockerfile's USER; empty: root. Undefined: nobody knows. */
+  readonly user?: string | undefined
+}
+
+export interface ImagePull {
+  readonly image: string // Normalised.
+  /** From an imagePullSecret. Absent: the runtime uses the user's Docker configuration, or none. */
+  readonly auth?: RegistryAuth
+}
+
+export interface RegistryAuth {
+  readonly username: string
+  readonly password: string
+}
+
+export interface PullProgress {
+  readonly doneBytes: number
+  readonly totalBytes: number
+}
+
+/** An entry of `node.status.images`. */
+export interface ListedImage {
+  readonly names: readonly string[]
+  readonly sizeBytes: number
+}
+
 /** Everything a container is told at its start. Plain data; enough to know it again. */
 export interface ContainerConfig {
   readonly id: string
@@ -38,11 +114,13 @@ export interface ContainerConfig {
   readonly mounts: readonly Mount[]
   readonly volumes: readonly VolumeFiles[]
   readonly sysctls: readonly { readonly name: string; readonly value: string }[]
-  readonly runAs: { readonly uid?: number; readonly gid?: number; readonly groups?: readonly number[] }
+  /** What is absent comes from the image's USER, /etc/passwd and /etc/group. `isStrict`: no supplementary groups come from there. */
+  readonly runAs: { readonly uid?: number; readonly gid?: number; readonly groups?: readonly number[]; readonly isStrict?: boolean }
   readonly mayEscalate: boolean // allowPrivilegeEscalation.
   readonly stopSignal?: string // Instead of the image's own.
   /** As they were when it started. */
   readonly limits?: { readonly milliCpu?: number; readonly memoryBytes?: number }
+  readonly resources?: ContainerResources
   readonly oomScore?: number
   /** Its users are none of the node's: the pod has a namespace of users (`hostUsers: false`). */
   readonly hasOwnUsers?: boolean
@@ -77,8 +155,10 @@ export interface Sight {
 }
 
 export interface Privileges {
-  readonly capabilities: readonly string[] // By their names without CAP_.
-  readonly isFiltered: boolean // By a profile of seccomp.
+  readonly capabilities: readonly string[] // After adding and dropping; by their names without CAP_.
+  readonly isFiltered: boolean // By a profile of seccomp: the runtime's default, unless `localProfile` names one.
+  readonly localProfile?: string
+  readonly isProcUnmasked?: boolean
 }
 
 export interface KeyPair {
@@ -113,6 +193,7 @@ export interface VolumeFiles {
   readonly isNode?: boolean // The root of the node, in which it mounts what it needs at its start.
   readonly nodePath?: string // Where the node has it.
   readonly folder?: string // A directory of the host whose files it shows and changes. A file there is a block device.
+  readonly imageId?: string // Of an image volume, under a runtime that pulls: it shows that image's files, and `files` is empty.
   readonly devices?: Readonly<Record<string, number>> // Block devices in it from the start, with their bytes.
   /** It is one container's alone, made anew for each of its runs, and does not change while it runs: what a subPath is taken from. */
   readonly isFrozen?: boolean
@@ -141,6 +222,7 @@ export interface ContainerReport {
   readonly exit?: ContainerExit
   /** What a user should know: a port that was moved, an image that is only simulated. */
   readonly notes: readonly string[]
+  readonly events?: readonly RuntimeEvent[]
   /** Ports that programs of the host find elsewhere. */
   readonly moved?: readonly MovedPort[]
 }
@@ -157,6 +239,8 @@ export interface Work {
   readonly memoryBytes: number
   /** It is all that the container takes: its program says so. */
   readonly isWhole?: boolean
+  /** Measured since its start. The kubelet then works out the rate itself, and ignores `cpuCores`. */
+  readonly cpuSeconds?: number
   readonly written?: Written
 }
 

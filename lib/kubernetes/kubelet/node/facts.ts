@@ -11,7 +11,7 @@ export interface NodeArgs {
   readonly twinPrefix?: string | undefined // The same of the cluster's second family.
   /** The nameserver of its pods. Default: the node itself. */
   readonly clusterDns?: string
-  readonly runtime?: 'stand-in' | 'simulated' // Default: stand-in.
+  readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Default: stand-in.
   readonly labels?: Readonly<Record<string, string>>
   readonly taints?: NodeFacts['taints']
   readonly isOfCloud?: boolean
