@@ -62,6 +62,7 @@ function releasedServices(services: PortServices): ReleasedServices {
     journal: owner => services.journal(owner),
     clusterMsOf: machine => services.clusterMsOf(machine),
     onFaults: changed => services.onFaults(changed),
+    onPause: changed => services.onPause(changed),
     log: (address, event, fields) => services.log(address, event, fields),
     directory: {
       publish: (name, value) => directory.publish(name, value),

@@ -131,6 +131,10 @@ export class PortHarness implements Shell, PortServices {
   journal(owner: string): Journal {
     return new Journal(path.join(dataDir, 'disks', owner), new SharedArrayBuffer(syncedBytes))
   }
+  onPause(): () => void {
+    return () => undefined
+  }
+
   onFaults(changed: () => void): () => void {
     this.#changed.add(changed)
     return () => this.#changed.delete(changed)

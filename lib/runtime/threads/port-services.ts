@@ -5,6 +5,7 @@ import type { ClusterClock } from './clocks/clock.js'
 import type { Directory } from './directory.js'
 import type { Journal } from './disk/journal.js'
 import type { NetworkFaults } from './links/network-faults.js'
+import type { PauseChange } from './turn-guard.js'
 
 export interface PortServices {
   journal(owner: string): Journal
@@ -12,6 +13,11 @@ export interface PortServices {
   readonly faults: NetworkFaults
   /** Calls back whenever `faults` changed, until the function returned is called. */
   onFaults(changed: () => void): () => void
+  /**
+   * Calls back just before the thread holds still, and before it goes on or is killed: for a port whose processes must do as their machine
+   * does. The callback has to finish its work synchronously, and must not throw.
+   */
+  onPause(changed: (change: PauseChange) => void): () => void
   /** The latest value that a port of any thread has published under each name (`directory.publish`). */
   readonly published: ReadonlyMap<string, unknown>
   /** Memory that the ports of all threads share. The runtime neither reads nor writes it. */

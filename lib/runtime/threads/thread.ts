@@ -32,7 +32,7 @@ import type { PortServices } from './port-services.js'
 import { SpinWait } from './spin-wait.js'
 import type { ThreadOptions } from './thread-options.js'
 import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
-import { TurnGuard } from './turn-guard.js'
+import { type PauseChange, TurnGuard } from './turn-guard.js'
 
 const livesPerThread = 2 ** 24
 const turnsPerDrain = 20_000 // Before sockets and timers of the thread have their turn.
@@ -256,6 +256,10 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   async setPublished(name: string, value: unknown): Promise<void> {
     this.published.set(name, value)
+  }
+
+  onPause(changed: (change: PauseChange) => void): () => void {
+    return this.#guard.onPause(changed)
   }
 
   onFaults(changed: () => void): () => void {

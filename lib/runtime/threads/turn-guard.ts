@@ -6,7 +6,11 @@ import type { ThreadOptions } from './thread-options.js'
 
 const heapCheckTurns = 512
 
+/** `killed`: the thread ends without another turn. */
+export type PauseChange = 'paused' | 'resumed' | 'killed'
+
 export class TurnGuard {
+  readonly #pauseListeners = new Set<(change: PauseChange) => void>()
   readonly #options: ThreadOptions
   readonly #control: Int32Array
   #turnsToHeapCheck = heapCheckTurns
@@ -28,12 +32,20 @@ export class TurnGuard {
     if (Atomics.load(this.#control, pauseAt) !== 0) this.#park()
   }
 
+  onPause(changed: (change: PauseChange) => void): () => void {
+    this.#pauseListeners.add(changed)
+    return () => this.#pauseListeners.delete(changed)
+  }
+
   #park(): void {
     const control = this.#control
+    if (Atomics.load(control, pauseAt) === 1) for (const changed of this.#pauseListeners) changed('paused')
     Atomics.store(control, parkedAt, 1)
     while (Atomics.load(control, pauseAt) === 1) Atomics.wait(control, pauseAt, 1)
     Atomics.store(control, parkedAt, 0)
-    if (Atomics.load(control, pauseAt) === 2) this.#options.exit('killed')
+    const isKilled = Atomics.load(control, pauseAt) === 2
+    for (const changed of this.#pauseListeners) changed(isKilled ? 'killed' : 'resumed')
+    if (isKilled) this.#options.exit('killed')
   }
 
   #checkHeap(): void {
