@@ -67,6 +67,7 @@ const protocols = {
 
 const realForms: Record<string, Folder> = {
   'lib/io/network': { imports: [...base, 'lib/runtime/threads', 'lib/io/sockets'], node: true },
+  'lib/io/namespace/node': { imports: [], node: true },
   'lib/io/crypto/node/x509': { imports: [...base, 'lib/io/crypto'], node: true },
   ...nodePort('control'),
   ...nodePort('crypto', 'crypto/node/x509', ['@noble/ciphers']),

@@ -4,6 +4,19 @@ export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { bind, type TryBind } from './bind.js'
 export { carryDatagram, type Route } from './faulty-traffic.js'
 export { octetFirst, octetLast } from './host-addresses.js'
+export {
+  connectToHost,
+  dialHost,
+  type HostListener,
+  type HostListenRequest,
+  hasOwnNetwork,
+  listenOnHost,
+  lookUpOnHost,
+  type RelayReply,
+  type RelayRequest,
+  readLine,
+  useRelay
+} from './host-relay.js'
 export { encoded, fieldsOf } from './http-fields.js'
 export { acceptedBy, closed, Listeners, opened, resetLimits } from './listening.js'
 export { connectTimeoutMs, faultOf, isCut, Network, noFinalStatus, placeServers, refusalOf, setFirewall, socketError } from './network.js'

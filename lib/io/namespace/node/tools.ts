@@ -1,0 +1,28 @@
+// Tools: where the system's programs are. `ip` and `nft` lie in sbin, which is often not on the PATH of an ordinary user.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+
+const systemFolders = ['/usr/local/sbin', '/usr/sbin', '/sbin', '/usr/bin', '/bin']
+
+/** The user's own PATH comes first. */
+export function withSystemPath(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv & { readonly PATH: string } {
+  const own = (env.PATH ?? '').split(':').filter(folder => folder !== '')
+  return { ...env, PATH: [...new Set([...own, ...systemFolders])].join(':') }
+}
+
+export function findTool(name: string, env = process.env): string | undefined {
+  const files = withSystemPath(env)
+    .PATH.split(':')
+    .map(folder => path.resolve(folder, name))
+  return files.find(isProgram)
+}
+
+function isProgram(file: string): boolean {
+  try {
+    fs.accessSync(file, fs.constants.X_OK)
+    return fs.statSync(file).isFile()
+  } catch {
+    return false
+  }
+}

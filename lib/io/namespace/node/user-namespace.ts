@@ -1,0 +1,136 @@
+// UserNamespace: starts a program as root of a new user namespace. All namespaces of one user have the same ids, so what one of them wrote another may remove.
+//
+// `unshare` only makes the namespace, and a shell waits in it while this process writes the maps: util-linux before 2.38 has no `--map-auto`.
+
+import { type ChildProcess, execFile, type IOType, spawn } from 'node:child_process'
+import * as fs from 'node:fs'
+import * as os from 'node:os'
+import type { Duplex } from 'node:stream'
+import { promisify } from 'node:util'
+import { identityMap, subordinateRange } from './id-mapping.js'
+import { findTool, withSystemPath } from './tools.js'
+
+export interface UnshareOptions {
+  /** Flags of `unshare` for more namespaces: `--net`. */
+  readonly flags?: readonly string[]
+  /** Commands of the shell, run as root before the program. */
+  readonly prepare?: string
+  readonly stdio: readonly [IOType, IOType, IOType] | readonly [IOType, IOType, IOType, 'ipc']
+  readonly env?: NodeJS.ProcessEnv
+  readonly detached?: boolean
+}
+
+export interface Unshared {
+  /** It has the program's pid. */
+  readonly child: ChildProcess
+  /** Why there is no id but root. Undefined: there are others. */
+  readonly whySingle: string | undefined
+}
+
+/** The system gives no such namespace. The message is what `unshare` or the shell said. */
+export class UnshareError extends Error {}
+
+const saidCharactersMax = 4096
+const mapTimeoutMs = 30_000
+
+/** Resolves when the program is being started. */
+export async function unshare(command: readonly string[], options: UnshareOptions): Promise<Unshared> {
+  if (process.getuid?.() === 0) return { child: await start(command, options, mapIdentity), whySingle: undefined }
+  let whySingle: string
+  try {
+    return { child: await start(command, options, subordinateMapper()), whySingle: undefined }
+  } catch (error) {
+    if (error instanceof UnshareError) throw error
+    whySingle = (error as Error).message
+  }
+  return { child: await start(command, options, mapSingle), whySingle }
+}
+
+/** Runs it to its end, and resolves to its output. Rejects with what it wrote to standard error if it fails. */
+export async function runInUserNamespace(command: readonly string[]): Promise<string> {
+  const { child } = await unshare(command, { stdio: ['ignore', 'pipe', 'pipe'] })
+  const closed = new Promise(resolve => child.once('close', resolve))
+  const textOf = async (stream: ChildProcess['stdout']): Promise<string> => ((await stream?.setEncoding('utf8').toArray()) ?? []).join('')
+  const [output, errors, code] = await Promise.all([textOf(child.stdout), textOf(child.stderr), closed])
+  if (code !== 0) throw new Error(errors.trim().slice(-saidCharactersMax) || `${command[0]} ended with ${code ?? child.signalCode}`)
+  return output
+}
+
+type Mapper = (pid: number) => unknown
+
+// Descriptor 4 leads to this process, and stands for standard error, which waits as 5, until the program starts.
+const outside = 'exec 5>&2 2>&4; exec unshare --user "$@"'
+const inside = (prepare: string): string => `set -e; echo made >&4; read -r _ <&4; ${prepare}
+echo ready >&4; exec "$@" 2>&5 4>&- 5>&-`
+
+async function start(command: readonly string[], options: UnshareOptions, map: Mapper): Promise<ChildProcess> {
+  const { flags = [], prepare = '', stdio, env = process.env, detached = false } = options
+  const child = spawn('/bin/sh', ['-c', outside, 'sh', ...flags, '/bin/sh', '-c', inside(prepare), 'sh', ...command], {
+    stdio: [stdio[0], stdio[1], stdio[2], stdio[3] ?? 'ignore', 'pipe'],
+    env: withSystemPath(env),
+    detached
+  })
+  const channel = (child.stdio[4] as Duplex).setEncoding('utf8')
+  let said = ''
+  try {
+    await new Promise<void>((resolve, reject) => {
+      const mapIds = async (): Promise<void> => {
+        await map(child.pid as number)
+        channel.write('\n')
+      }
+      child.once('error', reject)
+      channel.on('error', () => undefined)
+      channel.on('close', () => reject(new UnshareError(said.replace('made\n', '').trim() || 'unshare ended without a word')))
+      channel.on('data', text => {
+        said = (said + text).slice(-saidCharactersMax)
+        if (said.endsWith('made\n')) mapIds().catch(reject)
+        if (said.endsWith('ready\n')) resolve()
+      })
+    })
+    return child
+  } catch (error) {
+    child.kill('SIGKILL')
+    throw error
+  } finally {
+    channel.destroy()
+  }
+}
+
+function writeMaps(pid: number, files: Readonly<Record<string, string>>): void {
+  try {
+    for (const [name, text] of Object.entries(files)) fs.writeFileSync(`/proc/${pid}/${name}`, text)
+  } catch (error) {
+    throw new UnshareError(`its ids cannot be mapped: ${(error as Error).message}`)
+  }
+}
+
+const mapIdentity: Mapper = pid => writeMaps(pid, { uid_map: identityMap('uid_map'), gid_map: identityMap('gid_map') })
+
+const mapSingle: Mapper = pid =>
+  writeMaps(pid, { setgroups: 'deny', uid_map: `0 ${process.getuid?.()} 1\n`, gid_map: `0 ${process.getgid?.()} 1\n` })
+
+/** Throws an Error that says what this user lacks. */
+function subordinateMapper(): Mapper {
+  const owners = [String(process.getuid?.()), ...userNames()]
+  const commands = (['uid', 'gid'] as const).map(id => {
+    const [file, tool] = [`/etc/sub${id}`, findTool(`new${id}map`)]
+    const range = subordinateRange(fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : '', owners)
+    if (range === undefined) throw new Error(`${file} has no range for ${owners.at(-1)}`)
+    if (tool === undefined) throw new Error(`new${id}map is not installed`)
+    return { tool, map: [0, id === 'uid' ? process.getuid?.() : process.getgid?.(), 1, 1, range.first, range.count] }
+  })
+  return async pid => {
+    for (const { tool, map } of commands)
+      await promisify(execFile)(tool, [pid, ...map].map(String), { timeout: mapTimeoutMs }).catch(error => {
+        throw new Error(error.stderr?.trim() || error.message)
+      })
+  }
+}
+
+function userNames(): readonly string[] {
+  try {
+    return [os.userInfo().username]
+  } catch {
+    return [] // /etc/passwd does not know this user.
+  }
+}
