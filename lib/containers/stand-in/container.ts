@@ -20,10 +20,9 @@ import type {
 import { ask, type Context, delay, type Flow, type Later, type Ref, type Sink } from '../../runtime/actor/index.js'
 import { argvOf, type Image, imageOf, type ModuleImage, type Usage } from '../images/index.js'
 import { modulePort } from '../module/index.js'
+import { LogBuffer, LogStream, withMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { ContainerClient } from './client.js'
-import { LogBuffer } from './log-buffer.js'
-import { LogStream } from './log-stream.js'
 import { ownFiles } from './own-files.js'
 import { ContainerPorts } from './ports.js'
 import { ContainerPrograms } from './programs.js'
@@ -31,7 +30,6 @@ import { type ContainerEvents, type ContainerProtocol, type ContainersProtocol, 
 import { moduleRun, setVolumes, shellRun, shellVolume } from './runs.js'
 import { containerSecrets } from './secrets.js'
 import { ContainerShell, mainRun } from './shell.js'
-import { withMessage } from './termination-message.js'
 import { WorkMeter } from './work-meter.js'
 
 export interface ContainerArgs {

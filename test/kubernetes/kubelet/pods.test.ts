@@ -1,7 +1,7 @@
 // What a kubelet thinks: plans, phases, conditions, back-off, probes, environment, volumes, logs. Pure, by tables.
 
 import t from 'tap'
-import { LogBuffer, logBytesMax } from '../../../lib/containers/stand-in/log-buffer.js'
+import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
 import { ownFiles } from '../../../lib/containers/stand-in/own-files.js'
 import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'

@@ -1,8 +1,8 @@
 // What a container is given and what it leaves: files of volumes, kept up to date, /etc/hosts, its user, its last words.
 
 import t from 'tap'
-import { LogBuffer } from '../../../lib/containers/stand-in/log-buffer.js'
-import { withMessage } from '../../../lib/containers/stand-in/termination-message.js'
+import { LogBuffer } from '../../../lib/containers/runtime/log-buffer.js'
+import { withMessage } from '../../../lib/containers/runtime/termination-message.js'
 import type { Container, Node, Pod, PodSpec } from '../../../lib/kubernetes/kinds/index.js'
 import { rootRefusal, subPathRefusal } from '../../../lib/kubernetes/kubelet/containers/config.js'
 import { hostnameOf, hostsFile } from '../../../lib/kubernetes/kubelet/containers/hosts-file.js'

@@ -41,6 +41,7 @@ export class NodeNamespaces {
   readonly #lastScripts: string[] = []
   #whyEnded: string | undefined
   #jobLast = 0
+  #pid = 0
 
   /** `folder` is this node's alone: what earlier lives left in it is removed. */
   static async open(folder: string): Promise<NodeNamespaces> {
@@ -48,7 +49,8 @@ export class NodeNamespaces {
     const earlier = fs.readdirSync(folder).map(name => path.join(folder, name))
     const node = new NodeNamespaces(fs.mkdtempSync(path.join(fs.realpathSync(folder), 'life-')))
     // runc binds devices of /dev into containers, whose root may be their owner: on a read-only mount it cannot change their modes.
-    const prepare = `${shellWords(['mount', '-t', 'tmpfs', '-o', 'mode=700', 'run', node.runFolder])} && mount -o remount,bind,ro /dev`
+    const run = shellWords(['mount', '-n', '-t', 'tmpfs', '-o', 'mode=700', 'run', node.runFolder])
+    const prepare = `mount -n -t proc -o nosuid,nodev,noexec proc /proc && ${run} && mount -n -o remount,bind,ro /dev`
     if ((await node.#job(() => prepare)) !== 0) {
       node.close()
       throw new Error(await node.ended)
@@ -62,7 +64,8 @@ export class NodeNamespaces {
     this.runFolder = path.join(folder, 'run')
     fs.mkdirSync(this.runFolder)
     const env = { PATH: `${process.env.PATH ?? ''}:${systemPath}`.replace(/^:/, ''), LC_ALL: 'C' }
-    this.#holder = spawn('unshare', ['--mount', '--pid', '--ipc', '--fork', '--mount-proc', 'sh'], { env, cwd: '/', detached: true })
+    const flags = ['--mount', '--propagation', 'slave', '--pid', '--ipc', '--fork']
+    this.#holder = spawn('unshare', [...flags, 'sh'], { env, cwd: '/', detached: true })
     let complaint = ''
     this.#holder.stderr.on('data', (bytes: Buffer) => (complaint = `${complaint}${bytes}`.slice(-complaintCharsMax)))
     this.#holder.stdin.on('error', () => undefined) // `ended` tells.
@@ -77,13 +80,23 @@ export class NodeNamespaces {
       for (const listener of [...this.#listeners.values()]) listener('exit', 137)
       return this.#whyEnded
     })
+    this.#listeners.set('first', (_word, pid) => {
+      this.#listeners.delete('first')
+      this.#pid = pid
+    })
+    this.#holder.stdin.write('read pid _ </proc/self/stat; echo first is $pid\n') // /proc is still the host's.
     this.atEnd(':')
+  }
+
+  /** The first process, as the host knows it. */
+  get pid(): number {
+    return this.#pid
   }
 
   /** Where this thread finds what the node has at that absolute path. It must lead through no absolute link. */
   fromOutside(inside: string): string {
     if (this.#whyEnded !== undefined) throw new Error(this.#whyEnded)
-    return `/proc/${this.#holder.pid}/root${inside}`
+    return `/proc/${this.#pid}/root${inside}`
   }
 
   /** Runs a command to its end and gives its output. Rejects with what it wrote to stderr, unless it exits with 0. */
@@ -144,7 +157,7 @@ export class NodeNamespaces {
   /** Lines of sh for the node's first process to run last, also after SIGKILL of this one. All its other processes have been sent SIGKILL. */
   atEnd(lines: string): void {
     this.#lastScripts.push(lines)
-    const remove = `${shellWords(['umount', '-l', this.runFolder])}; ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
+    const remove = `${shellWords(['umount', '-nl', this.runFolder])}; ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
     const all = ['kill -9 -1 2>/dev/null', ...this.#lastScripts.map(one => `(${one}\n)`), remove].join('\n')
     this.#holder.stdin.write(`${shellWords(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
   }
