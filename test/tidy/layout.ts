@@ -208,6 +208,8 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/runtime': { imports: component, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
+  'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
   'lib/containers/runc/node': { imports: [...realPorts], node: true },
 
   'lib/faults': { imports: [...base, ...of('kubernetes', 'names object')], types: of('kubernetes', 'apiserver kubelet') },

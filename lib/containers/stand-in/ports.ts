@@ -7,9 +7,9 @@ import type { GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol } from '../../io/http/index.js'
 import { type Listener, movedText, type SocketAddress, type SocketsProtocol, type Transport } from '../../io/sockets/index.js'
 import type { ContainerConfig, MovedPort } from '../../kubernetes/kubelet/index.js'
-import { nodeAddressOf } from '../../kubernetes/network/index.js'
+import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
-import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
+import { joinHostPort } from '../../runtime/std/index.js'
 import type { Certificate, Process } from '../images/index.js'
 import { healthMethod } from './health-check.js'
 
@@ -110,9 +110,7 @@ export class ContainerPorts {
     const node = nodeAddressOf(this.#address)
     if (hostPort === 0 || protocol === 'SCTP' || node === this.#address) return
     const transport = protocol === 'UDP' ? 'UDP' : 'TCP'
-    const ip = parseIp(hostIP) // In no spelling does a pod listen on all addresses of the host.
-    const places = ip === undefined || ['0.0.0.0', '::'].includes(formatIp(ip)) ? [node, '127.0.0.1'] : [formatIp(ip)]
-    for (const address of places) {
+    for (const address of hostPortAddresses(node, hostIP)) {
       const asked = { transport, address, port: hostPort } as const
       const listening = yield* ask(this.#sockets, listenTimeoutMs, 'listen', { ...asked, promised: true })
       if (!listening.ok) continue

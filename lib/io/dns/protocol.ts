@@ -9,6 +9,9 @@ import type { SocketAddress } from '../sockets/index.js'
 
 export const dnsPort: PortKind<DnsProtocol> = { name: 'dns' }
 
+/** In a network namespace of the cluster's own, slirp4netns and pasta pass what is asked here on to the host's name server. */
+export const worldNameserver = '10.0.2.3'
+
 export interface DnsProtocol {
   /** Refused as `listen` of the sockets port is. It listens until its owner's life ends. */
   serve(at: SocketAddress): SocketAddress & { readonly moved: boolean }

@@ -27,7 +27,8 @@ const rangesAt = listenersMax * listenerWords
 const rangesCountAt = rangesAt + rangesMax * rangeWords
 const confinedAt = rangesCountAt + 1
 const namedAt = confinedAt + 1
-export const addressTableBytes = (namedAt + 1) * 4
+const routedAt = namedAt + 1
+export const addressTableBytes = (routedAt + 1) * 4
 
 const placed = 1
 const placedFirst = 2 // RangePlace.isFirst
@@ -53,6 +54,28 @@ export class AddressTable {
   /** This system has one loopback address (macOS): all others of the cluster are names for ports of that one. */
   confine(): void {
     Atomics.store(this.#words, confinedAt, 1)
+  }
+
+  /**
+   * Every range that is placed can be bound, and no program of the host competes for its ports. Real pods listen there too, whom this table does
+   * not know and who do not know it.
+   */
+  route(): void {
+    Atomics.store(this.#words, routedAt, 1)
+  }
+
+  get isRouted(): boolean {
+    return Atomics.load(this.#words, routedAt) === 1
+  }
+
+  /** The ranges of 127.0.0.0/8 that are placed. */
+  loopbackRanges(): readonly string[] {
+    const ranges: string[] = []
+    for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
+      const first = formatIp(this.#firstAt(at))
+      if (isLoopback(first)) ranges.push(`${first}/${(this.#words[at + 5] as number) - 96}`)
+    }
+    return ranges
   }
 
   /** The address on which that one is served, unless the table says otherwise. */
@@ -162,8 +185,7 @@ export class AddressTable {
     for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
       const index = (ip[3] - ((this.#words[at + 6] as number) >>> 0)) >>> 0
       if (Atomics.load(this.#words, at) !== placedFirst || index >= 2 ** (128 - (this.#words[at + 5] as number))) continue
-      const first = [1, 2, 3, 4].map(word => (this.#words[at + word] as number) >>> 0) as unknown as Ip
-      return formatIp(ipAt({ first, bits: 0 }, index))
+      return formatIp(ipAt({ first: this.#firstAt(at), bits: 0 }, index))
     }
     return twin
   }
@@ -200,6 +222,10 @@ export class AddressTable {
       if (this.#words[at + 5] === bits && this.#begins(at, first, bits)) return at
     const index = Atomics.add(this.#words, rangesCountAt, 1)
     return index < rangesMax ? rangesAt + index * rangeWords : undefined
+  }
+
+  #firstAt(at: number): Ip {
+    return [1, 2, 3, 4].map(word => (this.#words[at + word] as number) >>> 0) as unknown as Ip
   }
 
   #rangesEnd(): number {

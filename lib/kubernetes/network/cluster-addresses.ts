@@ -1,15 +1,46 @@
 // ClusterAddresses: who has which address in a cluster that has two /16 of 127.0.0.0/8 to itself. Pure.
 //
+// Where packets are really routed, nodes, pods and Services have other ranges (`RoutedRanges`). Load balancers are for the host, and stay.
+//
 // The ranges of its services say of which families a cluster has addresses: it all follows from them. Whoever names no family gets the first.
 // An IPv6 address is a name for one of 127.P.0.0/16, where its owner listens: `fd00:10:244:N::K` for 127.P.N.K (RangePlace.twin).
 
 import type { RangePlace } from '../../io/sockets/index.js'
-import { assert, familyOf, formatIp, ipAt, parseIpRange } from '../../runtime/std/index.js'
+import { assert, familyOf, formatIp, type IpRange, ipAt, isInRange, parseIpRange } from '../../runtime/std/index.js'
 import { addressIn, placeOf } from './node-address.js'
 
 export interface AddressGround {
   readonly podOctet: number // P: node N is 127.P.N.1, its pods the rest of 127.P.N.0/24.
   readonly serviceOctet: number // Services are 127.S.0.0/16, unless they are given another range.
+  /** Present: these count instead. */
+  readonly routed?: Partial<RoutedRanges> | undefined
+}
+
+/** Ranges that are not loopback. */
+export interface RoutedRanges {
+  /** A /16: node N has its Nth /24. */
+  readonly pods: string
+  /** Unless they are given another. */
+  readonly services: string
+}
+
+/** As kind has them. */
+export const routedRanges: RoutedRanges = { pods: '10.244.0.0/16', services: '10.96.0.0/16' }
+/** Of the device by which a network namespace reaches the world. */
+export const uplinkRange = '10.0.2.0/24'
+
+/** Why Services cannot have the range that the user has `given` beside routed pods. */
+export function routedFault(given: string): string | undefined {
+  const range = given === '' ? undefined : parseIpRange(given)
+  const advice = `leave out --service-cluster-ip-range, or give a range such as ${routedRanges.services}`
+  if (given.includes(':')) return `real containers have no IPv6 addresses: ${advice}`
+  const overlaps = (other: IpRange): boolean => range !== undefined && (isInRange(range, other.first) || isInRange(other, range.first))
+  const taken = [
+    [routedRanges.pods, 'nodes and pods'],
+    [uplinkRange, 'the way out of the cluster'],
+    ['127.0.0.0/8', "each pod's own loopback"]
+  ].find(([other = '']) => overlaps(parseIpRange(other) as IpRange))
+  return taken && `the Services' range ${given} overlaps ${taken[0]}, which is for ${taken[1]}: ${advice}`
 }
 
 // Which of 127.P.N.0/24 are no node's.
@@ -17,15 +48,19 @@ const apiserversNet = 0
 const apiserverPlace = 10
 const balancersNet = 255
 
+const netPrefix = ({ podOctet, routed }: AddressGround, net: number): string =>
+  `${routed?.pods?.split('.', 2).join('.') ?? `127.${podOctet}`}.${net}`
+
 /** `index`: of the node, from 0. */
-export const nodePrefix = ({ podOctet }: AddressGround, index: number): string => `127.${podOctet}.${index + 1}`
-/** Of one of several apiservers. */
-export const apiserverAddress = ({ podOctet }: AddressGround, index: number): string =>
-  `127.${podOctet}.${apiserversNet}.${apiserverPlace + index}`
+export const nodePrefix = (ground: AddressGround, index: number): string => netPrefix(ground, index + 1)
+/** Of one of several apiservers, or of the only one if pods are routed. */
+export const apiserverAddress = (ground: AddressGround, index: number): string =>
+  addressIn(netPrefix(ground, apiserversNet), apiserverPlace + index)
+export const balancerRange = ({ podOctet }: AddressGround): string => `127.${podOctet}.${balancersNet}.0/24`
 
 /** Where services get their addresses from the start; `given` by the user, with a comma between those of two families, or ''. */
-export const serviceRanges = ({ serviceOctet }: AddressGround, given: string): readonly string[] =>
-  given === '' ? [`127.${serviceOctet}.0.0/16`] : given.split(',')
+export const serviceRanges = ({ serviceOctet, routed }: AddressGround, given: string): readonly string[] =>
+  given === '' ? [routed?.services ?? `127.${serviceOctet}.0.0/16`] : given.split(',')
 
 /** The address there with that number; the first is the API's own. */
 export function serviceAddress(ground: AddressGround, given: string, index: number): string {
@@ -60,8 +95,9 @@ export const withTwin = (address: string, prefix: string | undefined): readonly 
 /** Every range that is the cluster's. `machines`: those of its nodes; `api`: where its only apiserver listens. */
 export function rangePlaces(ground: AddressGround, given: string, machines: readonly string[], api?: string): readonly RangePlace[] {
   const nets = machines.map((machine, index) => ({ net: index + 1, machine }))
-  const own = [...nets, { net: apiserversNet }].map(({ net, ...on }) => ({ range: `127.${ground.podOctet}.${net}.0/24`, ...on }))
-  const services = given === '' ? [] : given.split(',').map(range => ({ range }))
+  const own = [...nets, { net: apiserversNet }].map(({ net, ...on }) => ({ range: `${netPrefix(ground, net)}.0/24`, ...on }))
+  const services = given === '' && ground.routed === undefined ? [] : serviceRanges(ground, given).map(range => ({ range }))
+  if (ground.routed?.pods !== undefined) return [...own, ...services, { range: ground.routed.pods }, { range: balancerRange(ground) }]
   if (!given.includes(':')) return [...own, ...services]
   const isFirst = isSixFirst(given)
   const named = [{ net: apiserversNet }, { net: balancersNet }, ...nets].map(

@@ -5,11 +5,16 @@ export {
   apiserverAddress,
   apiserverName,
   balancerPrefixes,
+  balancerRange,
   nodePrefix,
   nodePrefixes,
   rangePlaces,
+  type RoutedRanges,
+  routedFault,
+  routedRanges,
   serviceAddress,
   serviceRanges,
+  uplinkRange,
   withTwin
 } from './cluster-addresses.js'
 export { endpointAt } from './endpoint.js'
@@ -24,4 +29,4 @@ export {
   ownAnswer,
   type RouteOptions
 } from './ingress-router/route-options.js'
-export { addressIn, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'
+export { addressIn, hostPortAddresses, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'

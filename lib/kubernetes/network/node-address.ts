@@ -2,6 +2,8 @@
 //
 // What they begin with is written `127.9.2`, or `fd00:10:244:2::`. The rest is one number, in IPv6 of base 16.
 
+import { formatIp, parseIp } from '../../runtime/std/index.js'
+
 const isSix = (text: string): boolean => text.includes(':')
 
 export const addressIn = (prefix: string, place: number): string =>
@@ -16,3 +18,9 @@ export const nodeAddressIn = (prefix: string): string => addressIn(prefix, 1)
 
 /** Of the node that an address is on. */
 export const nodeAddressOf = (address: string): string => nodeAddressIn(prefixOf(address))
+
+/** Where a `hostPort` is served: at its `hostIP`, or else at its node and at 127.0.0.1. In no spelling is that all addresses of the host. */
+export function hostPortAddresses(node: string, hostIP: string): readonly string[] {
+  const ip = parseIp(hostIP)
+  return ip === undefined || ['0.0.0.0', '::'].includes(formatIp(ip)) ? [node, '127.0.0.1'] : [formatIp(ip)]
+}

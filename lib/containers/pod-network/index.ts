@@ -1,0 +1,4 @@
+// pod-network: the network of real pods, as texts for `ip` and `nft`, and their host ports.
+
+export { HostPorts } from './host-ports.js'
+export { clusterRoutes, clusterRules, clusterSysctls, type NetworkRanges, type PodLink, podLink, podRoutes, podUnlink } from './routes.js'

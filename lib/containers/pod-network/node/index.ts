@@ -1,0 +1,4 @@
+// pod-network/node: what runs `ip` and `nft`: for the cluster's network namespace, and for the pods of one node.
+
+export { setUpNetwork } from './cluster-network.js'
+export { PodNetwork } from './pod-network.js'
