@@ -43,6 +43,8 @@ export interface ApiserverArgs extends Omit<ServerOptions, 'kinds' | 'gates' | '
   }
   /** The address that its Service names. Default: where it listens. */
   readonly advertised?: string
+  /** Its clients know no table of addresses: it listens at `advertised` too, and serves only data whose Services are of its range. */
+  readonly isRouted?: boolean
   readonly ranges?: ServiceRanges
   /** Who answers the names of the cluster. Default: nobody, and there is no Service `kube-dns`. */
   readonly nameServers?: readonly NameServer[]
@@ -153,7 +155,9 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
   server.useSchemas(file.value)
   const endpoint = args.listen === undefined ? undefined : yield* listen(ctx, args.listen, args.settings?.proxies?.caPem)
   if (args.listen !== undefined && endpoint === undefined) return
-  const problem = yield* awaitFamilyFault(server.parts.bootstrap)
+  const second = args.isRouted === true && args.listen && { ...args.listen, address: args.advertised ?? args.listen.address }
+  if (second && second.address !== endpoint?.address && (yield* listen(ctx, second, args.settings?.proxies?.caPem)) === undefined) return
+  const problem = yield* awaitFamilyFault(server.parts.bootstrap, args.isRouted === true)
   if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
   const { rootCaPem, nameServers = [], hasNodes = true, advertised } = args
   const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised }

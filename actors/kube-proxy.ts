@@ -25,6 +25,7 @@ import {
   healthAnswer,
   healthPortOf,
   isEligible,
+  isForeign,
   listenerText,
   type NameSource,
   type NodeView,
@@ -197,7 +198,9 @@ export const kubeProxy: Actor<KubeProxyProtocol, KubeProxyArgs, KubeProxyState> 
     },
     question(_ctx, state, question) {
       const source = namesOf(state)
-      return source === undefined ? notReady() : answerTo(question, source)
+      if (source === undefined) return notReady()
+      const answer = answerTo(question, source)
+      return isForeign(question, answer) ? { ...answer, isForeign: true } : answer
     }
   },
   settled(ctx, state) {

@@ -3,7 +3,6 @@
 import * as path from 'node:path'
 import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
-import { serviceAddress } from '../kubernetes/network/index.js'
 import {
   type ClusterPlan,
   type ClusterShape,
@@ -27,6 +26,7 @@ import { claimGround, type Ground } from './ground.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
+import { apiAddressesOf, openNetwork, routedOf, withServiceRange } from './network.js'
 import type { Objects } from './objects/objects.js'
 import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
 import { writeKubeconfig } from './pki/kubeconfig.js'
@@ -211,15 +211,18 @@ export class Cluster {
   }
 
   static async #on(ground: Ground, shape: ClusterShape, options: ClusterOptions, stopping: AbortController): Promise<Cluster> {
-    const { dataDir, port, pagePort, addresses } = ground
+    const { dataDir, port, pagePort } = ground
     const progress = options.onProgress ?? (() => undefined)
     if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
-    if (addresses.loopback === 'one')
+    if (ground.addresses.loopback === 'one')
       progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
-    const stored = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
+    const stored = withServiceRange(readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0), shape)
     const { facts, knownMembers } = stored
-    const apiAddress = serviceAddress(addresses, shape.serviceCidr, 1)
-    const { tls, rootCaPem, signingKeyPem, issuers, pki } = await credentialsOf(options.credentials ?? {}, dataDir, [apiAddress])
+    const addresses = { ...ground.addresses, routed: routedOf(facts, shape) }
+    const [{ tls, rootCaPem, signingKeyPem, issuers, pki }, kernel] = await Promise.all([
+      credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape)),
+      openNetwork(addresses, shape)
+    ])
     progress('certificates ready')
     stopping.signal.throwIfAborted()
     const token = pki === undefined ? '' : pageToken(pki)
@@ -228,6 +231,7 @@ export class Cluster {
       knownMembers,
       podOctet: addresses.podOctet,
       serviceOctet: addresses.serviceOctet,
+      routed: addresses.routed,
       manyLoopbacks: addresses.loopback === 'many',
       hasThreads: true as const,
       hasOneClock: true,
@@ -265,6 +269,7 @@ export class Cluster {
       ...(options.seed === undefined ? {} : { seed: options.seed })
     })
     if (addresses.loopback === 'one') runtime.addresses.confine()
+    if (kernel !== undefined) runtime.useKernel(kernel)
     for (const place of made.places) runtime.addresses.place(place)
     if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
     const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`

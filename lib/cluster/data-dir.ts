@@ -28,6 +28,8 @@ export interface ClusterFacts {
   readonly stores?: number
   /** Its store has not served yet, so a founder without files may be new. */
   readonly isNew?: true
+  /** It began with real containers, so by default its Services have no loopback addresses. */
+  readonly hasRoutedServices?: boolean | undefined
   /** Absent: no node was ever added or removed. */
   readonly nodes?: NodeChanges
 }

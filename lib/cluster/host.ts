@@ -1,8 +1,11 @@
 // Host: the runtime with a cluster's ports, and with the network that they share.
 
-import { AddressTable, addressTableBytes, Network, setFirewall } from '../io/network/index.js'
-import type { Firewall } from '../io/sockets/index.js'
+import type { KernelRules } from '../containers/pod-network/node/index.js'
+import { AddressTable, addressTableBytes, firewallName, movedName, Network, setFirewall } from '../io/network/index.js'
+import { type Firewall, type MovedListener, noFirewall } from '../io/sockets/index.js'
 import {
+  linksOf,
+  type NetworkFaults,
   type PortLoader,
   type PortServices,
   type PortTable,
@@ -15,14 +18,35 @@ import { ports } from './ports.js'
 
 export class ClusterRuntime extends Runtime {
   readonly addresses = new AddressTable(this.portMemory)
+  /** Present if pods are real: what threads are told of the network, the kernel is told too. */
+  kernel: KernelRules | undefined
+  readonly #moved = new Map<string, readonly MovedListener[]>()
 
   static start(options: RuntimeOptions): Promise<ClusterRuntime> {
     const workerUrl = new URL('./worker-main.js', import.meta.url)
     return new ClusterRuntime(options, { portsOf, memoryBytes: addressTableBytes, workerUrl }).open()
   }
 
+  useKernel(kernel: KernelRules): void {
+    this.kernel = kernel
+    this.addresses.route()
+  }
+
   fence(firewall: Firewall): Promise<void> {
     return setFirewall(this, firewall)
+  }
+
+  override async setFaults(faults: NetworkFaults): Promise<void> {
+    await Promise.all([super.setFaults(faults), this.kernel?.set({ links: linksOf(faults) })])
+  }
+
+  override async publish(name: string, value: unknown): Promise<void> {
+    if (name.startsWith(movedName)) {
+      this.#moved.set(name, value as readonly MovedListener[])
+      return this.kernel?.set({ moved: [...this.#moved.values()].flat() })
+    }
+    const told = name === firewallName ? this.kernel?.set({ firewall: (value as Firewall | undefined) ?? noFirewall }) : undefined
+    await Promise.all([super.publish(name, value), told])
   }
 }
 

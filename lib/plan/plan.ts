@@ -256,11 +256,13 @@ const apiHost = ({ apiHost = '127.0.0.1' }: ClusterGround): string => apiHost
 /** One apiserver listens where clients look for it; several have an address each, and the fabric passes connections on. */
 function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
   const address = shape.apiservers === 1 ? apiHost(ground) : apiserverAddress(ground, index)
+  const isRouted = ground.routed?.pods !== undefined
   return {
     stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index)]).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     listen: { address, port: ground.apiPort, tls: ground.tls },
-    advertised: apiserverName(shape.serviceCidr, address, index),
+    advertised: isRouted ? apiserverAddress(ground, index) : apiserverName(shape.serviceCidr, address, index),
+    isRouted,
     ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(shape, ground),
     ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),

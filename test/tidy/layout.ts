@@ -317,7 +317,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       ...of('store', 'wal member'),
       ...of('kubernetes', 'gates names health network network/ingress-router/node'),
-      ...of('containers', 'shell/node module/node'),
+      ...of('containers', 'pod-network/node shell/node module/node'),
       'lib/faults',
       'lib/proof/probe',
       'lib/plan'

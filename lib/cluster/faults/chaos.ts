@@ -214,8 +214,12 @@ export class Chaos {
   async #cutPower(target: Target): Promise<number> {
     const { runtime } = this.#cast
     this.#outages.add(target)
-    await runtime.outages.begin(target.threads, target.actors)
+    await Promise.all([runtime.outages.begin(target.threads, target.actors), this.#tellOutages()])
     return runtime.cutPower(target.parts.map(({ address }) => address))
+  }
+
+  #tellOutages(): Promise<void> | undefined {
+    return this.#cast.silenced?.([...this.#outages].flatMap(({ kind, name }) => (kind === 'machine' ? [name] : [])))
   }
 
   async #end({ threads, actors, parts }: Target, reason: string): Promise<void> {
@@ -265,6 +269,7 @@ export class Chaos {
     const over = [...this.#outages].filter(({ kept }) => kept.some(({ address }) => addresses.has(address)))
     for (const outage of over) this.#outages.delete(outage)
     await Promise.all(over.map(outage => this.#end(outage, powerLost)))
+    if (over.length > 0) await this.#tellOutages()
     // Another fault may have come meanwhile.
     this.#supervise(
       'release',

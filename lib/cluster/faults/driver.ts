@@ -19,13 +19,18 @@ import type { Cluster } from '../cluster.js'
 import { ThreadsHost } from './host.js'
 
 const lookMs = 20
+/** The kernel's rules can only drop a packet. */
+const sparingActions = ['slow', 'duplicate', 'reorder']
+const spared = "real containers feel this only through a Service's address, not where they dial a pod's: `lose` and `cut` hit both"
 
 export class FaultDriver {
   readonly injector: Injector
   readonly host: ThreadsHost
   readonly #latest = new Map<string, Promise<unknown>>() // By action.
+  readonly #hasRealPods: boolean
 
   constructor(cluster: Cluster) {
+    this.#hasRealPods = cluster.runtime.kernel !== undefined
     this.host = new ThreadsHost(cluster, { run, released: () => this.injector.review() })
     this.injector = new Injector(this.host)
     this.injector.listen(({ type, record }) => {
@@ -36,7 +41,10 @@ export class FaultDriver {
   /** Rejects with a FaultError if it is refused. */
   async inject(value: unknown): Promise<Injected> {
     const fault = readFault(value)
-    const inject = (): Promise<Injected> => onceLed(() => this.injector.inject(fault))
+    const inject = async (): Promise<Injected> => {
+      const injected = await onceLed(() => this.injector.inject(fault))
+      return this.#hasRealPods && sparingActions.includes(fault.action) ? { ...injected, done: `${injected.done}\n${spared}` } : injected
+    }
     if (kindOf(fault).isExclusive !== true) return inject()
     // Two at a time would both be judged by a cluster that neither has broken yet.
     const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)

@@ -46,7 +46,9 @@ export class ThreadsHost implements FaultHost {
         return components
       },
       supervisorOf: machine => `root/${machine}`,
-      released: driver.released
+      released: driver.released,
+      // It fails only as the cluster stops, or where no fault of a link can be imposed either.
+      silenced: silent => cluster.runtime.kernel?.set({ silent }).catch(() => undefined)
     })
     this.nodes = new NodeFaults(cluster, this.chaos)
     this.#survey = new Survey(cluster, this.chaos, machine => this.nodes.isGone(machine))

@@ -11,9 +11,9 @@ import type { Cluster } from '../cluster.js'
 export async function setLinks({ runtime, plan }: Cluster, links: Readonly<Record<string, LinkCondition>>): Promise<void> {
   const apiservers = plan.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {
-    const { listen } = args as PlannedArgs['apiserver']
+    const { listen, advertised } = args as PlannedArgs['apiserver']
     // The only one may listen on all addresses.
-    const hosts = apiservers.length === 1 ? [listen.address, loopback] : [listen.address]
+    const hosts = apiservers.length === 1 ? [listen.address, loopback, advertised] : [listen.address]
     return hosts.map(host => [joinHostPort(host, listen.port), machineOf(address)])
   })
   // Each thread takes the two in this order.

@@ -13,6 +13,8 @@ export interface Cast {
   readonly components: readonly Omit<Part, 'parent'>[]
   /** Is called when a fault has ended by its time. */
   readonly released?: () => void
+  /** Is told which machines have no power, whenever that may have changed. */
+  readonly silenced?: (machines: readonly string[]) => Promise<void> | undefined
 }
 
 export interface Target {

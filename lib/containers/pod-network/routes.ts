@@ -15,6 +15,8 @@ export interface NetworkRanges {
   readonly loopback: readonly string[]
   /** What leads to the world lives here, and stands for the host. */
   readonly uplink: string
+  /** The address of the Service `kube-dns`. */
+  readonly clusterDns: string
 }
 
 export const podLinks = '"pod*"'
@@ -47,12 +49,18 @@ export const clusterRoutes = ({ routed }: NetworkRanges): string =>
     'rule del pref 0'
   )
 
-export function clusterRules({ routed, loopback, uplink }: NetworkRanges): string {
+/** A pod's lookups go straight to its node: in the fabric each would hold a socket for half a minute. */
+export function clusterRules({ routed, loopback, uplink, clusterDns }: NetworkRanges): string {
   const answers = `ct mark ${ownMark} ct direction reply meta mark set ${ownMark}`
+  const dns = 'meta l4proto { tcp, udp } th dport 53'
   return `table ip kabuki {
   chain prerouting {
     type filter hook prerouting priority mangle
     iifname ${podLinks} ${answers}
+  }
+  chain names {
+    type nat hook prerouting priority dstnat
+    iifname ${podLinks} ip daddr ${clusterDns} ${dns} dnat to ip saddr & 255.255.255.0 | 0.0.0.1
   }
   chain input {
     type filter hook input priority filter
@@ -79,7 +87,7 @@ export function clusterRules({ routed, loopback, uplink }: NetworkRanges): strin
     oif != lo oifname != ${podLinks} jump world
   }
   chain world {
-    ip daddr ${worldNameserver} meta l4proto { tcp, udp } th dport 53 accept
+    ip daddr ${worldNameserver} ${dns} accept
     ip daddr { ${uplink}, ${linkLocal} } reject
   }
   chain postrouting {

@@ -29,7 +29,10 @@ export async function bind<S extends { close(): unknown }>(
   // A thread that died leaves its notes behind: an entry is believed only if the port it names is really taken.
   const known = addresses.placeOf(transport, address, port)
   const own = { address: addresses.standIn(address), port }
-  const tries = known !== undefined ? [known] : mayMove ? placesFor(addresses.twinOf(address), port, own.address, promised) : [own]
+  const others = mayMove ? placesFor(addresses.twinOf(address), port, own.address, promised) : []
+  // Real pods know no table: they look at the very port.
+  const isOwnFirst = !mayMove || (addresses.isRouted && addresses.isPlaced(address))
+  const tries = known !== undefined ? [known] : isOwnFirst ? [own, ...others] : others
   for (const [index, place] of tries.entries()) {
     try {
       const { socket, port: got } = await tryBind(place.address, place.port)

@@ -19,5 +19,17 @@ export {
 } from './host-relay.js'
 export { encoded, fieldsOf } from './http-fields.js'
 export { acceptedBy, closed, Listeners, opened, resetLimits } from './listening.js'
-export { connectTimeoutMs, faultOf, isCut, Network, noFinalStatus, placeServers, refusalOf, setFirewall, socketError } from './network.js'
+export {
+  connectTimeoutMs,
+  faultOf,
+  firewallName,
+  isCut,
+  movedName,
+  Network,
+  noFinalStatus,
+  placeServers,
+  refusalOf,
+  setFirewall,
+  socketError
+} from './network.js'
 export { distrustOf, trusting } from './trust.js'

@@ -66,7 +66,7 @@ export class Network {
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
     const isOfCluster = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
     if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
-    const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from)
+    const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from, host)
     return { host, port, ...(localAddress !== undefined && { localAddress }) }
   }
 
@@ -89,7 +89,8 @@ export class Network {
   #isVacant(transport: Transport, { address, port }: SocketAddress): boolean {
     const { addresses } = this
     if (addresses.isRefused(transport, address, port)) return true
-    if (addresses.wayTo(transport, address, port) !== undefined) return false
+    // Where real pods listen, only the system knows.
+    if (addresses.isRouted || addresses.wayTo(transport, address, port) !== undefined) return false
     const twin = addresses.twinOf(address)
     if (isClaimed(twin)) return addresses.standIn(twin) !== twin || isTakenEverywhere(transport, port)
     return addresses.isPlaced(twin)
@@ -103,9 +104,16 @@ export class Network {
   }
 
   /** What to bind before dialling: a loopback address can only be dialled from another, and the default needs no bind. */
-  localAddress(from: string | undefined): string | undefined {
-    const own = from === undefined ? loopback : this.addresses.standIn(from)
-    return isLoopback(own) && own !== loopback ? own : undefined
+  localAddress(from: string | undefined, to = loopback): string | undefined {
+    const { addresses } = this
+    const own = from === undefined ? loopback : addresses.standIn(from)
+    if (!isLoopback(own)) return addresses.isRouted && addresses.isPlaced(own) ? own : undefined
+    return own === loopback || (addresses.isRouted && !isLoopback(to)) ? undefined : own
+  }
+
+  /** Under which address a client is passed on. A real pod takes no packet from its own, so it gets its node's, as from kube-proxy. */
+  sourceFor(client: string, { address }: SocketAddress): string {
+    return this.addresses.isRouted && client === address && this.machineOf(client) !== undefined ? client.replace(/\d+$/, '1') : client
   }
 
   /** Who a socket's other end is, as the cluster knows him. */
@@ -174,7 +182,9 @@ const serversName = 'servers'
 export const placeServers = (directory: PortServices['directory'], machines: Readonly<Record<string, string>>): Promise<void> =>
   directory.publish(serversName, machines)
 
-const firewallName = 'firewall'
+export const firewallName = 'firewall'
+/** Published with an owner's address after it: its listeners that real pods would not find, for the kernel to lead them there. */
+export const movedName = 'moved '
 
 /** From now on all who dial keep to it, in every thread. One that isolates nobody is not kept, so that dialling then costs nothing. */
 export const setFirewall = (directory: PortServices['directory'], firewall: Firewall): Promise<void> =>

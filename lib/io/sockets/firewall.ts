@@ -52,10 +52,17 @@ export function isKeptOut(firewall: Firewall, transport: Transport, from: string
   const out = from === undefined ? undefined : pods[from]?.out
   // Nodes always reach the pods on them (upstream's documentation of network policies); here, those on others, too.
   const into = from === undefined || isGateway(from) ? undefined : pods[to.address]?.into
-  return !leads(firewall, out, transport, to.address, to.port) || !leads(firewall, into, transport, from ?? '', to.port)
+  return !isAllowed(firewall, out, transport, to.address, to.port) || !isAllowed(firewall, into, transport, from ?? '', to.port)
 }
 
-function leads({ gates: rules }: Firewall, open: readonly number[] | undefined, transport: Transport, peer: string, port: number): boolean {
+/** Whether one of the rules `open` allows that peer at that port. */
+export function isAllowed(
+  { gates: rules }: Firewall,
+  open: readonly number[] | undefined,
+  transport: Transport,
+  peer: string,
+  port: number
+): boolean {
   if (open === undefined) return true
   return open.some(place => {
     const { peers, blocks, ports } = rules[place] ?? {}

@@ -7,6 +7,7 @@ export {
   type Firewall,
   type FirewallRule,
   type Isolation,
+  isAllowed,
   isGateway,
   isKeptOut,
   noFirewall,

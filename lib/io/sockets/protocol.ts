@@ -32,6 +32,12 @@ export interface Listener extends SocketAddress {
   readonly transport: Transport
 }
 
+/** One that is not where it was asked for, such as that of an external IP. */
+export interface MovedListener {
+  readonly listener: Listener
+  readonly at: SocketAddress
+}
+
 export interface RangePlace {
   /** One address, or a range as `127.9.2.0/24`. */
   readonly range: string

@@ -17,7 +17,7 @@ export interface AddressGround {
 }
 
 /** Ranges that are not loopback. */
-export interface RoutedRanges {
+interface RoutedRanges {
   /** A /16: node N has its Nth /24. */
   readonly pods: string
   /** Unless they are given another. */
@@ -38,7 +38,7 @@ export function routedFault(given: string): string | undefined {
   const taken = [
     [routedRanges.pods, 'nodes and pods'],
     [uplinkRange, 'the way out of the cluster'],
-    ['127.0.0.0/8', "each pod's own loopback"]
+    ['127.0.0.0/16', "each pod's own loopback"]
   ].find(([other = '']) => overlaps(parseIpRange(other) as IpRange))
   return taken && `the Services' range ${given} overlaps ${taken[0]}, which is for ${taken[1]}: ${advice}`
 }
@@ -56,6 +56,12 @@ export const nodePrefix = (ground: AddressGround, index: number): string => netP
 /** Of one of several apiservers, or of the only one if pods are routed. */
 export const apiserverAddress = (ground: AddressGround, index: number): string =>
   addressIn(netPrefix(ground, apiserversNet), apiserverPlace + index)
+/** The addresses of each of these machines: those with an apiserver, and nodes. */
+export const machineRanges = (ground: AddressGround, controls: readonly string[], nodes: readonly string[]): Record<string, string> =>
+  Object.fromEntries([
+    ...controls.map((machine, index) => [machine, apiserverAddress(ground, index)]),
+    ...nodes.map((machine, index) => [machine, `${nodePrefix(ground, index)}.0/24`])
+  ])
 export const balancerRange = ({ podOctet }: AddressGround): string => `127.${podOctet}.${balancersNet}.0/24`
 
 /** Where services get their addresses from the start; `given` by the user, with a comma between those of two families, or ''. */

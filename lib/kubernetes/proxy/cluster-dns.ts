@@ -3,7 +3,7 @@
 // As the Kubernetes DNS specification 1.1.0 and CoreDNS have it: `service.namespace.svc.cluster.local` is the cluster IP; of a headless
 // service the addresses of its ready endpoints, and `hostname.` before it that of one endpoint; one without a hostname is called by its
 // address (`10-1-2-3`), as pods are (`10-1-2-3.namespace.pod.cluster.local`). `_port._protocol.` before a service asks where that port is
-// (SRV). An ExternalName is an alias, followed within the cluster. Names outside of the cluster are nobody's.
+// (SRV). An ExternalName is an alias, followed within the cluster. Names outside of the cluster are nobody's, unless the port forwards them.
 //
 // NXDOMAIN says that there is nothing at a name or below it (RFC 8020), so a name that only has others below it is there, without records.
 
@@ -37,6 +37,13 @@ export function answerTo(question: DnsQuestion, source: NameSource): DnsAnswer {
   const own = zones.find(one => isWithin(name, one))
   // Of an alias that leaves the cluster nothing is denied: its client may ask elsewhere.
   return own === undefined && isAlias ? answer : { ...answer, authority: [authorityOf(own ?? '')] }
+}
+
+/** Whether the world may know more than that answer says. As CoreDNS, that includes the names of addresses which are not the cluster's. */
+export function isForeign({ name }: DnsQuestion, { status, records }: DnsAnswer): boolean {
+  const last = records.at(-1)
+  if (last !== undefined) return last.type === 'CNAME' && !isWithin(last.target.toLowerCase(), clusterDomain)
+  return status === 'NXDOMAIN' && !isWithin(name.toLowerCase(), clusterDomain)
 }
 
 const isWithin = (name: string, parent: string): boolean => name === parent || name.endsWith(`.${parent}`)

@@ -2,7 +2,7 @@
 
 export { AnsweredPorts } from './answered-ports.js'
 export { addressHash, Balancer, type ProxyMode } from './balancer.js'
-export { addressesOfName, answerTo, type NameSource } from './cluster-dns.js'
+export { addressesOfName, answerTo, isForeign, type NameSource } from './cluster-dns.js'
 export { Decisions, type Explanation, wantedBy } from './decisions.js'
 export {
   hasZoneHints,

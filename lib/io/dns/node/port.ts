@@ -5,13 +5,15 @@ import type * as net from 'node:net'
 import { ask, type Flow, type Later, portOf, type Ref, type Refusal } from '../../../runtime/actor/index.js'
 import type { PortLoader } from '../../../runtime/threads/index.js'
 import { AddressTable, bind, refusalOf } from '../../network/index.js'
-import type { SocketAddress } from '../../sockets/index.js'
+import type { SocketAddress, Transport } from '../../sockets/index.js'
 import { openTcp, openUdp } from '../../sockets/node/index.js'
-import type { DnsAnswer, DnsOwner, DnsProtocol, DnsQuestion } from '../index.js'
-import { datagramBytesOf, messageBytesMax, type Query, readQuery, responseTo } from './message.js'
+import { type DnsAnswer, type DnsOwner, type DnsProtocol, type DnsQuestion, worldNameserver } from '../index.js'
+import { forward, framed, withAddresses } from './forwarding.js'
+import { datagramBytesOf, messageBytesMax, readQuery, responseTo } from './message.js'
 
 const answerMs = 2_000 // Resolvers ask again after 5 s.
 const waitingMax = 4_096 // Questions of one owner; over it they are dropped, and asked again.
+const forwardedMax = 512 // Questions of one owner that wait for the world, each with a socket; over it they fail.
 const connectionsMax = 256
 const idleMs = 10_000 // Of a connection.
 const pipelinedMax = 16 // Questions of one connection that wait for their answers; the next is read after them.
@@ -22,7 +24,7 @@ interface Asked {
 }
 
 /** Sends the response to a query, at once or later. False: there will be none. */
-type Answering = (query: Query, bytesMax: number, send: (response: Buffer) => void) => boolean
+type Answering = (message: Buffer, transport: Transport, send: (response: Buffer) => void) => boolean
 
 interface DnsEvents {
   asked(asked: Asked): void
@@ -32,14 +34,29 @@ interface DnsEvents {
 export const loadDns: PortLoader = async () => services => (owner, post) => {
   const servers = new Set<{ close(): unknown }>()
   let waiting = 0
-  const answering: Answering = (query, bytesMax, send) => {
+  let forwarded = 0
+  const addresses = new AddressTable(services.portMemory)
+  const answering: Answering = (message, transport, send) => {
+    const query = readQuery(message)
+    if (query === undefined || waiting >= waitingMax) return false
     const { asked } = query
-    if (waiting >= waitingMax) return false
-    if (typeof asked === 'string') send(responseTo(query, asked, bytesMax))
-    else {
-      waiting++
-      post('asked', { question: asked, reply: answer => send(responseTo(query, answer, bytesMax)) } satisfies Asked)
+    const respond = (answer: Parameters<typeof responseTo>[1] | Buffer): void =>
+      send(Buffer.isBuffer(answer) ? answer : responseTo(query, answer, transport === 'UDP' ? datagramBytesOf(query) : messageBytesMax))
+    if (typeof asked === 'string') {
+      respond(asked)
+      return true
     }
+    const reply: Asked['reply'] = answer => {
+      if (answer === 'SERVFAIL' || answer.isForeign !== true || !addresses.isRouted) return respond(answer)
+      if (forwarded >= forwardedMax) return respond('SERVFAIL')
+      forwarded++
+      void askWorld(message, transport, asked, answer).then(found => {
+        forwarded--
+        if (servers.size > 0) respond(found)
+      })
+    }
+    waiting++
+    post('asked', { question: asked, reply } satisfies Asked)
     return true
   }
   return portOf<DnsProtocol & DnsEvents>({
@@ -48,7 +65,7 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
     on: {
       serve(ctx, _state, at) {
         const later = ctx.defer()
-        open(new AddressTable(services.portMemory), at, servers, answering).then(
+        open(addresses, at, servers, answering).then(
           outcome => post('opened', { later, outcome }),
           error => post('opened', { later, outcome: refusalOf(error) })
         )
@@ -63,8 +80,16 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
     },
     stopping() {
       for (const server of servers) server.close()
+      servers.clear()
     }
   })
+}
+
+/** A cluster without a way out keeps to its own answer. */
+async function askWorld(message: Buffer, transport: Transport, question: DnsQuestion, own: DnsAnswer) {
+  if (own.records.length > 0) return withAddresses(own, question, worldNameserver)
+  const response = await forward(message, transport, worldNameserver)
+  return response === 'unreachable' ? own : response === 'silent' ? 'SERVFAIL' : response
 }
 
 /** UDP and TCP at one place: that of the first holds for the second. */
@@ -94,9 +119,7 @@ const closing = (socket: { close(): unknown }, closed: () => void) => ({
 })
 
 function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, answering: Answering): void {
-  const query = readQuery(bytes)
-  if (query === undefined || client.port === 0) return
-  answering(query, datagramBytesOf(query), response => socket.send(response, client.port, client.address, () => undefined))
+  if (client.port !== 0) answering(bytes, 'UDP', response => socket.send(response, client.port, client.address, () => undefined))
 }
 
 /** Messages with their length before them (RFC 1035, 4.2.2). A client that has said all still gets its answers, and one that reads none waits. */
@@ -104,7 +127,7 @@ function connection(socket: net.Socket, answering: Answering): void {
   let length: number | undefined // Of the message that comes next.
   let unanswered = 0
   const send = (response: Buffer): void => {
-    socket.write(Buffer.concat([Buffer.of(response.length >> 8, response.length & 255), response]), () => {
+    socket.write(framed(response), () => {
       unanswered--
       read()
     })
@@ -114,9 +137,8 @@ function connection(socket: net.Socket, answering: Answering): void {
       const bytes: Buffer | null = socket.read(length ?? 2)
       if (bytes === null) break
       const isWhole = bytes.length === (length ?? 2) // At the end Node gives what there is.
-      const query = length === undefined ? undefined : readQuery(bytes)
       if (isWhole && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
-      else if (isWhole && query !== undefined && answering(query, messageBytesMax, send)) {
+      else if (isWhole && length !== undefined && answering(bytes, 'TCP', send)) {
         length = undefined
         unanswered++
       } else socket.destroy()

@@ -33,7 +33,7 @@ export class Pipe {
     const [endpoint, ...others] = endpoints
     if (endpoint === undefined) return this.break()
     this.endpoint = endpoint
-    this.#upstream = network.connect(endpoint, from, machine, connectTimeoutMs, (error, upstream) => {
+    this.#upstream = network.connect(endpoint, network.sourceFor(from, endpoint), machine, connectTimeoutMs, (error, upstream) => {
       if (this.#over) upstream.destroy()
       else if (error !== undefined) {
         this.endpoint = undefined

@@ -6,7 +6,7 @@ import * as net from 'node:net'
 import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, refuse } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
-import { bind, isCut, Network, refusalOf, setFirewall } from '../../network/index.js'
+import { bind, isCut, loopback, movedName, Network, refusalOf, setFirewall } from '../../network/index.js'
 import {
   connectionsMax,
   type Destination,
@@ -17,6 +17,7 @@ import {
   type HeardPiece,
   type Listener,
   type ListenOptions,
+  type MovedListener,
   type SocketAddress,
   type SocketsHearer,
   type SocketsMetrics,
@@ -97,6 +98,8 @@ class Sockets {
   readonly #pipes = new Map<number, Pipe>()
   readonly #sessions = new Map<number, UdpSession>()
   readonly #served = new Set<net.Socket>()
+  readonly #owner: string
+  readonly #moved = new Map<string, MovedListener>()
   readonly #unsubscribe: () => void
   #accepted = 0
   #refused = 0
@@ -108,6 +111,7 @@ class Sockets {
     this.network = new Network(services)
     this.hearing = new Hearing(this.network, question => this.#post('heard', question))
     this.machine = machineOf(owner)
+    this.#owner = owner
     this.#post = post
     this.#unsubscribe = services.onFaults(() => this.#breakCut())
   }
@@ -244,10 +248,22 @@ class Sockets {
     const closeOnce = (): void => {
       if (!this.#servers.delete(key)) return
       this.network.addresses.note(asked.transport, asked.address, asked.port, null)
+      if (this.#moved.delete(key)) this.#tellMoved()
       close()
+    }
+    if (moved && this.network.addresses.isRouted && asked.address !== loopback) {
+      this.#moved.set(key, { listener: asked, at: { address, port } })
+      this.#tellMoved()
     }
     this.#servers.set(key, { asked, close: closeOnce })
     return { address, port, moved, close: closeOnce }
+  }
+
+  #tellMoved(): void {
+    const { services } = this.network
+    services.directory
+      .publish(movedName + this.#owner, [...this.#moved.values()])
+      .catch((error: Error) => services.log(this.#owner, 'cannot lead pods to moved ports', { detail: error.message }))
   }
 
   #accept(socket: net.Socket, listener: SocketAddress): void {

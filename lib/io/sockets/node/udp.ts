@@ -36,7 +36,7 @@ export class UdpSession {
   connect(network: Network, endpoint: Destination | undefined, from: string, machine: string | undefined): void {
     if (this.#over) return
     if (endpoint === undefined) return this.end()
-    const way = network.wayTo('UDP', endpoint, from, machine)
+    const way = network.wayTo('UDP', endpoint, network.sourceFor(from, endpoint), machine)
     if (typeof way === 'string') return this.end()
     this.endpoint = endpoint
     this.#route = () => network.routeTo(endpoint, from, machine)

@@ -1,6 +1,7 @@
 // Primary IP family: of which family the first addresses of this cluster's Services are. They keep them for life, and components, nodes and pods
 // have addresses of the same: data of the one family cannot be served with a range of the other.
 
+import { contains } from '../../../io/sockets/index.js'
 import { ask, type Flow, sleep } from '../../../runtime/actor/index.js'
 import { familyOf } from '../../../runtime/std/index.js'
 import { type Service, type ServiceCIDR, serviceCIDRKind, serviceKind } from '../../kinds/index.js'
@@ -13,7 +14,7 @@ const retryMs = 200
 const triesMax = 10 // A store that does not answer for so long is told of by itself.
 
 /** What is wrong with this server's ranges for the objects that it found, once it has read them. */
-export function* awaitFamilyFault(context: BootstrapContext): Flow<string | undefined> {
+export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean): Flow<string | undefined> {
   for (let tries = 0; tries < triesMax; tries++) {
     const loaded = yield* ask(context.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     if (loaded.ok) break
@@ -21,7 +22,19 @@ export function* awaitFamilyFault(context: BootstrapContext): Flow<string | unde
   }
   const service = cachedEntry(context, serviceKind, 'kubernetes', 'default')?.object() as Service | undefined
   const range = cachedEntry(context, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
-  return familyFault(service?.spec.clusterIP, range?.spec.cidrs, context.serviceCidrs)
+  const found = [service?.spec.clusterIP, range?.spec.cidrs, context.serviceCidrs] as const
+  return isRouted ? rangeFault(...found) : familyFault(...found)
+}
+
+/** As `familyFault`, where only the server's own range has a route. */
+function rangeFault(
+  address: string | undefined,
+  before: readonly string[] | undefined,
+  [range = '']: readonly string[]
+): string | undefined {
+  if (address === undefined || contains(range, address)) return undefined
+  const how = familyOf(address) === 'IPv6' ? 'without --runtime runc' : `with --service-cluster-ip-range ${before?.[0] ?? 'as before'}`
+  return `the Services in this data have addresses such as ${address}, and keep them: start it ${how}, or begin with another data directory`
 }
 
 /** `address`: of the API's own Service; `before`: the ranges it was made with, if that is known; `now`: those that the server was given. */

@@ -28,6 +28,8 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
   // Who shares the network of its node cannot be told from it.
   const pods = [...world.pods].filter(pod => addressOf(pod) !== '' && pod.spec.hostNetwork !== true && !isPodTerminal(pod))
   const labels = new Map([...world.namespaces].map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}]))
+  const slices = [...world.slices]
+  const nameServers = slices.filter(isOfClusterDns).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
   const allowing: FirewallRule[] = []
   const isolations: Record<string, { into?: number[]; out?: number[] }> = {}
   for (const { metadata, spec } of world.policies) {
@@ -40,7 +42,9 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
       }
       for (const rule of rules) {
         const peers = peersOf(way === 'into' ? rule.from : rule.to, metadata.namespace ?? '', pods, labels)
-        for (const { allowed, of } of firewallRulesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')) {
+        const names = way === 'out' && nameServers.length > 0 ? dnsRulesOf(rule, metadata.namespace ?? '', labels, nameServers) : []
+        const others = firewallRulesOf(rule.ports, peers, way === 'into' ? selected : peers.pods, way === 'into')
+        for (const { allowed, of } of [...others, ...names]) {
           const place = allowing.push(allowed) - 1
           for (const pod of of ?? selected) isolations[addressOf(pod)]?.[way]?.push(place)
         }
@@ -50,7 +54,33 @@ export function planNetworkPolicies(world: PolicyWorld): Firewall {
     if (types.includes('Ingress')) close('into', spec.ingress ?? [])
     if (types.includes('Egress')) close('out', spec.egress ?? [])
   }
-  return { gates: allowing, pods: isolations satisfies Record<string, Isolation>, services: servicesOf(world) }
+  return { gates: allowing, pods: isolations satisfies Record<string, Isolation>, services: servicesOf({ ...world, slices }) }
+}
+
+const dnsPort = 53
+const dnsPorts = [
+  { name: 'dns', containerPort: dnsPort, protocol: 'UDP' },
+  { name: 'dns-tcp', containerPort: dnsPort, protocol: 'TCP' }
+] as const
+/** Policies name the cluster's DNS as the pod that it is in other clusters. Here nodes answer. */
+const coreDns = { metadata: { namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' } } } as unknown as Pod
+
+const isOfClusterDns = ({ metadata }: EndpointSlice): boolean =>
+  metadata.namespace === 'kube-system' && metadata.labels?.[serviceNameLabel] === 'kube-dns'
+
+function dnsRulesOf(
+  { to, ports = [] }: Rule,
+  namespace: string,
+  labels: ReadonlyMap<string, Record<string, string>>,
+  nameServers: readonly string[]
+): ReturnType<typeof firewallRulesOf> {
+  const isOpen = ({ name, protocol }: (typeof dnsPorts)[number]): boolean =>
+    ports.length === 0 ||
+    ports.some(one => one.port === name && (one.protocol ?? 'TCP') === protocol) ||
+    ports.flatMap(spanOf).some(({ transport, first, last }) => transport === protocol && first <= dnsPort && dnsPort <= last)
+  const spans = dnsPorts.filter(isOpen).map(({ protocol }) => ({ transport: protocol, first: dnsPort, last: dnsPort }))
+  const isNamed = peersOf(to, namespace, [coreDns], labels).pods.length > 0
+  return isNamed && spans.length > 0 ? [{ allowed: { peers: nameServers, ports: spans } }] : []
 }
 
 interface PeerGroup {

@@ -1,0 +1,31 @@
+// RoutedNetwork: the network namespace of a cluster with real pods. Only such a cluster loads this.
+
+import { KernelRules, setUpNetwork } from '../containers/pod-network/node/index.js'
+import { clusterDnsIndex } from '../kubernetes/names/index.js'
+import {
+  type AddressGround,
+  balancerRange,
+  machineRanges,
+  routedRanges,
+  serviceAddress,
+  serviceRanges,
+  uplinkRange
+} from '../kubernetes/network/index.js'
+import { nodesMax, worker } from '../plan/index.js'
+
+/** `given`: the range of Services, if the user has named one. Throws an Error that says what to do. */
+export async function openRoutedNetwork(ground: AddressGround, given: string, apiservers: number): Promise<KernelRules> {
+  const ranges = [routedRanges.pods, balancerRange(ground), ...serviceRanges(ground, given)]
+  const isLoopback = (range: string): boolean => range.startsWith('127.')
+  await setUpNetwork({
+    routed: ranges.filter(range => !isLoopback(range)),
+    loopback: ranges.filter(isLoopback),
+    uplink: uplinkRange,
+    clusterDns: serviceAddress(ground, given, clusterDnsIndex)
+  })
+  const names = (count: number, nameOf: (index: number) => string): string[] => Array.from({ length: count }, (_, index) => nameOf(index))
+  const controls = names(apiservers, index => `control-${index}`)
+  const rules = new KernelRules()
+  await rules.set({ machines: machineRanges(ground, controls, names(nodesMax.runc, worker)) })
+  return rules
+}

@@ -1,0 +1,86 @@
+// PolicyRules: a Firewall as chains of nftables, for the first packet of a connection that a real pod opens. Pure.
+//
+// They decide as `isKeptOut` (lib/io/sockets/firewall.ts) does. Of a Service they only drop what no endpoint would get: the fabric
+// judges the rest when it has chosen one.
+
+import { type Firewall, type FirewallRule, isAllowed, type SocketAddress, type Transport } from '../../io/sockets/index.js'
+import { splitHostPort } from '../../runtime/std/index.js'
+import { nftRange, type Table } from './nft.js'
+
+/** The chain to begin with. Undefined: nobody is isolated. */
+export function policyRules(table: Table, firewall: Firewall): string | undefined {
+  const pods = Object.entries(firewall.pods).filter(([address]) => isAddress(address))
+  if (pods.length === 0) return undefined
+  const isolation = (way: 'into' | 'out', own: string, peer: string): string[] => {
+    const chainOf = remembered((open: readonly number[]) => {
+      const allowed = open.flatMap(index => matchesOf(table, firewall.gates[index] ?? {}, peer))
+      return table.chain(way, [...allowed.map(match => `${match}return`), 'drop'])
+    })
+    const chains = pods.flatMap(([address, { [way]: open }]) => (open === undefined ? [] : [`${address} : jump ${chainOf(open)}`]))
+    return chains.length === 0 ? [] : [`ip ${own} vmap { ${chains.join(', ')} }`]
+  }
+  const services = Object.entries(firewall.services).flatMap(([name, behind]) => {
+    const [transport, at = ''] = name.split(' ')
+    const [address, port] = splitHostPort(at)
+    if ((transport !== 'TCP' && transport !== 'UDP') || !isAddress(address) || port === '') return []
+    const rules = behind.length === 0 ? [] : [...keptIn(table, firewall, transport, behind), ...keptOut(table, firewall, transport, behind)]
+    const verdict = rules.length === 0 ? 'accept' : `goto ${table.chain('service', [...rules, 'accept'])}`
+    return [`${address} . ${transport.toLowerCase()} . ${port} : ${verdict}`]
+  })
+  return table.chain('policy', [
+    ...(services.length === 0 ? [] : [`ip daddr . meta l4proto . th dport vmap { ${services.join(', ')} }`]),
+    ...isolation('out', 'saddr', 'daddr'),
+    ...isolation('into', 'daddr', 'saddr')
+  ])
+}
+
+/** Drops the pods that may open a connection to none of these endpoints. */
+function keptIn(table: Table, firewall: Firewall, transport: Transport, behind: readonly SocketAddress[]): string[] {
+  const reachesAny = remembered((out: readonly number[]) => behind.some(to => isAllowed(firewall, out, transport, to.address, to.port)))
+  const own = new Set(behind.map(({ address }) => address))
+  const kept = Object.entries(firewall.pods).flatMap(([address, { out }]) =>
+    out === undefined || own.has(address) || !isAddress(address) || reachesAny(out) ? [] : [address]
+  )
+  return kept.length === 0 ? [] : [`ip saddr ${table.set(kept)} drop`]
+}
+
+/** Drops whom none of these endpoints lets in. */
+function keptOut(table: Table, { pods, gates }: Firewall, transport: Transport, behind: readonly SocketAddress[]): string[] {
+  if (behind.some(({ address }) => pods[address]?.into === undefined)) return []
+  const hasPort = (index: number, port: number): boolean =>
+    gates[index]?.ports?.some(span => span.transport === transport && span.first <= port && port <= span.last) ?? true
+  const open = new Set(behind.flatMap(({ address, port }) => (pods[address]?.into ?? []).filter(index => hasPort(index, port))))
+  const rules = [{ peers: behind.map(({ address }) => address) }, ...[...open].map(index => gates[index] ?? {})]
+  return [...rules.flatMap(rule => peersOf(table, rule, 'saddr')).map(match => `${match}accept`), 'drop']
+}
+
+/** A packet that meets any of these is allowed by the rule. Each ends with a space, or is empty. */
+function matchesOf(table: Table, rule: FirewallRule, peer: string): string[] {
+  const ports = rule.ports?.map(
+    ({ transport, first, last }) => `${transport.toLowerCase()} dport ${first}${last > first ? `-${last}` : ''} `
+  )
+  return peersOf(table, rule, peer).flatMap(match => (ports ?? ['']).map(port => match + port))
+}
+
+function peersOf(table: Table, { peers, blocks }: FirewallRule, field: string): string[] {
+  if (peers === undefined && blocks === undefined) return ['']
+  const addresses = (peers ?? []).filter(isAddress)
+  const ranges = (blocks ?? []).flatMap(({ cidr, except }) => {
+    const range = nftRange(cidr)
+    const others = except.flatMap(one => nftRange(one) ?? []).map(one => `ip ${field} != ${one} `)
+    return range === undefined ? [] : [`ip ${field} ${range} ${others.join('')}`]
+  })
+  return [...(addresses.length === 0 ? [] : [`ip ${field} ${table.set(addresses)} `]), ...ranges]
+}
+
+const isAddress = (text: string): boolean => !text.includes('/') && nftRange(text) === text
+
+/** Most pods have the same few lists of rules. */
+function remembered<V>(make: (open: readonly number[]) => V): (open: readonly number[]) => V {
+  const made = new Map<string, V>()
+  return open => {
+    const key = open.join()
+    if (!made.has(key)) made.set(key, make(open))
+    return made.get(key) as V
+  }
+}
