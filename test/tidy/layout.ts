@@ -189,8 +189,9 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/directories': { imports: ['lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/filesystem': {
-    imports: [...base, 'lib/runtime/threads', 'lib/containers/shell'],
+    imports: [...base, 'lib/runtime/threads', ...of('containers', 'shell directories')],
     types: ['lib/kubernetes/kubelet'],
     packages: ['just-bash', 'msgpackr'],
     node: true
@@ -210,6 +211,12 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
+  'lib/containers/runc/volumes': {
+    imports: ['lib/io/namespace/node', 'lib/containers/directories'],
+    types: ['lib/kubernetes/kubelet'],
+    node: true
+  },
+  'lib/containers/runc/cgroups': { imports: ['lib/containers/directories'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/runc/node': { imports: [...realPorts], node: true },
 
   'lib/faults': { imports: [...base, ...of('kubernetes', 'names object')], types: of('kubernetes', 'apiserver kubelet') },

@@ -1,5 +1,6 @@
 // filesystem: the files that a stand-in container sees: its own, its mounts, its volumes on the disk of the host.
 
+export { volumeFolders } from '../directories/index.js'
 export { newRoot, type RunFiles } from './container-root.js'
 export { FileFault, type FileNode, FileTree, faultTexts, type Inode, root } from './file-tree.js'
 export { type FileStat, FileView } from './file-view.js'
@@ -7,5 +8,4 @@ export { HostTree } from './host-tree.js'
 export { namespaceOf } from './mount-points.js'
 export { format, formatOf, Mount, type Spot } from './mounts.js'
 export { provideSubPath } from './sub-paths.js'
-export { volumeFolders } from './volumes/disk.js'
 export { ShellVolumes, volumeBytesMax } from './volumes/volumes.js'

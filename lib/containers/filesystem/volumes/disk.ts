@@ -5,27 +5,16 @@
 // damage. The index takes the place of the one file that a volume was in the first format, which makes migration as safe.
 // A mark outside of the machine's disk says that the volume was there, also when all of that disk is gone.
 
-import { createHash } from 'node:crypto'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
-import { markFileOf } from '../../../runtime/threads/index.js'
+import { type VolumeFolders, volumePaths } from '../../directories/index.js'
 import { type DirectoryNode, type FileTree, type Inode, walk } from '../file-tree.js'
 import { syncPath } from '../host-tree.js'
 import { readVolumeFile } from './first-format.js'
 import { DamagedFile, VolumeIndex } from './index-file.js'
 import { VolumeTree } from './tree.js'
-
-export interface VolumeFolders {
-  readonly volumes: string
-  readonly marks: string
-}
-
-export const volumeFolders = (dataDir: string, machine: string): VolumeFolders => ({
-  volumes: path.join(dataDir, 'disks', machine, 'volumes'),
-  marks: markFileOf(dataDir, `${machine}/volumes`)
-})
 
 export interface DiskVolume {
   readonly tree: VolumeTree
@@ -34,7 +23,6 @@ export interface DiskVolume {
   readonly missing: readonly string[]
 }
 
-const labelLengthMax = 120
 const filesPerTurnMax = 256
 const asideEnding = '.aside'
 
@@ -45,12 +33,11 @@ export class VolumeDisk {
   /** What the directory is called while it is made or removed. */
   readonly #aside: string
 
-  constructor({ volumes: folder, marks }: VolumeFolders, name: string) {
-    const hash = createHash('sha256').update(name).digest('hex')
-    const label = path.basename(name).replace(/[^\w.-]/g, '_')
-    this.#index = path.join(folder, `volume-${hash.slice(0, 40)}`)
-    this.directory = path.join(folder, `${label.slice(0, labelLengthMax)}-${hash.slice(0, 8)}`)
-    this.#mark = path.join(marks, path.basename(this.#index))
+  constructor(folders: VolumeFolders, name: string) {
+    const { directory, index, mark } = volumePaths(folders, name)
+    this.#index = index
+    this.directory = directory
+    this.#mark = mark
     this.#aside = this.directory + asideEnding
   }
 

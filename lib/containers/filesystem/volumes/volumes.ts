@@ -2,13 +2,14 @@
 // memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
 
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
+import type { VolumeFolders } from '../../directories/index.js'
 import type { ProvidedPlace, ShellVolume } from '../../shell/index.js'
 import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from '../file-tree.js'
 import { lentTreeOf } from '../lent-tree.js'
 import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from '../mount-points.js'
 import { format, formatOf, Mount } from '../mounts.js'
 import { bootNode, hideOnNode, showOnNode } from '../node-root.js'
-import { VolumeDisk, type VolumeFolders } from './disk.js'
+import { VolumeDisk } from './disk.js'
 
 export const volumeBytesMax = 128 << 20
 const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` that a node says it has.

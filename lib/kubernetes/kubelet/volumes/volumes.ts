@@ -160,7 +160,7 @@ export const isKept = (volume: Volume): boolean =>
 
 export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFacts): VolumesResult {
   const volumes: VolumeFiles[] = []
-  const group = pod.spec.securityContext?.fsGroup
+  const { fsGroup: group, fsGroupChangePolicy: groupPolicy } = pod.spec.securityContext ?? {}
   for (const volume of pod.spec.volumes ?? []) {
     const defaultMode = (volume.configMap ?? volume.secret ?? volume.downwardAPI ?? volume.projected)?.defaultMode ?? modeDefault
     const draft: Draft = { files: {}, modes: {}, owners: {}, defaultMode }
@@ -175,7 +175,7 @@ export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFact
     const { files, modes, owners } = draft
     // As upstream's plugins: what the node has is not given away.
     const { isNotGiven = place.lasts === true || volume.image !== undefined, ...at } = place
-    const given = group !== undefined && !isNotGiven && { group }
+    const given = group !== undefined && !isNotGiven && { group, ...(groupPolicy !== undefined && { groupPolicy }) }
     const content = place.name === nodeVolume ? nodeFiles(facts.nodeName) : files
     volumes.push({
       ...at,

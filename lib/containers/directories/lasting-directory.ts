@@ -1,0 +1,96 @@
+// LastingDirectory: a claim, or a node's hostPaths, in a cluster with real containers: a directory whose files have their true owners.
+//
+// It needs no index, so the thread of real containers and that of stand-ins can both open it. It is filled under another name, and
+// takes another name before it is removed: after a crash it is there whole or not at all.
+
+import { createHash, randomUUID } from 'node:crypto'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { OpenedVolume, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { markFileOf } from '../../runtime/threads/index.js'
+import { unless } from './handle.js'
+import { removeDirectory } from './walks.js'
+
+export interface VolumeFolders {
+  readonly volumes: string
+  readonly marks: string
+}
+
+export const volumeFolders = (dataDir: string, machine: string): VolumeFolders => ({
+  volumes: path.join(dataDir, 'disks', machine, 'volumes'),
+  marks: markFileOf(dataDir, `${machine}/volumes`)
+})
+
+const labelLengthMax = 120
+
+/** Where a volume is on disk (docs/volumes.md). The mark says that it was there, also when all of the machine's disk is gone. */
+export function volumePaths({ volumes, marks }: VolumeFolders, name: string): { directory: string; index: string; mark: string } {
+  const hash = createHash('sha256').update(name).digest('hex')
+  const label = path.basename(name).replace(/[^\w.-]/g, '_')
+  const index = `volume-${hash.slice(0, 40)}`
+  return {
+    directory: path.join(volumes, `${label.slice(0, labelLengthMax)}-${hash.slice(0, 8)}`),
+    index: path.join(volumes, index),
+    mark: path.join(marks, index)
+  }
+}
+
+export class LastingDirectory {
+  readonly path: string
+  readonly #index: string
+  readonly #mark: string
+
+  constructor(folders: VolumeFolders, name: string) {
+    const { directory, index, mark } = volumePaths(folders, name)
+    this.path = directory
+    this.#index = index
+    this.#mark = mark
+  }
+
+  /** Makes it with these files, unless it is there. */
+  async open(first: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<OpenedVolume> {
+    if (fs.existsSync(this.#index))
+      throw new Error(`a cluster without --runtime runc made this volume. Move ${this.#index} away to use its files, which are then root's`)
+    const was = fs.existsSync(this.path) ? 'there' : fs.existsSync(this.#mark) ? 'lost' : 'new'
+    if (was !== 'there') await this.#make(first)
+    if (!fs.existsSync(this.#mark)) {
+      fs.mkdirSync(path.dirname(this.#mark), { recursive: true, mode: 0o700 })
+      fs.writeFileSync(this.#mark, '')
+    }
+    return { was, missingCount: 0, missing: [] }
+  }
+
+  async #make({ files, modes = {}, rootMode = 0o777 }: Pick<VolumeFiles, 'files' | 'modes' | 'rootMode'>): Promise<void> {
+    const aside = `${this.path}.new-${randomUUID()}`
+    // The folder above keeps other users of the host from what containers write, such as setuid programs.
+    fs.mkdirSync(aside, { recursive: true, mode: 0o700 })
+    try {
+      for (const [name, content] of Object.entries(files)) {
+        const parts = name.split('/')
+        for (let depth = 1; depth < parts.length; depth++) {
+          const directory = path.join(aside, ...parts.slice(0, depth))
+          if (unless(['EEXIST'], () => fs.mkdirSync(directory))) fs.chmodSync(directory, 0o755)
+        }
+        if (!name.endsWith('/')) fs.writeFileSync(path.join(aside, name), content)
+        fs.chmodSync(path.join(aside, name), modes[name] ?? (name.endsWith('/') ? 0o755 : 0o644))
+      }
+      fs.chmodSync(aside, rootMode)
+      if (!fs.existsSync(this.path)) unless(['ENOTEMPTY', 'EEXIST'], () => fs.renameSync(aside, this.path)) // Another thread was first.
+    } finally {
+      fs.rmSync(aside, { recursive: true, force: true })
+    }
+    // A container's fsync does not reach the names above its volume, and the folders of the machine may be new as well.
+    for (const up of ['..', '../..', '../../..']) {
+      const folder = await fs.promises.open(path.join(this.path, up))
+      await folder.sync().finally(() => folder.close())
+    }
+  }
+
+  async remove(): Promise<void> {
+    const aside = `${this.path}.aside`
+    fs.rmSync(this.#mark, { force: true })
+    await removeDirectory(aside)
+    unless(['ENOENT'], () => fs.renameSync(this.path, aside))
+    await removeDirectory(aside)
+  }
+}

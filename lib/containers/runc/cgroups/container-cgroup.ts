@@ -1,0 +1,113 @@
+// ContainerCgroup: the limits of one container, and what it uses. kabuki writes the limits, and runc only puts the processes there.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { setTimeout } from 'node:timers/promises'
+import type { ContainerResources, RuntimeEvent } from '../../../kubernetes/kubelet/index.js'
+import { unless } from '../../directories/index.js'
+import { type Cgroup, type Delegation, membersOf } from './delegation.js'
+import { numberIn, settingsOf, unenforced } from './limits.js'
+import { textOf, type Usage, usageOfProcesses } from './processes.js'
+
+const removalTriesMax = 200
+const betweenTriesMs = 10
+
+export class ContainerCgroup {
+  /** For `linux.cgroupsPath`. Undefined: the container has none. */
+  readonly path: string | undefined
+  /** Of limits that are not enforced. */
+  readonly events: readonly RuntimeEvent[]
+  readonly #cgroup: Cgroup | undefined
+  readonly #advice: string
+  readonly #proc: () => string
+  #cpuSecondsSeen = 0
+
+  /** `proc`: where the node's /proc is. */
+  constructor({ cgroup, advice }: Delegation, resources: ContainerResources | undefined, proc: () => string) {
+    this.path = cgroup?.path
+    this.#cgroup = cgroup
+    this.#advice = advice
+    this.#proc = proc
+    const message = resources && this.#unenforced(resources)
+    this.events = message === undefined ? [] : [{ type: 'Warning', reason: 'LimitsNotEnforced', message }]
+    // runc makes it in the other hierarchies of version 1.
+    const directories = cgroup?.version === 2 ? cgroup.directories : [cgroup?.controllers.cpu, cgroup?.controllers.memory]
+    for (const directory of directories) if (directory !== undefined) fs.mkdirSync(directory, { recursive: true })
+    if (resources !== undefined) this.#write(resources)
+  }
+
+  /** Throws why the container does not have these limits now. */
+  resize(resources: ContainerResources): void {
+    const { memoryLimitBytes = Number.POSITIVE_INFINITY } = resources
+    const usedBytes = this.#workingSetBytes() ?? 0
+    // As upstream: the kernel would kill the container.
+    if (usedBytes > memoryLimitBytes)
+      throw new Error(`attempting to set container memory limit (${memoryLimitBytes}) below current usage (${usedBytes})`)
+    this.#write(resources)
+    const message = this.#unenforced(resources)
+    if (message !== undefined) throw new Error(message)
+  }
+
+  #unenforced(resources: ContainerResources): string | undefined {
+    const what = unenforced(resources, controller => this.#cgroup?.controllers[controller] !== undefined)
+    return what && `${what}: ${this.#advice}`
+  }
+
+  #write(resources: ContainerResources): void {
+    if (this.#cgroup === undefined) return
+    for (const { controller, file, value, isOptional } of settingsOf(this.#cgroup.version, resources)) {
+      const directory = this.#cgroup.controllers[controller]
+      if (directory === undefined) continue
+      try {
+        unless(isOptional ? ['ENOENT', 'ENOTSUP'] : [], () => fs.writeFileSync(path.join(directory, file), value, { flag: 'r+' }))
+      } catch (error) {
+        throw new Error(`the kernel refuses ${value} for ${file} of the container's cgroup (${(error as NodeJS.ErrnoException).code})`)
+      }
+    }
+  }
+
+  /** Whether the kernel has killed a process of it for want of memory. */
+  wasOomKilled(): boolean {
+    return numberIn(this.#read('memory', this.#cgroup?.version === 2 ? 'memory.events' : 'memory.oom_control'), 'oom_kill') > 0
+  }
+
+  /** `pid`: of its first process, in the node. */
+  usage(pid: number): Usage {
+    const [cpuSeconds, memoryBytes] = [this.#cpuSeconds(), this.#workingSetBytes()]
+    if (cpuSeconds !== undefined && memoryBytes !== undefined) return { cpuSeconds, memoryBytes }
+    const summed = usageOfProcesses(this.#proc(), pid)
+    this.#cpuSecondsSeen = Math.max(this.#cpuSecondsSeen, summed.cpuSeconds) // The sum falls when a process of `exec` ends.
+    return { cpuSeconds: cpuSeconds ?? this.#cpuSecondsSeen, memoryBytes: memoryBytes ?? summed.memoryBytes }
+  }
+
+  #cpuSeconds(): number | undefined {
+    // Version 2 counts it without the controller too.
+    if (this.#cgroup?.version === 2) return numberIn(textOf(`${this.#cgroup.directories[0]}/cpu.stat`), 'usage_usec') / 1e6
+    const nanos = this.#read('cpuacct', 'cpuacct.usage')
+    return nanos === '' ? undefined : Number(nanos) / 1e9
+  }
+
+  /** As cAdvisor: without the file cache that the kernel would drop first. */
+  #workingSetBytes(): number | undefined {
+    const [file, inactive] =
+      this.#cgroup?.version === 2 ? ['memory.current', 'inactive_file'] : ['memory.usage_in_bytes', 'total_inactive_file']
+    const bytes = this.#read('memory', file)
+    return bytes === '' ? undefined : Math.max(0, Number(bytes) - numberIn(this.#read('memory', 'memory.stat'), inactive))
+  }
+
+  #read(controller: string, file: string): string {
+    const directory = this.#cgroup?.controllers[controller]
+    return directory === undefined ? '' : textOf(path.join(directory, file))
+  }
+
+  /** Kills what is still in it: processes outlive their container's first one in a shared pid namespace. What stays goes with the node. */
+  async remove(): Promise<void> {
+    let left = this.#cgroup?.directories ?? []
+    for (let tries = 0; tries < removalTriesMax; tries++) {
+      left = left.filter(directory => !unless(['EBUSY'], () => unless(['ENOENT'], () => fs.rmdirSync(directory))))
+      if (left[0] === undefined) return
+      for (const pid of membersOf(left[0])) if (pid > 0) unless(['ESRCH'], () => process.kill(pid, 'SIGKILL'))
+      await setTimeout(betweenTriesMs)
+    }
+  }
+}

@@ -1,0 +1,36 @@
+// Hierarchies: the cgroups that a process is in, from /proc/self/cgroup and /proc/self/mountinfo (cgroups(7), proc(5)). Pure.
+
+import * as path from 'node:path/posix'
+import type { CgroupVersion } from './limits.js'
+
+export interface Hierarchy {
+  readonly version: CgroupVersion
+  readonly controllers: readonly string[] // Of version 1.
+  readonly mountPoint: string
+  readonly directory: string // Of the process's own cgroup.
+}
+
+/** Those that are mounted where this process can see its own cgroup. */
+export function hierarchiesOf(cgroupText: string, mountinfo: string): readonly Hierarchy[] {
+  const mounts = mountinfo.split('\n').map(line => {
+    const [before = '', after = ''] = line.split(' - ')
+    const [, , , root = '', mountPoint = ''] = before.split(' ').map(unescaped)
+    const [type, , options = ''] = after.split(' ')
+    return { root, mountPoint, type, options: options.split(',') }
+  })
+  return [...cgroupText.matchAll(/^\d+:([^:\n]*):(.*)$/gm)].flatMap(([, list = '', own = '']): Hierarchy[] => {
+    const controllers = list === '' ? [] : list.split(',')
+    const mount = mounts.findLast(
+      ({ root, mountPoint, type, options }) =>
+        type === (list === '' ? 'cgroup2' : 'cgroup') &&
+        `${mountPoint}/`.startsWith('/sys/fs/cgroup/') && // runc looks nowhere else.
+        controllers.every(name => options.includes(name)) &&
+        (root === '/' || `${own}/`.startsWith(`${root}/`))
+    )
+    if (mount === undefined || own.startsWith('/..')) return []
+    const { mountPoint, root } = mount
+    return [{ version: list === '' ? 2 : 1, controllers, mountPoint, directory: path.join(mountPoint, path.relative(root, own)) }]
+  })
+}
+
+const unescaped = (field: string): string => field.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(Number.parseInt(octal, 8)))

@@ -1,0 +1,57 @@
+// Limits: the files of a cgroup that hold a container's resources, in both versions of cgroups. Pure.
+//
+// Sources: the kernel's Documentation/admin-guide/cgroup-v2.rst and cgroup-v1/memory.rst; upstream's kuberuntime_container_linux.go.
+
+import type { ContainerResources } from '../../../kubernetes/kubelet/index.js'
+
+export type CgroupVersion = 1 | 2
+
+export interface Setting {
+  readonly controller: 'cpu' | 'memory'
+  readonly file: string
+  readonly value: string
+  /** Not every kernel has that file. */
+  readonly isOptional?: true
+}
+
+const shares = { least: 2, most: 262_144 }
+const weightMax = 10_000
+
+/** In the order in which they are written. Containers get no swap, as with upstream's default. */
+export function settingsOf(version: CgroupVersion, resources: ContainerResources): readonly Setting[] {
+  const { cpuShares, cpuPeriodMicros, cpuQuotaMicros, memoryLimitBytes } = resources
+  const cpu = (file: string, value: string | number): Setting => ({ controller: 'cpu', file, value: String(value) })
+  const memory = (file: string, value: string | number): Setting => ({ controller: 'memory', file, value: String(value) })
+  const optional = (setting: Setting): Setting => ({ ...setting, isOptional: true })
+  const bandwidth = cpuQuotaMicros === undefined ? optional : (setting: Setting) => setting
+  if (version === 2)
+    return [
+      cpu('cpu.weight', 1 + Math.floor(((cpuShares - shares.least) * (weightMax - 1)) / (shares.most - shares.least))),
+      bandwidth(cpu('cpu.max', `${cpuQuotaMicros ?? 'max'} ${cpuPeriodMicros}`)),
+      memory('memory.max', memoryLimitBytes ?? 'max'),
+      optional(memory('memory.swap.max', 0)),
+      optional(memory('memory.oom.group', 1)) // If one process is killed for memory, all are.
+    ]
+  return [
+    cpu('cpu.shares', cpuShares),
+    bandwidth(cpu('cpu.cfs_period_us', cpuPeriodMicros)),
+    bandwidth(cpu('cpu.cfs_quota_us', cpuQuotaMicros ?? -1)),
+    optional(memory('memory.memsw.limit_in_bytes', -1)), // It may never be below the limit of memory alone.
+    memory('memory.limit_in_bytes', memoryLimitBytes ?? -1),
+    optional(memory('memory.memsw.limit_in_bytes', memoryLimitBytes ?? -1))
+  ]
+}
+
+/** What a user is told of limits for which there is no controller. Undefined: all are enforced. */
+export function unenforced(
+  { cpuQuotaMicros, memoryLimitBytes }: ContainerResources,
+  has: (controller: string) => boolean
+): string | undefined {
+  const asked = { cpu: cpuQuotaMicros, memory: memoryLimitBytes }
+  const names = (['cpu', 'memory'] as const).filter(name => asked[name] !== undefined && !has(name))
+  if (names.length === 0) return undefined
+  return names.length === 1 ? `The ${names[0]} limit is not enforced` : 'The cpu and memory limits are not enforced'
+}
+
+/** The number after `key` in a file of lines such as `oom_kill 1`; 0 if there is none. */
+export const numberIn = (text: string, key: string): number => Number(new RegExp(`^${key}\\s+(\\d+)`, 'm').exec(text)?.[1] ?? 0)

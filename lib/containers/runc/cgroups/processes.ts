@@ -1,0 +1,56 @@
+// Processes: what /proc says of processes (proc(5)). It measures a container that has no cgroup.
+
+import * as fs from 'node:fs'
+import { numberIn } from './limits.js'
+
+export interface Usage {
+  readonly cpuSeconds: number // Since its start.
+  readonly memoryBytes: number
+}
+
+const ticksPerSecond = 100 // USER_HZ.
+
+/** Empty if it cannot be read: processes and cgroups go at any time. */
+export const textOf = (file: string): string => orEmpty(() => fs.readFileSync(file, 'utf8'))
+
+function orEmpty(read: () => string): string {
+  try {
+    return read()
+  } catch {
+    return ''
+  }
+}
+
+const pidsIn = (proc: string): number[] => fs.readdirSync(proc).map(Number).filter(Number.isInteger)
+
+/** The fields of `stat` from the third on. The second is a name that may hold anything. */
+function statOf(proc: string, pid: number): readonly number[] {
+  const text = textOf(`${proc}/${pid}/stat`)
+  return text
+    .slice(text.lastIndexOf(')') + 2)
+    .split(' ')
+    .map(Number)
+}
+
+/** With the process itself. */
+export function descendantsOf(pid: number): ReadonlySet<number> {
+  const parents = pidsIn('/proc').map(one => [one, statOf('/proc', one)[1]] as const)
+  const found = new Set([pid])
+  for (const known of found) for (const [one, parent] of parents) if (parent === known) found.add(one)
+  return found
+}
+
+/**
+ * The sum over all processes that share the mount namespace of `pid`, which those of `kubectl exec` do. Pages that several have
+ * count in shares. Processes that have ended count if one of these has waited for them.
+ */
+export function usageOfProcesses(proc: string, pid: number): Usage {
+  const namespaceOf = (one: number): string => orEmpty(() => fs.readlinkSync(`${proc}/${one}/ns/mnt`))
+  const own = namespaceOf(pid)
+  let [ticks, kibibytes] = [0, 0]
+  for (const member of own === '' ? [] : pidsIn(proc).filter(one => namespaceOf(one) === own)) {
+    for (const spent of statOf(proc, member).slice(11, 15)) ticks += spent // utime, stime, cutime, cstime
+    kibibytes += numberIn(textOf(`${proc}/${member}/smaps_rollup`), 'Pss:')
+  }
+  return { cpuSeconds: ticks / ticksPerSecond, memoryBytes: kibibytes * 1024 }
+}

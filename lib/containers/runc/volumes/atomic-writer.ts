@@ -1,0 +1,67 @@
+// AtomicWriter: the files of a ConfigMap, Secret, downward API or projected volume, as upstream lays them out (pkg/volume/util/atomic_writer.go).
+//
+//   ..2026_01_02_15_04_05.123456789/key     one directory for each content
+//   ..data -> ..2026_01_02_15_04_05.123456789
+//   key -> ..data/key
+//
+// Guarantee: `..data` is replaced by one rename, so a reader sees the old files or the new ones, and inotify tells what it tells upstream.
+// Containers have these directories read-only and may not mount, so plain paths are safe here.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { unless } from '../../directories/index.js'
+
+export type Content = Pick<VolumeFiles, 'files' | 'modes' | 'owners' | 'group' | 'rootMode'>
+
+const dataLink = '..data'
+const groupReads = 0o440
+const groupEnters = 0o2550
+
+/** Makes the directory, or replaces its content. */
+export function writeAtomically(directory: string, content: Content): void {
+  const at = (name: string): string => path.join(directory, name)
+  const isNew = !fs.existsSync(directory)
+  if (isNew) makeDirectory(directory, content.rootMode ?? 0o777, content.group)
+  const time = new Date().toISOString().slice(0, 19).replace(/[-T:]/g, '_')
+  const fresh = path.basename(fs.mkdtempSync(at(`..${time}.`)))
+  try {
+    fill(at(fresh), content)
+  } catch (error) {
+    fs.rmSync(isNew ? directory : at(fresh), { recursive: true, force: true })
+    throw error
+  }
+  fs.symlinkSync(fresh, at('..data_tmp'))
+  fs.renameSync(at('..data_tmp'), at(dataLink))
+  const shown = new Set(fs.readdirSync(at(fresh)))
+  for (const name of shown) unless(['EEXIST'], () => fs.symlinkSync(`${dataLink}/${name}`, at(name)))
+  for (const entry of fs.readdirSync(directory, { withFileTypes: true })) {
+    const { name } = entry
+    // What is no link is the mount point of another volume.
+    const isOld = name.startsWith('..') ? name !== dataLink && name !== fresh : entry.isSymbolicLink() && !shown.has(name)
+    if (isOld) fs.rmSync(at(name), { recursive: true })
+  }
+}
+
+function fill(top: string, { files, modes = {}, owners = {}, group }: Content): void {
+  makeDirectory(top, 0o755, group)
+  for (const [name, bytes] of Object.entries(files)) {
+    const parts = name.split('/')
+    if (parts.includes('..')) throw new Error(`invalid path: must not contain '..': ${name}`)
+    for (let depth = 1; depth < parts.length; depth++) makeDirectory(path.join(top, ...parts.slice(0, depth)), 0o755, group)
+    const file = path.join(top, name)
+    fs.writeFileSync(file, bytes)
+    fs.chownSync(file, ownOf(owners, name) ?? -1, group ?? -1)
+    fs.chmodSync(file, (ownOf(modes, name) ?? 0o644) | (group === undefined ? 0 : groupReads))
+  }
+}
+
+function makeDirectory(at: string, mode: number, group: number | undefined): void {
+  fs.mkdirSync(at, { recursive: true })
+  fs.chownSync(at, -1, group ?? -1)
+  fs.chmodSync(at, mode | (group === undefined ? 0 : groupEnters))
+}
+
+/** A key of a ConfigMap may be `constructor`. */
+const ownOf = (byPath: Readonly<Record<string, number>>, name: string): number | undefined =>
+  Object.hasOwn(byPath, name) ? byPath[name] : undefined

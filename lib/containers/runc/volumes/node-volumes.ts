@@ -1,0 +1,261 @@
+// NodeVolumes: the volumes of one node's real containers, from their first mount to their removal.
+//
+//   claims, hostPaths                          the machine's disk; they outlast the node
+//   emptyDir                                   the node's scratch folder; with `medium: Memory` a tmpfs is mounted there
+//   ConfigMap, Secret, downward API, token     the node's tmpfs
+//   CSI, image, a device's files               where the driver or the image store has them
+//
+// Guarantee: runc is given no source whose path a container can change. What lies inside a volume is first mounted in the node's tmpfs.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { getSystemErrorMap, isDeepStrictEqual } from 'node:util'
+import { idMapping } from '../../../io/namespace/node/index.js'
+import type { ContainerConfig, Mount, OpenedVolume, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import {
+  giveToGroup,
+  LastingDirectory,
+  LeadsOut,
+  measureDirectory,
+  type Resolved,
+  removeDirectory,
+  resolve,
+  unless,
+  type VolumeFolders,
+  volumeFolders
+} from '../../directories/index.js'
+import { writeAtomically } from './atomic-writer.js'
+import { withMappedOwners } from './owners.js'
+import { baseOf, provideHostPath, subPathOf } from './places.js'
+
+/** The namespaces of the node. Paths are as its commands see them. */
+export interface VolumesNode {
+  readonly runFolder: string
+  readonly scratchFolder: string
+  fromOutside(inside: string): string
+  run(argv: readonly string[]): Promise<string>
+}
+
+/** An entry of `mounts` in the OCI runtime specification. */
+export interface BindMount {
+  readonly destination: string
+  readonly type: 'bind'
+  readonly source: string
+  readonly options: readonly string[]
+}
+
+type Container = Pick<ContainerConfig, 'id' | 'name' | 'mounts' | 'volumes'> & { readonly pod: { readonly uid: string } }
+type ImageRoot = (imageId: string) => Promise<string>
+
+interface PodState {
+  /** What is done for one pod does not overlap. */
+  last: Promise<unknown>
+  /** What was last written to each of its projected volumes. */
+  readonly written: Map<string, VolumeFiles>
+  /** Volumes that were made and given to its group, by name and path. */
+  readonly prepared: Set<string>
+}
+
+const noDevices = 'block devices cannot be given to real containers: use volumeMode Filesystem, or runtimeClassName stand-in'
+
+export class NodeVolumes {
+  readonly #node: VolumesNode
+  readonly #folders: VolumeFolders
+  readonly #ids = idMapping()
+  readonly #pods = new Map<string, PodState>()
+
+  constructor(node: VolumesNode, { dataDir, machine }: { readonly dataDir: string; readonly machine: string }) {
+    this.#node = node
+    this.#folders = volumeFolders(fs.realpathSync(dataDir), machine)
+  }
+
+  async open(volume: VolumeFiles): Promise<OpenedVolume> {
+    if (volume.devices !== undefined) throw new Error(noDevices)
+    return new LastingDirectory(this.#folders, volume.name).open(volume)
+  }
+
+  async provide({ volume, type, mountAt }: { volume: VolumeFiles; type: string; mountAt?: string }): Promise<void> {
+    if (mountAt !== undefined) throw new Error(noDevices)
+    await this.open(volume)
+    provideHostPath(new LastingDirectory(this.#folders, volume.name).path, volume, type)
+  }
+
+  /** Makes the volumes that the container is the first to use. A mount comes after those that it is inside of. */
+  mountsOf(container: Container, imageRoot: ImageRoot): Promise<BindMount[]> {
+    return this.#forPod(container.pod.uid, async pod => {
+      const mounts: BindMount[] = []
+      const projected: BindMount[] = []
+      for (const [index, mount] of container.mounts.toSorted((a, b) => depthOf(a.path) - depthOf(b.path)).entries()) {
+        const volume = container.volumes.find(({ name }) => name === mount.volume) as VolumeFiles
+        const own = path.join(this.#containerFolder(container), String(index))
+        const source = await this.#sourceOf(pod, volume, mount, own, imageRoot).catch(error => {
+          const what = mount.subPath === volume.at ? 'volumeMount' : 'subPath for volumeMount'
+          throw new Error(`failed to prepare ${what} "${volume.of ?? mount.path}" of container "${container.name}": ${reasonOf(error)}`)
+        })
+        const access = mount.readOnly !== true ? ['rw'] : mount.isDeeplyReadOnly === true ? ['ro', 'rro'] : ['ro']
+        const made: BindMount = { destination: mount.path, type: 'bind', source, options: ['rbind', 'rprivate', ...access] }
+        const above = mounts.findLast(({ destination }) => mount.path.startsWith(`${destination}/`))
+        if (above !== undefined && projected.includes(above)) this.#makeMountPoint(above, made)
+        if (!volume.kept) projected.push(made)
+        mounts.push(made)
+      }
+      return mounts
+    })
+  }
+
+  /** `own`: a free path for this mount alone. */
+  async #sourceOf(pod: PodState, asked: VolumeFiles, mount: Mount, own: string, imageRoot: ImageRoot): Promise<string> {
+    const volume = withMappedOwners(asked, this.#ids)
+    const subPath = (mount.subPath ?? '').slice(volume.at?.length ?? 0)
+    if (volume.imageId !== undefined) return this.#unchanging(await imageRoot(volume.imageId), subPath, false)
+    if (volume.folder !== undefined && volume.at !== undefined) return fs.realpathSync(path.join(volume.folder, volume.at)) // A device's.
+    if (volume.isFrozen === true) {
+      writeAtomically(this.#node.fromOutside(own), volume)
+      return this.#unchanging(own, subPath, true)
+    }
+    if (!volume.kept) return pod.written.has(volume.name) ? this.#projectedFolder(volume.name) : this.#project(pod, volume)
+    const top = await this.#writable(pod, volume, mount)
+    if (volume.at === undefined && subPath === '') return top
+    return this.#pin(top, subPathOf(this.#node.fromOutside(top), volume, subPath), own)
+  }
+
+  /** A subPath of files that no container can change needs no mount of its own. */
+  #unchanging(top: string, subPath: string, mayMake: boolean): string {
+    const { handle, names } = subPathOf(this.#node.fromOutside(top), { isNode: !mayMake }, subPath, mayMake)
+    handle.close()
+    return path.join(top, ...names)
+  }
+
+  #project(pod: PodState, volume: VolumeFiles): string {
+    const folder = this.#projectedFolder(volume.name)
+    if (!isDeepStrictEqual(pod.written.get(volume.name), volume)) writeAtomically(this.#node.fromOutside(folder), volume)
+    pod.written.set(volume.name, volume)
+    return folder
+  }
+
+  /** The directory of a volume that containers write. It is given to the pod's group when the pod first mounts it. */
+  async #writable(pod: PodState, volume: VolumeFiles, { readOnly = false }: Mount): Promise<string> {
+    const { name, at = '', folder, lasts = false, group } = volume
+    const lasting = lasts ? new LastingDirectory(this.#folders, name).path : undefined
+    const top = folder === undefined ? (lasting ?? this.#emptyDirFolder(name)) : fs.realpathSync(folder)
+    if (pod.prepared.has(`${name}:${at}`)) return top
+    if (folder !== undefined && !fs.statSync(top).isDirectory()) throw new Error(noDevices)
+    if (lasts) await this.open(volume)
+    else if (folder === undefined) await this.#makeEmptyDir(top, volume)
+    if (group !== undefined) {
+      const { handle } = baseOf(this.#node.fromOutside(top), volume)
+      const options = { onlyIfRootDiffers: volume.groupPolicy === 'OnRootMismatch' }
+      await giveToGroup(handle.path, group, options)
+        .catch(error => (readOnly && error.code === 'EROFS' ? undefined : Promise.reject(error)))
+        .finally(() => handle.close())
+    }
+    pod.prepared.add(`${name}:${at}`)
+    return top
+  }
+
+  async #makeEmptyDir(folder: string, { filesystem, bytesMax, rootMode = 0o777 }: VolumeFiles): Promise<void> {
+    fs.mkdirSync(folder, { recursive: true })
+    fs.chmodSync(folder, rootMode)
+    const options = [`mode=${rootMode.toString(8)}`, ...(bytesMax === undefined ? [] : [`size=${bytesMax}`])]
+    if (filesystem === 'tmpfs') await this.#node.run(['mount', '-n', '-t', 'tmpfs', '-o', options.join(), 'tmpfs', folder])
+  }
+
+  /**
+   * Mounts what was found in `top` at `target`. `mount` goes by path, where a container may have put a link since (CVE-2017-1002101,
+   * CVE-2021-25741), so the mount is used only if it shows the very file that is held.
+   */
+  async #pin(top: string, { handle, names }: Resolved, target: string): Promise<string> {
+    try {
+      const outside = this.#node.fromOutside(target)
+      fs.mkdirSync(handle.stats.isDirectory() ? outside : path.dirname(outside), { recursive: true })
+      if (!handle.stats.isDirectory()) fs.writeFileSync(outside, '')
+      // What `mount` says of a path that was swapped would tell of the host's files.
+      await this.#node.run(['mount', '-n', '--no-canonicalize', '--rbind', path.join(top, ...names), target]).catch(() => undefined)
+      const [held, mounted] = [handle.path, outside].map(at => fs.statSync(at, { bigint: true })) as [fs.BigIntStats, fs.BigIntStats]
+      if (held.dev === mounted.dev && held.ino === mounted.ino) return target
+      unmount(outside)
+      throw new Error('it could not be mounted, or was replaced meanwhile')
+    } finally {
+      handle.close()
+    }
+  }
+
+  /** runc cannot make one in a read-only volume (upstream's MakeNestedMountpoints). */
+  #makeMountPoint(above: BindMount, { destination, source }: BindMount): void {
+    const isDirectory = fs.statSync(this.#node.fromOutside(source)).isDirectory()
+    const make = (at: Buffer, isLast: boolean): void => (isLast && !isDirectory ? fs.writeFileSync(at, '') : fs.mkdirSync(at))
+    resolve(this.#node.fromOutside(above.source), destination.slice(above.destination.length), { make })?.handle.close()
+  }
+
+  async refresh(volumes: readonly VolumeFiles[]): Promise<void> {
+    for (const volume of volumes.filter(({ kept, isFrozen }) => !kept && isFrozen !== true))
+      await this.#forPod(volume.name.split('/')[0] as string, async pod => this.#project(pod, withMappedOwners(volume, this.#ids)))
+  }
+
+  /** Of emptyDirs on disk. */
+  async measure(names: readonly string[]): Promise<Record<string, number>> {
+    const bytes: Record<string, number> = {}
+    for (const name of names) bytes[name] = await measureDirectory(this.#emptyDirFolder(name))
+    return bytes
+  }
+
+  /** Removes a volume that lasts. */
+  forget(name: string): Promise<void> {
+    return new LastingDirectory(this.#folders, name).remove()
+  }
+
+  /** Removes what was mounted or written for that container alone. */
+  async release(container: Pick<Container, 'id' | 'pod'>): Promise<void> {
+    if (this.#pods.has(container.pod.uid)) await this.#forPod(container.pod.uid, () => this.#removeMounts(this.#containerFolder(container)))
+  }
+
+  async removePod(uid: string): Promise<void> {
+    await this.#forPod(uid, async () => {
+      const folder = path.join(this.#node.runFolder, 'volumes', uid)
+      for (const name of namesIn(this.#node.fromOutside(`${folder}/containers`))) await this.#removeMounts(`${folder}/containers/${name}`)
+      await removeDirectory(this.#node.fromOutside(folder))
+      await removeDirectory(this.#emptyDirFolder(uid)) // This thread does not see a tmpfs there, which goes with its mount point.
+    }).finally(() => this.#pods.delete(uid))
+  }
+
+  /** Mounts go first: their files are a volume's, and stay. */
+  async #removeMounts(folder: string): Promise<void> {
+    const outside = this.#node.fromOutside(folder)
+    for (const name of namesIn(outside)) unless(['ENOTEMPTY'], () => unmount(path.join(outside, name)))
+    await removeDirectory(outside)
+  }
+
+  #forPod<T>(uid: string, work: (pod: PodState) => Promise<T>): Promise<T> {
+    const pod = this.#pods.get(uid) ?? { last: Promise.resolve(), written: new Map(), prepared: new Set() }
+    this.#pods.set(uid, pod)
+    const done = pod.last.then(() => work(pod))
+    pod.last = done.catch(() => undefined)
+    return done
+  }
+
+  /** `name`: `UID/NAME`. */
+  #projectedFolder(name: string): string {
+    return path.join(this.#node.runFolder, 'volumes', name.replace('/', '/projected/'))
+  }
+
+  #emptyDirFolder(name: string): string {
+    return path.join(this.#node.scratchFolder, 'empty-dirs', name)
+  }
+
+  #containerFolder({ id, pod }: Pick<Container, 'id' | 'pod'>): string {
+    return path.join(this.#node.runFolder, 'volumes', pod.uid, 'containers', path.basename(id))
+  }
+}
+
+/** Removing a mount point from another mount namespace detaches what is mounted there (Linux 3.18), and touches none of its files. */
+const unmount = (at: string): void => (fs.lstatSync(at).isDirectory() ? fs.rmdirSync(at) : fs.unlinkSync(at))
+
+const namesIn = (folder: string): readonly string[] => (fs.existsSync(folder) ? fs.readdirSync(folder) : [])
+
+const depthOf = (at: string): number => at.split('/').filter(part => part !== '').length
+
+/** Without the paths of the host that Node's messages have. */
+function reasonOf(error: NodeJS.ErrnoException): string {
+  if (error instanceof LeadsOut) return 'a link leads out of the volume'
+  return getSystemErrorMap().get(error.errno ?? 0)?.[1] ?? error.message
+}

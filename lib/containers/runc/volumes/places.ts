@@ -1,0 +1,67 @@
+// Places: the paths in a volume that pods name: a hostPath in the node's root, and a subPath below that or in any other volume.
+//
+// Links in the node's root lead to the node's files, never to the host's. A link in a subPath may not lead out of what the pod mounts.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path/posix'
+import type { VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { Handle, type Resolved, type ResolveOptions, resolve, setAccess } from '../../directories/index.js'
+
+type Place = Pick<VolumeFiles, 'at' | 'isNode'>
+
+const hostPathTypes: Readonly<Record<string, readonly [is: (stats: fs.Stats) => boolean, text: string]>> = {
+  Directory: [stats => stats.isDirectory(), 'directory'],
+  File: [stats => stats.isFile(), 'file'],
+  Socket: [stats => stats.isSocket(), 'socket file'],
+  CharDevice: [stats => stats.isCharacterDevice(), 'character device'],
+  BlockDevice: [stats => stats.isBlockDevice(), 'block device']
+}
+
+/** Checks or makes what the type of a hostPath asks for. Throws in the kubelet's words. `top`: the directory of the volume. */
+export function provideHostPath(top: string, { at = '/', isNode = false }: Place, type: string): void {
+  const makeFile = (file: Buffer, isLast: boolean): void => {
+    if (!isLast) throw new Error(`open ${at}: no such file or directory`)
+    fs.writeFileSync(file, '', { flag: 'wx' })
+    setMode(file, 0o644)
+  }
+  const make = { DirectoryOrCreate: directoryMaker(0o755), FileOrCreate: makeFile }[type]
+  const found = resolve(top, at, { isRoot: isNode, ...(make && { make }) })
+  found?.handle.close()
+  const [is, text = type] = hostPathTypes[type.replace(/OrCreate$/, '')] ?? []
+  if (found === undefined || is?.(found.handle.stats) !== true) throw new Error(`hostPath type check failed: ${at} is not a ${text}`)
+}
+
+/** What a pod has of a volume. A hostPath without a type becomes a directory if nothing is there, as container runtimes make one. */
+export const baseOf = (top: string, { at = '/', isNode = false }: Place): Resolved =>
+  found(resolve(top, at, { isRoot: isNode, make: directoryMaker(0o755) }))
+
+/** What is at `subPath` of that. Missing directories get the mode of the base, as upstream's SafeMakeDir gives it. */
+export function subPathOf(top: string, place: Place, subPath: string, mayMake = true): Resolved {
+  const { handle, names } = baseOf(top, place)
+  handle.close()
+  const make = mayMake && { make: directoryMaker(handle.stats.mode) }
+  return found(resolve(top, path.join(...names, subPath), { isRoot: place.isNode === true, within: names, ...make }))
+}
+
+function found(resolved: Resolved | undefined): Resolved {
+  if (resolved === undefined) throw new Error('no such file or directory')
+  return resolved
+}
+
+const directoryMaker =
+  (mode: number): NonNullable<ResolveOptions['make']> =>
+  at => {
+    fs.mkdirSync(at, 0o700)
+    setMode(at, mode)
+  }
+
+/** Whatever the umask is. */
+function setMode(at: Buffer, mode: number): void {
+  const made = Handle.at(at)
+  try {
+    // A container may have moved a file of its own there, which must not become setgid.
+    if (made !== undefined) setAccess(made, { mode: made.stats.isDirectory() ? mode : mode & 0o777 })
+  } finally {
+    made?.close()
+  }
+}
