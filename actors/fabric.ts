@@ -163,7 +163,7 @@ function* decide(ctx: FabricContext, state: FabricState, connection: Connection)
 }
 
 /** The apiservers and the page listen as programs of the host do: the table of addresses does not know them. */
-const ownServer = (at: SocketAddress): Destination => ({ ...at, allowsHost: true })
+const ownServer = (at: SocketAddress): Destination => ({ ...at, allowsHost: true, isOwn: true })
 
 const isSame = (one: SocketAddress, other: SocketAddress): boolean => one.port === other.port && one.address === other.address
 

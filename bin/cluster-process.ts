@@ -2,6 +2,7 @@
 // input is a pipe that the system closes.
 
 import { Cluster, ClusterStopped } from '../lib/cluster/index.js'
+import { isInner, joinOuter } from '../lib/cluster/namespaces/index.js'
 import type { StartOptions, Told } from '../lib/testing/index.js'
 import { readStartOptions } from './commands/up/start-options.js'
 import { failureText } from './output.js'
@@ -16,6 +17,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal
 
 let cluster: Cluster | undefined
 try {
+  if (isInner()) await joinOuter()
   const options = await readStartOptions(JSON.parse(process.argv[2] as string) as StartOptions)
   cluster = await Cluster.start({ ...options, keepsHistory: true, signal: stopping.signal })
   await cluster.ready()

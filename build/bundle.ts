@@ -67,7 +67,7 @@ export async function bundle(): Promise<void> {
       ...Object.entries(filesApart).map(([out, file]) => ({ in: `${root}${file}`, out })),
       // A thread of programs whose roster is their own.
       { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
-      { in: `${root}bin/cluster-process.js`, out: 'cluster-process' },
+      ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
       { in: `${root}lib/simulation/node/store-seed.js`, out: 'store-seed' },

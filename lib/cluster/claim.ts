@@ -4,12 +4,17 @@
 import { createHash } from 'node:crypto'
 import * as net from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { hasOwnNetwork, listenOnHost } from '../io/network/index.js'
 
 export type Release = () => Promise<void>
 /** Listens there, alone. Rejects with the system's error: EADDRINUSE if somebody has it. */
 export type Listen = (address: string, port: number) => Promise<Release>
 
-export const listenAlone: Listen = (host, port) =>
+/** On the host, also from a cluster's own namespace. */
+export const listenAlone: Listen = async (address, port) =>
+  hasOwnNetwork() ? (await listenOnHost({ transport: 'TCP', places: [{ address, port }] })).close : listenHere(address, port)
+
+const listenHere: Listen = (host, port) =>
   new Promise((resolve, reject) => {
     const server = net.createServer(socket => socket.destroy())
     server.once('error', reject)

@@ -26,6 +26,7 @@ import { claimGround, type Ground } from './ground.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
+import { clusterPid } from './namespaces/index.js'
 import { apiAddressesOf, openNetwork, routedOf, withServiceRange } from './network.js'
 import type { Objects } from './objects/objects.js'
 import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
@@ -389,7 +390,7 @@ export class Cluster {
 async function answerEarly(request: ControlRequest, made: Promise<Cluster>, stop: () => void): Promise<unknown> {
   const early = await Promise.race([made, undefined])
   if (early === undefined && request.method === 'down') setImmediate(stop)
-  if (early === undefined && (request.method === 'down' || request.method === 'ping')) return { pid: process.pid }
+  if (early === undefined && (request.method === 'down' || request.method === 'ping')) return { pid: clusterPid() }
   return answerControl(await made, request)
 }
 

@@ -6,7 +6,6 @@
 // addresses.
 
 import { createSocket } from 'node:dgram'
-import * as net from 'node:net'
 import { type Listen, listenAlone, type Release } from './claim.js'
 
 export interface ClaimedPort {
@@ -63,11 +62,10 @@ export function holdDatagrams(port: number): Promise<Release> {
 }
 
 export const canListen = (host: string, port: number): Promise<boolean> =>
-  new Promise(resolve => {
-    const server = net.createServer()
-    server.once('error', () => resolve(false))
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(true)))
-  })
+  listenAlone(host, port).then(
+    release => release().then(() => true),
+    () => false
+  )
 
 const noneFree = (address: string, first: number): Error =>
   new Error(`none of the ports ${first} to ${Math.min(first + triesMax, 65_536) - 1} of ${address} is free: choose another with --port`)

@@ -6,10 +6,14 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import type { ControlRequest } from '../io/control/node/index.js'
+import { fileURLToPath } from 'node:url'
+import { type ControlRequest, controlSocketPath, isControlFolder } from '../io/control/node/index.js'
+import { hasOwnNetwork } from '../io/network/index.js'
 import { type ClaimedAddresses, claimAddresses } from './addresses.js'
 import { holdDataDir } from './data-dir.js'
 import { claimFreePort, claimPort } from './free-port.js'
+import { janitorUrl } from './modules.js'
+import { type Janitor, startJanitor } from './namespaces/index.js'
 
 export interface GroundOptions {
   /** Undefined: a temporary one. */
@@ -44,9 +48,13 @@ export async function claimGround(options: GroundOptions): Promise<Ground> {
   }
   try {
     const temporary = options.dataDir === undefined ? new TemporaryDirectory() : undefined
+    let janitor: Janitor | undefined
+    held.push(() => janitor?.dismiss())
     if (temporary !== undefined) held.push(() => temporary.remove())
     const dataDir = temporary?.path ?? (options.dataDir as string)
     held.push(await holdDataDir(dataDir, options.answer))
+    if (hasOwnNetwork()) janitor = await janitorOf(path.resolve(dataDir), temporary !== undefined)
+    held.push(() => janitor?.tidy())
     const addresses = await claimAddresses({ dataDir, startAt: Math.random() })
     held.push(() => addresses.release())
     const api = isPortFixed ? { port: first, release: await claimOnly(first) } : await claimFreePort(first)
@@ -65,6 +73,11 @@ export async function claimGround(options: GroundOptions): Promise<Ground> {
     await release()
     throw error
   }
+}
+
+function janitorOf(dataDir: string, isTemporary: boolean): Promise<Janitor> {
+  const folders = [path.dirname(controlSocketPath(dataDir))].filter(folder => folder !== dataDir && isControlFolder(folder))
+  return startJanitor({ dataDir, isTemporary, folders, program: fileURLToPath(janitorUrl) })
 }
 
 async function claimOnly(port: number): Promise<Release> {

@@ -18,7 +18,7 @@ export { type ClusterFacts, claimDataDir, holdDataDir, readFacts, resumeClusterM
 export { Chaos, type KillOptions } from './faults/chaos.js'
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort, holdDatagrams } from './free-port.js'
 export { ClusterRuntime, type RosterModule, runClusterWorker } from './host.js'
-export { processUrl } from './modules.js'
+export { outerUrl, processUrl } from './modules.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
 export { certifyServer, ensurePki, type Pki } from './pki/pki.js'
 export { refuseWindows } from './platform.js'

@@ -4,6 +4,9 @@ const bundle = import.meta.url.includes('/bundle/') ? './' : '../../bundle/'
 
 /** What `startCluster` runs. */
 export const processUrl = new URL(`${bundle}cluster-process.js`, import.meta.url)
+/** What it runs first for real containers. */
+export const outerUrl = new URL(`${bundle}outer-process.js`, import.meta.url)
+export const janitorUrl = new URL(`${bundle}janitor-process.js`, import.meta.url)
 export const rosterUrl = new URL(`${bundle}roster.js`, import.meta.url).href
 export const workerUrl = (actor: string): string =>
   new URL(actor.startsWith('judge:') ? `${bundle}worker-main.js` : `${bundle}thread-${actor}.cjs`, import.meta.url).href

@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import type { HistoryOptions, NodeChanged, NodeOptions, PastReply, ResetOptions, SettleReply } from '../cluster/index.js'
-import { advance, processUrl, refuseWindows } from '../cluster/index.js'
+import { advance, outerUrl, processUrl, refuseWindows } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
 import type { HistoryEntry } from '../kubernetes/apiserver/index.js'
@@ -211,7 +211,8 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   // What a test runner loads into its own process is none of the cluster's.
   const { NODE_OPTIONS: _, NODE_V8_COVERAGE: __, ...env } = process.env
   const given = JSON.stringify({ historyMs: historyDefaultMs, ...options })
-  const child = spawn(process.execPath, [...launchOptions(), fileURLToPath(processUrl), given], {
+  const files = [...(asksForRunc(options) ? [outerUrl] : []), processUrl].map(url => fileURLToPath(url))
+  const child = spawn(process.execPath, [...launchOptions(), ...files, given], {
     stdio: 'pipe',
     env: launchEnv(env)
   })
@@ -246,6 +247,12 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
     throw error
   }
   return cluster
+}
+
+/** The last word counts, as on a command line. */
+function asksForRunc({ runtime, flags = [] }: StartOptions): boolean {
+  const named = flags.flatMap((word, at) => (word === '--runtime' ? [flags[at + 1]] : (/^--runtime=(.*)/.exec(word)?.[1] ?? [])))
+  return (named.at(-1) ?? runtime) === 'runc'
 }
 
 /** Resolves when their kinds are served. */

@@ -83,7 +83,7 @@ const realForms: Record<string, Folder> = {
   ...nodePort('http', 'network sockets', ['ws'], 'parts body-queue idle-gc exchange upgrade-offer http2 streams'),
   ...nodePort('grpc', 'network'),
   'lib/io/grpc/client': { imports: [...base, 'lib/io/grpc'], node: true },
-  ...nodePort('grpc-client', 'grpc grpc/client'),
+  ...nodePort('grpc-client', 'grpc grpc/client network'),
   ...nodePort('grpc-health', 'grpc/client network grpc'),
   ...nodePort('local-grpc', 'grpc grpc/client')
 }
@@ -319,8 +319,14 @@ export const layout: Readonly<Record<string, Folder>> = {
     packages: ['msgpackr'],
     node: true
   },
+  'lib/cluster/namespaces': {
+    imports: ['lib/runtime/threads', ...of('io', 'network namespace/node')],
+    types: ['lib/io/sockets'],
+    node: true
+  },
   'lib/cluster': {
     imports: [
+      'lib/cluster/namespaces',
       ...realPorts,
       ...of('store', 'wal member'),
       ...of('kubernetes', 'gates names health network network/ingress-router/node'),
@@ -330,7 +336,10 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/plan'
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],
-    parts: 'command-line claim addresses free-port data-dir stored-cluster ground pki start api faults control objects backup'.split(' '),
+    parts:
+      'command-line modules claim addresses free-port data-dir stored-cluster ground pki start api faults control objects backup'.split(
+        ' '
+      ),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
     packages: ['nanoid'],
     node: true
@@ -369,6 +378,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('page', 'chronicle stream playground views'),
       'lib/plan',
       'lib/simulation/node',
+      'lib/cluster/namespaces',
       'lib/cluster',
       'lib/testing'
     ],

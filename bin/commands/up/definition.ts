@@ -1,6 +1,7 @@
 // The options of `kabuki up`, by what they are about. Those that upstream has, too, are called as there.
 
 import { type Command, Option } from 'commander'
+import { isInner } from '../../../lib/cluster/namespaces/index.js'
 import { gateNames } from '../../../lib/kubernetes/gates/index.js'
 import {
   count,
@@ -30,6 +31,7 @@ export function define(up: Command): void {
   up.action(async (program: string[], options, command) => {
     // A word too many is a mistake, not a program.
     if (program.length > 0 && !process.argv.includes('--')) throw new Error(`what is ${program[0]}? A program to run stands after --`)
+    if (options.runtime === 'runc' && options.detach !== true && !isInner()) return (await import('./outer.js')).upOutside(program)
     const isKept = program.length === 0 || command.getOptionValueSource('dataDir') !== 'default'
     return (await import('./up.js')).up(isKept ? options : { ...options, ephemeral: true }, program)
   })
@@ -67,8 +69,8 @@ function containers(up: Command): void {
       several
     )
     .addOption(
-      new Option('--runtime <name>', 'whether containers run stand-ins, or only simulate life')
-        .choices(['stand-in', 'simulated'])
+      new Option('--runtime <name>', 'whether containers run stand-ins, their real images (Linux), or only simulate life')
+        .choices(['stand-in', 'runc', 'simulated'])
         .default('stand-in')
     )
     .option('--kubelet-root-dir <directory>', 'where drivers of volumes (CSI) and devices find each kubelet: DIRECTORY/NODE', filePath)

@@ -8,6 +8,7 @@ import { ClusterStopped, claimDataDir } from '../../../lib/cluster/index.js'
 import { callControl, controlSocketPath } from '../../../lib/io/control/node/index.js'
 import { launchEnv, launchOptions } from '../../../lib/runtime/threads/index.js'
 import { Interruption } from '../../interruption.js'
+import { writeError } from '../../output.js'
 import { print } from '../call.js'
 import type { UpOptions } from './options.js'
 import { etcdAccessOf, summary, type Where } from './where.js'
@@ -48,6 +49,7 @@ export async function detach(options: UpOptions): Promise<void> {
   }
   const { api, page, kubeconfig, etcd, pid } = ready
   const where: Where = { api, page, ...etcdAccessOf(etcd, dataDir), kubeconfig, logs: path.dirname(log), pid }
+  for (const line of linesIn(log, before)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
   const taken = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
   print(options, where, taken + summary(`kabuki is up, in the background (pid ${pid})`, where, options))
   process.exit(0)
@@ -63,9 +65,11 @@ async function readyOf({ pid }: ChildProcess, dataDir: string): Promise<Ready> {
   }
 }
 
+const linesIn = (log: string, before: number): string[] => fs.readFileSync(log).subarray(before).toString().trimEnd().split('\n')
+
 /** In the words of the process that failed, with all their lines: they are the last that it wrote. */
 function reasonIn(log: string, before: number, { signalCode }: ChildProcess): string {
-  const lines = fs.readFileSync(log).subarray(before).toString().trimEnd().split('\n')
+  const lines = linesIn(log, before)
   const from = lines.findLastIndex(line => line.startsWith('kabuki: '))
   if (from >= 0) return lines.slice(from).join('\n').slice('kabuki: '.length)
   const how = signalCode === null ? 'did not start' : `was ended by ${signalCode}`

@@ -38,7 +38,7 @@ export interface UpOptions extends CommandOptions, EtcdOptions, ApiOptions {
   readonly timeScale: number
   readonly detach?: boolean
   readonly nodeGrace?: number
-  readonly runtime: 'stand-in' | 'simulated'
+  readonly runtime: 'stand-in' | 'runc' | 'simulated'
   readonly unknownImages: 'fail' | 'simulate'
   readonly image?: readonly string[]
   readonly tokenAuthFile?: string
@@ -57,7 +57,7 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
     throw new Error(`${options.podManifestPath} does not exist: --pod-manifest-path takes a directory`)
   if (options.manifestUrlHeader !== undefined && options.manifestUrl === undefined)
     throw new Error('--manifest-url-header says what to send: --manifest-url says where')
-  if (options.runtime === 'stand-in' && options.nodes > standInNodesMax)
+  if (options.runtime !== 'simulated' && options.nodes > standInNodesMax)
     throw new Error(
       `--nodes ${options.nodes}: there are addresses for ${standInNodesMax} nodes with containers; --runtime simulated runs more, whose containers are nothing but their status`
     )

@@ -2,9 +2,10 @@
 
 import * as path from 'node:path'
 import { Cluster } from '../../../lib/cluster/index.js'
-import { runGuest } from '../../guest.js'
+import { clusterPid, isInner, joinOuter, tellReady } from '../../../lib/cluster/namespaces/index.js'
+import { attend } from '../../guest.js'
 import { Interruption } from '../../interruption.js'
-import { fail, write, writeError } from '../../output.js'
+import { fail, write } from '../../output.js'
 import { print } from '../call.js'
 import { detach } from './detach.js'
 import { clusterOptionsOf, type UpOptions } from './options.js'
@@ -14,6 +15,7 @@ import { etcdAccessOf, summary, type Where } from './where.js'
 export async function up(options: UpOptions, program: readonly string[] = []): Promise<void> {
   if (options.detach === true && program.length > 0) throw new Error(`--detach does not wait for ${program[0]}: leave one of them out`)
   if (options.detach === true) return detach(options)
+  if (isInner()) await joinOuter()
   const startedMs = performance.now()
   const quiet = options.output === 'json' || program.length > 0
   const progress = (step: string): void => void (quiet || write(`  ${step}\n`))
@@ -23,7 +25,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
     await cluster.stop()
     throw error
   })
-  if (program.length > 0) return attend(cluster, program)
+  if (program.length > 0) return host(cluster, program)
   const where: Where = {
     api: cluster.apiUrl,
     ...(cluster.pageUrl === undefined ? {} : { page: cluster.pageUrl }),
@@ -31,7 +33,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
     ...(cluster.keptIn === '' ? {} : { keptIn: cluster.keptIn }),
     kubeconfig: cluster.kubeconfig,
     logs: path.join(cluster.dataDir, 'logs'),
-    pid: process.pid
+    pid: clusterPid()
   }
   print(options, where, summary(`kabuki is up (${Math.round(performance.now() - startedMs)} ms)`, where, options))
   if (!quiet && options.story !== false) tellFaults(cluster, options)
@@ -48,12 +50,14 @@ function tellFaults(cluster: Cluster, options: UpOptions): void {
   }
 }
 
-/** Until it ends; its exit code is ours. */
-async function attend(cluster: Cluster, [program = '', ...args]: readonly string[]): Promise<void> {
-  const code = await runGuest(program, args, cluster.kubeconfig).catch((error: NodeJS.ErrnoException) => {
-    writeError(`kabuki: ${program} did not start: ${error.code === 'ENOENT' ? 'there is no such program' : error.message}\n`)
-    return 127
-  })
+/** Until the program ends; its exit code is ours. */
+async function host(cluster: Cluster, program: readonly string[]): Promise<void> {
+  if (isInner()) {
+    await tellReady(cluster.kubeconfig) // The outer process runs it, and then stops the cluster.
+    await cluster.ended
+    process.exit(0)
+  }
+  const code = await attend(program, cluster.kubeconfig)
   await cluster.stop()
   process.exit(code)
 }

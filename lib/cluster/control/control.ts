@@ -6,6 +6,7 @@ import type { OwnRequest } from '../../kubernetes/apiserver/index.js'
 import type { Probe } from '../../proof/probe/index.js'
 import { scaleMax } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
+import { clusterPid } from '../namespaces/index.js'
 import type { ClientName } from '../pki/pki.js'
 import type { HistoryOptions, Whose } from './history.js'
 import type { NodeOptions } from './nodes.js'
@@ -30,7 +31,7 @@ export const clusterStops = 'the cluster is being stopped'
 export async function answerControl(cluster: Cluster, { method, params }: ControlRequest): Promise<unknown> {
   switch (method) {
     case 'ping':
-      return { pid: process.pid, id: cluster.id }
+      return { pid: clusterPid(), id: cluster.id }
     case 'status':
       if (cluster.isStopping) throw new Error(clusterStops)
       return statusOf(cluster)
@@ -75,10 +76,10 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return moveClock(cluster, params as ClockParams)
     case 'ready':
       await cluster.ready()
-      return { pid: process.pid, api: cluster.apiUrl, page: cluster.pageUrl, kubeconfig: cluster.kubeconfig, etcd: cluster.etcdUrls }
+      return { pid: clusterPid(), api: cluster.apiUrl, page: cluster.pageUrl, kubeconfig: cluster.kubeconfig, etcd: cluster.etcdUrls }
     case 'down':
       setImmediate(() => void cluster.stop())
-      return { pid: process.pid }
+      return { pid: clusterPid() }
     default:
       return answerAboutMachines(cluster, method, params)
   }

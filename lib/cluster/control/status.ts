@@ -6,6 +6,7 @@ import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
+import { clusterPid } from '../namespaces/index.js'
 
 const askMs = 500
 
@@ -15,7 +16,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
   const actors = await withRemoved(cluster, actorsOf(cluster, threads))
   return {
     id: cluster.id,
-    pid: process.pid,
+    pid: clusterPid(),
     dataDir: cluster.dataDir,
     kubeconfig: cluster.kubeconfig,
     api: cluster.apiUrl,

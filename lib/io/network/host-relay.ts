@@ -25,6 +25,7 @@ export type RelayRequest =
   | { readonly dial: { readonly host: string; readonly port: number } }
   | { readonly listen: HostListenRequest }
   | { readonly resolve: { readonly name: string; readonly family: 0 | 4 | 6 } }
+  | { readonly run: { readonly argv: readonly string[]; readonly input: string } }
 
 export type RelayReply<V> = { readonly value: V } | { readonly code: string; readonly message: string }
 
@@ -34,7 +35,7 @@ export interface HostListener extends SocketAddress {
 }
 
 const accessKey = 'kabuki-relay'
-const lineBytesMax = 8192
+const lineBytesMax = 1 << 18
 const newline = 10
 
 const accessOf = (): RelayAccess | undefined => getEnvironmentData(accessKey) as RelayAccess | undefined
@@ -87,11 +88,15 @@ export function listenOnHost(listen: HostListenRequest): Promise<HostListener> {
 }
 
 /** Only with `hasOwnNetwork`: the addresses of a name, as programs of the host find them. Rejects with `ENOTFOUND` or `EAI_AGAIN`. */
-export function lookUpOnHost(name: string, family: 0 | 4 | 6 = 0): Promise<readonly string[]> {
+export const lookUpOnHost = (name: string, family: 0 | 4 | 6 = 0): Promise<readonly string[]> => answerTo({ resolve: { name, family } })
+
+/** Only with `hasOwnNetwork`: runs one of Docker's credential helpers, and no other program, as the user on the host. Rejects with `ENOENT`. */
+export const runOnHost = (argv: readonly string[], input: string): Promise<{ readonly code: number; readonly stdout: string }> =>
+  answerTo({ run: { argv, input } })
+
+function answerTo<V>(asked: RelayRequest): Promise<V> {
   const socket = new net.Socket()
-  return new Promise<readonly string[]>((resolve, reject) =>
-    request(socket.on('error', reject), { resolve: { name, family } }, resolve)
-  ).finally(() => socket.destroy())
+  return new Promise<V>((resolve, reject) => request(socket.on('error', reject), asked, resolve)).finally(() => socket.destroy())
 }
 
 function request<V>(socket: net.Socket, asked: RelayRequest, granted: (value: V) => void): void {

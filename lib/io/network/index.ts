@@ -15,6 +15,7 @@ export {
   type RelayReply,
   type RelayRequest,
   readLine,
+  runOnHost,
   useRelay
 } from './host-relay.js'
 export { encoded, fieldsOf } from './http-fields.js'
@@ -32,4 +33,5 @@ export {
   setFirewall,
   socketError
 } from './network.js'
+export { connectionOf, type Served, serveOnHost } from './on-host.js'
 export { distrustOf, trusting } from './trust.js'

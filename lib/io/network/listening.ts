@@ -3,6 +3,8 @@
 import type { Server as NetServer, Socket } from 'node:net'
 import { type Refusal, refuse } from '../../runtime/actor/index.js'
 import type { SocketAddress } from '../sockets/index.js'
+import { loopback } from './address-table.js'
+import { hasOwnNetwork, listenOnHost } from './host-relay.js'
 
 const connectionsMax = 4096
 
@@ -69,7 +71,13 @@ export class Listeners<L extends Listening> {
       const bound = server.address()
       const got = typeof bound === 'object' && bound !== null ? bound.port : port
       this.#byPlace.set(keyOf({ address, port: got }), listener)
-      done({ port: got })
+      if (address !== loopback || port === 0 || !hasOwnNetwork()) return done({ port: got })
+      // The API and etcd's: the host is told of that very port.
+      listenOnHost({ transport: 'TCP', places: [{ address, port }], target: { address, port } }).then(there => {
+        if (server.listening) server.once('close', there.close)
+        else void there.close()
+        done({ port })
+      }, failed)
     })
   }
 

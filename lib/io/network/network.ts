@@ -12,14 +12,15 @@ import { type Destination, type Firewall, isGateway, isKeptOut, noFirewall, type
 import { AddressTable, isLoopback, loopback } from './address-table.js'
 import { carryConnection, passesNothing, type Route } from './faulty-traffic.js'
 import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
+import { connectToHost, hasOwnNetwork } from './host-relay.js'
 import { isTakenEverywhere } from './wildcard.js'
 
 /** Of a dial; more are worth no wait on loopback. */
 export const connectTimeoutMs = 5000
 
-/** What to connect to, and from where, or why nobody comes there. `unknown`: it is a name, not an address. */
+/** What to connect to, and from where, or why nobody comes there. `unknown`: it is a name, not an address. `isRelayed`: it is dialled from the host's network. */
 export type Way =
-  | { readonly host: string; readonly port: number; readonly localAddress?: string }
+  | { readonly host: string; readonly port: number; readonly localAddress?: string; readonly isRelayed?: true }
   | 'cut'
   | 'refused'
   | 'dropped'
@@ -66,6 +67,8 @@ export class Network {
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)
     const isOfCluster = addresses.wayTo(transport, to.address, to.port) !== undefined || addresses.isPlaced(host)
     if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
+    const isOfHost = allowsHost && asked.isOwn !== true && (to.address === loopback || !isOfCluster)
+    if (isOfHost && transport === 'TCP' && hasOwnNetwork()) return { host, port, isRelayed: true }
     const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from, host)
     return { host, port, ...(localAddress !== undefined && { localAddress }) }
   }
@@ -167,7 +170,8 @@ export class Network {
     if (typeof way === 'object') {
       const handshakeMs = this.carry(socket, to, from, machine)
       const connected = (): void => (handshakeMs === 0 ? finish() : void setTimeout(finish, Math.min(handshakeMs, connectTimeoutMs)))
-      socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
+      if (way.isRelayed === true) connectToHost(socket, way, connected)
+      else socket.connect({ ...way, noDelay: true, located: true } as net.TcpNetConnectOpts, connected)
     } else if (way !== 'dropped') setImmediate(() => finish(faultOf(way, to)))
     return socket
   }

@@ -26,6 +26,8 @@ export interface SocketAddress {
 export interface Destination extends SocketAddress {
   /** An administrator named this place: in a flag, a webhook, an APIService, a Node, or Endpoints that stand for no pod. */
   readonly allowsHost?: true
+  /** It is a server of the cluster itself: where that has a network namespace, it is in there. */
+  readonly isOwn?: true
 }
 
 export interface Listener extends SocketAddress {

@@ -37,12 +37,15 @@ export function controlSocketPath(dataDir: string): string {
   return owner === undefined || owner === process.getuid?.() ? named : path.join(os.devNull, 'control.sock')
 }
 
+/** Whether it was made for the socket of a long path, and holds nothing else. */
+export const isControlFolder = (folder: string): boolean => path.basename(folder).startsWith(folderPrefix)
+
 function linkedFrom(beside: string): string | undefined {
   try {
     const target = fs.readlinkSync(beside)
     const folder = path.dirname(target)
     // After a restart of the machine the folder is gone, and anybody may have made one of its name.
-    return path.basename(folder).startsWith(folderPrefix) && fs.lstatSync(folder).uid === fs.lstatSync(beside).uid ? target : undefined
+    return isControlFolder(folder) && fs.lstatSync(folder).uid === fs.lstatSync(beside).uid ? target : undefined
   } catch {
     return undefined
   }

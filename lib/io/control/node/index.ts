@@ -4,6 +4,7 @@ export {
   type ControlRequest,
   callControl,
   controlSocketPath,
+  isControlFolder,
   NotRunning,
   removeControlSocket,
   serveControl,

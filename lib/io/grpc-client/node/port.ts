@@ -5,6 +5,7 @@ import { connect as connectSecurely, createSecureContext } from 'node:tls'
 import { type Actor, type AnyActor, doubt, type Later, type PortFactory, type Refusal, refuse } from '../../../runtime/actor/index.js'
 import { type AnswerNotices, AnswerStreams, Channel, type Ending } from '../../grpc/client/index.js'
 import { grpcCodeName, grpcCodes } from '../../grpc/index.js'
+import { dialHost, hasOwnNetwork } from '../../network/index.js'
 import { type GrpcClientProtocol, type GrpcConnectOptions, type GrpcUnaryCall, grpcCallsMax, grpcStreamsMax } from '../index.js'
 
 interface Notices extends AnswerNotices {
@@ -85,7 +86,10 @@ function channelsOf({ endpoints, tls: { caPem: ca, certPem: cert, keyPem: key } 
     const { protocol, origin, hostname, port } = new URL(endpoint)
     if (protocol !== 'http:' && protocol !== 'https:') throw new Error(`${endpoint} is not http://host:port or https://host:port`)
     const host = hostname.replace(/^\[|\]$/g, '')
-    if (protocol === 'http:') return new Channel(origin, () => connect({ host, port: Number(port || 80) }), { pings: true })
+    if (protocol === 'http:') {
+      const dial = () => (hasOwnNetwork() ? dialHost(host, Number(port || 80)) : connect({ host, port: Number(port || 80) }))
+      return new Channel(origin, dial, { pings: true })
+    }
     const name = isIP(host) === 0 && { servername: host } // An address is no server name (RFC 6066 §3).
     const options = {
       host,
@@ -94,7 +98,8 @@ function channelsOf({ endpoints, tls: { caPem: ca, certPem: cert, keyPem: key } 
       ALPNProtocols: ['h2'],
       secureContext: createSecureContext({ ca, cert, key })
     }
-    return new Channel(origin, () => connectSecurely(options), { pings: true })
+    const relayed = async () => connectSecurely({ ...options, socket: await dialHost(host, options.port) })
+    return new Channel(origin, () => (hasOwnNetwork() ? relayed() : connectSecurely(options)), { pings: true })
   }
   try {
     return new Map(endpoints.map(endpoint => [endpoint, channelOf(endpoint)]))

@@ -6,7 +6,8 @@ import type { Socket } from 'node:net'
 import { Call, type CallRequest, type Ending, type Listener } from './call.js'
 
 interface Connection {
-  readonly session: ClientHttp2Session
+  /** Undefined while there is no socket yet. */
+  session?: ClientHttp2Session
   /** Calls that wait for it; undefined once it is ready. */
   waiting: Set<Call> | undefined
 }
@@ -22,12 +23,12 @@ export class Channel {
   /** How many are under way. */
   calls = 0
   readonly #origin: string
-  readonly #dial: () => Socket
+  readonly #dial: () => Socket | Promise<Socket>
   readonly #pings: boolean
   #connection: Connection | undefined
 
   /** `origin`: `http://host:port`, as requests name the server. */
-  constructor(origin: string, dial: () => Socket, { pings = false } = {}) {
+  constructor(origin: string, dial: () => Socket | Promise<Socket>, { pings = false } = {}) {
     this.#origin = origin
     this.#dial = dial
     this.#pings = pings
@@ -56,23 +57,38 @@ export class Channel {
 
   /** Calls that were sent go on, unless it is to end `now`. The next call makes a new connection. */
   disconnect({ now = false } = {}): void {
-    if (now) this.#connection?.session.destroy()
-    else this.#connection?.session.close()
+    if (now) this.#connection?.session?.destroy()
+    else this.#connection?.session?.close()
+    if (this.#connection?.session === undefined) this.#connection = undefined
   }
 
   #place(call: Call): void {
     if (call.isOver) return
     const known = this.#connection
-    const { session, waiting } = known === undefined || known.session.closed || known.session.destroyed ? this.#connect() : known
+    const { session, waiting } = known === undefined || known.session?.closed || known.session?.destroyed ? this.#connect() : known
     if (waiting !== undefined) waiting.add(call)
-    else if (call.start(session) > streamIdMax) session.close()
+    else if (session !== undefined && call.start(session) > streamIdMax) session.close()
   }
 
   #connect(): Connection {
-    const socket = this.#dial()
+    const connection: Connection = { waiting: new Set() }
+    const dialled = this.#dial()
+    this.state = 'connecting'
+    this.#connection = connection
+    if (!(dialled instanceof Promise)) this.#open(connection, dialled)
+    else
+      dialled.then(
+        socket => this.#open(connection, this.#connection === connection ? socket : socket.destroy()),
+        (error: Error) => this.#lost(connection, error.message)
+      )
+    return connection
+  }
+
+  #open(connection: Connection, socket: Socket): void {
+    if (socket.destroyed) return this.#lost(connection, 'the connection was given up')
     // Node's own limit of 10 MB a connection would refuse calls while large ones are under way.
     const session = connect(this.#origin, { createConnection: () => socket, maxSessionMemory: Number.MAX_SAFE_INTEGER })
-    const connection: Connection = { session, waiting: new Set() }
+    connection.session = session
     let reason: string | undefined
     session.unref()
     const fail = (error: Error & { errors?: readonly Error[] }): void => {
@@ -88,16 +104,18 @@ export class Channel {
       if (this.#pings) this.#keepAlive(session, socket)
       for (const call of waiting) this.#place(call)
     })
-    socket.once('close', () => {
-      if (this.#connection === connection) this.state = connection.waiting === undefined ? 'idle' : 'failing'
-      for (const call of connection.waiting ?? []) {
-        if (call.request.waitsForReady) setTimeout(() => this.#place(call), retryMs)
-        else call.lose(reason ?? 'the server closed the connection')
-      }
-    })
-    this.state = 'connecting'
-    this.#connection = connection
-    return connection
+    socket.once('close', () => this.#lost(connection, reason ?? 'the server closed the connection'))
+  }
+
+  #lost(connection: Connection, reason: string): void {
+    if (this.#connection === connection) {
+      this.state = connection.waiting === undefined ? 'idle' : 'failing'
+      this.#connection = undefined
+    }
+    for (const call of connection.waiting ?? []) {
+      if (call.request.waitsForReady) setTimeout(() => this.#place(call), retryMs)
+      else call.lose(reason)
+    }
   }
 
   #keepAlive(session: ClientHttp2Session, socket: Socket): void {

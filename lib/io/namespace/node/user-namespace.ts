@@ -8,6 +8,7 @@ import * as os from 'node:os'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { identityMap, subordinateRange } from './id-mapping.js'
+import { restrictionText } from './restrictions.js'
 import { findTool, withSystemPath } from './tools.js'
 
 export interface UnshareOptions {
@@ -27,14 +28,21 @@ export interface Unshared {
   readonly whySingle: string | undefined
 }
 
-/** The system gives no such namespace. The message is what `unshare` or the shell said. */
-export class UnshareError extends Error {}
+/** The system gives no such namespace. The message says what to do. */
+export class UnshareError extends Error {
+  constructor(said: string) {
+    const read = (file: string) => (fs.existsSync(`/proc/${file}`) ? fs.readFileSync(`/proc/${file}`, 'latin1') : undefined)
+    super(restrictionText(said, process.getuid?.() === 0, read))
+  }
+}
 
 const saidCharactersMax = 4096
 const mapTimeoutMs = 30_000
 
 /** Resolves when the program is being started. */
 export async function unshare(command: readonly string[], options: UnshareOptions): Promise<Unshared> {
+  if (process.platform !== 'linux') throw new Error('user namespaces need Linux')
+  if (findTool('unshare') === undefined) throw new Error('user namespaces need `unshare`: install util-linux')
   if (process.getuid?.() === 0) return { child: await start(command, options, mapIdentity), whySingle: undefined }
   let whySingle: string
   try {

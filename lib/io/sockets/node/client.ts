@@ -6,6 +6,7 @@ import * as https from 'node:https'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import {
   carryDatagram,
+  connectionOf,
   distrustOf,
   encoded,
   faultOf,
@@ -45,7 +46,7 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
     }
     const secure = scheme === 'https'
     const options = {
-      ...way,
+      ...connectionOf(way, secure),
       method,
       path,
       // Node says no length of its own for the body of a GET or a DELETE.
@@ -55,7 +56,6 @@ export function fetchOnce(network: Network, machine: string, request: FetchReque
         ...(body && { 'content-length': body.length }),
         connection: 'close'
       },
-      agent: false,
       ...(secure && trusting(trust)),
       located: true
     }

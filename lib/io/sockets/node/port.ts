@@ -6,7 +6,7 @@ import * as net from 'node:net'
 import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, refuse } from '../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
-import { bind, isCut, loopback, movedName, Network, refusalOf, setFirewall } from '../../network/index.js'
+import { bind, isCut, loopback, movedName, Network, refusalOf, serveOnHost, setFirewall } from '../../network/index.js'
 import {
   connectionsMax,
   type Destination,
@@ -216,7 +216,7 @@ class Sockets {
     const { socket: server, ...bound } = await bind(this.network.addresses, options, openTcp)
     const asked = { address, port: options.port === 0 ? bound.port : options.port }
     server.on('connection', socket => (serves === undefined ? this.#accept(socket, asked) : this.#serve(socket, serves, asked)))
-    return this.#opened({ ...asked, transport: 'TCP' }, bound, () => server.close())
+    return this.#opened({ ...options, ...asked }, bound, () => server.close())
   }
 
   async #listenUdp(options: ListenOptions): Promise<Opened> {
@@ -240,23 +240,26 @@ class Sockets {
       ids.delete(session)
     }
     const listener = new UdpListener(socket, asked, serves, this.hearing, begun, ended)
-    return this.#opened({ ...asked, transport: 'UDP' }, bound, () => listener.close())
+    return this.#opened({ ...options, ...asked }, bound, () => listener.close())
   }
 
-  #opened(asked: Listener, { address, port, moved }: Place, close: () => void): Opened {
+  async #opened(asked: ListenOptions, bound: Place, closeSocket: () => void): Promise<Opened> {
+    const { addresses } = this.network
+    const { transport, address, port } = asked
     const key = listenerKey(asked)
-    const closeOnce = (): void => {
-      if (!this.#servers.delete(key)) return
-      this.network.addresses.note(asked.transport, asked.address, asked.port, null)
+    const closeHere = (): void => {
+      addresses.note(transport, address, port, null)
       if (this.#moved.delete(key)) this.#tellMoved()
-      close()
+      closeSocket()
     }
-    if (moved && this.network.addresses.isRouted && asked.address !== loopback) {
-      this.#moved.set(key, { listener: asked, at: { address, port } })
+    if (bound.moved && addresses.isRouted && address !== loopback) {
+      this.#moved.set(key, { listener: { transport, address, port }, at: { address: bound.address, port: bound.port } })
       this.#tellMoved()
     }
+    const { close, ...place } = await serveOnHost(addresses, asked, { ...bound, close: closeHere })
+    const closeOnce = (): void => void (this.#servers.delete(key) && close())
     this.#servers.set(key, { asked, close: closeOnce })
-    return { address, port, moved, close: closeOnce }
+    return { ...place, close: closeOnce }
   }
 
   #tellMoved(): void {

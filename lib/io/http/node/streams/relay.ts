@@ -4,6 +4,7 @@ import * as http from 'node:http'
 import * as https from 'node:https'
 import type { Duplex } from 'node:stream'
 import {
+  connectionOf,
   connectTimeoutMs,
   distrustOf,
   encoded,
@@ -33,11 +34,10 @@ export function relay(
   if (to === 'dropped') return void setTimeout(() => done(faultOf(to, way)), Math.min(timeoutMs, connectTimeoutMs)).unref()
   if (typeof to === 'string') return done(faultOf(to, way))
   const options: https.RequestOptions & { located: true } = {
-    ...to,
+    ...connectionOf(to, scheme === 'https'),
     method,
     path,
     headers: { ...encoded(headers), ...connectionHeaders(exchange), ...(body.length > 0 && { 'content-length': body.length }) },
-    agent: false,
     located: true,
     ...(scheme === 'https' && trusting(trust))
   }

@@ -7,7 +7,18 @@ import type * as net from 'node:net'
 import type { Duplex } from 'node:stream'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { join, offeringRequest, responseOn, switchProtocols } from '../../../../io/http/node/index.js'
-import { bind, encoded, faultOf, fieldsOf, Network, noFinalStatus, refusalOf } from '../../../../io/network/index.js'
+import {
+  bind,
+  connectionOf,
+  encoded,
+  faultOf,
+  fieldsOf,
+  Network,
+  noFinalStatus,
+  refusalOf,
+  type Served,
+  serveOnHost
+} from '../../../../io/network/index.js'
 import { type Destination, endToEnd, type SocketAddress } from '../../../../io/sockets/index.js'
 import { type Later, type PortFactory, portOf } from '../../../../runtime/actor/index.js'
 import { joinHostPort } from '../../../../runtime/std/index.js'
@@ -73,7 +84,7 @@ type Decision = Onward | OwnAnswer
 
 interface Listening {
   readonly server: http.Server
-  readonly at: SocketAddress & { readonly moved: boolean }
+  readonly at: Served
 }
 
 class Router {
@@ -121,13 +132,15 @@ class Router {
         server.once('error', reject)
         server.listen(candidate, address, () => resolve({ socket: server, port: (server.address() as net.AddressInfo).port }))
       })
-    const { socket: server, ...at } = await bind(this.#network.addresses, { transport: 'TCP', address: this.#table.address, port }, open)
+    const { addresses } = this.#network
+    const asked = { transport: 'TCP', address: this.#table.address, port } as const
+    const { socket: server, ...bound } = await bind(addresses, asked, open)
     const isSecure = port === securePort
     server.on('error', () => undefined)
     server.on('clientError', (_error, socket) => void socket.destroy())
     server.on('request', (request, response) => this.#pass(request, response, isSecure))
     server.on('upgrade', (request, socket, head) => this.#offer(server, request, socket, head, isSecure))
-    this.#listening.set(port, { server, at })
+    this.#listening.set(port, { server, at: await serveOnHost(addresses, asked, { ...bound, close: () => server.close() }) })
   }
 
   #identify(name: string, done: (error: Error | null, context?: SecureContext) => void): void {
@@ -188,7 +201,7 @@ class Router {
     const way = this.#network.wayTo('TCP', to, this.#table.address)
     if (typeof way === 'string') return say(response, { status: 502, text: `${faultOf(way, to).message}\n` })
     const headers = { ...decision.headers, ...connectionHeaders(request, socket !== undefined) }
-    const sent = { ...way, agent: false, method: request.method, path: decision.asked, headers, timeout }
+    const sent = { ...connectionOf(way, isTls), method: request.method, path: decision.asked, headers, timeout }
     const onward = requestOf(isTls, sent)
     if (onward instanceof Error) return say(response, { status: 400, text: `${onward.message}\n` })
     const fail = (status: number, why: string): void => {
@@ -238,8 +251,8 @@ class Router {
   }
 
   close(): void {
-    for (const [port, { server }] of this.#listening) {
-      server.close()
+    for (const [port, { server, at }] of this.#listening) {
+      at.close()
       server.closeAllConnections()
       this.#network.addresses.note('TCP', this.#table.address, port, null)
     }

@@ -1,0 +1,19 @@
+// kabuki up --runtime runc, as the user started it: the same command again in namespaces of its own. A program after `--` runs out here.
+
+import { constants } from 'node:os'
+import { startInner } from '../../../lib/cluster/namespaces/index.js'
+import { attend } from '../../guest.js'
+import { writeError } from '../../output.js'
+
+export async function upOutside(program: readonly string[]): Promise<void> {
+  const inner = await startInner(process.argv.slice(1), text => writeError(`warning: ${text}\n`))
+  const first = await Promise.race([inner.ready.then(kubeconfig => ({ kubeconfig })), inner.ended])
+  if (typeof first === 'object') {
+    const code = await attend(program, first.kubeconfig)
+    inner.stop()
+    await inner.ended
+    process.exit(code)
+  }
+  if (typeof first === 'number') process.exit(first)
+  writeError(`kabuki: the cluster was ended by ${first}\n`, () => process.exit(128 + constants.signals[first]))
+}

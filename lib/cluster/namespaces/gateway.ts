@@ -1,0 +1,98 @@
+// Gateway: how pods reach the world. slirp4netns or pasta turns their packets into connections of the host.
+//
+// Its tap device is not in the cluster's namespace, where a pod with `hostNetwork` could change routes or write packets of its own, but in
+// one more between the two. There the kernel drops what is sent to loopback, and routes refuse the host's other addresses and link-local
+// ones, where clouds serve the host's credentials.
+//
+//   cluster: tap0 ── veth ── gateway: out0 ── slirp4netns ── host
+//
+// Guarantee: its processes end with this one: each reads a pipe from here.
+
+import { type ChildProcess, spawn } from 'node:child_process'
+import * as fs from 'node:fs'
+import { findTool, withSystemPath } from '../../io/namespace/node/index.js'
+
+/** slirp4netns's own range: 2 is the way out, and 3 the host's name server. Its last addresses are those of the veth pair. */
+const outside = '10.0.2'
+const [gatewayEnd, clusterEnd] = [`${outside}.249`, `${outside}.250`]
+const mtu = 65_520
+const tun = '/dev/net/tun'
+const addressesEveryMs = 5_000
+const saidCharactersMax = 1024
+
+/** It ends as `ip`, which takes further routes from its input and holds the namespace. */
+const gatewayScript = (cluster: number): string => `set -e
+echo 1 >/proc/sys/net/ipv4/ip_forward
+nft 'table ip gateway { chain out { type nat hook postrouting priority 100; oifname "out0" masquerade; }; }'
+ip -batch - <<END
+link add in0 mtu ${mtu} type veth peer name tap0 mtu ${mtu} netns ${cluster}
+address add ${gatewayEnd}/30 dev in0
+link set in0 up
+route add prohibit 169.254.0.0/16
+${hostAddresses()
+  .map(address => prohibition('add', address))
+  .join('')}END
+nsenter --target ${cluster} --net ip -batch - <<END
+address add ${clusterEnd}/30 dev tap0
+link set tap0 up
+route add default via ${gatewayEnd}
+END
+echo ready
+exec ip -force -batch -`
+
+/** Commands of the shell that run until its input ends. */
+const wayOut: Readonly<Record<string, (gateway: number) => string>> = {
+  slirp4netns: gateway =>
+    `exec slirp4netns --configure --mtu=${mtu} --disable-host-loopback --exit-fd=0 --ready-fd=3 ${gateway} out0 3>&1 >&2`,
+  pasta: gateway => `pasta --foreground --quiet --runas ${process.getuid?.()}:${process.getgid?.()} --config-net --ipv4-only --mtu ${mtu} \
+--ns-ifname out0 --address ${outside}.100 --netmask 24 --gateway ${outside}.2 --no-map-gw --dns-forward ${outside}.3 \
+--tcp-ports none --udp-ports none --tcp-ns none --udp-ns none --pid /dev/stdout ${gateway} &
+exec >&-; read -r _; kill $!`
+}
+
+/** `cluster`: the pid of the inner process. Rejects with what to install or do. */
+export async function openGateway(cluster: number): Promise<void> {
+  const [, command] = Object.entries(wayOut).find(([tool]) => findTool(tool) !== undefined) ?? []
+  if (command === undefined) throw new Error('install slirp4netns or pasta')
+  await fs.promises.access(tun, fs.constants.R_OK | fs.constants.W_OK).catch(() => {
+    throw new Error(
+      `this user cannot open ${tun}: run \`sudo modprobe tun; sudo chmod 666 ${tun}\`, or give the container \`--device ${tun}\``
+    )
+  })
+  let known = hostAddresses()
+  const enter = ['--target', String(cluster), '--user', '--preserve-credentials']
+  const gateway = await started('nsenter', [...enter, 'unshare', '--net', '/bin/sh', '-c', gatewayScript(cluster)])
+  await started('/bin/sh', ['-c', command(gateway.pid as number)]).catch(error => {
+    gateway.stdin?.end()
+    throw error
+  })
+  setInterval(() => {
+    const now = hostAddresses()
+    for (const address of now) if (!known.includes(address)) gateway.stdin?.write(prohibition('add', address))
+    for (const address of known) if (!now.includes(address)) gateway.stdin?.write(prohibition('del', address))
+    known = now
+  }, addressesEveryMs).unref()
+}
+
+const prohibition = (verb: 'add' | 'del', address: string): string => `route ${verb} prohibit ${address}\n`
+
+/** Resolves at its first output. Rejects with what it said if that ends before. */
+function started(program: string, args: readonly string[]): Promise<ChildProcess> {
+  const child = spawn(program, args, { env: withSystemPath(process.env), detached: true })
+  let said = ''
+  child.stdin.on('error', () => undefined)
+  child.stderr.setEncoding('utf8').on('data', text => {
+    said = (said + text).slice(-saidCharactersMax)
+  })
+  return new Promise((resolve, reject) => {
+    child.stdout.once('data', () => resolve(child)).once('end', () => child.stdin.end())
+    child.on('error', reject).on('close', () => reject(new Error(said.trim().replaceAll('\n', '; '))))
+  })
+}
+
+/** From the kernel's table of local routes: Node lists no address of an interface without a carrier, such as an idle `docker0`. */
+function hostAddresses(): readonly string[] {
+  const trie = fs.readFileSync('/proc/net/fib_trie', 'latin1')
+  const local = [...trie.matchAll(/-- ([\d.]+)\n(?: +\/.*\n)*? +\/(\d+) host LOCAL/g)].map(([, address, bits]) => `${address}/${bits}`)
+  return [...new Set(local)].filter(range => !range.startsWith('127.') && !range.startsWith(`${outside}.`))
+}

@@ -1,0 +1,166 @@
+// HostListeners: ports of the host that lead to listeners in the cluster's namespace.
+//
+// Guarantee: a slow reader slows the writer down; a half-close is passed on; when one side breaks, the other is reset.
+
+import * as dgram from 'node:dgram'
+import { once } from 'node:events'
+import * as net from 'node:net'
+import type { HostListenRequest } from '../../io/network/index.js'
+import type { SocketAddress } from '../../io/sockets/index.js'
+import type { InnerSockets } from './inner-sockets.js'
+
+interface Opened {
+  readonly place: SocketAddress
+  /** May be called again. */
+  close(): void
+}
+
+const connectionsMax = 8192 // Of one port.
+const backlog = 1024
+const sessionsMax = 4096 // Of all ports.
+const sessionIdleMs = 30_000 // As nf_conntrack_udp_timeout.
+const waitingMax = 16 // Datagrams of a session that has no socket yet.
+
+export class HostListeners {
+  readonly #sockets: InnerSockets
+  readonly #byTarget = new Map<string, Opened>()
+  #sessions = 0
+
+  constructor(sockets: InnerSockets) {
+    this.#sockets = sockets
+  }
+
+  /** Rejects with what the system said of the last place. */
+  async open({ transport, places, target }: HostListenRequest): Promise<Opened> {
+    const key = target && `${transport} ${target.address} ${target.port}`
+    // Only one listens at a target. So who had it before is gone, even if that news is still on its way.
+    if (key !== undefined) this.#byTarget.get(key)?.close()
+    let failure: unknown
+    for (const place of places) {
+      try {
+        return this.#kept(key, await (transport === 'TCP' ? this.#openTcp(place, target) : this.#openUdp(place, target)))
+      } catch (error) {
+        failure = error
+      }
+    }
+    throw failure
+  }
+
+  #kept(key: string | undefined, { place, close }: Opened): Opened {
+    let isOpen = true
+    const closeOnce = (): void => {
+      if (!isOpen) return
+      isOpen = false
+      if (key !== undefined && this.#byTarget.get(key) === opened) this.#byTarget.delete(key)
+      close()
+    }
+    const opened = { place, close: closeOnce }
+    if (key !== undefined) this.#byTarget.set(key, opened)
+    return opened
+  }
+
+  async #openTcp({ address, port }: SocketAddress, target: SocketAddress | undefined): Promise<Opened> {
+    const server = net.createServer({ allowHalfOpen: true, noDelay: true }, client => {
+      if (target === undefined) return void client.destroy()
+      client.on('error', () => undefined)
+      this.#sockets.stream(target, inner => (inner === undefined ? reset(client) : join(client, inner)))
+    })
+    server.maxConnections = connectionsMax
+    await once(server.listen({ host: address, port, exclusive: true, backlog }), 'listening')
+    server.on('error', () => undefined) // EMFILE on accept: the client waits in the backlog.
+    return { place: { address, port: (server.address() as net.AddressInfo).port }, close: () => server.close() }
+  }
+
+  async #openUdp({ address, port }: SocketAddress, target: SocketAddress | undefined): Promise<Opened> {
+    const socket = dgram.createSocket(address.includes(':') ? 'udp6' : 'udp4')
+    await once(socket.bind({ address, port, exclusive: true }), 'listening').catch(error => {
+      socket.close()
+      throw error
+    })
+    const sessions = new Map<string, Session>()
+    socket.on('error', () => undefined)
+    socket.on('message', (bytes, client) => {
+      const key = `${client.address} ${client.port}`
+      if (!sessions.has(key) && target !== undefined && this.#sessions < sessionsMax) {
+        const ended = (): void => {
+          sessions.delete(key)
+          this.#sessions--
+        }
+        const session = new Session(answer => socket.send(answer, client.port, client.address), ended)
+        sessions.set(key, session)
+        this.#sessions++
+        this.#sockets.datagrams(target, inner => session.connect(inner, target))
+      }
+      sessions.get(key)?.send(bytes)
+    })
+    const close = (): void => {
+      for (const session of [...sessions.values()]) session.end()
+      socket.close()
+    }
+    return { place: { address, port: socket.address().port }, close }
+  }
+}
+
+/** The datagrams of one client, which has a socket of its own in the cluster's namespace. */
+class Session {
+  readonly #answer: (bytes: Buffer) => void
+  readonly #ended: () => void
+  readonly #timer = setTimeout(() => this.end(), sessionIdleMs)
+  #socket: dgram.Socket | undefined
+  #waiting: Buffer[] | undefined = []
+  #isOver = false
+
+  constructor(answer: (bytes: Buffer) => void, ended: () => void) {
+    this.#answer = answer
+    this.#ended = ended
+  }
+
+  connect(socket: dgram.Socket | undefined, { address, port }: SocketAddress): void {
+    if (this.#isOver) return void socket?.close()
+    if (socket === undefined) return this.end()
+    this.#socket = socket.on('error', () => this.end())
+    socket.on('message', bytes => {
+      this.#timer.refresh()
+      this.#answer(bytes)
+    })
+    socket.on('connect', () => {
+      const waiting = this.#waiting ?? []
+      this.#waiting = undefined
+      for (const bytes of waiting) this.send(bytes)
+    })
+    socket.connect(port, address)
+  }
+
+  send(bytes: Buffer): void {
+    this.#timer.refresh()
+    if (this.#waiting === undefined) this.#socket?.send(bytes)
+    else if (this.#waiting.length < waitingMax) this.#waiting.push(bytes)
+  }
+
+  end(): void {
+    if (this.#isOver) return
+    this.#isOver = true
+    clearTimeout(this.#timer)
+    this.#socket?.close()
+    this.#ended()
+  }
+}
+
+export function join(one: net.Socket, other: net.Socket): void {
+  for (const [from, to] of [
+    [one, other],
+    [other, one]
+  ] as const) {
+    from.allowHalfOpen = true
+    from.on('error', () => undefined)
+    if (from.destroyed) reset(to)
+    from.on('close', () => void ((from.readableEnded && from.writableFinished) || reset(to)))
+    from.pipe(to)
+  }
+}
+
+/** libuv refuses to reset a socket that it is shutting down, and Node then never closes it. */
+function reset(socket: net.Socket): void {
+  if (socket.destroyed || socket.writableEnded) socket.destroy()
+  else socket.resetAndDestroy()
+}

@@ -1,0 +1,58 @@
+// Inner: the process in the cluster's namespaces, and what it and the outer one say to each other over Node's channel.
+//
+// A socket stays in the network namespace in which it was made, whoever holds it. So this process makes the sockets that the relay needs
+// in here and hands them out: no byte of a connection passes its main thread.
+//
+// Guarantee: it ends when the outer process does, however that ends.
+
+import { randomBytes } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import * as net from 'node:net'
+import { useRelay } from '../../io/network/index.js'
+import type { Listener } from '../../io/sockets/index.js'
+
+/** The outer process asks for a socket that leads to a listener of the cluster. */
+export interface SocketWanted extends Listener {
+  readonly id: number
+}
+
+export type InnerMessage =
+  /** With the server at which the relay is to answer. */
+  | { readonly type: 'relay'; readonly token: string }
+  /** With the socket, unless nobody listens there. */
+  | { readonly type: 'socket'; readonly id: number }
+  | { readonly type: 'ready'; readonly kubeconfig: string }
+
+/** To be awaited before a thread starts or a port is claimed. */
+export async function joinOuter(): Promise<void> {
+  // What killed the outer process was meant for the cluster. The janitor cleans up.
+  const die = (): void => void process.kill(process.pid, 'SIGKILL')
+  if (!process.connected) die()
+  process.on('disconnect', die)
+  process.on('message', (wanted: SocketWanted) => (wanted.transport === 'TCP' ? handOutStream(wanted) : handOutDatagrams(wanted)))
+  const access = { path: `\0kabuki-${randomBytes(8).toString('hex')}`, token: randomBytes(16).toString('hex') }
+  const server = net.createServer().listen(access.path)
+  await once(server, 'listening')
+  await send({ type: 'relay', token: access.token }, server)
+  server.close()
+  useRelay(access)
+}
+
+export const tellReady = (kubeconfig: string): Promise<void> => send({ type: 'ready', kubeconfig })
+
+function handOutStream({ id, address, port }: SocketWanted): void {
+  // Paused: what a server says first must stay in the kernel.
+  const socket = new net.Socket().pause()
+  socket.on('error', () => void send({ type: 'socket', id }))
+  socket.connect({ host: address, port, noDelay: true }, () => void send({ type: 'socket', id }, socket).then(() => socket.destroy()))
+}
+
+function handOutDatagrams({ id, address }: SocketWanted): void {
+  const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4')
+  socket.on('error', () => void send({ type: 'socket', id }).then(() => socket.close()))
+  socket.bind({ port: 0, exclusive: true }, () => void send({ type: 'socket', id }, socket).then(() => socket.close()))
+}
+
+const send = (message: InnerMessage, handle?: unknown): Promise<void> =>
+  new Promise(sent => process.send?.(message, handle as net.Socket, {}, () => sent()))

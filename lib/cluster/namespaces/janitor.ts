@@ -1,0 +1,65 @@
+// Janitor: a shell in the cluster's user namespace that outlives the inner process, and cleans up if that ends without a word.
+//
+// Guarantee: however the cluster ends, a temporary directory goes, and one that is kept can be removed by the user (owners.ts). The next
+// cluster on that directory waits for the janitor of the last, by a lock on a file.
+
+import { spawn } from 'node:child_process'
+import * as path from 'node:path'
+import { idMapping } from '../../io/namespace/node/index.js'
+import { restoreDirectories, yieldDirectories } from './owners.js'
+
+export interface JanitorOptions {
+  readonly dataDir: string
+  readonly isTemporary: boolean
+  /** Other folders that go with the cluster. */
+  readonly folders: readonly string[]
+  /** The file that Node runs to call `yieldDirectories`. */
+  readonly program: string
+}
+
+export interface Janitor {
+  /** Once nothing runs any more, and while the directory is still held. */
+  tidy(): void
+  dismiss(): Promise<void>
+}
+
+const lockSeconds = 120
+
+// Containers die a moment after the cluster, and may write until then.
+const script = `echo; exec >&-; read -r _ && exit
+node=$1 program=$2 kept=$3; shift 3
+for try in 1 2 3 4 5 6 7 8 9 10; do rm -rf -- "$@" 2>/dev/null && break; sleep 1; done
+[ ! -d "$kept" ] || exec "$node" "$program" "$kept"`
+
+export async function startJanitor({ dataDir, isTemporary, folders, program }: JanitorOptions): Promise<Janitor> {
+  const hasOwners = !isTemporary && idMapping().kind !== 'root' // Root removes anything.
+  const lock = ['--no-fork', '--timeout', String(lockSeconds), path.join(dataDir, 'janitor.lock')]
+  const args = [process.execPath, program, hasOwners ? dataDir : '', ...folders, ...(isTemporary ? [dataDir] : [])]
+  // Who waits for the end of the cluster's standard error waits for the janitor too.
+  const child = spawn('flock', [...lock, '/bin/sh', '-c', script, 'janitor', ...args], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+    detached: true
+  })
+  const ended = new Promise<void>(resolve => child.once('exit', () => resolve()))
+  child.stdin.on('error', () => undefined)
+  await new Promise((resolve, reject) => {
+    child.once('error', reject).stdout.once('data', resolve)
+    void ended.then(() =>
+      reject(new Error(`${dataDir} cannot be locked: wait until its last cluster is gone, or choose another with --data-dir`))
+    )
+  })
+  if (hasOwners) restoreDirectories(dataDir)
+  return {
+    tidy() {
+      try {
+        if (hasOwners) yieldDirectories(dataDir)
+      } catch {
+        // The directory was removed, or its disk is full. Nothing has changed then.
+      }
+    },
+    dismiss() {
+      child.stdin.end('\n')
+      return ended
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// Outer: starts the inner process in new namespaces, and stands for it on the host: it passes signals on and relays connections.
+
+import type { ChildProcess } from 'node:child_process'
+import type { Server } from 'node:net'
+import { unshare } from '../../io/namespace/node/index.js'
+import { launchEnv, launchOptions } from '../../runtime/threads/index.js'
+import { openGateway } from './gateway.js'
+import type { InnerMessage } from './inner.js'
+import { InnerSockets } from './inner-sockets.js'
+import { innerMark } from './mark.js'
+import { serveRelay } from './relay.js'
+import { checkRequirements } from './requirements.js'
+
+export interface Inner {
+  /** Resolves to the path of the kubeconfig, if the inner process says that it is ready. */
+  readonly ready: Promise<string>
+  /** Resolves to its exit code, or to the signal that ended it. */
+  readonly ended: Promise<number | NodeJS.Signals>
+  /** Asks it to stop, unless a signal has. */
+  stop(): void
+}
+
+const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+/** `args`: the file that Node is to run, and its arguments. `warn` is told what the cluster has to do without. Throws an Error that says what to do. */
+export async function startInner(args: readonly string[], warn: (text: string) => void): Promise<Inner> {
+  await checkRequirements()
+  const { child, whySingle } = await unshare([process.execPath, ...launchOptions(), ...args], {
+    // As a slave it keeps no disk busy that the host has unmounted.
+    flags: ['--mount', '--propagation=slave', '--net'],
+    prepare: 'ip link set lo up',
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
+    env: { ...launchEnv(process.env), [innerMark]: String(process.pid) },
+    detached: true // Ctrl-C comes to it once, from here, and to its children not at all.
+  })
+  let isAsked = false
+  const pass = (signal: NodeJS.Signals): void => {
+    isAsked = true
+    child.kill(signal)
+  }
+  for (const signal of signals) process.on(signal, pass)
+  const ready = hear(child)
+  const ended = new Promise<number | NodeJS.Signals>(resolve =>
+    child.once('exit', (code, signal) => resolve(code ?? (signal as NodeJS.Signals)))
+  )
+  if (whySingle !== undefined)
+    warn(
+      `containers have no user but root, since ${whySingle}: images that refuse root, as PostgreSQL does, will fail. ` +
+        'Install uidmap, and give this user a range in /etc/subuid and /etc/subgid'
+    )
+  openGateway(child.pid as number).catch((error: Error) => {
+    if (child.connected) warn(`pods reach nothing outside the cluster (images are pulled all the same): ${error.message}`)
+  })
+  return { ready, ended, stop: () => void (isAsked || pass('SIGTERM')) }
+}
+
+function hear(child: ChildProcess): Promise<string> {
+  const sockets = new InnerSockets(child)
+  child.on('error', () => undefined) // It has ended, and cannot be told.
+  return new Promise(ready =>
+    child.on('message', (message: InnerMessage, handle: unknown) => {
+      if (message.type === 'relay') serveRelay(handle as Server, message.token, sockets)
+      else if (message.type === 'socket') sockets.arrived(message.id, handle)
+      else ready(message.kubeconfig)
+    })
+  )
+}

@@ -1,0 +1,93 @@
+// Relay: the outer process's side of lib/io/network/host-relay.ts. It dials, listens and looks up on the host for the cluster's threads.
+//
+// Guarantee: whoever does not show the token gets nothing.
+
+import { execFile } from 'node:child_process'
+import { timingSafeEqual } from 'node:crypto'
+import { lookup } from 'node:dns/promises'
+import * as net from 'node:net'
+import { type RelayReply, type RelayRequest, readLine } from '../../io/network/index.js'
+import { HostListeners, join } from './host-listeners.js'
+import type { InnerSockets } from './inner-sockets.js'
+
+/** Dials and listeners together. */
+const requestsMax = 32_768
+const requestTimeoutMs = 60_000
+const dialTimeoutMs = 60_000
+const runTimeoutMs = 60_000
+const outputBytesMax = 32_768
+const runnable = /^docker-credential-[\w.-]+$/
+
+export function serveRelay(server: net.Server, token: string, sockets: InnerSockets): void {
+  const listeners = new HostListeners(sockets)
+  server.maxConnections = requestsMax
+  server.on('error', () => undefined)
+  server.on('connection', socket => {
+    socket.allowHalfOpen = true
+    socket.resetAndDestroy = () => socket.destroy() // A Unix socket has no reset.
+    const timer = setTimeout(() => socket.destroy(), requestTimeoutMs)
+    socket.on('error', () => undefined).on('close', () => clearTimeout(timer))
+    readLine(socket, line => {
+      clearTimeout(timer)
+      const request = requestIn(line, token)
+      if (request === undefined) return void socket.destroy()
+      grant(socket, request, listeners).catch((error: NodeJS.ErrnoException & { readonly errors?: readonly NodeJS.ErrnoException[] }) => {
+        const { code = 'EINVAL', message } = error.errors?.[0] ?? error // A name with several addresses fails with an error for each.
+        reply(socket, { code, message }).destroySoon()
+      })
+    })
+  })
+}
+
+function requestIn(line: string, token: string): RelayRequest | undefined {
+  try {
+    const request = JSON.parse(line)
+    return typeof request.token === 'string' && timingSafeEqual(Buffer.from(request.token), Buffer.from(token)) ? request : undefined
+  } catch {
+    return undefined
+  }
+}
+
+function reply(socket: net.Socket, answer: RelayReply<unknown>): net.Socket {
+  socket.write(`${JSON.stringify(answer)}\n`)
+  return socket
+}
+
+async function grant(socket: net.Socket, request: RelayRequest, listeners: HostListeners): Promise<void> {
+  if ('dial' in request) return dial(socket, request.dial)
+  if ('listen' in request) {
+    const { place, close } = await listeners.open(request.listen)
+    const end = (): void => {
+      close()
+      socket.destroy()
+    }
+    if (socket.destroyed || socket.readableEnded) return end()
+    return void reply(socket, { value: place }).on('end', end).on('close', end).resume()
+  }
+  if ('run' in request) return reply(socket, { value: await run(request.run) }).destroySoon()
+  const found = await lookup(request.resolve.name, { family: request.resolve.family, all: true })
+  reply(socket, { value: found.map(({ address }) => address) }).destroySoon()
+}
+
+const dial = (socket: net.Socket, { host, port }: { readonly host: string; readonly port: number }): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const other = net.connect({ host, port, noDelay: true, allowHalfOpen: true, timeout: dialTimeoutMs })
+    const giveUp = (): void => void other.destroy(Object.assign(new Error(`connect ETIMEDOUT ${host}:${port}`), { code: 'ETIMEDOUT' }))
+    socket.on('end', giveUp).on('close', giveUp).read(0) // It says nothing before the reply, so its end means that it is gone.
+    other.on('error', reject).on('timeout', giveUp)
+    other.on('connect', () => {
+      other.setTimeout(0).off('error', reject)
+      socket.off('end', giveUp).off('close', giveUp)
+      join(reply(socket, { value: null }), other)
+      resolve()
+    })
+  })
+
+const run = ({ argv: [program = '', ...args], input }: Extract<RelayRequest, { run: unknown }>['run']) =>
+  new Promise((resolve, reject) => {
+    if (!runnable.test(program)) throw new Error(`${program} is no credential helper`)
+    const child = execFile(program, args, { timeout: runTimeoutMs, maxBuffer: outputBytesMax }, (error, stdout) =>
+      typeof error?.code === 'string' ? reject(error) : resolve({ code: error === null ? 0 : (error.code ?? 1), stdout })
+    )
+    child.stdin?.on('error', () => undefined).end(input)
+  })

@@ -1,0 +1,46 @@
+// Requirements: what a system needs for real containers, checked before anything starts. All that it lacks is said in one message.
+
+import { findTool, runInUserNamespace } from '../../io/namespace/node/index.js'
+
+/** Each program, and its package in Debian and Ubuntu. */
+const packageOf: Readonly<Record<string, string>> = {
+  runc: 'runc',
+  ip: 'iproute2',
+  nft: 'nftables',
+  unshare: 'util-linux',
+  nsenter: 'util-linux',
+  flock: 'util-linux'
+}
+
+const managers = [
+  { tool: 'apt-get', install: 'apt-get install', names: {} },
+  { tool: 'dnf', install: 'dnf install', names: { iproute2: 'iproute' } },
+  { tool: 'zypper', install: 'zypper install', names: {} },
+  { tool: 'pacman', install: 'pacman -S', names: {} },
+  { tool: 'apk', install: 'apk add', names: {} }
+] as const
+
+/** Throws an Error that says what to do. Whether user namespaces are allowed shows when one is made; it is tried here only to say that too. */
+export async function checkRequirements(): Promise<void> {
+  const has = (tool: string): boolean => findTool(tool) !== undefined
+  const text = missingToolsText(process.platform, has)
+  if (text === undefined) return
+  if (process.platform === 'linux' && has('unshare'))
+    await runInUserNamespace(['true']).catch((error: Error) => {
+      throw new Error(`${text}. Also, ${error.message}`)
+    })
+  throw new Error(text)
+}
+
+/** Undefined: nothing is missing. */
+export function missingToolsText(platform: string, has: (tool: string) => boolean): string | undefined {
+  if (platform !== 'linux')
+    return '--runtime runc needs Linux: run kabuki in a Linux virtual machine, or leave the flag out and run your own program as a pod with `kabuki image add`'
+  const missing = Object.keys(packageOf).filter(tool => !has(tool))
+  if (missing.length === 0) return undefined
+  const manager = managers.find(({ tool }) => has(tool))
+  const names: Readonly<Record<string, string>> = manager?.names ?? {}
+  const packages = [...new Set(missing.map(tool => packageOf[tool] as string))].map(name => names[name] ?? name).join(' ')
+  const advice = manager === undefined ? `install ${packages}` : `run \`sudo ${manager.install} ${packages}\``
+  return `--runtime runc needs ${missing.join(', ')}, which this system lacks: ${advice}`
+}

@@ -1,0 +1,16 @@
+// Restrictions: why a system gives no user namespace, and what to do about it.
+
+/** `read`: the text of a file below /proc, or undefined. `said`: the words of `unshare`. */
+export function restrictionText(said: string, isRoot: boolean, read: (file: string) => string | undefined): string {
+  const set = (name: string, value: number): string => `run \`sudo sysctl ${name}=${value}\`, and put that in /etc/sysctl.d to keep it`
+  const is = (name: string, value: string): boolean => read(`sys/${name.replace('.', '/')}`)?.trim() === value
+  const limit = ['user', 'mnt', 'net'].map(kind => `user.max_${kind}_namespaces`).find(name => is(name, '0'))
+  const [debian, ubuntu] = ['kernel.unprivileged_userns_clone', 'kernel.apparmor_restrict_unprivileged_userns']
+  if (limit !== undefined) return `this system allows no namespaces: ${set(limit, 15_000)}`
+  if (!isRoot && is(debian, '0')) return `this system allows user namespaces only to root: ${set(debian, 1)}`
+  if (!isRoot && is(ubuntu, '1')) return `AppArmor keeps ordinary users from user namespaces: ${set(ubuntu, 0)}`
+  const failed = `this system gives no user namespace (${said})`
+  if (/^Seccomp:\s*2/m.test(read('self/status') ?? ''))
+    return `${failed}: a container needs \`--privileged\` for that, a systemd unit \`RestrictNamespaces=no\``
+  return `${failed}: \`unshare --map-root-user --mount --net true\` must work, which it does not in a chroot or most containers`
+}
