@@ -52,6 +52,8 @@ export interface ApiserverArgs extends Omit<ServerOptions, 'kinds' | 'gates' | '
   readonly rootCaPem?: string | undefined
   /** Default: there are some, or will be. */
   readonly hasNodes?: boolean
+  /** The handlers that have a RuntimeClass of their name from the start. */
+  readonly runtimeClasses?: readonly string[]
   /** The features of Kubernetes that are on. Default: those that upstream has on. */
   readonly gates?: readonly GateName[]
   /** The rules that are in force when this life begins. Its supervisor adds them. */
@@ -159,8 +161,8 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
   if (second && second.address !== endpoint?.address && (yield* listen(ctx, second, args.settings?.proxies?.caPem)) === undefined) return
   const problem = yield* awaitFamilyFault(server.parts.bootstrap, args.isRouted === true)
   if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
-  const { rootCaPem, nameServers = [], hasNodes = true, advertised } = args
-  const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised }
+  const { rootCaPem, nameServers = [], hasNodes = true, advertised, runtimeClasses } = args
+  const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, runtimeClasses }
   yield* server.bootstrap({ ...surroundings, endpoint: endpoint ?? { address: '127.0.0.1', port: 6443 } })
   ctx.show({ ...endpoint, ready: true })
   yield* server.bootstrapRoles() // Clients do not wait for them.

@@ -2,9 +2,10 @@
 //
 // Containers outlive it. A kubelet that starts takes over what it finds; pods whose objects are gone are cleaned up.
 
-import { type ModuleImage, resolveImage } from '../lib/containers/images/index.js'
+import { findModule, type ModuleImage, resolveImage } from '../lib/containers/images/index.js'
+import { type ActorRuntimeOptions, type ContainerEvents, RuncRuntime, runcAddress } from '../lib/containers/runtime/index.js'
 import { SimulatedRuntime } from '../lib/containers/simulated/index.js'
-import { ActorRuntime, type ContainerEvents, type ContainersProtocol, containersThread } from '../lib/containers/stand-in/index.js'
+import { containersThread, StandInRuntime } from '../lib/containers/stand-in/index.js'
 import { foldersPort } from '../lib/io/folders/index.js'
 import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
 import { grpcHealthPort } from '../lib/io/grpc-health/index.js'
@@ -50,8 +51,10 @@ import {
   PodAddresses,
   type PodFault,
   PodFaults,
+  type PodWorker,
   PodWorkers,
   quickPace,
+  Runtimes,
   Services,
   type ShutdownGrace,
   type StarvedResource,
@@ -126,15 +129,14 @@ export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, 
 
 interface KubeletState {
   readonly args: KubeletArgs
-  readonly runtime: ContainerRuntime
+  readonly runtimes: Runtimes
   readonly workers: PodWorkers
   readonly server: KubeletServer
   readonly usage: () => Flow<NodeUsage>
   readonly evictor: Evictor
   readonly shutdown: NodeShutdown
-  readonly containers: Ref<ContainersProtocol>
   readonly plugins: KubeletPlugins | undefined
-  watched: boolean // The containers actor is monitored.
+  readonly watched: Map<string, ContainerRuntime> // Those whose actor runs and is monitored, by its address.
   registered: boolean // The Node says Ready.
   synced: boolean // It knows its pods.
   shown: number // How many of them it showed.
@@ -154,39 +156,39 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
   init(ctx, args) {
     const facts = nodeFacts(args, { version: kubeletVersion, ...(args.tls !== undefined && { port: kubeletPort }) })
     const client = new ApiClient(ctx as ClientContext, { apiservers: args.apiservers, fieldManager: 'kubelet' })
-    const runtime = newRuntime(ctx, args, () => state)
+    const runtimes = runtimesOf(ctx, args, { state: () => state, changed: () => agent.changed() })
+    const runtime = runtimes.usual
     const plugins = pluginsOf(ctx, client, args, { changed: () => agent.changed(), pods: () => [...workers.values()].map(one => one.pod) })
-    const host = { ...surroundingsOf(ctx, client, args), ...plugins, runtime, facts }
+    const host = { ...surroundingsOf(ctx, client, args), ...plugins, runtimes, facts }
     const { recorder } = host
     const pressure = new NodePressure()
     const workers = new PodWorkers(ctx as ClientContext, host, pressure, delayMs => ctx.timer('pods', 'cluster', delayMs))
     const meter = new UsageMeter()
     const usage = function* (): Flow<NodeUsage> {
       const running = [...workers.values()]
-      const ids = running.flatMap(worker => containersOf(worker.pod).flatMap(({ name }) => worker.view(name)?.run?.id ?? []))
-      const used = meter.look(running, yield* runtime.works(ids), ctx.clusterMs)
+      const works = yield* runtimes.gather(running, runIds, (one, ids) => one.works(ids))
+      const used = meter.look(running, works, ctx.clusterMs)
       const { memory, disk } = evictor.taken
       return { ...used, memoryBytes: used.memoryBytes + memory, otherDiskBytes: disk }
     }
     const care = { ...host, pressure, usage, node: args.node, workers: () => [...workers.values()], changed: () => agent.changed() }
     const evictor = new Evictor(care)
-    const surroundings = { ctx, http: ctx.port(httpPort), workers, runtime, facts, usage, csiDrivers: plugins?.csiDrivers }
+    const surroundings = { ctx, http: ctx.port(httpPort), workers, runtimes, facts, usage, csiDrivers: plugins?.csiDrivers }
     const state: KubeletState = {
       args,
       usage,
       evictor,
       shutdown: new NodeShutdown(care),
-      runtime,
+      runtimes,
       workers,
       server: new KubeletServer(surroundings, new Access(ctx as ClientContext, client, args.node)),
-      containers: containersThread(machineOf(ctx.self)),
       plugins,
-      watched: false,
+      watched: new Map(),
       registered: false,
       synced: false,
       shown: 0
     }
-    const pace = nodePace(args, runtime.kind === 'simulated')
+    const pace = nodePace(args, !runtime.capabilities.programs)
     const mirrors = (): readonly Pod[] => [...workers.values()].map(({ pod }) => pod).filter(isMirror)
     const registered = (): void => {
       state.registered = true
@@ -195,7 +197,7 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       show(ctx, state)
     }
     const ofPlugins = plugins && { plugins: () => plugins.status }
-    const agent = new NodeAgent(ctx as ClientContext, client, recorder, { facts, pressure, ...pace, registered, ...ofPlugins })
+    const agent = new NodeAgent(ctx as ClientContext, client, recorder, { facts, pressure, runtime, ...pace, registered, ...ofPlugins })
     agent.start()
     if (args.tls !== undefined) ctx.run(listenAsKubelet(ctx, facts.hostIp, args.tls))
     ctx.run(begin(ctx, state, client))
@@ -253,25 +255,28 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
       const log = logOf(state, query, false) // A command is refused where a log would be.
       if (typeof log !== 'string') return log
       const { argv, stdin, timeoutMs } = query
-      const id = state.workers.find(query.namespace, query.pod)?.view(query.container)?.run?.id ?? ''
-      const outcome = yield* state.runtime.exec(id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
+      const worker = state.workers.find(query.namespace, query.pod)
+      if (worker === undefined) return notHere(query.pod)
+      const id = worker.view(query.container)?.run?.id ?? ''
+      const outcome = yield* worker.runtime.exec(id, { argv, timeoutMs, ...(stdin === undefined ? {} : { stdin }) })
       return outcome.ok ? outcome.value : refuse(outcome.error.code, outcome.error.detail)
     }
   },
   timers: { pods: (_ctx, { workers }) => workers.wake() },
   delays: (_ctx, { workers }) => [...workers.values()].flatMap(worker => worker.delays()),
   down(ctx, state, actor, reason) {
-    if (actor !== state.containers) return
-    state.watched = false
+    const runtime = state.watched.get(actor)
+    if (runtime === undefined) return
+    state.watched.delete(actor)
     ctx.log('containers lost', { reason })
-    state.workers.lost(reason)
+    state.workers.lost(runtime, reason)
   }
 }
 
 function show(ctx: KubeletContext, state: KubeletState): void {
-  const { workers, runtime, registered, synced } = state
+  const { workers, runtimes, registered, synced } = state
   state.shown = workers.size
-  ctx.show({ ready: registered && synced, pods: workers.size, runtime: runtime.kind })
+  ctx.show({ ready: registered && synced, pods: workers.size, runtime: runtimes.usual.name })
 }
 
 /** What all pods of the node share. */
@@ -307,9 +312,9 @@ function pluginsOf(ctx: KubeletContext, client: ApiClient, { root, node }: Kubel
 
 /** Takes over the containers that are there, then the pods. */
 function* begin(ctx: KubeletContext, state: KubeletState, client: ApiClient): Flow<void> {
-  while (!(yield* state.runtime.recover())) yield* sleep('real', recoverRetryMs)
+  for (const runtime of state.runtimes.all) while (!(yield* runtime.recover())) yield* sleep('real', recoverRetryMs)
   if (state.plugins !== undefined) yield* state.plugins.start()
-  const { workers, runtime, args, evictor } = state
+  const { workers, runtimes, args, evictor } = state
   const pods = new Informer<Pod>(ctx as ClientContext, client, { resource: resources.pods, fieldSelector: `spec.nodeName=${args.node}` })
   const found: Pod[] = []
   pods.addHandler({
@@ -319,46 +324,53 @@ function* begin(ctx: KubeletContext, state: KubeletState, client: ApiClient): Fl
   })
   pods.whenSynced(() => {
     workers.takeOver(found.splice(0))
-    for (const id of runtime.orphans(workers.uids())) runtime.remove(id)
+    runtimes.removeOrphans(workers.uids())
     state.plugins?.keep(workers.uids())
     state.synced = true
     show(ctx, state)
   })
   pods.start()
-  if (runtime.kind !== 'simulated') evictor.start()
+  if (runtimes.usual.capabilities.programs) evictor.start()
   for (;;) {
     yield* sleep('real', reconcileMs)
     if (workers.size !== state.shown) show(ctx, state)
-    if (!state.watched) continue
-    const asOfMs = ctx.clusterMs
-    if (yield* runtime.recover()) workers.reconcile(asOfMs)
+    for (const runtime of [...state.watched.values()]) {
+      const asOfMs = ctx.clusterMs
+      if (yield* runtime.recover()) workers.reconcile(runtime, asOfMs)
+    }
   }
 }
 
-function newRuntime(ctx: KubeletContext, args: KubeletArgs, state: () => KubeletState): ContainerRuntime {
+/** `changed`: the node's status has something new to say. */
+function runtimesOf(ctx: KubeletContext, args: KubeletArgs, { state, changed }: { state(): KubeletState; changed(): void }): Runtimes {
+  const isAdded = (image: string): boolean => findModule(image, state().args.images ?? []) !== undefined
   const pull = (image: string) => {
-    const pulled = resolveImage(image, args.images ?? [], args.unknownImages ?? 'refuse')
+    const pulled = resolveImage(image, state().args.images ?? [], args.unknownImages ?? 'refuse')
     return pulled.ok && args.tls ? { ...pulled, kubeletCertificate: { certPem: args.tls.certPem, keyPem: args.tls.keyPem } } : pulled
   }
   if (args.runtime === 'simulated') {
     const exited = (report: ContainerReport): void => state().workers.exited(report)
-    return new SimulatedRuntime(ctx as ClientContext, { startDelayMs: args.startDelayMs ?? 0, exited, pull })
+    return new Runtimes([new SimulatedRuntime(ctx as ClientContext, { startDelayMs: args.startDelayMs ?? 0, exited, pull })], isAdded)
   }
   const machine = machineOf(ctx.self)
   const supervisor = (args.supervisor ?? `root/${machine}`) as Ref<SupervisorProtocol>
-  const containers = containersThread(machine)
-  return new ActorRuntime(ctx, {
+  const reaching = <A extends ActorRuntimeOptions['actor']>(actor: A, runtime: () => ContainerRuntime) => ({
     machine,
-    containers,
-    pull,
-    need: () => ctx.tell(supervisor, 'need', { address: containers }),
+    actor,
+    need: () => ctx.tell(supervisor, 'need', { address: actor }),
     runs: () => {
-      if (state().watched) return
-      state().watched = true
-      ctx.monitor(containers)
+      if (state().watched.has(actor)) return
+      state().watched.set(actor, runtime())
+      ctx.monitor(actor)
     }
   })
+  const standIn: ContainerRuntime = new StandInRuntime(ctx, { ...reaching(containersThread(machine), () => standIn), pull })
+  if (args.runtime !== 'runc') return new Runtimes([standIn], isAdded)
+  const runc: ContainerRuntime = new RuncRuntime(ctx, { ...reaching(runcAddress(machine), () => runc), changed })
+  return new Runtimes([runc, standIn], isAdded)
 }
+
+const runIds = (worker: PodWorker): readonly string[] => containersOf(worker.pod).flatMap(({ name }) => worker.view(name)?.run?.id ?? [])
 
 const notHere = (pod: string): Refusal => refuse('not found', `pod ${JSON.stringify(pod)} does not run here`)
 
@@ -369,9 +381,9 @@ function logOf(
 ): Ref<LogKeeper> | Refusal {
   const worker = state.workers.find(namespace, pod)
   if (worker === undefined) return notHere(pod)
-  if (state.runtime.logOf === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
+  if (worker.runtime.logOf === undefined) return refuse('not supported', 'simulated containers write no log and run no command')
   const run = logRun(worker.pod, container, worker.view(container), previous)
-  return 'id' in run ? state.runtime.logOf(run.id) : refuse('bad request', run.fault)
+  return 'id' in run ? worker.runtime.logOf(run.id) : refuse('bad request', run.fault)
 }
 
 function logOptions({ namespace: _namespace, pod: _pod, container: _container, previous: _previous, ...options }: LogQuery): LogOptions {

@@ -30,6 +30,8 @@ export interface ClusterGround extends AddressGround {
   readonly knownMembers?: readonly string[]
   /** The nodes that were added to its shape, or removed from it. */
   readonly nodeChanges?: NodeChanges
+  /** Under the runtime runc: its version, and the machine's architecture as Go names it. */
+  readonly runc?: { readonly version: string; readonly architecture: string }
   readonly manyLoopbacks: boolean
   /** All machines go by one clock, as in one process: then a leader may count on time. */
   readonly hasOneClock?: boolean
@@ -265,6 +267,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     isRouted,
     ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(shape, ground),
+    ...(shape.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
     ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),
     ...(ground.kubelets && { kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem } }),
     ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
@@ -305,6 +308,7 @@ function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number
   return [
     kubelet,
     { ...own(`${machine}/containers`, 'containers', containersArgs(shape)), onDemand: true },
+    ...(shape.runtime === 'runc' ? [{ ...own(`${machine}/runc`, 'runc', {}), onDemand: true as const }] : []),
     shared(own(`${machine}/kube-proxy`, 'kube-proxy', kubeProxyArgs(shape, ground, index)), mates)
   ]
 }
@@ -325,6 +329,7 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
     clusterDns: serviceAddress(ground, shape.serviceCidr, clusterDnsIndex),
     apiservers: apiserversOf(shape),
     runtime: shape.runtime,
+    ...(ground.runc !== undefined && { runc: ground.runc }),
     ...(shape.podDelayMs > 0 && { podDelayMs: shape.podDelayMs }),
     images: shape.images,
     unknownImages: shape.unknownImages === 'fail' ? ('refuse' as const) : ('simulate' as const),

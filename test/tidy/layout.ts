@@ -206,7 +206,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell')], types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/runtime': { imports: component, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell module images')] },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },

@@ -1,6 +1,7 @@
 // images: the stand-in images, one file each and one line in `images`: small programs in place of what real images hold.
 
 import type { Pull } from '../../kubernetes/kubelet/index.js'
+import { formatImage, invalidName, parseImage, standInDigest } from '../registry/index.js'
 import { agnhost, consumer, hostnameServer, livenessServer, pictures, testServer } from './agnhost/agnhost.js'
 import { certManager } from './cert-manager/cert-manager.js'
 import { etcd } from './etcd.js'
@@ -13,7 +14,6 @@ import { pause } from './pause.js'
 import { perl } from './perl.js'
 import type { Image } from './program.js'
 import { bitnamiRedis, redis, redisFollower, redisSlave } from './redis/redis.js'
-import { formatImage, parseImage, standInDigest } from '../registry/index.js'
 import { originOf } from './registries.js'
 import { sampleApiserver } from './sample-apiserver.js'
 import { alpine, bash, busybox, curl, debian, dnsutils, hostpathplugin, nonroot, ubuntu } from './shells.js'
@@ -29,6 +29,7 @@ import { python } from './web/python.js'
 import { whoami } from './web/whoami.js'
 import { webhookCertgen } from './webhook-certgen.js'
 
+export { parseImage } from '../registry/index.js'
 export type { ModuleImage } from './module.js'
 export {
   type Answer,
@@ -44,7 +45,6 @@ export {
   runningOf,
   type Usage
 } from './program.js'
-export { parseImage } from '../registry/index.js'
 
 export const images: readonly Image[] = [
   nginx,
@@ -95,13 +95,7 @@ const byRepository = new Map(images.flatMap(image => image.repositories.map(name
 /** What a pull of that name comes to. Tags are taken as they are; a name that breaks the grammar is no name. */
 export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Pull {
   const reference = parseImage(text)
-  if (reference === undefined) {
-    return {
-      ok: false,
-      reason: 'InvalidImageName',
-      message: `Failed to apply default image tag ${JSON.stringify(text)}: couldn't parse image name ${JSON.stringify(text)}: invalid reference format`
-    }
-  }
+  if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(text) }
   const image = formatImage(reference)
   const { repository, digest } = reference
   const own = findModule(text, modules)

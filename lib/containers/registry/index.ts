@@ -2,4 +2,4 @@
 
 export type { Credentials } from './docker-config.js'
 export type { ImageConfig } from './manifest.js'
-export { formatImage, type ImageReference, parseImage, standInDigest } from './reference.js'
+export { formatImage, type ImageReference, invalidName, parseImage, standInDigest } from './reference.js'

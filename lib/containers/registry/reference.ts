@@ -29,6 +29,10 @@ export function parseImage(text: string): ImageReference | undefined {
   return repository === undefined ? undefined : { repository, tag, digest }
 }
 
+/** What upstream's kubelet says of a name that `parseImage` refuses. */
+export const invalidName = (text: string): string =>
+  `Failed to apply default image tag ${JSON.stringify(text)}: couldn't parse image name ${JSON.stringify(text)}: invalid reference format`
+
 function repositoryOf(name: string): string | undefined {
   const slash = name.indexOf('/')
   const head = slash < 0 ? '' : name.slice(0, slash)

@@ -11,11 +11,16 @@ import {
   type ContainerReport,
   type ContainerRuntime,
   containersOf,
+  done,
   type ExecResult,
   type ExitScript,
   isSidecar,
   type OpenedVolume,
   type Pull,
+  type PulledImage,
+  type RuntimeCapabilities,
+  type SandboxConfig,
+  type SandboxReport,
   type SignalName,
   scriptOf,
   type TalkEnd,
@@ -33,7 +38,8 @@ export interface SimulatedRuntimeOptions {
 const signalNumbers: Partial<Record<SignalName, number>> = { SIGKILL: 9 }
 
 export class SimulatedRuntime implements ContainerRuntime {
-  readonly kind = 'simulated'
+  readonly name = 'simulated'
+  readonly capabilities: RuntimeCapabilities = { programs: false, volumes: false, registries: false, namespaces: false }
   readonly #ctx: ClientContext
   readonly #options: SimulatedRuntimeOptions
   readonly #containers = new Map<string, ContainerReport>()
@@ -43,9 +49,8 @@ export class SimulatedRuntime implements ContainerRuntime {
     this.#options = options
   }
 
-  // biome-ignore lint/correctness/useYield: a flow that never has to wait.
-  *recover(): Flow<boolean> {
-    return true
+  recover(): Flow<boolean> {
+    return done(true)
   }
 
   reports(pod: Pod): readonly ContainerReport[] {
@@ -89,9 +94,35 @@ export class SimulatedRuntime implements ContainerRuntime {
     return []
   }
 
-  pull(image: string): Pull {
+  sandboxes(): readonly SandboxReport[] {
+    return []
+  }
+
+  runSandbox({ pod }: SandboxConfig): Flow<Outcome<SandboxReport>> {
+    return done({ ok: true, value: { pod } })
+  }
+
+  stopSandbox(): Flow<Outcome<void>> {
+    return done({ ok: true, value: undefined })
+  }
+
+  removeSandbox(): void {}
+
+  standInFor(image: string): PulledImage {
+    return { ok: true, image, imageId: image, simulated: true }
+  }
+
+  imageStatus(image: string): Flow<Pull> {
     const pulled = this.#options.pull(image)
-    return pulled.ok || pulled.reason === 'InvalidImageName' ? pulled : { ok: true, image, imageId: image, simulated: true }
+    return done(pulled.ok || pulled.reason === 'InvalidImageName' ? pulled : this.standInFor(image))
+  }
+
+  pullImage(image: string): Flow<Pull> {
+    return this.imageStatus(image)
+  }
+
+  resize(): Flow<Outcome<void>> {
+    return done({ ok: true, value: undefined })
   }
 
   *start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
@@ -120,35 +151,29 @@ export class SimulatedRuntime implements ContainerRuntime {
   refresh(): void {} // They see no files.
   forget(): void {}
 
-  // biome-ignore lint/correctness/useYield: a flow that need not wait.
-  *openVolume(): Flow<Outcome<OpenedVolume>> {
-    return { ok: true, value: { was: 'there', missingCount: 0, missing: [] } }
+  openVolume(): Flow<Outcome<OpenedVolume>> {
+    return done({ ok: true, value: { was: 'there', missingCount: 0, missing: [] } })
   }
 
-  // biome-ignore lint/correctness/useYield: a flow that need not wait.
-  *provide(): Flow<undefined> {
-    return undefined
+  provide(): Flow<undefined> {
+    return done(undefined)
   }
 
-  // biome-ignore lint/correctness/useYield: a flow that need not wait.
-  *measure(): Flow<Readonly<Record<string, number>>> {
-    return {}
+  measure(): Flow<Readonly<Record<string, number>>> {
+    return done({})
   }
 
-  // biome-ignore lint/correctness/useYield: a flow that never has to wait.
-  *exec(): Flow<Outcome<ExecResult>> {
+  exec(): Flow<Outcome<ExecResult>> {
     const nothing = new Uint8Array(0)
-    return { ok: true, value: { code: 0, stdout: nothing, stderr: nothing, timedOut: false } }
+    return done({ ok: true, value: { code: 0, stdout: nothing, stderr: nothing, timedOut: false } })
   }
 
-  // biome-ignore lint/correctness/useYield: a flow that never has to wait.
-  *works(): Flow<ReadonlyMap<string, Work>> {
-    return new Map()
+  works(): Flow<ReadonlyMap<string, Work>> {
+    return done(new Map())
   }
 
-  // biome-ignore lint/correctness/useYield: a flow that never has to wait.
-  *converse(): Flow<Outcome<TalkEnd>> {
-    return { ok: false, error: { code: 'not supported', definite: true, detail: 'simulated containers run no command' } }
+  converse(): Flow<Outcome<TalkEnd>> {
+    return done({ ok: false, error: { code: 'not supported', definite: true, detail: 'simulated containers run no command' } })
   }
 
   *#play(id: string, { afterMs, exitCode }: ExitScript): Flow<void> {

@@ -1,6 +1,5 @@
 // stand-in: the runtime whose containers are actors that play stand-in images.
 
-export { ActorRuntime } from './actor-runtime.js'
 export { type ContainerArgs, reportedConfig, StandInContainer } from './container.js'
 export { attachToLog } from './log-attachment.js'
 export { type Neighbour, neighboursOf } from './neighbours.js'
@@ -14,3 +13,4 @@ export {
 } from './protocol.js'
 export { shellVolume } from './runs.js'
 export { mainRun } from './shell.js'
+export { StandInRuntime } from './stand-in-runtime.js'

@@ -10,6 +10,7 @@ import type { NodeLoad } from './admission/predicates.js'
 import { isEphemeral } from './container-view.js'
 import type { BackOffPace } from './crash-back-off.js'
 import type { Services } from './inputs/services.js'
+import type { Runtimes } from './node/runtimes.js'
 import type { NodeFacts } from './node/status.js'
 import type { CsiDrivers } from './plugins/csi/csi-drivers.js'
 import type { DevicePlugins } from './plugins/device-plugins/device-plugins.js'
@@ -22,11 +23,17 @@ import type { ContainerRuntime } from './runtime.js'
 import type { ObjectWatches } from './volumes/object-watches.js'
 import type { VolumeRemains } from './volumes/remains.js'
 
-export interface PodHost {
+export interface PodHost extends NodeHost {
+  /** The one that runs this pod. Its sandbox may choose another until the first container has been created. */
+  runtime: ContainerRuntime
+}
+
+/** What is the same for all pods of the node. */
+export interface NodeHost {
   readonly ctx: ClientContext
   readonly client: ApiClient
   readonly recorder: Recorder
-  readonly runtime: ContainerRuntime
+  readonly runtimes: Runtimes
   readonly sockets: Ref<SocketsProtocol>
   readonly health: Ref<GrpcHealthProtocol>
   readonly addresses: PodAddresses

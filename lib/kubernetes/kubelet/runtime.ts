@@ -1,4 +1,5 @@
-// Runtime: the contract between a kubelet and whatever runs its containers. The runtimes are in lib/containers.
+// Runtime: the contract between a kubelet and whatever runs its containers, shaped after the Container Runtime Interface. The runtimes
+// are in lib/containers. The kubelet goes by the capabilities that one declares, never by its name; test/containers/contract holds all to it.
 //
 // A container outlives its kubelet: it keeps its `ContainerConfig` and reports to whoever asks. The runtime tells the kubelet of each
 // exit; a kubelet that was away learns of it after `recover`.
@@ -13,6 +14,7 @@ import type { Pod } from '../kinds/index.js'
 export interface SandboxConfig {
   readonly pod: PodIdentity // With `hostNetwork`, its address is the node's.
   readonly addresses: readonly string[] // One of each family; the first is `pod.ip`.
+  readonly images: readonly string[] // Of its containers, as its spec names them.
   readonly resolvConf: string // The content of /etc/resolv.conf.
   readonly hosts: string // The content of /etc/hosts.
   readonly sysctls: readonly { readonly name: string; readonly value: string }[]
@@ -70,8 +72,10 @@ export interface ImagePull {
 }
 
 export interface RegistryAuth {
-  readonly username: string
-  readonly password: string
+  readonly username?: string
+  readonly password?: string
+  readonly identityToken?: string
+  readonly registryToken?: string
 }
 
 export interface PullProgress {
@@ -240,7 +244,7 @@ export interface Work {
   readonly memoryBytes: number
   /** It is all that the container takes: its program says so. */
   readonly isWhole?: boolean
-  /** Measured since its start. The kubelet then works out the rate itself, and ignores `cpuCores`. */
+  /** Measured since its start. `cpuCores` is then worked out from it. */
   readonly cpuSeconds?: number
   readonly written?: Written
 }
@@ -301,40 +305,101 @@ export interface LogKeeper {
 
 export type SignalName = 'SIGTERM' | 'SIGKILL' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2' | 'SIGWINCH'
 
+export interface PulledImage extends ImageStatus {
+  readonly ok: true
+  /** No program runs in its containers. */
+  readonly simulated: boolean
+  /** What it shows over TLS if it is simulated. */
+  readonly kubeletCertificate?: KeyPair | undefined
+  /** The files that a stand-in has in the containers of a pod, by absolute path. */
+  readonly filesIn?: (pod: PodIdentity) => VolumeFiles['files']
+}
+
 export type Pull =
-  | {
-      readonly ok: true
-      readonly image: string
-      readonly imageId: string
-      readonly simulated: boolean
-      /** What it shows over TLS if it is simulated. */
-      readonly kubeletCertificate?: KeyPair | undefined
-      /** As a Dockerfile's USER; empty: root. Undefined: nobody knows. */
-      readonly user?: string | undefined
-      /** Those that it has in the containers of a pod, by absolute path. */
-      readonly filesIn?: (pod: PodIdentity) => VolumeFiles['files']
-    }
-  | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ErrImagePull'; readonly message: string }
+  | PulledImage
+  | { readonly ok: false; readonly reason: 'InvalidImageName' | 'ImageInspectError' | 'ErrImagePull'; readonly message: string }
+
+export interface PullOptions {
+  /** The Docker configurations in the pod's imagePullSecrets. */
+  readonly secrets: readonly string[]
+  /** Called several times a second while the pull waits, with news if there are any. False gives the pull up. */
+  watch(progress: PullProgress | undefined): boolean
+}
+
+export interface Resize {
+  readonly id: string
+  readonly uid: string // Of its pod.
+  readonly name: string
+  readonly resources: ContainerResources
+}
+
+/** What the Node's status says of a runtime. */
+export interface RuntimeStatus {
+  readonly version: string // runc://1.4.1
+  readonly images: readonly ListedImage[]
+}
+
+export interface RuntimeCapabilities {
+  /** Containers run programs, which have a sandbox and an environment, answer probes, run commands and write logs. */
+  readonly programs: boolean
+  /** Containers see files. */
+  readonly volumes: boolean
+  /** Images have bytes and come from registries. Otherwise every image that can be had is there from the start. */
+  readonly registries: boolean
+  /** Containers are processes in namespaces of the kernel, which their sandbox holds. Their usage is measured. */
+  readonly namespaces: boolean
+}
+
+/** A flow that need not wait. */
+// biome-ignore lint/correctness/useYield: that is its point.
+export function* done<const T>(value: T): Flow<T> {
+  return value
+}
 
 export interface ContainerRuntime {
-  readonly kind: 'stand-in' | 'simulated'
-  /** Finds the containers that earlier lives of the kubelet left. False: try again. */
+  /** The handler by which a RuntimeClass chooses it. */
+  readonly name: string
+  readonly capabilities: RuntimeCapabilities
+  /** Absent: it has nothing to say, or has not run yet. */
+  readonly status?: RuntimeStatus | undefined
+  /** Finds the sandboxes and containers that earlier lives of the kubelet left. False: try again. */
   recover(): Flow<boolean>
+
+  // Sandboxes.
+  /** Those that `recover` found. */
+  sandboxes(): readonly SandboxReport[]
+  /** Makes it, unless it is there. */
+  runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>>
+  /** Once that has succeeded, another pod may have its address. */
+  stopSandbox(uid: string): Flow<Outcome<void>>
+  removeSandbox(uid: string): void
+
+  // Images.
+  /** Undefined: the node does not have it. */
+  imageStatus(image: string): Flow<Pull | undefined>
+  /** Undefined: it was given up. */
+  pullImage(image: string, options: PullOptions): Flow<Pull | undefined>
+  /** What kabuki runs in place of that image. Undefined: it has nothing, or this runtime runs the image itself. */
+  standInFor(image: string): PulledImage | undefined
+
+  // Containers.
+  /** Those of a pod that `recover` found. */
   reports(pod: Pod): readonly ContainerReport[]
   /** The ids of containers whose pods are not among these uids. */
   orphans(known: ReadonlySet<string>): readonly string[]
-  pull(image: string): Pull
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>>
+  /** Undefined: its own stop signal. */
   stop(id: string, signal: SignalName | undefined): void
   /** A fault has it exit at once, with that code. */
   crash(id: string, exitCode: number): void
   remove(id: string): void
 
   // Containers that run.
+  resize(resize: Resize): Flow<Outcome<void>>
   exec(id: string, command: ExecCommand): Flow<Outcome<ExecResult>>
   /** Returns when the command has ended. */
   converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>>
-  /** Says who keeps a container's log. Absent: the containers of this runtime write none. */
+  /** Says who keeps a container's log. Absent without the capability `programs`. */
   logOf?(id: string): Ref<LogKeeper>
   /** What containers are seen to do, by their ids. */
   works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>>

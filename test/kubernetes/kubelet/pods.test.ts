@@ -2,14 +2,15 @@
 
 import t from 'tap'
 import { LogBuffer, logBytesMax } from '../../../lib/containers/runtime/log-buffer.js'
+import { cgroupFiles } from '../../../lib/containers/stand-in/cgroup.js'
 import { ownFiles } from '../../../lib/containers/stand-in/own-files.js'
 import { resizePart } from '../../../lib/kubernetes/kinds/core/pod-resize.js'
 import { type Container, type Pod, type PodSpec, type Probe, podKind } from '../../../lib/kubernetes/kinds/index.js'
 import { type ContainerView, newContainerView, type PodView } from '../../../lib/kubernetes/kubelet/container-view.js'
-import { cgroupFiles } from '../../../lib/kubernetes/kubelet/containers/cgroup.js'
 import { oomScore } from '../../../lib/kubernetes/kubelet/containers/oom-score.js'
 import { recovered } from '../../../lib/kubernetes/kubelet/containers/recovery.js'
 import { resolvConf } from '../../../lib/kubernetes/kubelet/containers/resolver.js'
+import { resourcesOf } from '../../../lib/kubernetes/kubelet/containers/resources.js'
 import {
   type BackOffEntry,
   type BackOffPace,
@@ -26,7 +27,7 @@ import { environment, expand, serviceVariables } from '../../../lib/kubernetes/k
 import { planPod } from '../../../lib/kubernetes/kubelet/plan.js'
 import { PodAllocation, type ResizeRefusal } from '../../../lib/kubernetes/kubelet/pods/resize.js'
 import { dueProbes, healthOf, newProbes, probed, probing } from '../../../lib/kubernetes/kubelet/probes/probe.js'
-import type { ContainerConfig, VolumeFiles } from '../../../lib/kubernetes/kubelet/runtime.js'
+import { type ContainerConfig, done, type Resize } from '../../../lib/kubernetes/kubelet/runtime.js'
 import { statusPatch } from '../../../lib/kubernetes/kubelet/status/patch.js'
 import { podStatus } from '../../../lib/kubernetes/kubelet/status/pod-status.js'
 
@@ -462,7 +463,9 @@ t.test('what a container reads of its limits', async t => {
   ]
   for (const [resources, ...expected] of rows) {
     const [cpuMax, weight, memoryMax, pod] = expected
-    const files = cgroupFiles(podOf({ containers: [], ...(pod !== undefined && { resources: pod }) }), { ...(resources && { resources }) })
+    const files = cgroupFiles(
+      resourcesOf(podOf({ containers: [], ...(pod !== undefined && { resources: pod }) }), { ...(resources && { resources }) })
+    )
     const lines = { 'cpu.max': `${cpuMax}\n`, 'cpu.weight': `${weight}\n`, 'memory.max': `${memoryMax}\n` }
     t.hasStrict(files, lines, JSON.stringify(resources))
   }
@@ -510,11 +513,12 @@ t.test('containers that are to have more or less', t => {
   const host = {
     resize: () => room,
     recorder: { event: (_about: unknown, _type: string, reason: string) => events.push(reason) },
-    runtime: { refresh: (volumes: readonly VolumeFiles[]) => told.push(...volumes.map(({ files }) => files['cpu.weight'])) }
+    ctx: { run: (flow: Generator) => flow.next() },
+    runtime: { resize: ({ resources }: Resize) => done({ ok: told.push(cgroupFiles(resources)['cpu.weight']) > 0 }) }
   }
   const run = { phase: 'running', id: 'first' } as ContainerView['run']
   const runs = { containers: new Map([['app', { ...newContainerView, run }]]), ending: undefined }
-  const allocation = new PodAllocation(host as never, sized('1'))
+  const allocation = new PodAllocation(host as never, sized('1'), () => undefined)
   const given = (): unknown => allocation.given.get('app')?.requests?.cpu
   t.strictSame([allocation.settle(sized('1'), runs), events], [[], []])
   room = { reason: 'Deferred', message: 'full' }
@@ -544,7 +548,11 @@ t.test('containers that are to have more or less', t => {
   )
   t.equal(told.length, 1)
   const known = { containerStatuses: [{ name: 'app', resources: { requests: { cpu: '1' } } }] } as unknown as Pod['status']
-  t.equal(new PodAllocation(host as never, sized('2', {}, known)).given.get('app')?.requests?.cpu, '1', 'as an earlier life gave it')
+  t.equal(
+    new PodAllocation(host as never, sized('2', {}, known), () => undefined).given.get('app')?.requests?.cpu,
+    '1',
+    'as an earlier life gave it'
+  )
 
   const rows: [change: Partial<Container>, fault: RegExp | undefined][] = [
     [{ resources: { requests: { cpu: '2' } } }, undefined],

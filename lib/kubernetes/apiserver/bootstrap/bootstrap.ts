@@ -36,6 +36,8 @@ export interface Surroundings {
   readonly nameServers: readonly NameServer[]
   /** Else no claim would ever get a volume, and there is no class of them. */
   readonly hasNodes: boolean
+  /** The handlers that get a RuntimeClass of their name. */
+  readonly runtimeClasses?: readonly string[] | undefined
 }
 
 const dnsPort = 53
@@ -51,6 +53,10 @@ export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Se
   }
   const standard = { apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', ...standardStorageClass }
   if (hasNodes) yield* ensure(send, 'POST', '/apis/storage.k8s.io/v1/storageclasses', standard)
+  for (const handler of around.runtimeClasses ?? []) {
+    const object = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: handler }, handler }
+    yield* ensure(send, 'POST', '/apis/node.k8s.io/v1/runtimeclasses', object)
+  }
   yield* ensure(send, 'POST', '/apis/networking.k8s.io/v1/servicecidrs', firstRange(serviceCidrs, nowMs, isPlain))
   const labels = { component: 'apiserver', provider: 'kubernetes' }
   const clusterIP = addressAt(parseCidr(serviceCidr), 1)

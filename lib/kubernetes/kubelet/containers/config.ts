@@ -8,14 +8,15 @@ import { expand } from '../inputs/environment.js'
 import { capacityDefault } from '../node/status.js'
 import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
 import { type PodHost, podText } from '../pod-host.js'
-import type { ContainerConfig, ExitScript, Mount, Pull, Sight, VolumeFiles } from '../runtime.js'
+import type { ContainerConfig, ExitScript, Mount, PulledImage, Sight, VolumeFiles } from '../runtime.js'
 import { imageFiles } from '../volumes/image-volume.js'
 import { isKept, wholeNode } from '../volumes/volumes.js'
-import { cgroupPath, cgroupVolume } from './cgroup.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { oomScore } from './oom-score.js'
 import { groupsIn, privilegesOf } from './privileges.js'
 import { resolvConf } from './resolver.js'
+import { resourcesOf } from './resources.js'
+import { podIdentity } from './sandbox-config.js'
 
 export interface ConfigRequest {
   readonly pod: Pod
@@ -28,16 +29,16 @@ export interface ConfigRequest {
 
 type Env = Readonly<Record<string, string>>
 
-export function containerConfig(host: PodHost, request: ConfigRequest, pulled: Pull & { ok: true }, env: Env): ContainerConfig {
+export function containerConfig(host: PodHost, request: ConfigRequest, pulled: PulledImage, env: Env): ContainerConfig {
   const { pod, container, init, attempt, podIp } = request
-  const { metadata, spec } = pod
-  const hostname = hostnameOf(pod, host.facts.name) ?? ''
+  const { spec } = pod
+  const identity = podIdentity(pod, podIp, host.facts.name)
+  const { uid, hostname } = identity
   const sight = sightOf(pod, container.name)
   const crashCode = host.faults.crashCode(pod, container)
-  const { namespace = '', name = '', uid = '' } = metadata
   return {
     id: newContainerId(host.ctx.random),
-    pod: { namespace, name, uid, node: host.facts.name, ip: podIp, hostname },
+    pod: identity,
     name: container.name,
     attempt,
     init,
@@ -60,13 +61,14 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
       protocol,
       ...(name === undefined ? {} : { name })
     })),
-    ...withDevices(mounted(request, env), uid, host.devicePlugins?.mounts(pod, container.name) ?? []),
+    ...withDevices(mounted(request, env, host.runtime.capabilities.namespaces), uid, host.devicePlugins?.mounts(pod, container.name) ?? []),
     sysctls: spec.securityContext?.sysctls ?? [],
     runAs: runAs(pod, container, pulled),
     privileges: privilegesOf(pod, container),
     ...(container.lifecycle?.stopSignal !== undefined && { stopSignal: container.lifecycle.stopSignal }),
     mayEscalate: container.securityContext?.allowPrivilegeEscalation !== false,
     limits: limitsOf(container),
+    resources: resourcesOf(pod, container),
     oomScore: oomScore(pod, container, unitValue(quantity(host.facts.capacity.memory ?? capacityDefault.memory ?? '0'))),
     isPrivileged: container.securityContext?.privileged === true,
     ...(spec.hostUsers === false && { hasOwnUsers: true }),
@@ -106,10 +108,9 @@ const propagations: Readonly<Record<string, 'slave' | 'shared'>> = { HostToConta
  * What shows objects is read-only. A subPath of it is what was there when the container started: it gets the files of that moment for
  * itself, as upstream's is a mount of a file that a later link no longer leads to.
  */
-function mounted({ pod, container, volumes }: ConfigRequest, env: Env): Mounted {
-  const cgroup = cgroupVolume(pod, container)
-  const mounts: Mount[] = [{ path: cgroupPath, volume: cgroup.name, readOnly: true }]
-  const used = new Map<string, VolumeFiles>([[cgroup.name, cgroup]])
+function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: boolean): Mounted {
+  const mounts: Mount[] = []
+  const used = new Map<string, VolumeFiles>()
   for (const { name, mountPath, subPath: plain, subPathExpr, readOnly = false, ...more } of container.volumeMounts ?? []) {
     const { mountPropagation = 'None', recursiveReadOnly = 'Disabled' } = more
     const volume = (pod.spec.volumes ?? []).find(one => one.name === name)
@@ -135,7 +136,7 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env): Mounted 
     const readOnly = pod.spec.volumes?.find(one => one.name === name)?.persistentVolumeClaim?.readOnly === true
     mounts.push({ path: devicePath, volume: files.name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
   }
-  if (pod.spec.hostPID === true && container.securityContext?.privileged === true) {
+  if (!hasProc && pod.spec.hostPID === true && container.securityContext?.privileged === true) {
     // As Linux has it: the root of the node's first process.
     const node = wholeNode(pod.spec.nodeName ?? '')
     if (!used.has(node.name)) used.set(node.name, node)
@@ -185,7 +186,7 @@ const isReadOnly = (volume: Volume): boolean =>
 const securityOf = (pod: Pod, container: Container) => ({ ...pod.spec.securityContext, ...container.securityContext })
 
 /** A user of the image's that has a name only is one the shell does not know. Groups that the image gives the user count, unless the pod is strict. */
-function runAs(pod: Pod, container: Container, pulled: Pull & { ok: true }): ContainerConfig['runAs'] {
+function runAs(pod: Pod, container: Container, pulled: PulledImage): ContainerConfig['runAs'] {
   const { user: imageUser = '' } = pulled
   const { runAsUser, runAsGroup } = securityOf(pod, container)
   const [, user, group] = /^(\d+)(?::(\d+))?$/.exec(imageUser) ?? []
@@ -193,9 +194,15 @@ function runAs(pod: Pod, container: Container, pulled: Pull & { ok: true }): Con
   const { fsGroup, supplementalGroups = [], supplementalGroupsPolicy } = pod.spec.securityContext ?? {}
   const [own, ...others] = uid === undefined || uid === 0 ? [] : groupsIn(imageFiles(pulled, pod), uid)
   const gid = runAsGroup ?? (group === undefined || runAsUser !== undefined ? own : Number(group))
-  const known = supplementalGroupsPolicy === 'Strict' ? [] : others
+  const isStrict = supplementalGroupsPolicy === 'Strict'
+  const known = isStrict ? [] : others
   const groups = [...known, ...(fsGroup === undefined ? [] : [fsGroup]), ...supplementalGroups]
-  return { ...(uid === undefined ? {} : { uid }), ...(gid === undefined ? {} : { gid }), ...(groups.length > 0 && { groups }) }
+  return {
+    ...(uid === undefined ? {} : { uid }),
+    ...(gid === undefined ? {} : { gid }),
+    ...(groups.length > 0 && { groups }),
+    ...(isStrict && { isStrict })
+  }
 }
 
 /** Why the container may not run as the user it would run as (upstream's verifyRunAsNonRoot); undefined: it may. */

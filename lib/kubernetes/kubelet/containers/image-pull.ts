@@ -1,15 +1,18 @@
 // ImagePull: an image is brought to the node, or why not, in upstream's reasons, words and events: that of a container, or of a volume.
 
-import { type BackOffEntry, retryAtMs, tried } from '../crash-back-off.js'
+import type { Flow } from '../../../runtime/actor/index.js'
+import { type BackOffEntry, goDuration, retryAtMs, tried } from '../crash-back-off.js'
+import { fetchPullSecrets } from '../inputs/pull-secrets.js'
 import { byFault } from '../pod-faults.js'
 import { type PodHost, type Subject, subjectOf } from '../pod-host.js'
-import type { Pull } from '../runtime.js'
+import type { Pull, PulledImage, PullOptions, PullProgress } from '../runtime.js'
 
 /** What a pull that failed leaves behind. */
 export interface PullBackOff {
   readonly image: string
   readonly entry: BackOffEntry
   readonly failedAtMs: number
+  readonly message: string
 }
 
 export interface PullRequest {
@@ -17,73 +20,117 @@ export interface PullRequest {
   readonly image: string
   readonly policy: string | undefined
   readonly backOff: PullBackOff | undefined
+  /** False once the pod ends or names another image: the pull is then given up. */
+  isWanted(): boolean
 }
 
-export type Pulled = (Pull & { readonly ok: true }) | PullFailure
+export type Pulled = PulledImage | PullFailure
 
 export interface PullFailure {
   readonly ok: false
-  readonly reason: string
-  readonly message: string
+  /** Absent: it was given up, and there is nothing to show. */
+  readonly waiting?: { readonly reason: string; readonly message: string }
   readonly retryAtMs: number
   readonly pullBackOff?: PullBackOff
 }
 
 export const configRetryMs = 10_000 // As upstream's pod worker backs off after a failed sync.
+export const givenUp: PullFailure = { ok: false, retryAtMs: 0 }
 const backOffShownMs = 1_000 // ErrImagePull is seen this long before ImagePullBackOff takes its place.
+const firstProgressMs = 5_000 // Real. The time to the next one doubles: a pod may only have 25 events at once.
 
-export function pullImage(host: PodHost, request: PullRequest): Pulled {
-  const { recorder, runtime, ctx } = host
-  const { image, policy, backOff } = request
-  const subject = subjectOf(request.subject)
-  const nowMs = ctx.clusterMs
-  const own = backOff?.image === image ? backOff : undefined
-  const dueMs = own === undefined ? 0 : retryAtMs(own.entry, own.failedAtMs)
-  if (dueMs > nowMs) return backedOff(host, request, dueMs)
-  const pulled = pull(host, request)
-  if (pulled.ok) {
-    if (runtime.kind === 'simulated') return pulled
-    if (policy !== 'Always') recorder.event(subject, 'Normal', 'Pulled', `Container image "${image}" already present on machine`)
-    else {
-      recorder.event(subject, 'Normal', 'Pulling', `Pulling image "${image}"`)
-      recorder.event(subject, 'Normal', 'Pulled', `Successfully pulled image "${image}" in 0s (0s including waiting). Image size: 0 bytes.`)
-    }
-    return pulled
+export function* pullImage(host: PodHost, request: PullRequest): Flow<Pulled> {
+  const { recorder, runtime, ctx, faults } = host
+  const { programs, registries } = runtime.capabilities
+  const { image, policy, subject } = request
+  const backOff = request.backOff?.image === image ? request.backOff : undefined
+  const isBackingOff = backOff !== undefined && retryAtMs(backOff.entry, backOff.failedAtMs) > ctx.clusterMs
+  // An image with bytes can be loaded meanwhile.
+  if (isBackingOff && !registries) return backedOff(host, request, backOff)
+  const found = yield* runtime.imageStatus(image)
+  const about = subjectOf(subject)
+  const failed = (reason: string, message: string): PullFailure => ({
+    ok: false,
+    waiting: { reason, message },
+    retryAtMs: ctx.clusterMs + configRetryMs
+  })
+  if (found?.ok === false) {
+    recorder.event(about, 'Warning', 'InspectFailed', found.message)
+    recorder.event(about, 'Warning', 'Failed', `Error: ${found.reason}`)
+    return failed(found.reason, found.message)
   }
-  const { reason, message } = pulled
-  if (reason === 'InvalidImageName') {
-    recorder.event(subject, 'Warning', 'InspectFailed', message)
-    recorder.event(subject, 'Warning', 'Failed', 'Error: InvalidImageName')
-    return { ok: false, reason, message, retryAtMs: nowMs + configRetryMs }
+  // Under a fault the node does not have the image, and its registry is down.
+  const isDown = (found !== undefined || registries) && subject.container !== undefined && faults.failsPull(subject.pod, subject.container)
+  if (found !== undefined && !isDown && (policy !== 'Always' || !programs)) {
+    if (programs) recorder.event(about, 'Normal', 'Pulled', `Container image "${image}" already present on machine`)
+    return found
   }
   if (policy === 'Never') {
     const absent = `Container image "${image}" is not present with pull policy of Never`
-    recorder.event(subject, 'Warning', 'ErrImageNeverPull', absent)
-    return { ok: false, reason: 'ErrImageNeverPull', message: absent, retryAtMs: nowMs + configRetryMs }
+    recorder.event(about, 'Warning', 'ErrImageNeverPull', absent)
+    return failed('ErrImageNeverPull', absent)
   }
-  recorder.event(subject, 'Normal', 'Pulling', `Pulling image "${image}"`)
-  recorder.event(subject, 'Warning', 'Failed', `Failed to pull image "${image}": ${message}`)
-  recorder.event(subject, 'Warning', 'Failed', 'Error: ErrImagePull')
+  if (isBackingOff) return backedOff(host, request, backOff)
+  const pulled = isDown ? unavailable(host, request, found?.image ?? image) : yield* pull(host, request)
+  if (pulled === undefined || pulled.ok) return pulled ?? givenUp
+  const { reason, message } = pulled
+  recorder.event(about, 'Warning', 'Failed', `Failed to pull image "${image}": ${message}`)
+  recorder.event(about, 'Warning', 'Failed', 'Error: ErrImagePull')
   // Upstream looks again at once, and then finds itself in back-off.
-  const pullBackOff = { image, entry: tried(own?.entry, nowMs), failedAtMs: nowMs }
-  return { ok: false, reason, message, retryAtMs: nowMs + backOffShownMs, pullBackOff }
+  const nowMs = ctx.clusterMs
+  const pullBackOff = { image, entry: tried(backOff?.entry, nowMs), failedAtMs: nowMs, message }
+  return { ok: false, waiting: { reason, message }, retryAtMs: nowMs + backOffShownMs, pullBackOff }
 }
 
-/** Under a fault the node does not have the image, and its registry is down. */
-function pull({ runtime, faults }: PodHost, { subject: { pod, container }, image }: PullRequest): Pull {
-  const pulled = runtime.pull(image)
-  if (!pulled.ok || container === undefined || !faults.failsPull(pod, container)) return pulled
-  const message = `failed to pull and unpack image "${pulled.image}": 503 Service Unavailable: ${byFault}`
+/** Undefined: it was given up. */
+function* pull(host: PodHost, request: PullRequest): Flow<Pull | undefined> {
+  const { recorder, runtime, ctx } = host
+  const { image, subject } = request
+  const { registries } = runtime.capabilities
+  const secrets = registries ? yield* fetchPullSecrets(host, subject.pod) : []
+  const about = subjectOf(subject)
+  recorder.event(about, 'Normal', 'Pulling', `Pulling image "${image}"`)
+  const beganMs = ctx.nowMs
+  const pulled = yield* runtime.pullImage(image, { secrets, watch: watcher(host, request) })
+  if (pulled?.ok !== true) return pulled
+  const took = goDuration(registries ? Math.round(ctx.nowMs - beganMs) : 0)
+  const message = `Successfully pulled image "${image}" in ${took} (${took} including waiting). Image size: ${pulled.sizeBytes ?? 0} bytes.`
+  recorder.event(about, 'Normal', 'Pulled', message)
+  return pulled
+}
+
+/** Tells of the progress of a long pull, less and less often. */
+function watcher({ ctx, recorder }: PodHost, { subject, image, isWanted }: PullRequest): PullOptions['watch'] {
+  const beganMs = ctx.nowMs
+  let dueAfterMs = firstProgressMs
+  let latest: PullProgress | undefined
+  return progress => {
+    latest = progress ?? latest
+    if (latest !== undefined && ctx.nowMs - beganMs >= dueAfterMs) {
+      const text = `${megabytes(latest.doneBytes)} of ${megabytes(latest.totalBytes)} MB after ${goDuration(dueAfterMs)}`
+      recorder.event(subjectOf(subject), 'Normal', 'Pulling', `Pulling image "${image}": ${text}`)
+      dueAfterMs *= 2
+    }
+    return isWanted()
+  }
+}
+
+const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(1)
+
+function unavailable({ recorder }: PodHost, { subject, image }: PullRequest, normalised: string): Pull {
+  recorder.event(subjectOf(subject), 'Normal', 'Pulling', `Pulling image "${image}"`)
+  const message = `failed to pull and unpack image "${normalised}": 503 Service Unavailable: ${byFault}`
   return { ok: false, reason: 'ErrImagePull', message }
 }
 
-function backedOff(host: PodHost, request: PullRequest, dueMs: number): PullFailure {
-  const { recorder } = host
-  const { subject, image } = request
+function backedOff({ recorder, runtime, ctx }: PodHost, { subject, image }: PullRequest, backOff: PullBackOff): PullFailure {
   const about = subjectOf(subject)
   recorder.event(about, 'Normal', 'BackOff', `Back-off pulling image "${image}"`)
   recorder.event(about, 'Warning', 'Failed', 'Error: ImagePullBackOff')
-  const pulled = pull(host, request)
-  const why = pulled.ok ? '' : `: ErrImagePull: ${pulled.message}`
-  return { ok: false, reason: 'ImagePullBackOff', message: `Back-off pulling image "${image}"${why}`, retryAtMs: dueMs }
+  const dueMs = retryAtMs(backOff.entry, backOff.failedAtMs)
+  return {
+    ok: false,
+    waiting: { reason: 'ImagePullBackOff', message: `Back-off pulling image "${image}": ErrImagePull: ${backOff.message}` },
+    retryAtMs: runtime.capabilities.registries ? Math.min(dueMs, ctx.clusterMs + configRetryMs) : dueMs
+  }
 }

@@ -25,7 +25,9 @@ export function privilegesOf({ spec }: Pod, { securityContext = {} }: Container)
     : (added.includes('ALL') ? capabilityNames : usualCapabilities).filter(name => !dropped.includes(name))
   return {
     capabilities: [...new Set([...kept, ...added.filter(name => capabilityNames.includes(name))])],
-    isFiltered: profile !== undefined && profile.type !== 'Unconfined'
+    isFiltered: profile !== undefined && profile.type !== 'Unconfined',
+    ...(profile?.type === 'Localhost' && { localProfile: profile.localhostProfile ?? '' }),
+    ...(securityContext.procMount === 'Unmasked' && { isProcUnmasked: true })
   }
 }
 

@@ -25,6 +25,19 @@ export function recovered(pod: Pod, reports: readonly ContainerReport[], nowMs: 
   return views
 }
 
+/** What changes of the containers of a pod that goes on in a new sandbox. None of them runs. */
+export function inNewSandbox(pod: Pod, views: ReadonlyMap<string, ContainerView>): (readonly [string, ContainerView])[] {
+  const isOver = (container: Container): boolean => {
+    const run = views.get(container.name)?.run
+    return run !== undefined && !isAgain(pod, container, run.exitCode ?? 0)
+  }
+  if (pod.spec.restartPolicy === 'Never' || pod.spec.containers.every(isOver)) return []
+  return [...(pod.spec.initContainers ?? []), ...pod.spec.containers.filter(one => !isOver(one))].flatMap(({ name }) => {
+    const { run, restartCount = 0 } = views.get(name) ?? {}
+    return run === undefined ? [] : [[name, { ...newContainerView, last: run, restartCount: restartCount + 1 }] as const]
+  })
+}
+
 function fromReports(reports: readonly ContainerReport[], status: ContainerStatus | undefined): ContainerView {
   const run = runOf(reports[0] as ContainerReport)
   const before = reports[1]

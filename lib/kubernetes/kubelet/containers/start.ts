@@ -8,69 +8,84 @@ import { goDuration } from '../crash-back-off.js'
 import { withAdvice } from '../inputs/missing-input.js'
 import { fetchEnvironment } from '../inputs/pod-inputs.js'
 import { type PodHost, podText, subjectOf } from '../pod-host.js'
+import type { PulledImage, VolumeFiles } from '../runtime.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
 import { type ConfigRequest, containerConfig, nameRefusal, rootRefusal, subPathRefusal } from './config.js'
 import { annotateHostPorts } from './host-ports.js'
-import { configRetryMs, type PullBackOff, type Pulled, type PullFailure, pullImage } from './image-pull.js'
+import { configRetryMs, givenUp, type PullBackOff, type PullFailure, pullImage } from './image-pull.js'
 import { runOf } from './recovery.js'
 
 export interface StartRequest extends ConfigRequest {
   readonly pullBackOff: PullBackOff | undefined
+  /** False once the pod ends or names another image. */
+  isWanted(): boolean
 }
 
 export type StartResult = { readonly ok: true; readonly run: ContainerRun } | PullFailure
 
 export function* startContainer(host: PodHost, request: StartRequest): Flow<StartResult> {
-  const pulled = pullImages(host, request)
-  if (!pulled.ok) return pulled
+  const images = yield* pullImages(host, request)
+  if (!images.ok) return images
+  const { pulled, volumes } = images
   const { pod, container, init, podIp } = request
-  const simulated = host.runtime.kind === 'simulated'
-  const environment = simulated ? ({ ok: true, env: {} } as const) : yield* fetchEnvironment(host, pod, container, podIp)
-  const subject = subjectOf({ pod, container, init })
+  const { programs, registries } = host.runtime.capabilities
+  if (registries && !request.isWanted()) return givenUp
+  const environment = programs ? yield* fetchEnvironment(host, pod, container, podIp) : ({ ok: true, env: {} } as const)
   const refusal = environment.ok
     ? (rootRefusal(pod, container, pulled.user) ??
-      (simulated ? undefined : (nameRefusal(pod, host.facts.name) ?? subPathRefusal(container, environment.env))))
+      (programs ? (nameRefusal(pod, host.facts.name) ?? subPathRefusal(container, environment.env)) : undefined))
     : environment.message
-  if (!environment.ok || refusal !== undefined) {
-    const message = withAdvice(host.runtime, pod.metadata.namespace ?? '', refusal ?? '')
-    host.recorder.event(subject, 'Warning', 'Failed', `Error: ${message}`)
-    return { ok: false, reason: 'CreateContainerConfigError', message, retryAtMs: host.ctx.clusterMs + configRetryMs }
-  }
-  const config = containerConfig(host, request, pulled, environment.env)
-  const started = yield* host.runtime.start(config)
-  if (!started.ok) {
-    const message = started.error.detail
-    host.recorder.event(subject, 'Warning', 'Failed', `Error: ${message}`)
-    const reason = started.error.code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError'
-    return { ok: false, reason, message, retryAtMs: host.ctx.clusterMs + configRetryMs }
-  }
+  if (!environment.ok || refusal !== undefined)
+    return failed(host, request, 'CreateContainerConfigError', withAdvice(host.runtime, pod.metadata.namespace ?? '', refusal ?? ''))
+  const started = yield* host.runtime.start(containerConfig(host, { ...request, volumes }, pulled, environment.env))
+  if (!started.ok)
+    return failed(host, request, started.error.code === 'unfit' ? 'CreateContainerConfigError' : 'RunContainerError', started.error.detail)
+  const subject = subjectOf({ pod, container, init })
   // By the thousand, events are most of the writes: simulated containers tell of their start, and leave out how it came about.
-  if (!simulated) host.recorder.event(subject, 'Normal', 'Created', `Created container: ${container.name}`)
-  const { exit } = started.value
+  if (programs) host.recorder.event(subject, 'Normal', 'Created', `Created container: ${container.name}`)
+  const { exit, notes, events = [] } = started.value
   if (exit?.reason === 'StartError') host.recorder.event(subject, 'Warning', 'Failed', `Error: ${exit.message}`)
   else host.recorder.event(subject, 'Normal', 'Started', `Started container ${container.name}`)
-  for (const note of started.value.notes) host.recorder.event(subject, 'Normal', 'StandIn', note)
+  for (const note of notes) host.recorder.event(subject, 'Normal', 'StandIn', note)
+  for (const { type, reason, message } of events) host.recorder.event(subject, type, reason, message)
   host.ctx.run(annotateHostPorts(host, pod, started.value))
   return { ok: true, run: runOf(started.value) }
 }
 
+function failed({ recorder, ctx }: PodHost, request: StartRequest, reason: string, message: string): PullFailure {
+  recorder.event(subjectOf(request), 'Warning', 'Failed', `Error: ${message}`)
+  return { ok: false, waiting: { reason, message }, retryAtMs: ctx.clusterMs + configRetryMs }
+}
+
+interface Images {
+  readonly ok: true
+  readonly pulled: PulledImage
+  /** The pod's volumes; those that show a real image name it. */
+  readonly volumes: readonly VolumeFiles[]
+}
+
 /** The images of a container: those of volumes that it mounts, then its own. One that is missing keeps back only who mounts it. */
-function pullImages(host: PodHost, { pod, container, init, pullBackOff: backOff }: StartRequest): Pulled {
+function* pullImages(host: PodHost, request: StartRequest): Flow<Images | PullFailure> {
+  const { pod, container, init, pullBackOff: backOff, isWanted } = request
+  const subject = { pod, container, init }
+  let { volumes } = request
   for (const { name, subPath = '' } of container.volumeMounts ?? []) {
     const volume = pod.spec.volumes?.find(one => one.name === name)?.image
     if (volume === undefined) continue
     const image = volume.reference ?? ''
-    const pulled = pullImage(host, { subject: { pod }, image, policy: volume.pullPolicy, backOff })
+    const pulled = yield* pullImage(host, { subject: { pod }, image, policy: volume.pullPolicy, backOff, isWanted })
     if (!pulled.ok) {
-      host.recorder.event(subjectOf({ pod, container, init }), 'Warning', 'Failed', `Error: ${pulled.reason}`)
+      if (pulled.waiting !== undefined) host.recorder.event(subjectOf(subject), 'Warning', 'Failed', `Error: ${pulled.waiting.reason}`)
       return pulled
     }
-    if (subPath === '' || hasPath(imageFiles(pulled, pod), subPath)) continue
-    const message = `ImageVolumeMountFailed: image ${JSON.stringify(image)} has no ${JSON.stringify(subPath)}`
-    host.recorder.event(subjectOf({ pod, container, init }), 'Warning', 'Failed', `Error: ${message}`)
-    return { ok: false, reason: 'CreateContainerError', message, retryAtMs: host.ctx.clusterMs + configRetryMs }
+    if (host.runtime.capabilities.registries) volumes = volumes.map(one => (one.of === name ? { ...one, imageId: pulled.imageId } : one))
+    else if (subPath !== '' && !hasPath(imageFiles(pulled, pod), subPath)) {
+      const message = `ImageVolumeMountFailed: image ${JSON.stringify(image)} has no ${JSON.stringify(subPath)}`
+      return failed(host, request, 'CreateContainerError', message)
+    }
   }
-  return pullImage(host, { subject: { pod, container, init }, image: container.image ?? '', policy: container.imagePullPolicy, backOff })
+  const pulled = yield* pullImage(host, { subject, image: container.image ?? '', policy: container.imagePullPolicy, backOff, isWanted })
+  return pulled.ok ? { ok: true, pulled, volumes } : pulled
 }
 
 /** The waiting state of a container that keeps failing, and its event. */

@@ -6,9 +6,9 @@
 import { type Flow, type Running, sleep } from '../../../runtime/actor/index.js'
 import type { ClientContext, NodeUsage, Recorder } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
+import type { Runtimes } from '../node/runtimes.js'
 import type { NodeFacts } from '../node/status.js'
 import type { PodWorker } from '../pods/worker.js'
-import type { ContainerRuntime } from '../runtime.js'
 import { limitedVolumes, storageExcess, storedVolumes } from './local-storage.js'
 import { isUntouchable, type NodePressure } from './node-pressure.js'
 import { evictionText, type PodConsumption, ranked } from './ranking.js'
@@ -17,7 +17,7 @@ import { type Amounts, capacityOf, nothing, type Shortfall, type StarvedResource
 export interface EvictorHost {
   readonly ctx: ClientContext
   readonly recorder: Recorder
-  readonly runtime: ContainerRuntime
+  readonly runtimes: Runtimes
   readonly facts: NodeFacts
   readonly pressure: NodePressure
   readonly workers: () => readonly PodWorker[]
@@ -123,10 +123,9 @@ export class Evictor {
     readonly used: Amounts
     readonly bytes: Readonly<Record<string, number>>
   }> {
-    const { workers, runtime, usage } = this.#host
+    const { workers, runtimes, usage } = this.#host
     const all = workers().filter(({ pod }) => !isOver(pod))
-    const names = all.flatMap(({ pod }) => (isWhole || this.#taken.disk > 0 ? storedVolumes(pod) : limitedVolumes(pod)))
-    const bytes = names.length === 0 ? {} : yield* runtime.measure(names)
+    const bytes = yield* runtimes.measure(all, ({ pod }) => (isWhole || this.#taken.disk > 0 ? storedVolumes(pod) : limitedVolumes(pod)))
     const now = all.length === 0 && this.#taken === nothing ? undefined : yield* usage()
     const pods = (now?.pods ?? []).flatMap(({ uid, containers }): PodConsumption[] => {
       const worker = all.find(one => one.uid === uid)

@@ -6,9 +6,9 @@ import type { ContainerRuntime } from '../runtime.js'
 const anyProgram = 'kabuki.dev/any' // Of which there is no stand-in.
 
 /** The fault as upstream says it, and what helps. */
-export function withAdvice(runtime: Pick<ContainerRuntime, 'pull'>, namespace: string, fault: string): string {
+export function withAdvice(runtime: Pick<ContainerRuntime, 'standInFor'>, namespace: string, fault: string): string {
   const [, kind, name] = /^(secret|configmap) "(.+)" not found$/.exec(fault) ?? []
-  if (kind === undefined || !runtime.pull(anyProgram).ok) return fault
+  if (kind === undefined || runtime.standInFor(anyProgram) === undefined) return fault
   const command = kind === 'secret' ? 'secret generic' : kind
   return `${fault}: if a program that is simulated here should have made it, run: kubectl create ${command} ${name} -n ${namespace}`
 }

@@ -8,6 +8,7 @@ import { type ApiClient, type ClientContext, isAlreadyExists, isNotFound, type R
 import type { Node } from '../../kinds/index.js'
 import { formatMicroTime } from '../../object/index.js'
 import type { Ailment, NodePressure } from '../eviction/node-pressure.js'
+import type { ContainerRuntime } from '../runtime.js'
 import {
   conditionEvents,
   leaseDurationSeconds,
@@ -20,7 +21,8 @@ import {
   nodeStatusChanged,
   type PluginStatus,
   podRanges,
-  withPlugins
+  withPlugins,
+  withRuntime
 } from './status.js'
 
 /** By the cluster's clock. */
@@ -38,6 +40,7 @@ export interface NodePace {
 export interface NodeAgentOptions extends NodePace {
   readonly facts: NodeFacts
   readonly pressure: NodePressure
+  readonly runtime: Pick<ContainerRuntime, 'status'>
   /** What drivers add to the node's status. */
   readonly plugins?: () => PluginStatus
   /** The Node is there and says Ready. */
@@ -142,7 +145,8 @@ export class NodeAgent {
     const found = yield* this.#client.get(resources.nodes, { name: facts.name })
     if (!found.ok) return false
     this.#node = found.value
-    const status = withPlugins(nodeStatus(facts, found.value, nowMs, ailments), this.#options.plugins?.())
+    const own = withRuntime(nodeStatus(facts, found.value, nowMs, ailments), this.#options.runtime.status)
+    const status = withPlugins(own, this.#options.plugins?.())
     if (!always && nowMs - this.#reportedAtMs < statusReportMs && !nodeStatusChanged(found.value.status, status)) return true
     // Merged by their types, two addresses of one type would become the same (upstream's fixupPatchForNodeStatusAddresses).
     const patch = { status: { ...status, addresses: [...(status.addresses ?? []), { $patch: 'replace' }] } }

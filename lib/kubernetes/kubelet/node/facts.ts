@@ -12,6 +12,8 @@ export interface NodeArgs {
   /** The nameserver of its pods. Default: the node itself. */
   readonly clusterDns?: string
   readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Default: stand-in.
+  /** Under runc: its version, and the machine's architecture as Go names it. */
+  readonly runc?: { readonly version: string; readonly architecture: string }
   readonly labels?: Readonly<Record<string, string>>
   readonly taints?: NodeFacts['taints']
   readonly isOfCloud?: boolean
@@ -35,7 +37,8 @@ export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; r
     labels: args.labels ?? {},
     taints: args.taints ?? [],
     isOfCloud: args.isOfCloud === true,
-    runtime: `kabuki-${runtime}://1.34`,
+    runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://1.34`,
+    ...(runtime === 'runc' && { hasRunc: true, architecture: args.runc?.architecture ?? 'amd64' }),
     ids: { machine: node, system: node, boot: node }
   }
 }

@@ -5,6 +5,7 @@ import { providedAddress, uninitializedTaint } from '../../names/index.js'
 import { withTwin } from '../../network/index.js'
 import { type Condition, findCondition, formatMicroTime, formatTime } from '../../object/index.js'
 import type { Ailment } from '../eviction/node-pressure.js'
+import type { RuntimeStatus } from '../runtime.js'
 import { shownHandlers } from './runtime-handlers.js'
 
 export interface NodeFacts {
@@ -19,6 +20,8 @@ export interface NodeFacts {
   readonly labels: Readonly<Record<string, string>>
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
   readonly runtime: string // kabuki-stand-in://0.1.0
+  readonly hasRunc?: boolean // It runs real containers, and stand-ins beside them.
+  readonly architecture?: string // As Go names it. Default: amd64.
   readonly isOfCloud?: boolean // A cloud says where it is: --cloud-provider=external.
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
 }
@@ -58,11 +61,11 @@ export const podRanges = ({ podCidrs }: NodeFacts): { podCIDR: string; podCIDRs:
   podCIDRs: [...podCidrs]
 })
 
-export function nodeLabels({ name, labels }: NodeFacts): Record<string, string> {
+export function nodeLabels({ name, labels, architecture = 'amd64' }: NodeFacts): Record<string, string> {
   return {
-    'beta.kubernetes.io/arch': 'amd64',
+    'beta.kubernetes.io/arch': architecture,
     'beta.kubernetes.io/os': 'linux',
-    'kubernetes.io/arch': 'amd64',
+    'kubernetes.io/arch': architecture,
     'kubernetes.io/hostname': name,
     'kubernetes.io/os': 'linux',
     ...labels
@@ -85,10 +88,10 @@ export function nodeStatus(
     capacity,
     conditions: nodeConditions(old?.conditions ?? [], nowMs, ailments),
     features: { supplementalGroupsPolicy: true },
-    runtimeHandlers: shownHandlers(annotations),
+    runtimeHandlers: shownHandlers(annotations, facts.hasRunc === true),
     daemonEndpoints: { kubeletEndpoint: { Port: facts.port ?? 0 } },
     nodeInfo: {
-      architecture: 'amd64',
+      architecture: facts.architecture ?? 'amd64',
       bootID: facts.ids.boot,
       containerRuntimeVersion: facts.runtime,
       kernelVersion: 'kabuki',
@@ -117,6 +120,12 @@ export function withPlugins(status: NodeStatus, plugins: PluginStatus | undefine
     allocatable[name] = String(count.allocatable)
   }
   return { ...status, capacity, allocatable, volumesInUse: [...plugins.volumesInUse] }
+}
+
+export function withRuntime(status: NodeStatus, runtime: RuntimeStatus | undefined): NodeStatus {
+  if (runtime === undefined || status.nodeInfo === undefined) return status
+  const images = runtime.images.map(({ names, sizeBytes }) => ({ names: [...names], sizeBytes }))
+  return { ...status, images, nodeInfo: { ...status.nodeInfo, containerRuntimeVersion: runtime.version } }
 }
 
 /** What somebody else says that the node has, such as `example.com/dongle`. */
@@ -200,7 +209,8 @@ export function nodeStatusChanged(old: NodeStatus | undefined, next: NodeStatus)
       daemonEndpoints,
       info,
       volumesInUse,
-      handlers
+      handlers,
+      next.images && (status?.images ?? []).map(({ names }) => names)
     ])
   }
   return bare(old) !== bare(next)

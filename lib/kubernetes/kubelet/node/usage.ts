@@ -1,5 +1,5 @@
 // Usage: what containers use of their node. Of a simulated process nobody can measure it, so it is made up, and steady: some of what the container
-// asks for, or little. To that comes the work it is seen to do. A program that says what it takes is believed. Annotations of the pod
+// asks for, or little. To that comes the work it is seen to do. A real container is measured, and a program that says what it takes is believed. Annotations of the pod
 // say otherwise.
 
 import { type ContainerUsage, type NodeUsage, type PodUsage, type Usage, usageWindowMs, type Written } from '../../client/index.js'
@@ -69,7 +69,7 @@ export class UsageMeter {
   ): ContainerUsage {
     const { cpuCores, memoryBytes } = usageOf(pod, container, work)
     const before = this.#containers.get(run.id) ?? { atMs: run.startedAtMs, cpuSeconds: 0 }
-    const cpuSeconds = before.cpuSeconds + (cpuCores * Math.max(0, nowMs - before.atMs)) / 1000
+    const cpuSeconds = work.cpuSeconds ?? before.cpuSeconds + (cpuCores * Math.max(0, nowMs - before.atMs)) / 1000
     this.#containers.set(run.id, { atMs: nowMs, cpuSeconds })
     const { rootBytes = 0, logBytes = 0 } = work.written ?? {}
     const written = { rootBytes: unwritten.rootBytes + rootBytes, logBytes: unwritten.logBytes + logBytes }

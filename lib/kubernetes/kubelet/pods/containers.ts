@@ -7,7 +7,7 @@ import type { Delay, Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod } from '../../kinds/index.js'
 import { type ContainerView, isFollowed, newContainerView, type PodEnding, type PodView } from '../container-view.js'
 import { addRecords, type ContainerRecord, renewed } from '../containers/record.js'
-import { exitOf, recovered } from '../containers/recovery.js'
+import { exitOf, inNewSandbox, recovered } from '../containers/recovery.js'
 import { crashBackOffText, startContainer } from '../containers/start.js'
 import { ContainerStops, type ContainerStopsOwner } from '../containers/stops.js'
 import { runHook } from '../containers/termination.js'
@@ -59,6 +59,11 @@ export class PodContainers {
     this.#owner.changed()
   }
 
+  /** Whether the runtime has any container of the pod. */
+  get hasRuns(): boolean {
+    return this.#keptIds.length > 0
+  }
+
   /** Takes over the runs that an earlier life of the kubelet left. */
   adopt(reports: readonly ContainerReport[]): void {
     for (const { config, phase, startedAtMs } of reports) {
@@ -98,12 +103,12 @@ export class PodContainers {
     const attempt = run === undefined ? restartCount : restartCount + 1
     this.set(container.name, { busy: 'starting' })
     const { init, pullBackOff } = record
-    const request = { pod: this.#pod, container, init, attempt, podIp: this.#owner.podIp, volumes, pullBackOff }
+    const isWanted = (): boolean => this.#owner.ending === undefined && record.container.image === container.image
+    const request = { pod: this.#pod, container, init, attempt, podIp: this.#owner.podIp, volumes, pullBackOff, isWanted }
     const result = yield* startContainer(this.#host, request)
     if (!result.ok) {
-      const { reason, message } = result
       if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff
-      return this.set(container.name, { busy: undefined, waiting: { reason, message }, retryAtMs: result.retryAtMs })
+      return this.set(container.name, { busy: undefined, waiting: result.waiting, retryAtMs: result.retryAtMs })
     }
     if (run !== undefined) record.crashBackOff = tried(record.crashBackOff, run.finishedAtMs ?? run.startedAtMs, this.#host.crashPace)
     record.pullBackOff = undefined
@@ -207,6 +212,11 @@ export class PodContainers {
   /** The containers' thread died: what ran there is over. */
   lost(reason: string): void {
     for (const [name, { run }] of [...this.views]) if (run?.phase === 'running') this.#vanished(name, `its thread ended: ${reason}`)
+  }
+
+  /** The sandbox is gone, and with it what init containers did: they run again, as upstream's do. */
+  startOver(): void {
+    for (const [name, view] of inNewSandbox(this.#pod, this.views)) this.set(name, view)
   }
 
   /** Compares with what the runtime says was there at `asOfMs`: exits nobody told of are taken note of. */

@@ -3,10 +3,11 @@
 // As upstream's allocation manager: the spec says what is wanted. The node gives it once it has room; until then the containers keep what
 // they had, and a condition says why.
 
+import type { Flow } from '../../../runtime/actor/index.js'
 import type { Container, Pod, ResourceRequirements } from '../../kinds/index.js'
 import { semanticEqual } from '../../object/index.js'
 import { containersOf, type PodView } from '../container-view.js'
-import { cgroupVolume } from '../containers/cgroup.js'
+import { resourcesOf } from '../containers/resources.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 
 export type Allocation = ReadonlyMap<string, ResourceRequirements | undefined> // By container.
@@ -42,16 +43,21 @@ function completedText(pod: Pod): string {
   return `Pod resize completed: ${JSON.stringify({ ...(initContainers !== undefined && { initContainers: of(initContainers) }), containers: of(containers) })}`
 }
 
+type Host = Pick<PodHost, 'ctx' | 'resize' | 'recorder' | 'runtime'>
+
 /** Of one pod. */
 export class PodAllocation {
   /** Why it has not what it asks for. */
   refusal: ResizeRefusal | undefined
   #given: Allocation
-  /** What runs have that still have to end for it, by container. */
+  /** What runs have that still have to end for it, or whose runtime has not changed it yet; by container. */
   readonly #kept = new Map<string, { readonly run: string; readonly resources: ResourceRequirements | undefined }>()
-  readonly #host: Pick<PodHost, 'resize' | 'recorder' | 'runtime'>
+  readonly #host: Host
+  readonly #changed: () => void
 
-  constructor(host: Pick<PodHost, 'resize' | 'recorder' | 'runtime'>, pod: Pod) {
+  /** `changed`: a runtime has finished a resize. */
+  constructor(host: Host, pod: Pod, changed: () => void) {
+    this.#changed = changed
     this.#host = host
     this.#given = allocationOf(pod)
   }
@@ -60,7 +66,7 @@ export class PodAllocation {
     return this.#given
   }
 
-  /** What that run of a container has, if that is not what its container is given: it ends, and the next one gets it. */
+  /** What that run of a container has, if that is not what its container is given. */
   keptBy(container: string, run: string | undefined): { readonly resources: ResourceRequirements | undefined } | undefined {
     const kept = this.#kept.get(container)
     return run !== undefined && kept?.run === run ? kept : undefined
@@ -81,15 +87,28 @@ export class PodAllocation {
     if (changed.length === 0) return []
     const old = this.#given
     this.#given = new Map(containersOf(pod).map(({ name, resources }) => [name, resources]))
-    this.#host.recorder.event(about, 'Normal', 'ResizeCompleted', completedText(pod))
     const running = changed.filter(({ name }) => containers.get(name)?.run?.phase === 'running')
     const restarted = running.filter(container => isRestartedFor(container, old.get(container.name)))
-    for (const { name } of restarted) {
+    for (const { name } of running) {
       const run = containers.get(name)?.run?.id ?? ''
       if (this.keptBy(name, run) === undefined) this.#kept.set(name, { run, resources: old.get(name) })
     }
     const inPlace = running.filter(container => !restarted.includes(container))
-    if (inPlace.length > 0) this.#host.runtime.refresh(inPlace.map(container => cgroupVolume(pod, container)))
+    this.#host.ctx.run(this.#apply(pod, inPlace))
     return restarted.filter(({ name }) => containers.get(name)?.busy === undefined)
+  }
+
+  /** A run that cannot be resized keeps what it had, until the next resize or its end. */
+  *#apply(pod: Pod, containers: readonly Container[]): Flow<void> {
+    const { runtime, recorder } = this.#host
+    for (const container of containers) {
+      const { name } = container
+      const id = this.#kept.get(name)?.run ?? ''
+      const resized = yield* runtime.resize({ id, uid: pod.metadata.uid ?? '', name, resources: resourcesOf(pod, container) })
+      if (!resized.ok) return recorder.event(subjectOf({ pod }), 'Warning', 'ResizeError', `Pod resize error: ${resized.error.detail}`)
+      this.#kept.delete(name)
+      this.#changed()
+    }
+    recorder.event(subjectOf({ pod }), 'Normal', 'ResizeCompleted', completedText(pod))
   }
 }

@@ -1,10 +1,14 @@
-// PodSandbox: what one pod has before any of its containers starts, and until all have ended: its volumes, then its address.
+// PodSandbox: what one pod has before any of its containers starts, and until all have ended: its runtime, its volumes,
+// its address, and the runtime's own sandbox.
+//
+// Guarantee: its address is given to no other pod until the runtime has stopped its sandbox.
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
-import { handlerFault } from '../node/runtime-handlers.js'
+import { sandboxConfig } from '../containers/sandbox-config.js'
+import { findHandler } from '../node/runtime-handlers.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
-import type { VolumeFiles } from '../runtime.js'
+import type { SandboxReport, VolumeFiles } from '../runtime.js'
 import { PodVolumes } from '../volumes/pod-volumes.js'
 import { showsItself } from '../volumes/volumes.js'
 
@@ -12,12 +16,14 @@ const addressRetryMs = 2_000
 export const attachLookMs = 250
 const deviceRetryMs = 5_000
 const runtimeRetryMs = 12_000 // As upstream's workers look again.
+const stopRetryMs = 2_000
 const driverLookMs = 1_000
 const mountRetryMs = { least: 500, most: 122_000 } // As upstream backs off; what a volume waits for is watched as well.
 
 export interface PodSandboxOwner {
   readonly uid: string
   readonly pod: Pod
+  readonly containers: { readonly hasRuns: boolean }
   /** What failed can be tried again at once. */
   retry(): void
 }
@@ -27,13 +33,19 @@ export class PodSandbox {
   readonly #owner: PodSandboxOwner
   readonly #volumes: PodVolumes | undefined // Simulated containers see no files.
   #ip: string | undefined
+  #handler: string | undefined // Of its RuntimeClass, once that is known.
+  #report: SandboxReport | undefined
+  #isMade = false // The runtime may have a sandbox that is not stopped.
   #mountTries = 0
   #holdsDevices = false
 
   constructor(host: PodHost, owner: PodSandboxOwner) {
     this.#host = host
     this.#owner = owner
-    this.#volumes = host.runtime.kind === 'simulated' ? undefined : new PodVolumes(host, this)
+    this.#volumes = host.runtime.capabilities.volumes ? new PodVolumes(host, this) : undefined
+    this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
+    this.#isMade = this.#report !== undefined
+    this.adopt(this.#report?.pod.ip ?? '')
   }
 
   get pod(): Pod {
@@ -42,6 +54,11 @@ export class PodSandbox {
 
   get podIp(): string {
     return this.#ip ?? ''
+  }
+
+  /** Undefined: it has none of its own. */
+  get networkNamespace(): string | undefined {
+    return this.#report?.networkNamespace
   }
 
   get files(): readonly VolumeFiles[] {
@@ -55,20 +72,69 @@ export class PodSandbox {
   /** Answers after which time to try again; undefined: all is there. */
   *prepare(): Flow<number | undefined> {
     const { facts, addresses } = this.#host
+    if (!this.#owner.containers.hasRuns && !(yield* this.#chooseRuntime())) return runtimeRetryMs
     // As upstream, volumes come first: a pod that waits for them has no sandbox and no address yet.
     if (this.#volumes !== undefined && !(yield* this.#volumes.mount())) {
       if (this.#volumes.isWaiting) return attachLookMs
       return Math.min(mountRetryMs.least * 2 ** this.#mountTries++, mountRetryMs.most)
     }
     if (!(yield* this.#prepareDevices())) return deviceRetryMs
-    if (this.#ip === undefined) {
-      const fault = yield* handlerFault(this.#host, this.pod.spec.runtimeClassName)
-      if (fault !== undefined) return this.#failed(fault, runtimeRetryMs)
-    }
     if (this.pod.spec.hostNetwork === true) this.#ip = facts.hostIp
     this.#ip ??= addresses.allocate(this.#owner.uid)
-    if (this.#ip !== undefined) return undefined
-    return this.#failed(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
+    if (this.#ip === undefined) return this.#failed(`no address is left in ${facts.podCidrs[0]}`, addressRetryMs)
+    return this.#host.runtime.capabilities.programs ? yield* this.#run(this.#ip) : undefined
+  }
+
+  /** It chooses again at each try: the user may have added the image that the pod waits for. */
+  *#chooseRuntime(): Flow<boolean> {
+    const handler = this.#handler ?? (yield* findHandler(this.#host, this.pod.spec.runtimeClassName))
+    if (typeof handler !== 'string') {
+      this.#failed(handler.fault, runtimeRetryMs)
+      return false
+    }
+    this.#handler = handler
+    const runtime = this.#host.runtimes.choose(this.pod, handler)
+    if (runtime === this.#host.runtime) return true
+    if (this.#isMade) {
+      yield* this.#stop()
+      this.remove()
+    }
+    this.lost()
+    this.#host.runtime = runtime
+    return true
+  }
+
+  *#run(ip: string): Flow<number | undefined> {
+    const { runtime, facts, recorder } = this.#host
+    this.#isMade = runtime.capabilities.namespaces
+    const made = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
+    if (!made.ok) return this.#failed(made.error.detail, runtimeRetryMs)
+    for (const { type, reason, message } of this.#report === undefined ? (made.value.events ?? []) : [])
+      recorder.event(subjectOf({ pod: this.pod }), type, reason, message)
+    this.#report = made.value
+    return undefined
+  }
+
+  *#stop(): Flow<void> {
+    const { runtime, recorder } = this.#host
+    for (;;) {
+      const stopped = yield* runtime.stopSandbox(this.#owner.uid)
+      if (stopped.ok) break
+      recorder.event(subjectOf({ pod: this.pod }), 'Warning', 'FailedKillPod', `error killing pod: ${stopped.error.detail}`)
+      yield* sleep('real', stopRetryMs)
+    }
+    this.#isMade = false
+    this.#report = undefined
+  }
+
+  /** The runtime no longer has anything of the pod. */
+  lost(): void {
+    this.#report = undefined
+    this.#volumes?.unmount()
+  }
+
+  remove(): void {
+    this.#host.runtime.removeSandbox(this.#owner.uid)
   }
 
   #failed(why: string, retryMs: number): number {
@@ -89,7 +155,7 @@ export class PodSandbox {
 
   /** Its devices and volumes may be given to others: until then its object stays. */
   get isFree(): boolean {
-    return !this.#holdsDevices && this.#host.csiDrivers?.holds(this.#owner.uid) !== true
+    return !this.#isMade && !this.#holdsDevices && this.#host.csiDrivers?.holds(this.#owner.uid) !== true
   }
 
   *#giveDevicesBack(): Flow<void> {
@@ -130,6 +196,16 @@ export class PodSandbox {
     this.#host.devicePlugins?.release(this.#owner.uid)
     if (this.#volumes !== undefined && this.#host.csiDrivers?.holds(this.#owner.uid) === true) this.#host.ctx.run(this.#volumes.giveBack())
     if (this.#holdsDevices) this.#host.ctx.run(this.#giveDevicesBack())
+    if (this.#isMade) this.#host.ctx.run(this.#stopAndReleaseAddress())
+    else this.#releaseAddress()
+  }
+
+  *#stopAndReleaseAddress(): Flow<void> {
+    yield* this.#stop()
+    this.#releaseAddress()
+  }
+
+  #releaseAddress(): void {
     if (this.#ip !== undefined) this.#host.addresses.release(this.#ip, this.#owner.uid)
   }
 }

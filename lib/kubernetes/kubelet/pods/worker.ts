@@ -13,7 +13,7 @@ import { overdue, removePod } from '../containers/termination.js'
 import { planPod } from '../plan.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
 import type { Health } from '../probes/probe.js'
-import type { ContainerReport } from '../runtime.js'
+import type { ContainerReport, ContainerRuntime } from '../runtime.js'
 import { isTerminal, podStatus } from '../status/pod-status.js'
 import { StatusWriter } from '../status/writer.js'
 import { PodContainers } from './containers.js'
@@ -54,7 +54,7 @@ export class PodWorker {
     this.containers = new PodContainers(host, this, reports)
     this.#writer = new StatusWriter(host, pod, () => this.#status())
     this.#sandbox = new PodSandbox(host, this)
-    this.#allocation = new PodAllocation(host, pod)
+    this.#allocation = new PodAllocation(host, pod, () => this.#resized())
     for (const { config } of reports) this.#sandbox.adopt(config.pod.ip)
     this.containers.adopt(reports)
     if ([...this.containers.views.values()].some(({ run }) => run?.phase === 'running')) this.track(host.ctx.run(this.#sandbox.resume()))
@@ -91,6 +91,14 @@ export class PodWorker {
 
   get podIp(): string {
     return this.#sandbox.podIp
+  }
+
+  get runtime(): ContainerRuntime {
+    return this.#host.runtime
+  }
+
+  get networkNamespace(): string | undefined {
+    return this.#sandbox.networkNamespace
   }
 
   /** What its containers waited for is there, perhaps. */
@@ -155,6 +163,22 @@ export class PodWorker {
     this.#host.load.remove(this.uid) // For the scheduler its place is free.
     this.#writer.stop()
     this.sync()
+  }
+
+  /** Its runtime's thread has ended, and with it all that ran there. */
+  lost(reason: string): void {
+    if (!this.runtime.capabilities.namespaces) return this.containers.lost(reason)
+    this.#syncing = true // No container is to start before the init containers have run again.
+    this.containers.lost(reason)
+    this.#sandbox.lost()
+    if (this.#ending === undefined && !this.#over) this.containers.startOver()
+    this.#syncing = false
+    this.sync()
+  }
+
+  #resized(): void {
+    this.#stale = true
+    if (!this.#syncing) this.sync()
   }
 
   // Looking at the whole -----------------------------------------------------------------------------
@@ -258,6 +282,7 @@ export class PodWorker {
   #release(): void {
     for (const run of this.#runs) run.cancel()
     this.containers.removeAll()
+    this.#sandbox.remove()
     this.#host.released(this.uid)
   }
 

@@ -8,9 +8,9 @@ import { preemption } from '../admission/preemption.js'
 import type { NodePressure } from '../eviction/node-pressure.js'
 import type { DevicePlugins } from '../plugins/device-plugins/device-plugins.js'
 import type { PodFault } from '../pod-faults.js'
-import type { PodHost } from '../pod-host.js'
+import type { NodeHost } from '../pod-host.js'
 import { ProbeTally } from '../probes/tally.js'
-import type { ContainerReport } from '../runtime.js'
+import type { ContainerReport, ContainerRuntime } from '../runtime.js'
 import { VolumeRemains } from '../volumes/remains.js'
 import { PodWorker } from './worker.js'
 
@@ -19,7 +19,7 @@ export class PodWorkers {
   readonly #ctx: ClientContext
   readonly #workers = new Map<string, PodWorker>()
   readonly #queue: WorkQueue
-  readonly #host: PodHost
+  readonly #host: NodeHost
   readonly #admission: PodAdmission
   readonly #arm: (delayMs: number) => void
   #armedForMs = Number.POSITIVE_INFINITY
@@ -27,7 +27,7 @@ export class PodWorkers {
   /** `arm`: has `wake` called after that much time of the cluster's clock, in place of what was armed before. */
   constructor(
     ctx: ClientContext,
-    host: Omit<PodHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
+    host: Omit<NodeHost, 'load' | 'startedMs' | 'remains' | 'probed' | 'resize' | 'wakeAt' | 'released'>,
     pressure: NodePressure,
     arm: (delayMs: number) => void
   ) {
@@ -84,7 +84,8 @@ export class PodWorkers {
   }
 
   #newWorker(pod: Pod): PodWorker {
-    const worker = new PodWorker(this.#host, pod, this.#host.runtime.reports(pod))
+    const runtime = this.#host.runtimes.holding(pod)
+    const worker = new PodWorker({ ...this.#host, runtime }, pod, runtime.reports(pod))
     this.#workers.set(worker.uid, worker)
     return worker
   }
@@ -130,13 +131,17 @@ export class PodWorkers {
     for (const worker of [...this.#workers.values()]) worker.sync()
   }
 
-  /** Every container of the node is over. */
-  lost(reason: string): void {
-    for (const worker of [...this.#workers.values()]) worker.containers.lost(reason)
+  /** Every container of that runtime is over. */
+  lost(runtime: ContainerRuntime, reason: string): void {
+    for (const worker of this.#of(runtime)) worker.lost(reason)
   }
 
-  reconcile(asOfMs: number): void {
-    for (const worker of [...this.#workers.values()]) worker.containers.reconcile(this.#host.runtime.reports(worker.pod), asOfMs)
+  reconcile(runtime: ContainerRuntime, asOfMs: number): void {
+    for (const worker of this.#of(runtime)) worker.containers.reconcile(runtime.reports(worker.pod), asOfMs)
+  }
+
+  #of(runtime: ContainerRuntime): readonly PodWorker[] {
+    return [...this.#workers.values()].filter(worker => worker.runtime === runtime)
   }
 
   wake(): void {

@@ -56,11 +56,7 @@ export function* runHandler(
   return handler.httpGet === undefined ? yield* tcp(host, at) : yield* probeHttp(host, handler.httpGet, at, purpose)
 }
 
-export function isSimulated({ runtime }: PodHost, { image = '' }: Container): boolean {
-  if (runtime.kind === 'simulated') return true
-  const pulled = runtime.pull(image)
-  return pulled.ok && pulled.simulated
-}
+export const isSimulated = ({ runtime }: PodHost, { image = '' }: Container): boolean => runtime.standInFor(image)?.simulated === true
 
 function* exec(host: PodHost, { id }: HandlerTarget, argv: readonly string[], timeoutMs: number): Flow<HandlerOutcome> {
   const outcome: Outcome<ExecResult> = yield* host.runtime.exec(id, { argv, timeoutMs })

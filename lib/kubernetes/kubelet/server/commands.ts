@@ -13,7 +13,7 @@ const converse = (name: 'exec' | 'attach'): Route => ({
   name,
   methods: ['GET', 'POST'],
   *serve(surroundings, { request, rest, query }): Flow<KubeletAnswer | undefined> {
-    const { http, runtime } = surroundings
+    const { http } = surroundings
     const found = findContainer(surroundings, rest)
     if ('status' in found) return found
     const flag = (key: string): boolean => query.get(key)?.[0] === '1'
@@ -26,7 +26,7 @@ const converse = (name: 'exec' | 'attach'): Route => ({
     if (!begun.ok) return undefined // It was told, or is gone.
     const { stdin, stdout, stderr } = wanted
     const how = { tty, stdin, stdout, stderr, with: { port: http, id: request.id }, ...(name === 'exec' && { argv }) }
-    const ended = yield* runtime.converse(found.id, how)
+    const ended = yield* found.runtime.converse(found.id, how)
     // How a container's own program ended is told by the pod's status.
     const end = !ended.ok ? ended.error.detail : name === 'attach' ? 0 : ended.value.code
     surroundings.ctx.tell(http, 'conclude', { id: request.id, ...conclusionOf(end) })
@@ -37,14 +37,16 @@ const converse = (name: 'exec' | 'attach'): Route => ({
 export const exec = converse('exec')
 export const attach = converse('attach')
 
+type Found = { readonly id: string } & Pick<PodWorker, 'runtime'>
+
 /** `NAMESPACE/POD[/UID]/CONTAINER` */
-function findContainer({ workers }: Pick<KubeletSurroundings, 'workers'>, rest: Asked['rest']): { readonly id: string } | KubeletAnswer {
+function findContainer({ workers }: Pick<KubeletSurroundings, 'workers'>, rest: Asked['rest']): Found | KubeletAnswer {
   const container = rest.at(-1) ?? ''
   const worker = findPod({ workers }, rest.slice(0, -1))
   if ('status' in worker) return worker
   const run = worker.view(container)?.run
   if (run?.phase !== 'running') return refused(500, `container not found ("${container}")`)
-  return { id: run.id }
+  return { id: run.id, runtime: worker.runtime }
 }
 
 export function findPod(

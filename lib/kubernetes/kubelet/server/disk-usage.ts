@@ -16,10 +16,9 @@ export interface DiskUsage {
   pod(pod: PodUsage): object
 }
 
-export function* diskUsage({ facts, workers, runtime }: KubeletSurroundings, usage: NodeUsage): Flow<DiskUsage> {
+export function* diskUsage({ facts, workers, runtimes }: KubeletSurroundings, usage: NodeUsage): Flow<DiskUsage> {
   const names = new Map([...workers.values()].map(({ uid, pod }) => [uid, storedVolumes(pod)]))
-  const all = [...names.values()].flat()
-  const bytes = all.length === 0 ? {} : yield* runtime.measure(all)
+  const bytes = yield* runtimes.measure([...workers.values()], ({ uid }) => names.get(uid) ?? [])
   const volumesOf = (uid: string): readonly (readonly [name: string, bytes: number])[] =>
     (names.get(uid) ?? []).map(name => [name.slice(uid.length + 1), bytes[name] ?? 0])
   const bytesOf = ({ uid, containers }: PodUsage): number =>

@@ -49,7 +49,8 @@ export const logs: Route = {
   name: 'logs',
   methods: ['GET'],
   serve(surroundings, { request, rest }) {
-    const { workers, runtime } = surroundings
+    const { workers, runtimes } = surroundings
+    const runtime = runtimes.usual // All runtimes of a node give their containers addresses of one form.
     const files = logFiles(runtime.logOf === undefined ? [] : workers.values())
     const path = rest.join('/')
     const run = files.get(path)

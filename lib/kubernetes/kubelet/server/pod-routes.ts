@@ -25,10 +25,10 @@ export const containerLogs: Route = {
   name: 'containerLogs',
   methods: ['GET'],
   serve(surroundings, { request: { id }, rest, query }) {
-    const { runtime } = surroundings
     const container = rest.at(-1) ?? ''
     const worker = findPod(surroundings, rest.slice(0, -1))
     if ('status' in worker) return worker
+    const { runtime } = worker
     if (runtime.logOf === undefined) return refused(400, 'simulated containers write no log')
     const run = logRun(worker.pod, container, worker.view(container), query.get('previous')?.[0] === 'true')
     if ('fault' in run) return refused(400, run.fault)

@@ -4,17 +4,17 @@ import type { HttpProtocol, HttpRequest } from '../../../io/http/index.js'
 import type { Context, Flow, Ref } from '../../../runtime/actor/index.js'
 import { percentDecoded } from '../../../runtime/std/index.js'
 import type { NodeUsage } from '../../client/index.js'
+import type { Runtimes } from '../node/runtimes.js'
 import type { NodeFacts } from '../node/status.js'
 import type { CsiDrivers } from '../plugins/csi/csi-drivers.js'
 import type { PodWorkers } from '../pods/workers.js'
-import type { ContainerRuntime } from '../runtime.js'
 
 /** What an answer is made of. */
 export interface KubeletSurroundings {
   readonly ctx: Pick<Context<unknown>, 'nowMs' | 'clusterMs' | 'run' | 'tell' | 'log' | 'self'>
   readonly http: Ref<HttpProtocol>
   readonly workers: PodWorkers
-  readonly runtime: ContainerRuntime
+  readonly runtimes: Runtimes
   readonly facts: NodeFacts
   readonly csiDrivers?: CsiDrivers | undefined
   usage(): Flow<NodeUsage>

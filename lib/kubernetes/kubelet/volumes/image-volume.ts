@@ -1,11 +1,11 @@
 // ImageVolume: the files of an image as a volume of a pod. Pure.
 
 import type { Pod } from '../../kinds/index.js'
-import type { Pull } from '../runtime.js'
+import type { PulledImage } from '../runtime.js'
 import type { Data } from './volumes.js'
 
 /** What a container of the pod would find of it. */
-export function imageFiles({ filesIn }: Pull & { readonly ok: true }, { metadata, spec }: Pod): Data {
+export function imageFiles({ filesIn }: PulledImage, { metadata, spec }: Pod): Data {
   const { name = '', namespace = '', uid = '' } = metadata
   return filesIn?.({ name, namespace, uid, node: spec.nodeName ?? '', ip: '', hostname: spec.hostname ?? name }) ?? {}
 }

@@ -9,7 +9,7 @@ import { claimNameOf, claimNamesOf, localVolumesPath } from '../../volumes/index
 import { withAdvice } from '../inputs/missing-input.js'
 import { downwardFacts, type FetchedToken, fetchAll, fetchToken } from '../inputs/pod-inputs.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
-import type { VolumeFiles } from '../runtime.js'
+import { done, type VolumeFiles } from '../runtime.js'
 import { type ClaimedVolume, localPath } from './claimed-volume.js'
 import { CsiVolumes } from './csi-volumes.js'
 import { type Growing, growVolume } from './expansion.js'
@@ -170,6 +170,11 @@ export class PodVolumes {
     if (yield* this.mount()) this.#host.runtime.refresh((this.#files ?? []).filter(({ kept }) => !kept))
   }
 
+  /** The runtime that had them is gone, or the pod gets another: the next `mount` provides them again. */
+  unmount(): void {
+    this.#files = undefined
+  }
+
   /** What they show may have changed. */
   changed(): void {
     const old = this.#files
@@ -216,7 +221,9 @@ export class PodVolumes {
         const { mountedAt } = this.#claims.get(claimNameOf(local.pod, local.volume) ?? '') ?? {}
         const { group: _, ...files } = this.#files?.find(({ of }) => of === local.volume.name) ?? wholeNode(this.#host.facts.name)
         yield* growVolume(this.#host, local, grown =>
-          mountedAt === undefined ? nothing() : this.#host.runtime.provide({ ...files, at: localPath(grown) ?? '/' }, 'ext4', mountedAt)
+          mountedAt === undefined
+            ? done(undefined)
+            : this.#host.runtime.provide({ ...files, at: localPath(grown) ?? '/' }, 'ext4', mountedAt)
         )
       }
     }
@@ -279,8 +286,8 @@ export class PodVolumes {
       secret: name => this.#objects.get(`secrets/${name}`),
       token: wanted => this.#tokens.get(keyOf(wanted))?.text,
       image: reference => {
-        const pulled = this.#host.runtime.pull(reference)
-        return pulled.ok ? imageFiles(pulled, pod) : {}
+        const pulled = this.#host.runtime.standInFor(reference)
+        return pulled === undefined ? {} : imageFiles(pulled, pod)
       },
       claim: name => this.#claims.get(name),
       publishedOf: volume => this.#csi.of(volume)
@@ -327,11 +334,6 @@ export class PodVolumes {
     const text = `${operation}.${step} failed for volume "${volume}" : ${withAdvice(this.#host.runtime, pod.metadata.namespace ?? '', message)}`
     this.#host.recorder.event(subjectOf({ pod }), 'Warning', reason, text)
   }
-}
-
-// biome-ignore lint/correctness/useYield: a flow that need not wait.
-function* nothing(): Flow<undefined> {
-  return undefined
 }
 
 function isSame(a: VolumeFiles, b: VolumeFiles): boolean {

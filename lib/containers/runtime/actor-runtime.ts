@@ -1,4 +1,4 @@
-// ActorRuntime: the kubelet's `ContainerRuntime` for containers that are actors of another thread, `worker-1/containers`.
+// ActorRuntime: the containers and volumes of a `ContainerRuntime` whose containers are actors of another thread.
 //
 // That thread is started when it is first needed, by the machine's supervisor, so that it outlives the kubelet. What it says of
 // itself is the truth: a kubelet that starts asks it who is there.
@@ -7,34 +7,32 @@ import type { Pod } from '../../kubernetes/kinds/index.js'
 import type {
   ContainerConfig,
   ContainerReport,
-  ContainerRuntime,
   ContainerTalk,
   ExecCommand,
   ExecResult,
   LogKeeper,
   OpenedVolume,
-  Pull,
   SignalName,
   TalkEnd,
   VolumeFiles,
   Work
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Context, type Flow, type Outcome, open, type Ref, type Source, sleep } from '../../runtime/actor/index.js'
-import { type ContainerProtocol, type ContainersProtocol, containerAddress } from './protocol.js'
+import { type ContainerService, containerAddress, type RunningContainer, type VolumeService } from './protocol.js'
+
+export type ActorRuntimeContext = Pick<Context<unknown, never>, 'tell' | 'run' | 'nowMs'>
 
 export interface ActorRuntimeOptions {
   readonly machine: string
-  readonly containers: Ref<ContainersProtocol>
-  /** Has the containers actor started, if it does not run. */
+  readonly actor: Ref<ContainerService & VolumeService>
+  /** Has the runtime's actor started, if it does not run. */
   readonly need: () => void
-  readonly pull: (image: string) => Pull
   /** It runs: it was listed, or has started a container. */
   readonly runs: () => void
 }
 
-const startTimeoutMs = 30_000
 const listTimeoutMs = 5_000
-const triesMax = 40 // Of reaching the containers actor while its thread starts.
+const triesMax = 40 // Of reaching the runtime's actor while its thread starts.
 const betweenTriesMs = 50
 const workTimeoutMs = 1_000
 const signalTriesMax = 5
@@ -42,20 +40,21 @@ const signalTimeoutMs = 2_000
 const refreshTriesMax = 5
 const refreshTimeoutMs = 20_000
 
-export class ActorRuntime implements ContainerRuntime {
-  readonly kind = 'stand-in'
-  readonly #ctx: Pick<Context<unknown, never>, 'tell' | 'run'>
+export abstract class ActorRuntime {
+  readonly #ctx: ActorRuntimeContext
   readonly #options: ActorRuntimeOptions
+  readonly #startTimeoutMs: number
   #reports: readonly ContainerReport[] = []
 
-  constructor(ctx: Pick<Context<unknown, never>, 'tell' | 'run'>, options: ActorRuntimeOptions) {
+  constructor(ctx: ActorRuntimeContext, options: ActorRuntimeOptions, startTimeoutMs: number) {
     this.#ctx = ctx
     this.#options = options
+    this.#startTimeoutMs = startTimeoutMs
   }
 
   /** False: it runs but does not answer. If it does not run, there are no containers. */
   *recover(): Flow<boolean> {
-    const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.#options.containers, listTimeoutMs, 'list')
+    const listed: Outcome<readonly ContainerReport[]> = yield* ask(this.#options.actor, listTimeoutMs, 'list')
     if (!listed.ok && listed.error.code !== 'unreachable') return false
     if (listed.ok) this.#options.runs()
     this.#reports = listed.ok ? listed.value : []
@@ -70,35 +69,31 @@ export class ActorRuntime implements ContainerRuntime {
     return this.#reports.filter(({ config }) => !known.has(config.pod.uid)).map(({ config }) => config.id)
   }
 
-  pull(image: string): Pull {
-    return this.#options.pull(image)
-  }
-
   start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
-    return this.#reach(() => ask(this.#options.containers, startTimeoutMs, 'start', config))
+    return this.reach(() => ask(this.#options.actor, this.#startTimeoutMs, 'start', config))
   }
 
   openVolume(volume: VolumeFiles): Flow<Outcome<OpenedVolume>> {
-    return this.#reach(() => ask(this.#options.containers, startTimeoutMs, 'openVolume', volume))
+    return this.reach(() => ask(this.#options.actor, this.#startTimeoutMs, 'openVolume', volume))
   }
 
   *provide(volume: VolumeFiles, type: string, mountAt?: string): Flow<string | undefined> {
     const place = { volume, type, ...(mountAt !== undefined && { mountAt }) }
-    const provided = yield* this.#reach<void>(() => ask(this.#options.containers, startTimeoutMs, 'provide', place))
+    const provided = yield* this.reach<void>(() => ask(this.#options.actor, this.#startTimeoutMs, 'provide', place))
     return provided.ok ? undefined : provided.error.detail
   }
 
   *measure(names: readonly string[]): Flow<Readonly<Record<string, number>>> {
-    const measured = yield* ask(this.#options.containers, listTimeoutMs, 'measure', { names })
+    const measured = yield* ask(this.#options.actor, listTimeoutMs, 'measure', { names })
     return measured.ok ? measured.value : {}
   }
 
   forget(name: string): void {
-    this.#ctx.tell(this.#options.containers, 'forget', { name })
+    this.#ctx.tell(this.#options.actor, 'forget', { name })
   }
 
-  /** Has the containers actor started, if it does not run. */
-  *#reach<T>(once: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
+  /** Has the runtime's actor started, if it does not run. */
+  protected *reach<T>(once: () => Flow<Outcome<T>>): Flow<Outcome<T>> {
     for (let tries = 1; ; tries++) {
       const outcome = yield* once()
       if (outcome.ok) this.#options.runs()
@@ -127,7 +122,7 @@ export class ActorRuntime implements ContainerRuntime {
   }
 
   remove(id: string): void {
-    this.#ctx.tell(this.#options.containers, 'remove', { id })
+    this.#ctx.tell(this.#options.actor, 'remove', { id })
   }
 
   refresh(volumes: readonly VolumeFiles[]): void {
@@ -137,7 +132,7 @@ export class ActorRuntime implements ContainerRuntime {
   // If its thread is gone, containers start again, and with what there is then.
   *#refresh(volumes: readonly VolumeFiles[]): Flow<void> {
     for (let tries = 1; tries <= refreshTriesMax; tries++) {
-      const outcome = yield* ask(this.#options.containers, refreshTimeoutMs, 'refresh', volumes)
+      const outcome = yield* ask(this.#options.actor, refreshTimeoutMs, 'refresh', volumes)
       if (outcome.ok || outcome.error.code === 'unreachable') return
       yield* sleep('real', betweenTriesMs)
     }
@@ -157,7 +152,7 @@ export class ActorRuntime implements ContainerRuntime {
   }
 
   *converse(id: string, talk: ContainerTalk): Flow<Outcome<TalkEnd>> {
-    const opened: Outcome<Source<TalkEnd>> = yield* open(this.#address(id), startTimeoutMs, 'converse', talk)
+    const opened: Outcome<Source<TalkEnd>> = yield* open(this.#address(id), this.#startTimeoutMs, 'converse', talk)
     if (!opened.ok) return opened
     try {
       const batch = yield* opened.value.next()
@@ -172,7 +167,7 @@ export class ActorRuntime implements ContainerRuntime {
     return this.#address(id)
   }
 
-  #address(id: string): Ref<ContainerProtocol> {
+  #address(id: string): Ref<RunningContainer> {
     return containerAddress(this.#options.machine, id)
   }
 }

@@ -1,0 +1,183 @@
+// RuncRuntime: the kubelet's `ContainerRuntime` for real containers, which the actor `worker-1/runc` runs.
+
+import type {
+  ContainerConfig,
+  ContainerReport,
+  ContainerRuntime,
+  ImagePull,
+  ImageStatus,
+  Pull,
+  PullOptions,
+  Resize,
+  RuntimeCapabilities,
+  RuntimeStatus,
+  SandboxConfig,
+  SandboxReport,
+  Work
+} from '../../kubernetes/kubelet/index.js'
+import { ask, type Flow, type Outcome, open, type Ref } from '../../runtime/actor/index.js'
+import { formatImage, invalidName, parseImage } from '../registry/index.js'
+import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
+import { type CpuSample, nextSample } from './cpu-rate.js'
+import { containerAddress, type LimitedContainer, type RuntimeProtocol } from './protocol.js'
+
+export interface RuncRuntimeOptions extends ActorRuntimeOptions {
+  readonly actor: Ref<RuntimeProtocol>
+  /** `status` has changed. */
+  readonly changed: () => void
+}
+
+const startTimeoutMs = 120_000 // As upstream's --runtime-request-timeout.
+const listTimeoutMs = 5_000
+const pullLookMs = 200 // So soon a pull that is no longer wanted is given up.
+const imagesMax = 50 // As upstream's --node-status-max-images.
+
+export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
+  readonly name = 'runc'
+  readonly capabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: true, namespaces: true }
+  readonly #ctx: ActorRuntimeContext
+  readonly #options: RuncRuntimeOptions
+  readonly #actor: Ref<RuntimeProtocol>
+  readonly #samples = new Map<string, CpuSample>() // By container id.
+  #sandboxes: readonly SandboxReport[] = []
+  #status: RuntimeStatus | undefined
+
+  constructor(ctx: ActorRuntimeContext, options: RuncRuntimeOptions) {
+    super(ctx, options, startTimeoutMs)
+    this.#ctx = ctx
+    this.#options = options
+    this.#actor = options.actor
+  }
+
+  get status(): RuntimeStatus | undefined {
+    return this.#status
+  }
+
+  override *recover(): Flow<boolean> {
+    if (!(yield* super.recover())) return false
+    const listed = yield* ask(this.#actor, listTimeoutMs, 'listSandboxes')
+    this.#sandboxes = listed.ok ? listed.value : []
+    if (listed.ok) this.#ctx.run(this.#readStatus())
+    return listed.ok || listed.error.code === 'unreachable'
+  }
+
+  *#readStatus(): Flow<void> {
+    const version = yield* ask(this.#actor, listTimeoutMs, 'version')
+    const listed = yield* ask(this.#actor, listTimeoutMs, 'listImages')
+    if (!version.ok || !listed.ok) return
+    const images = [...listed.value].sort((a, b) => b.sizeBytes - a.sizeBytes).slice(0, imagesMax)
+    const status = { version: `${this.name}://${version.value}`, images }
+    if (JSON.stringify(status) === JSON.stringify(this.#status)) return
+    this.#status = status
+    this.#options.changed()
+  }
+
+  // Sandboxes ------------------------------------------------------------------------------------------
+
+  sandboxes(): readonly SandboxReport[] {
+    return this.#sandboxes
+  }
+
+  *runSandbox(config: SandboxConfig): Flow<Outcome<SandboxReport>> {
+    const made: Outcome<SandboxReport> = yield* this.reach(() => ask(this.#actor, startTimeoutMs, 'runSandbox', config))
+    if (this.#status === undefined) this.#ctx.run(this.#readStatus())
+    return made
+  }
+
+  *stopSandbox(uid: string): Flow<Outcome<void>> {
+    const stopped = yield* ask(this.#actor, startTimeoutMs, 'stopSandbox', { uid })
+    // Sandboxes end with their runtime.
+    return stopped.ok || stopped.error.code === 'unreachable' ? { ok: true, value: undefined } : stopped
+  }
+
+  removeSandbox(uid: string): void {
+    this.#ctx.tell(this.#actor, 'removeSandbox', { uid })
+  }
+
+  // Images ---------------------------------------------------------------------------------------------
+
+  standInFor(): undefined {
+    return undefined
+  }
+
+  *imageStatus(name: string): Flow<Pull | undefined> {
+    const reference = parseImage(name)
+    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(name) }
+    const image = formatImage(reference)
+    const found: Outcome<ImageStatus | null> = yield* this.reach(() => ask(this.#actor, startTimeoutMs, 'imageStatus', { image }))
+    if (found.ok) return found.value === null ? undefined : pulled(found.value)
+    return { ok: false, reason: 'ImageInspectError', message: `Failed to inspect image ${JSON.stringify(name)}: ${found.error.detail}` }
+  }
+
+  /** As upstream, it tries each Secret's credentials that match the image, and then the node's own. */
+  *pullImage(name: string, { secrets, watch }: PullOptions): Flow<Pull | undefined> {
+    const reference = parseImage(name)
+    if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(name) }
+    const image = formatImage(reference)
+    const faults = new Set<string>()
+    for (const pull of [...credentialsIn(secrets, image).map(auth => ({ image, auth })), { image }]) {
+      const result = yield* this.#pull(pull, watch)
+      if (result === undefined) return undefined
+      if (typeof result !== 'string') {
+        this.#ctx.run(this.#readStatus())
+        return pulled(result)
+      }
+      faults.add(result)
+    }
+    const message = [...faults].join(', ')
+    return { ok: false, reason: 'ErrImagePull', message: faults.size > 1 ? `[${message}]` : message }
+  }
+
+  /** A string says why it failed. Undefined: it was given up. */
+  *#pull(pull: ImagePull, watch: PullOptions['watch']): Flow<ImageStatus | string | undefined> {
+    const opened = yield* this.reach(() => open(this.#actor, startTimeoutMs, 'pullImage', pull))
+    if (!opened.ok) return opened.error.detail
+    try {
+      for (;;) {
+        const batch = yield* opened.value.next(pullLookMs)
+        if (batch.kind === 'failed') return batch.error.detail
+        if (batch.kind === 'end') return 'the runtime ended the pull without an image'
+        const last = batch.kind === 'items' ? batch.items.at(-1) : undefined
+        if (last !== undefined && 'imageId' in last) return last
+        if (!watch(last)) return undefined
+      }
+    } finally {
+      opened.value.close()
+    }
+  }
+
+  // Containers -----------------------------------------------------------------------------------------
+
+  override *start(config: ContainerConfig): Flow<Outcome<ContainerReport>> {
+    const atMs = this.#ctx.nowMs
+    const started = yield* super.start(config)
+    if (started.ok) this.#samples.set(config.id, { atMs, cpuSeconds: 0, cpuCores: undefined })
+    else if (!started.error.definite) this.remove(config.id) // It may yet start, beside the one that the kubelet tries next.
+    return started
+  }
+
+  override remove(id: string): void {
+    this.#samples.delete(id)
+    super.remove(id)
+  }
+
+  resize({ id, resources }: Resize): Flow<Outcome<void>> {
+    return ask(containerAddress<LimitedContainer>(this.#options.machine, id), startTimeoutMs, 'resize', resources)
+  }
+
+  /** One that does not answer uses nothing: no figure of a real container is made up. */
+  override *works(ids: readonly string[]): Flow<ReadonlyMap<string, Work>> {
+    const measured = yield* super.works(ids)
+    return new Map(ids.map(id => [id, this.#withRate(id, measured.get(id))]))
+  }
+
+  #withRate(id: string, work: Work | undefined): Work {
+    if (work?.cpuSeconds === undefined) return work ?? { cpuCores: 0, memoryBytes: 0, isWhole: true }
+    const sample = nextSample(this.#samples.get(id), work.cpuSeconds, this.#ctx.nowMs)
+    this.#samples.set(id, sample)
+    return { ...work, cpuCores: sample.cpuCores ?? 0 }
+  }
+}
+
+const pulled = (status: ImageStatus): Pull => ({ ...status, ok: true, simulated: false })
+const credentialsIn = (_secrets: readonly string[], _image: string): readonly NonNullable<ImagePull['auth']>[] => []

@@ -1,0 +1,31 @@
+// Cgroup: what a stand-in reads of its own limits in /sys/fs/cgroup, as cgroup v2 has it. It follows a resize in place. Pure.
+
+import type { ContainerConfig, ContainerResources, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+
+const sharesMin = 2
+const sharesMax = 262_144
+
+export function withCgroup(config: ContainerConfig): ContainerConfig {
+  if (config.resources === undefined) return config
+  const volume = cgroupVolume(config.pod.uid, config.name, config.resources)
+  const mount = { path: '/sys/fs/cgroup', volume: volume.name, readOnly: true }
+  return { ...config, mounts: [mount, ...config.mounts], volumes: [volume, ...config.volumes] }
+}
+
+/** Of this container alone, and made anew for each of its runs. */
+export const cgroupVolume = (uid: string, container: string, resources: ContainerResources): VolumeFiles => ({
+  name: `${uid}/cgroup/${container}`,
+  files: cgroupFiles(resources),
+  rootMode: 0o555,
+  kept: false,
+  filesystem: 'cgroup2',
+  isFrozen: true
+})
+
+/** As runc writes them. */
+export const cgroupFiles = ({ cpuShares, cpuPeriodMicros, cpuQuotaMicros, memoryLimitBytes }: ContainerResources) => ({
+  'cgroup.controllers': 'cpu memory\n',
+  'cpu.max': `${cpuQuotaMicros ?? 'max'} ${cpuPeriodMicros}\n`,
+  'cpu.weight': `${1 + Math.floor(((cpuShares - sharesMin) * 9_999) / (sharesMax - sharesMin))}\n`,
+  'memory.max': `${memoryLimitBytes ?? 'max'}\n`
+})

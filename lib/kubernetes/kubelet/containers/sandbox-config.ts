@@ -1,0 +1,39 @@
+// SandboxConfig: what the containers of a pod share, made of its spec. Pure.
+
+import type { Pod } from '../../kinds/index.js'
+import { withTwin } from '../../network/index.js'
+import { containersOf } from '../container-view.js'
+import type { NodeFacts } from '../node/status.js'
+import type { PodIdentity, SandboxConfig } from '../runtime.js'
+import { hostnameOf, hostsFile } from './hosts-file.js'
+import { resolvConf } from './resolver.js'
+
+export function podIdentity(pod: Pod, ip: string, node: string): PodIdentity {
+  const { namespace = '', name = '', uid = '' } = pod.metadata
+  return { namespace, name, uid, node, ip, hostname: hostnameOf(pod, node) ?? '' }
+}
+
+export function sandboxConfig(pod: Pod, ip: string, facts: NodeFacts): SandboxConfig {
+  const { spec } = pod
+  const identity = podIdentity(pod, ip, facts.name)
+  const addresses = withTwin(ip, facts.twinPrefix)
+  const containers = containersOf(pod)
+  return {
+    pod: identity,
+    addresses,
+    images: containers.map(({ image = '' }) => image),
+    resolvConf: resolvConf(pod, facts.clusterDns),
+    hosts: hostsFile(pod, addresses, identity.hostname),
+    sysctls: spec.securityContext?.sysctls ?? [],
+    portMappings: containers
+      .flatMap(({ ports = [] }) => ports)
+      .flatMap(({ containerPort, hostPort = 0, hostIP, protocol = 'TCP' }) =>
+        hostPort === 0 ? [] : [{ protocol, containerPort, hostPort, ...(hostIP !== undefined && { hostIP }) }]
+      ),
+    hostNetwork: spec.hostNetwork === true,
+    hostPid: spec.hostPID === true,
+    hostIpc: spec.hostIPC === true,
+    sharesProcesses: spec.shareProcessNamespace === true,
+    hasOwnUsers: spec.hostUsers === false
+  }
+}

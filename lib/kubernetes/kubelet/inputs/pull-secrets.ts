@@ -1,0 +1,27 @@
+// PullSecrets: the Docker configurations in a pod's imagePullSecrets. A Secret of another type is passed over, as upstream does.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { decodeBase64, utf8Text } from '../../../runtime/std/index.js'
+import { resources } from '../../client/index.js'
+import type { Pod, Secret } from '../../kinds/index.js'
+import { type PodHost, subjectOf } from '../pod-host.js'
+import { fetchAll } from './pod-inputs.js'
+
+const keys = new Map([
+  ['kubernetes.io/dockerconfigjson', '.dockerconfigjson'],
+  ['kubernetes.io/dockercfg', '.dockercfg']
+])
+
+export function* fetchPullSecrets(host: PodHost, pod: Pod): Flow<readonly string[]> {
+  const names = new Set((pod.spec.imagePullSecrets ?? []).flatMap(({ name = '' }) => (name === '' ? [] : [name])))
+  const found = yield* fetchAll<Secret>(host, pod, resources.secrets, names)
+  const missing = [...names].filter(name => !found.has(name))
+  if (missing.length > 0) {
+    const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`
+    host.recorder.event(subjectOf({ pod }), 'Warning', 'FailedToRetrieveImagePullSecret', message)
+  }
+  return [...found.values()].flatMap(({ type = '', data }) => {
+    const text = data?.[keys.get(type) ?? '']
+    return text === undefined ? [] : [utf8Text(decodeBase64(text))]
+  })
+}

@@ -1,0 +1,71 @@
+// Runtimes: the container runtimes of one node, and which of them runs a pod.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import type { Pod } from '../../kinds/index.js'
+import { containersOf } from '../container-view.js'
+import type { ContainerRuntime } from '../runtime.js'
+
+export class Runtimes {
+  readonly all: readonly ContainerRuntime[]
+  /** It runs the pods that name no other. */
+  readonly usual: ContainerRuntime
+  readonly #isAdded: (image: string) => boolean
+
+  /** `isAdded`: whether the user has added that image to the cluster. No registry has it. */
+  constructor(all: readonly [usual: ContainerRuntime, ...others: ContainerRuntime[]], isAdded: (image: string) => boolean) {
+    this.all = all
+    this.usual = all[0]
+    this.#isAdded = isAdded
+  }
+
+  /** `handler`: of the pod's RuntimeClass; empty if it has none. One that names no runtime stands for the usual one. */
+  choose(pod: Pod, handler: string): ContainerRuntime {
+    if (this.all.length === 1) return this.usual
+    if (handler !== '') return this.all.find(({ name }) => name === handler) ?? this.usual
+    const hasAdded = containersOf(pod).some(({ image = '' }) => this.#isAdded(image))
+    return (hasAdded ? this.all.find(({ capabilities }) => !capabilities.registries) : undefined) ?? this.usual
+  }
+
+  /** The one in which an earlier life of the kubelet has left something of that pod; else the usual one. */
+  holding(pod: Pod): ContainerRuntime {
+    if (this.all.length === 1) return this.usual
+    return (
+      this.all.find(runtime => runtime.reports(pod).length > 0) ??
+      this.all.find(runtime => runtime.sandboxes().some(sandbox => sandbox.pod.uid === pod.metadata.uid)) ??
+      this.usual
+    )
+  }
+
+  /** Removes the containers and sandboxes of pods that are not among these uids. */
+  removeOrphans(known: ReadonlySet<string>): void {
+    for (const runtime of this.all) {
+      for (const id of runtime.orphans(known)) runtime.remove(id)
+      for (const { pod } of runtime.sandboxes()) if (!known.has(pod.uid)) runtime.removeSandbox(pod.uid)
+    }
+  }
+
+  /** Asks each runtime about its own pods, and joins the answers. `namesOf` gives a pod's containers or volumes. */
+  *gather<P extends { readonly runtime: ContainerRuntime }, V>(
+    pods: readonly P[],
+    namesOf: (pod: P) => readonly string[],
+    read: (runtime: ContainerRuntime, names: readonly string[]) => Flow<Iterable<readonly [string, V]>>
+  ): Flow<Map<string, V>> {
+    const found = new Map<string, V>()
+    for (const runtime of this.all) {
+      const names = pods.flatMap(pod => (pod.runtime === runtime ? namesOf(pod) : []))
+      if (names.length > 0) for (const [name, value] of yield* read(runtime, names)) found.set(name, value)
+    }
+    return found
+  }
+
+  /** How many bytes these volumes of the pods hold, by their names. */
+  *measure<P extends { readonly runtime: ContainerRuntime }>(
+    pods: readonly P[],
+    volumesOf: (pod: P) => readonly string[]
+  ): Flow<Readonly<Record<string, number>>> {
+    const read = function* (runtime: ContainerRuntime, names: readonly string[]): Flow<[string, number][]> {
+      return Object.entries(yield* runtime.measure(names))
+    }
+    return Object.fromEntries(yield* this.gather(pods, volumesOf, read))
+  }
+}
