@@ -1,7 +1,7 @@
 // Data of a cluster whose Services have addresses of another family first: what the server says instead of serving it.
 
 import t from 'tap'
-import { familyFault } from '../../../lib/kubernetes/apiserver/bootstrap/primary-ip-family.js'
+import { familyFault, rangeFault } from '../../../lib/kubernetes/apiserver/bootstrap/primary-ip-family.js'
 
 const chosen = ['10.96.0.0/16']
 const own = ['127.20.0.0/16']
@@ -18,6 +18,13 @@ const cases: [string, string | undefined, readonly string[] | undefined, readonl
   ['IPv4 of kabuki before', '127.20.0.1', own, six, 'without --service-cluster-ip-range'],
   ['data of before there were ranges', '127.20.0.1', undefined, six, 'without --service-cluster-ip-range']
 ]
+
+t.test('with real pods the Services have to be of the very range', async t => {
+  t.equal(rangeFault(undefined, undefined, chosen), undefined)
+  t.equal(rangeFault('10.96.0.1', chosen, ['10.96.0.0/12']), undefined)
+  t.match(rangeFault('127.20.0.1', own, chosen), 'start it with --service-cluster-ip-range 127.20.0.0/16, or ')
+  t.match(rangeFault('fd00:10:96::1', six, chosen), 'start it without --runtime runc, or ')
+})
 
 for (const [name, address, before, now, how] of cases)
   t.test(name, async t => {

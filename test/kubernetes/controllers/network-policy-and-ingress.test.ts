@@ -96,6 +96,27 @@ t.test('what network policies come to', t => {
   t.end()
 })
 
+t.test('a policy that names the pods of CoreDNS opens the name servers of the nodes, and nothing else of them', async t => {
+  const metadata = { namespace: 'kube-system', labels: { 'kubernetes.io/service-name': 'kube-dns' } }
+  const world = { pods, namespaces, services: [], slices: [{ metadata, endpoints: [{ addresses: [addresses.node] }] }] }
+  const to = (app: string) => [{ namespaceSelector: {}, podSelector: { matchLabels: { 'k8s-app': app } } }]
+  const table: [rule: object, open: string][] = [
+    [{ to: to('kube-dns') }, 'UDP 53,TCP 53'],
+    [{ to: to('kube-dns'), ports: [{ port: 53, protocol: 'UDP' }] }, 'UDP 53'],
+    [{ to: to('kube-dns'), ports: [{ port: 'dns-tcp' }] }, 'TCP 53'],
+    [{ to: to('other') }, ''],
+    [{ to: [{ podSelector: {} }] }, '']
+  ]
+  for (const [rule, open] of table) {
+    const policies = [{ metadata: { namespace: 'shop' }, spec: { ...toWeb, egress: [rule] } }]
+    const firewall = planNetworkPolicies({ ...world, policies })
+    const found = ['UDP 53', 'TCP 53', 'TCP 10250'].filter(
+      way => !isKeptOut(firewall, way.slice(0, 3), addresses.web, { address: addresses.node, port: Number(way.slice(4)) })
+    )
+    t.equal(found.join(), open, JSON.stringify(rule))
+  }
+})
+
 t.test('which Ingress takes a request', t => {
   const path = (where: string, name: string, pathType = 'Prefix') => ({
     path: where,

@@ -6,6 +6,8 @@ import {
   nodeAddressOf,
   nodePrefixes,
   rangePlaces,
+  routedFault,
+  routedRanges,
   withTwin
 } from '../../../lib/kubernetes/network/index.js'
 import { joinHostPort, splitHostPort } from '../../../lib/runtime/std/index.js'
@@ -74,4 +76,25 @@ t.test('an address and a port', async t => {
     ['::1', ''],
     ['fd00::1', '']
   ])
+})
+
+t.test('where pods are routed, only load balancers stay on loopback', async t => {
+  const places = (routed: object, given = '') => rangePlaces({ ...ground, routed }, given, ['worker-1']).map(({ range }) => range)
+  const [nets, others] = [
+    ['10.244.1.0/24', '10.244.0.0/24'],
+    ['10.244.0.0/16', '127.9.255.0/24']
+  ]
+  t.strictSame(places(routedRanges), [...nets, four, ...others])
+  t.strictSame(places(routedRanges, '172.20.0.0/16'), [...nets, '172.20.0.0/16', ...others])
+  t.strictSame(places({ pods: routedRanges.pods }), [...nets, '127.10.0.0/16', ...others], 'the data has Services on loopback')
+  const faults: [given: string, fault: RegExp | undefined][] = [
+    ['', undefined],
+    ['10.96.0.0/12', undefined],
+    ['127.10.0.0/16', undefined],
+    [`${four},${six}`, /no IPv6/],
+    ['10.240.0.0/12', /nodes and pods/],
+    ['10.0.0.0/16', /the way out/],
+    ['127.0.0.0/24', /loopback/]
+  ]
+  for (const [given, fault] of faults) t.match(routedFault(given), fault, given)
 })

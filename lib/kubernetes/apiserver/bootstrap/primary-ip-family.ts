@@ -27,7 +27,7 @@ export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean):
 }
 
 /** As `familyFault`, where only the server's own range has a route. */
-function rangeFault(
+export function rangeFault(
   address: string | undefined,
   before: readonly string[] | undefined,
   [range = '']: readonly string[]

@@ -1,0 +1,78 @@
+import t from 'tap'
+import { type FaultedNetwork, faultRules } from '../../../lib/containers/pod-network/index.js'
+import { type Firewall, noFirewall } from '../../../lib/io/sockets/index.js'
+import type { LinkCondition } from '../../../lib/runtime/actor/index.js'
+
+const machines = { a: '10.244.1.0/24', b: '10.244.2.0/24', api: '10.244.0.10' }
+const whole: FaultedNetwork = { machines, links: new Map(), silent: [], firewall: noFirewall, moved: [] }
+const links = (given: Record<string, LinkCondition>) => ({ links: new Map(Object.entries(given)) })
+const policy = (given: Partial<Firewall>) => ({ firewall: { ...noFirewall, ...given } })
+const [client, server] = ['10.244.1.2', '10.244.2.2']
+const web = [{ transport: 'TCP', first: 80, last: 80 }] as const
+const service = { 'TCP 10.96.0.5:80': [{ address: server, port: 80 }] }
+
+/** The rules and sets of the table, without the chains that hang in hooks. */
+const rulesOf = (change: Partial<FaultedNetwork>): string[] =>
+  [
+    ...faultRules({ ...whole, ...change }).matchAll(/^ {2}(?:set (\w+) .*elements = (.*); \}|chain (\w+_\d+) \{\n([\s\S]*?)\n {2}\})$/gm)
+  ].map(([, set, elements, name, rules = '']) => (set ? `${set} ${elements}` : `${name}: ${rules.trim().split(/\n */).join('; ')}`))
+
+const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] = [
+  ['what the kernel cannot do', links({ 'a>b': { delayMs: 5, duplicate: 1, reorder: 1 } }), []],
+  ['a machine without addresses', links({ 'a>store': { cut: true } }), []],
+  [
+    'a cut one way',
+    links({ 'a>b': { cut: true }, 'a>api': { loss: 1 } }),
+    [
+      'link_0: drop',
+      'from_1: ip daddr vmap { 10.244.2.0/24 : goto link_0, 10.244.0.10 : goto link_0 }',
+      'links_2: ip saddr vmap { 10.244.1.0/24 : goto from_1 }'
+    ]
+  ],
+  [
+    'a cut both ways tells who dials',
+    links({ 'a>b': { cut: true }, 'b>a': { cut: true, loss: 0.5 } }),
+    [
+      'link_0: tcp flags & (syn | ack) == syn reject with icmp type host-unreachable; drop',
+      'from_1: ip daddr vmap { 10.244.2.0/24 : goto link_0 }',
+      'from_2: ip daddr vmap { 10.244.1.0/24 : goto link_0 }',
+      'links_3: ip saddr vmap { 10.244.1.0/24 : goto from_1, 10.244.2.0/24 : goto from_2 }'
+    ]
+  ],
+  [
+    'loss',
+    links({ 'a>b': { loss: 0.2 } }),
+    [
+      'link_0: numgen random mod 1000000 < 200000 drop',
+      'from_1: ip daddr vmap { 10.244.2.0/24 : goto link_0 }',
+      'links_2: ip saddr vmap { 10.244.1.0/24 : goto from_1 }'
+    ]
+  ],
+  [
+    'a pod that lets one peer in, also by its Service',
+    policy({ gates: [{ peers: [client], ports: web }], pods: { [server]: { into: [0] } }, services: service }),
+    [
+      'pods_0 { 10.244.2.2 }',
+      'pods_1 { 10.244.1.2 }',
+      'service_2: ip saddr @pods_0 accept; ip saddr @pods_1 accept; drop; accept',
+      'into_3: ip saddr @pods_1 tcp dport 80 return; drop',
+      'policy_4: ip daddr . meta l4proto . th dport vmap { 10.96.0.5 . tcp . 80 : goto service_2 }; ip daddr vmap { 10.244.2.2 : jump into_3 }'
+    ]
+  ],
+  [
+    'blocks have one spelling, and nothing else of a user comes in',
+    policy({
+      gates: [
+        { peers: ['x }'], blocks: ['10.1.2.3/8', 'fd00::/8', '; flush ruleset'].map(cidr => ({ cidr, except: ['10.2.0.0/16', '}'] })) }
+      ],
+      pods: { [client]: { out: [0] }, 'fd00::1': { out: [] }, '10.0.0.0/8': { out: [] } },
+      services: { 'SCTP 10.96.0.5:80': [], 'TCP fd00::5:80': [] }
+    }),
+    ['out_0: ip daddr 10.0.0.0/8 ip daddr != 10.2.0.0/16 return; drop', 'policy_1: ip saddr vmap { 10.244.1.2 : jump out_0 }']
+  ]
+]
+
+t.test('what faults and policies come to', async t => {
+  for (const [name, change, rules] of table) t.strictSame(rulesOf(change), rules, name)
+  t.equal(faultRules(whole), 'table ip kabuki-faults\ndelete table ip kabuki-faults\ntable ip kabuki-faults {\n}\n', 'no fault, no hook')
+})

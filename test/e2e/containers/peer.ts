@@ -1,0 +1,47 @@
+// Peer: a program that listens and dials as it is told, in whichever network namespace it was started.
+
+import * as dgram from 'node:dgram'
+import { once } from 'node:events'
+import * as net from 'node:net'
+
+let held: net.Socket | undefined
+
+/** Each answers with the address that the server saw, or with the code of the failure. */
+export const peer = {
+  async listen(host: string, port: number): Promise<string> {
+    const server = net.createServer(socket => socket.on('error', () => undefined).on('data', () => socket.write(`${socket.remoteAddress}`)))
+    const datagrams = dgram.createSocket('udp4', (_bytes, from) => datagrams.send(from.address, from.port, from.address))
+    await Promise.all([once(server.listen(port, host).unref(), 'listening'), once(datagrams.bind(port, host).unref(), 'listening')])
+    return ''
+  },
+  async dial(host: string, port: number, waitMs: number, localAddress?: string): Promise<string> {
+    const socket = net.connect({ host, port, ...(localAddress && { localAddress }) })
+    socket.write('?')
+    return answerOf(socket, 'data', waitMs).finally(() => socket.destroy())
+  },
+  async send(host: string, port: number, waitMs: number): Promise<string> {
+    const socket = dgram.createSocket('udp4')
+    socket.connect(port, host, () => socket.send('?'))
+    return answerOf(socket, 'message', waitMs).finally(() => socket.close())
+  },
+  /** Asks on a connection that stays open. */
+  async ask(host: string, port: number, waitMs: number): Promise<string> {
+    held ??= net.connect(port, host)
+    held.write('?')
+    return answerOf(held, 'data', waitMs)
+  }
+}
+
+const answerOf = (socket: net.Socket | dgram.Socket, event: string, waitMs: number): Promise<string> =>
+  once(socket, event, { signal: AbortSignal.timeout(waitMs) }).then(
+    ([bytes]) => String(bytes),
+    ({ code }) => (code === 'ABORT_ERR' ? 'silence' : code)
+  )
+
+if (process.argv[2] === 'serve') {
+  process.on('disconnect', () => process.exit())
+  process.on('message', ([id, name, ...words]: [number, 'listen', string, number]) => {
+    void peer[name](...words).then(answer => process.send?.([id, answer]))
+  })
+  process.send?.([])
+}

@@ -1,0 +1,139 @@
+// The routes and rules in a real kernel, in namespaces of this test's own. Pods and the world are Node processes.
+
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { KernelRules, PodNetwork, setUpNetwork } from '../../lib/containers/pod-network/node/index.js'
+import { AddressTable, addressTableBytes } from '../../lib/io/network/index.js'
+import { noFirewall } from '../../lib/io/sockets/index.js'
+import type { LinkCondition } from '../../lib/runtime/actor/index.js'
+import { peer as own } from './containers/peer.js'
+import { whyNoContainers } from './containers/system.js'
+
+if (process.argv[2] !== 'inside') {
+  const missing = whyNoContainers()
+  if (missing !== undefined) t.plan(0, missing)
+  const again = ['--user', '--map-root-user', '--net', process.execPath, fileURLToPath(import.meta.url), 'inside']
+  process.exit(missing === undefined ? (spawnSync('unshare', again, { stdio: 'inherit' }).status ?? 1) : 0)
+}
+
+const [soonMs, neverMs] = [20_000, 300]
+const sh = (lines: string, input = ''): string => execFileSync('sh', ['-ec', lines], { input, encoding: 'utf8', stdio: 'pipe' })
+
+async function start(): Promise<typeof own & { readonly pid: number }> {
+  const program = fileURLToPath(new URL('./containers/peer.js', import.meta.url))
+  const child = spawn('unshare', ['--net', process.execPath, program, 'serve'], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
+  t.teardown(() => void child.kill('SIGKILL'))
+  await once(child, 'message')
+  const waiting: ((answer: string) => void)[] = []
+  child.on('message', ([id, answer]: [number, string]) => waiting[id]?.(answer))
+  const remote =
+    (name: string) =>
+    (...words: unknown[]) =>
+      new Promise<string>(resolve => child.send([waiting.push(resolve) - 1, name, ...words]))
+  return { pid: child.pid as number, listen: remote('listen'), dial: remote('dial'), send: remote('send'), ask: remote('ask') }
+}
+
+const at = { a: '10.244.1.2', b: '10.244.2.2', standIn: '10.244.2.3', service: '10.96.0.5', balancer: '127.9.255.1', world: '198.51.100.1' }
+sh('ip link set lo up')
+const ranges = { routed: ['10.244.0.0/16', '10.96.0.0/16'], loopback: ['127.9.255.0/24'], uplink: '10.0.2.0/24', clusterDns: '10.96.0.10' }
+const [a, b, world] = await Promise.all([start(), start(), start(), setUpNetwork(ranges)])
+sh(`ip link add tap0 up type veth peer name eth0 netns ${world.pid}
+  ip address add 10.0.2.100/24 dev tap0; ip route add default via 10.0.2.2
+  nsenter -t ${world.pid} -n sh -ec 'ip link set eth0 up; ip address add 10.0.2.2/24 dev eth0; ip address add ${at.world} dev eth0'`)
+const portMemory = new SharedArrayBuffer(addressTableBytes)
+new AddressTable(portMemory).place({ range: '127.9.255.0/24' })
+let atEnd = ''
+const node = new PodNetwork({ portMemory }, { script: async (lines, input) => sh(lines, input), atEnd: lines => (atEnd = lines) })
+await node.attach('a', at.a, a.pid)
+await node.attach('b', at.b, b.pid)
+await Promise.all([
+  ...[a, b, world].map(one => one.listen('0.0.0.0', 80)),
+  ...[at.standIn, at.service, at.balancer, '127.0.0.1', '10.0.2.100'].map(address => own.listen(address, 80)),
+  own.listen('10.244.1.1', 53)
+])
+const kernel = new KernelRules()
+await kernel.set({ machines: { one: '10.244.1.0/24', two: '10.244.2.0/24' } })
+const link = (given: Record<string, LinkCondition>) => kernel.set({ links: new Map(Object.entries(given)) })
+const all = (...answers: Promise<string>[]) => Promise.all(answers)
+
+t.test('a pod reaches the cluster under its own address, and the world under another', async t => {
+  for (const to of [at.b, at.standIn, at.service, at.balancer]) {
+    t.strictSame(await all(a.dial(to, 80, soonMs), a.send(to, 80, soonMs), a.dial(to, 81, soonMs)), [at.a, at.a, 'ECONNREFUSED'], to)
+  }
+  t.equal(await a.send(ranges.clusterDns, 53, soonMs), at.a, 'its node answers its lookups')
+  t.equal(await a.dial(at.world, 80, soonMs), '10.0.2.100')
+  for (const to of ['10.0.2.2', '10.0.2.100']) t.equal(await a.dial(to, 80, soonMs), 'ECONNREFUSED', `${to} stands for the host`)
+  t.equal(await own.dial('10.0.2.2', 80, soonMs, at.standIn), 'ECONNREFUSED', 'also for a stand-in')
+})
+
+t.test('the cluster reaches a pod, also under the address of another', async t => {
+  t.equal(await own.dial(at.b, 80, soonMs), '10.244.2.1')
+  for (const from of [at.a, at.standIn]) t.equal(await own.dial(at.b, 80, soonMs, from), from)
+  t.equal(await own.dial(at.standIn, 80, soonMs, at.a), at.a)
+})
+
+t.test('a pod that changes its own routes and addresses gets no further', async t => {
+  sh(
+    `nsenter -t ${b.pid} -n ip -batch -`,
+    `address add 10.244.2.9 dev eth0\nroute replace table local 127.0.0.1 via 10.244.2.1 dev eth0 onlink src ${at.b}\n`
+  )
+  t.equal(await b.dial(at.a, 80, neverMs, '10.244.2.9'), 'silence')
+  t.match(await b.dial('127.0.0.1', 80, neverMs), /^(ECONNREFUSED|silence)$/)
+})
+
+t.test('a cut stalls what is open, and after it that goes on', async t => {
+  t.equal(await a.ask(at.b, 80, soonMs), at.a)
+  await link({ 'one>two': { cut: true }, 'two>one': { cut: true } })
+  t.strictSame(await all(a.dial(at.b, 80, soonMs), a.dial(at.standIn, 80, soonMs)), ['EHOSTUNREACH', 'EHOSTUNREACH'])
+  t.strictSame(await all(a.ask(at.b, 80, neverMs), a.send(at.b, 80, neverMs)), ['silence', 'silence'])
+  await link({ 'two>one': { cut: true } })
+  t.strictSame(await all(a.dial(at.b, 80, neverMs), b.dial(at.a, 80, neverMs), a.dial(at.standIn, 80, neverMs)), Array(3).fill('silence'))
+  await link({ 'one>two': { loss: 0.5 } })
+  t.strictSame([...new Set(await all(...Array.from({ length: 40 }, () => a.send(at.b, 80, 1000))))].sort(), [at.a, 'silence'])
+  await link({})
+  t.equal(await a.ask(at.b, 80, soonMs), at.a)
+})
+
+t.test('a machine without power is silent', async t => {
+  await kernel.set({ silent: ['two'] })
+  t.strictSame(
+    await all(a.dial(at.b, 81, neverMs), own.dial(at.b, 80, neverMs), own.dial(at.standIn, 80, neverMs)),
+    Array(3).fill('silence')
+  )
+  await kernel.set({ silent: [] })
+})
+
+t.test('a policy drops new connections, also to a Service that leads nowhere else', async t => {
+  const services = { [`TCP ${at.service}:80`]: [{ address: at.b, port: 80 }] }
+  const gates = [
+    { peers: [at.a], ports: [{ transport: 'TCP', first: 80, last: 80 } as const] },
+    { blocks: [{ cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] }] }
+  ]
+  const tries = (waitMs: number) => all(a.dial(at.b, 80, waitMs), a.dial(at.service, 80, waitMs))
+  await kernel.set({ firewall: { gates, services, pods: { [at.b]: { into: [] } } } })
+  t.strictSame(await tries(neverMs), ['silence', 'silence'])
+  t.equal(await a.ask(at.b, 80, soonMs), at.a, 'what is open stays')
+  await kernel.set({ firewall: { gates, services, pods: { [at.b]: { into: [0], out: [] } } } })
+  t.strictSame([...(await tries(soonMs)), await a.send(at.b, 80, neverMs)], [at.a, at.a, 'silence'])
+  await kernel.set({ firewall: { gates, services, pods: { [at.a]: { out: [1] } } } })
+  t.strictSame([...(await tries(neverMs)), await a.dial(at.world, 80, soonMs)], ['silence', 'silence', '10.0.2.100'])
+  await kernel.set({ firewall: noFirewall })
+})
+
+t.test('a pod finds a listener that was moved', async t => {
+  await kernel.set({
+    moved: [{ listener: { transport: 'TCP', address: '203.0.113.1', port: 443 }, at: { address: '127.0.0.1', port: 80 } }]
+  })
+  t.equal(await a.dial('203.0.113.1', 443, soonMs), at.a)
+})
+
+t.test('the address of a pod that is detached, or whose node has ended, is free while its namespace lingers', async t => {
+  await all(own.listen(at.a, 82), own.listen(at.b, 82))
+  await node.detach('a')
+  t.equal(await own.dial(at.a, 82, soonMs), '127.0.0.1')
+  sh(atEnd)
+  t.equal(await own.dial(at.b, 82, soonMs), '127.0.0.1')
+  await node.detach('b')
+})
