@@ -8,8 +8,9 @@ import * as fs from 'node:fs'
 const O_PATH = 0o10000000 // Holds a file without opening it: a FIFO does not wait, and a link is held itself.
 const linksMax = 40 // As Linux's MAXSYMLINKS.
 export const depthMax = 1024 // Each level takes a descriptor.
+const leadsOut = 'a link leads out of the volume'
 
-export const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
+const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? ''
 
 export class Handle {
   readonly stats: fs.Stats
@@ -48,9 +49,6 @@ export class Handle {
   }
 }
 
-/** A path leads out of the directory that it has to stay in. */
-export class LeadsOut extends Error {}
-
 export interface Resolved {
   readonly handle: Handle // The caller closes it.
   readonly names: readonly string[] // From the top, without links.
@@ -75,14 +73,14 @@ export function resolve(top: string, path: string, { isRoot = false, within = []
     names.length = depth
   }
   const stayWithin = (): void => {
-    if (within.some((name, index) => names[index] !== name)) throw new LeadsOut()
+    if (within.some((name, index) => names[index] !== name)) throw new Error(leadsOut)
   }
   try {
     for (let links = 0, name = left.shift(); name !== undefined; name = left.shift()) {
       const parent = held.at(-1) as Handle
       if (!parent.stats.isDirectory()) throw new Error('not a directory')
       if (name === '..') {
-        if (names.length === 0 && !isRoot) throw new LeadsOut()
+        if (names.length === 0 && !isRoot) throw new Error(leadsOut)
         backTo(Math.max(0, names.length - 1))
         continue
       }
@@ -100,7 +98,7 @@ export function resolve(top: string, path: string, { isRoot = false, within = []
       if (!child.stats.isSymbolicLink()) continue
       if (++links > linksMax) throw new Error('too many levels of symbolic links')
       const target = fs.readlinkSync(at)
-      if (target.startsWith('/') && !isRoot) throw new LeadsOut()
+      if (target.startsWith('/') && !isRoot) throw new Error(leadsOut)
       backTo(target.startsWith('/') ? 0 : names.length - 1)
       left.unshift(...partsOf(target))
     }

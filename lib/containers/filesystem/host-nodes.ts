@@ -2,10 +2,11 @@
 //
 // Guarantee: the path of a node passes through no link. It is put together from plain names, each directory on it is checked when the
 // path is needed, and a file is opened without following a link. Links that are there are a container's to follow, in what it sees.
-// Node has no openat(2): a process of the host that swaps a directory between the check and its use is not kept out.
+// A process that swaps a directory between the check and its use is kept out only where real containers write (HeldDirectories).
 
 import * as fs from 'node:fs'
 import { type Access, type DirectoryNode, FileFault, type FileNode, type Inode, type LinkNode, type Special } from './file-tree.js'
+import { heldPath } from './held-directories.js'
 
 /** What containers know of a file that the file itself need not say. */
 export interface Attributes extends Access {
@@ -164,6 +165,8 @@ class HostLink extends HostNode implements LinkNode {
 export class HostDirectory extends HostNode implements DirectoryNode {
   readonly kind = 'directory'
   readonly entries: HostEntries
+  /** Real containers write there too. Its directories inherit that. */
+  isContested = false
   readonly #base: string | undefined
 
   /** `base`: where the top of a tree is. */
@@ -180,6 +183,7 @@ export class HostDirectory extends HostNode implements DirectoryNode {
   /** Its path, if a directory is still there. A whole tree that has gone is a failure, so that nobody takes it for empty. */
   get home(): string | undefined {
     const { place } = this
+    if (place !== undefined && this.isContested && this.#base === undefined) return attempt('stat', () => heldPath(this, place))
     if (place !== undefined && lstat(place)?.isDirectory() === true) return place
     if (this.#base !== undefined) throw new FileFault('EIO', 'the directory of the volume is gone')
     return undefined
@@ -232,6 +236,7 @@ class HostEntries extends Map<string, Inode> {
     this.forget(name)
     node.parent = this.#of
     node.name = name
+    if (node.kind === 'directory') node.isContested = this.#of.isContested
     this.seen.set(name, node)
   }
 

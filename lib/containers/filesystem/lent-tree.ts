@@ -1,9 +1,11 @@
 // LentTree: a directory of this machine that somebody else looks after, such as a driver that has published a volume there.
 //
 // Owners and modes that containers give are known to all containers of the thread, and are not written to the files: that would take root.
+// A cluster with real containers is root of its namespace. There claims and hostPaths are SharedTrees, whose files have their true owners.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { Handle, setAccess, unless } from '../directories/index.js'
 import { FileFault } from './file-tree.js'
 import { attributesOf, type HostInode, type InodeFinder, newInode, type SharedInode } from './host-nodes.js'
 import { type Change, HostTree } from './host-tree.js'
@@ -37,6 +39,35 @@ class LentTree extends HostTree {
   protected removed(stats: fs.Stats): void {
     if (!stats.isFile() || stats.nlink === 1) given.delete(keyOf(stats))
   }
+}
+
+const findShared: InodeFinder = (stats, known) => {
+  const attributes = { mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid }
+  return given.get(keyOf(stats)) ?? (known === undefined ? newInode(attributes) : { id: known.id, attributes })
+}
+
+class SharedTree extends LentTree {
+  /** What a file cannot say stays in memory: that it is a device or a pipe, or an owner that the namespace has no id for. */
+  protected override keep(node: HostInode): void {
+    const { uid, gid, mode, special } = node.inode.attributes
+    const handle = Handle.at(node.path)
+    if (handle === undefined) return
+    try {
+      const isOwned = unless(['EINVAL'], () => fs.lchownSync(node.path, uid, gid))
+      setAccess(handle, { mode: isOwned ? mode : mode & 0o1777 })
+      if (isOwned && special === undefined) given.delete(keyOf(handle.stats))
+      else super.keep(node)
+    } finally {
+      handle.close()
+    }
+  }
+}
+
+/** The directory of a claim, or of a node's hostPaths, that real containers have too. */
+export function sharedTreeOf(directory: string, nowMs: () => number): HostTree {
+  const tree = new SharedTree(directory, addedBytesMax, nowMs, findShared)
+  tree.root.isContested = true
+  return tree
 }
 
 /** `place`: a directory; or a file, or a link to one, that a driver publishes as a block device. */

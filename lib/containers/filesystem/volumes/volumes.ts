@@ -2,10 +2,10 @@
 // memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
 
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
-import type { VolumeFolders } from '../../directories/index.js'
+import { LastingDirectory, type VolumeFolders } from '../../directories/index.js'
 import type { ProvidedPlace, ShellVolume } from '../../shell/index.js'
 import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from '../file-tree.js'
-import { lentTreeOf } from '../lent-tree.js'
+import { lentTreeOf, sharedTreeOf } from '../lent-tree.js'
 import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from '../mount-points.js'
 import { format, formatOf, Mount } from '../mounts.js'
 import { bootNode, hideOnNode, showOnNode } from '../node-root.js'
@@ -22,6 +22,8 @@ const nothingToTell: OpenedVolume = { was: 'there', missingCount: 0, missing: []
 
 export interface VolumesMachine {
   readonly nowMs: () => number
+  /** The cluster has real containers too, which mount the same claims, hostPaths and folders. */
+  readonly hasRealContainers?: boolean
   folders(): VolumeFolders
   log(event: string, fields: Readonly<Record<string, unknown>>): void
 }
@@ -50,6 +52,8 @@ export class ShellVolumes {
     const { name, folder, lasts = false, isOfOtherThread = false } = volume
     if (!this.#mounts.has(name) && this.#mounts.size >= volumesMax) throw new Error('there are too many volumes')
     if (folder !== undefined) return this.#lent(volume, folder)
+    if (lasts && this.#machine.hasRealContainers === true && volume.devices === undefined)
+      return this.#queued(name, () => this.#shared(volume))
     if (lasts && isOfOtherThread) return this.#lent(volume, this.#diskOf(name).directory)
     return lasts ? this.#queued(name, () => this.#lasting(volume)) : this.#inMemory(volume)
   }
@@ -93,7 +97,19 @@ export class ShellVolumes {
   }
 
   #lent(volume: ShellVolume, folder: string): Mount {
-    return this.#mounts.get(volume.name) ?? furnished(this.#mount({ ...volume, isNode: false }, lentTreeOf(folder, this.#nowMs)), volume)
+    const known = this.#mounts.get(volume.name)
+    if (known !== undefined) return known
+    const tree = lentTreeOf(folder, this.#nowMs)
+    tree.root.isContested = this.#machine.hasRealContainers === true
+    return furnished(this.#mount({ ...volume, isNode: false }, tree), volume)
+  }
+
+  async #shared(volume: ShellVolume): Promise<Mount> {
+    const { name } = volume
+    const directory = new LastingDirectory(this.#machine.folders(), name)
+    const found = await directory.open(volume)
+    if (found.was !== 'there' || !this.#onDisk.has(name)) this.#onDisk.set(name, found)
+    return furnished(this.#mounts.get(name) ?? this.#mount(volume, sharedTreeOf(directory.path, this.#nowMs)), volume)
   }
 
   #diskOf(name: string): VolumeDisk {
@@ -149,6 +165,7 @@ export class ShellVolumes {
     if (this.#mounts.has(name) && !this.#onDisk.has(name)) return this.#unmount(name)
     await this.#queued(name, async () => {
       this.#unmount(name)
+      if (this.#machine.hasRealContainers === true) await new LastingDirectory(this.#machine.folders(), name).remove()
       await this.#diskOf(name).remove()
     })
   }

@@ -15,7 +15,6 @@ import type { ContainerConfig, Mount, OpenedVolume, VolumeFiles } from '../../..
 import {
   giveToGroup,
   LastingDirectory,
-  LeadsOut,
   measureDirectory,
   type Resolved,
   removeDirectory,
@@ -256,6 +255,5 @@ const depthOf = (at: string): number => at.split('/').filter(part => part !== ''
 
 /** Without the paths of the host that Node's messages have. */
 function reasonOf(error: NodeJS.ErrnoException): string {
-  if (error instanceof LeadsOut) return 'a link leads out of the volume'
   return getSystemErrorMap().get(error.errno ?? 0)?.[1] ?? error.message
 }

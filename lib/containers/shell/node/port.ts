@@ -5,7 +5,7 @@
 // the containers of a pod may have owners of their own.
 
 import type { HttpStreamsProtocol } from '../../../io/http/index.js'
-import { Network } from '../../../io/network/index.js'
+import { hasOwnNetwork, Network } from '../../../io/network/index.js'
 import type { ExecResult, TalkEnd } from '../../../kubernetes/kubelet/index.js'
 import {
   type AnyActor,
@@ -59,6 +59,7 @@ export const loadShell: PortLoader = async () => services => {
   let machine = ''
   const volumes = new ShellVolumes({
     nowMs: () => services.clusterMsOf(machine),
+    hasRealContainers: hasOwnNetwork(),
     folders: () => volumeFolders(services.dataDir, machine),
     log: (event, fields) => services.log(`${machine}/volumes`, event, fields)
   })

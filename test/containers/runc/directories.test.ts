@@ -1,0 +1,129 @@
+// Directories: nothing that is done in a volume follows a link out of it, also while another thread swaps a directory for a link.
+
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import * as path from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
+import t, { type Test } from 'tap'
+import { giveToGroup, measureDirectory, removeDirectory } from '../../../lib/containers/directories/index.js'
+import { root } from '../../../lib/containers/filesystem/index.js'
+import { sharedTreeOf } from '../../../lib/containers/filesystem/lent-tree.js'
+import { writeAtomically } from '../../../lib/containers/runc/volumes/atomic-writer.js'
+import { withMappedOwners } from '../../../lib/containers/runc/volumes/owners.js'
+import { provideHostPath, subPathOf } from '../../../lib/containers/runc/volumes/places.js'
+
+const skip = process.platform !== 'linux' && 'NO /proc/self/fd HERE'
+const raceRounds = 300
+
+/** A volume, and beside it a folder that stands for the host's files. */
+function folders(t: Test) {
+  const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-directories-'))
+  t.teardown(() => fs.rmSync(home, { recursive: true }))
+  const [volume, outside] = [path.join(home, 'volume'), path.join(home, 'outside')]
+  fs.mkdirSync(`${volume}/a/b`, { recursive: true })
+  fs.mkdirSync(outside)
+  fs.writeFileSync(`${outside}/secret`, Buffer.alloc(1 << 20, 1), { mode: 0o600 })
+  const seen = () => fs.readdirSync(outside).map(name => `${name} ${fs.statSync(`${outside}/${name}`).mode.toString(8)}`)
+  return { volume, outside, isUntouched: () => t.strictSame(seen(), ['secret 100600']) }
+}
+
+t.test('where a subPath leads', { skip }, async t => {
+  const { volume, outside, isUntouched } = folders(t)
+  const links = { near: 'a/b', up: '../outside', far: outside, loop: 'loop', 'a/back': '..', 'a/own': '/a/b', 'a/gone': '../new' }
+  for (const [name, target] of Object.entries(links)) fs.symlinkSync(target, `${volume}/${name}`)
+  const node = (at: string) => ({ isNode: true, at })
+  const rows: [place: object, subPath: string, leadsTo: string | RegExp][] = [
+    [{}, 'near/made', 'a/b/made'],
+    [{}, 'a/back/a', 'a'],
+    [{}, 'up', /leads out/],
+    [{}, 'far/made', /leads out/],
+    [{}, 'loop', /too many levels/],
+    [node('/a'), 'own', 'a/b'],
+    [node('/a'), 'back', /leads out/],
+    [node('/a'), 'gone', /leads out/],
+    [node('/up'), '', 'outside'],
+    [node('/../..'), '', ''],
+    [node('/far'), '', outside.slice(1)]
+  ]
+  for (const [place, subPath, leadsTo] of rows) {
+    const follow = (): string => {
+      const { handle, names } = subPathOf(volume, place, subPath)
+      handle.close()
+      return names.join('/')
+    }
+    if (typeof leadsTo === 'string') t.equal(follow(), leadsTo)
+    else t.throws(follow, leadsTo, subPath)
+  }
+  t.notOk(fs.existsSync(`${volume}/new`), 'nothing is made beside the base')
+  isUntouched()
+})
+
+t.test('the types of hostPaths', { skip }, async t => {
+  const { volume } = folders(t)
+  const provide = (at: string, type: string) => () => provideHostPath(volume, { isNode: true, at }, type)
+  t.throws(provide('/c/d', 'Directory'), /hostPath type check failed: \/c\/d is not a directory/)
+  t.throws(provide('/c/d', 'FileOrCreate'), /open \/c\/d: no such file/)
+  t.doesNotThrow(provide('/c/d', 'DirectoryOrCreate'))
+  t.doesNotThrow(provide('/c/d/e', 'FileOrCreate'))
+  t.throws(provide('/c/d/e', 'Socket'), /is not a socket file/)
+})
+
+t.test('a tree that is deeper than a path can be, with odd names, is removed', { skip }, async t => {
+  const { volume, outside, isUntouched } = folders(t)
+  fs.symlinkSync(outside, Buffer.concat([Buffer.from(`${volume}/a/`), Buffer.of(0xff)]))
+  for (let level = 0; level < 1100; level++) {
+    fs.mkdirSync(`${volume}/above`)
+    fs.renameSync(`${volume}/a`, `${volume}/above/below`)
+    fs.renameSync(`${volume}/above`, `${volume}/a`)
+  }
+  await removeDirectory(volume)
+  t.notOk(fs.existsSync(volume))
+  isUntouched()
+})
+
+t.test('a directory that is swapped for a link again and again', { skip }, async t => {
+  const { volume, outside, isUntouched } = folders(t)
+  const swap = `const fs = require('node:fs'), { volume, outside } = require('node:worker_threads').workerData
+    const steps = [() => fs.mkdirSync(volume + '/d'), () => fs.symlinkSync(outside, volume + '/l'),
+      ...['d x', 'x d', 'l x', 'x l'].map(pair => () => fs.renameSync(...pair.split(' ').map(name => volume + '/' + name)))]
+    for (;;) for (const step of steps) try { step() } catch {}`
+  const swapper = new Worker(swap, { eval: true, workerData: { volume, outside } })
+  await once(swapper, 'online')
+  const tree = sharedTreeOf(volume, Date.now)
+  const acts = [
+    () => subPathOf(volume, {}, 'x/made').handle.close(),
+    () => giveToGroup(volume, process.getgid?.() ?? 0),
+    () => removeDirectory(`${volume}/d`),
+    async () => (mostBytes = Math.max(mostBytes, await measureDirectory(volume))),
+    () => {
+      const found = tree.root.entries.get('x')
+      if (found?.kind === 'directory') tree.enter(found, 'of-a-stand-in', tree.newFile(root, 0o644))
+    }
+  ]
+  let mostBytes = 0
+  for (let round = 0; round < raceRounds; round++) {
+    for (const act of acts) await (async () => act())().catch(() => undefined)
+    await setImmediate()
+  }
+  await swapper.terminate()
+  t.ok(mostBytes < 1 << 20)
+  isUntouched()
+})
+
+t.test('projected files are replaced behind one link', { skip }, async t => {
+  const at = `${folders(t).volume}/projected`
+  writeAtomically(at, { files: { old: '1', 'in/side': '2', constructor: '3' }, modes: { old: 0o400 } })
+  t.equal(fs.statSync(`${at}/old`).mode & 0o777, 0o400)
+  fs.mkdirSync(`${at}/mount-point`)
+  writeAtomically(at, { files: { 'in/side': '4' } })
+  t.strictSame(fs.readdirSync(at), [fs.readlinkSync(`${at}/..data`), '..data', 'in', 'mount-point'])
+  t.strictSame([fs.readlinkSync(`${at}/in`), fs.readFileSync(`${at}/in/side`, 'utf8')], ['..data/in', '4'])
+})
+
+t.test('owners that the namespace has no id for', async t => {
+  const volume = { name: 'a', files: {}, kept: true, group: 70_000 }
+  t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is beyond .*subgid/)
+  t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)
+})
