@@ -183,7 +183,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   'lib/containers/registry/node': { imports: ['lib/runtime/std', 'lib/containers/registry'], node: true },
   'lib/containers/image-store': { imports: ['lib/runtime/std', 'lib/containers/registry'] },
   'lib/containers/image-store/node': {
-    imports: ['lib/runtime/std', ...of('containers', 'registry registry/node image-store')],
+    imports: ['lib/runtime/std', ...of('io', 'network namespace/node'), ...of('containers', 'registry registry/node image-store')],
     packages: ['fzstd'],
     node: true
   },
@@ -372,6 +372,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'threads sim trace'),
       'lib/io/control/node',
       ...of('kubernetes', 'health yaml apiserver scheduler'),
+      'lib/io/namespace/node',
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
       ...of('proof', 'probe check chaos experiment explore search live'),

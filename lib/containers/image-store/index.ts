@@ -2,6 +2,10 @@
 
 import type { ImageConfig } from '../registry/index.js'
 
+/** Of one image: the bytes of its layers, compressed or not, and the entries in them. */
+export const imageLimits = { bytesMax: 32 * 2 ** 30, filesMax: 2_000_000 }
+export type ImageLimits = typeof imageLimits
+
 export interface StoredImage {
   /** The digest of its configuration: `sha256:…`. */
   readonly id: string
@@ -18,4 +22,22 @@ export interface PullProgress {
   readonly phase: 'downloading' | 'unpacking'
   readonly doneBytes: number
   readonly totalBytes: number
+}
+
+export interface ListedImage {
+  readonly id: string
+  /** With a tag. */
+  readonly names: readonly string[]
+  /** Names with a digest, which a pull leaves. */
+  readonly digests: readonly string[]
+  readonly sizeBytes: number
+  readonly unpackedBytes: number
+  readonly isInUse: boolean
+}
+
+export interface RemovedImage {
+  readonly id: string
+  readonly names: readonly string[]
+  /** Why its files stay: containers run it, or it has another name. */
+  readonly keptFor?: 'containers' | 'names'
 }

@@ -1,5 +1,18 @@
 // registry: what the OCI specifications and Docker's files say of images and where they are. The client is in `node`.
 
-export type { Credentials } from './docker-config.js'
-export type { ImageConfig } from './manifest.js'
-export { formatImage, type ImageReference, invalidName, parseImage, standInDigest } from './reference.js'
+export { type Challenge, challengesOf } from './challenge.js'
+export { type Credentials, credentialsIn, type Login, loginFor } from './docker-config.js'
+export {
+  configBytesMax,
+  configOf,
+  type Descriptor,
+  type ImageConfig,
+  isDigest,
+  type Manifest,
+  manifestBytesMax,
+  manifestOf,
+  manifestTypes,
+  objectIn
+} from './manifest.js'
+export { checkPlatform, manifestFor, type Platform, platformOf } from './platform.js'
+export { formatImage, type ImageReference, invalidName, parseImage, splitRepository, standInDigest } from './reference.js'

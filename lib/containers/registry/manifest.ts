@@ -1,4 +1,8 @@
-// Manifest: the documents of an image.
+// Manifest: the documents of an image, as the OCI image specification and Docker's schema 2 have them: index, manifest, configuration.
+//
+// Guarantee: what these functions return has the declared types, whatever a registry sent, and a digest is fit to name a file.
+
+import type { Platform } from './platform.js'
 
 /** How an image wants to be run. What it does not say is empty. */
 export interface ImageConfig {
@@ -10,4 +14,110 @@ export interface ImageConfig {
   readonly workingDir: string
   readonly stopSignal: string
   readonly volumes: readonly string[]
+}
+
+/** Its `urls` are left out: they would send the host wherever an image says. */
+export interface Descriptor {
+  readonly mediaType: string
+  readonly digest: string
+  readonly size: number
+  readonly platform?: Platform
+  readonly annotations?: Readonly<Record<string, unknown>>
+}
+
+export type Manifest =
+  | { readonly kind: 'index'; readonly manifests: readonly Descriptor[] }
+  | { readonly kind: 'image'; readonly config: Descriptor; readonly layers: readonly Descriptor[] }
+
+export const manifestBytesMax = 4 << 20
+export const configBytesMax = 8 << 20
+const layersMax = 512
+
+export const manifestTypes: readonly string[] = [
+  'application/vnd.oci.image.index.v1+json',
+  'application/vnd.oci.image.manifest.v1+json',
+  'application/vnd.docker.distribution.manifest.list.v2+json',
+  'application/vnd.docker.distribution.manifest.v2+json'
+]
+/** Old registries call a configuration a stream of octets. */
+const configType = /^application\/(vnd\.oci\.image\.config\.v1\+json|vnd\.docker\.container\.image\.v1\+json|octet-stream)$/
+const layerType = /^application\/vnd\.(oci\.image\.layer|docker\.image\.rootfs)\.[\w.]*tar([.+](gzip|zstd))?$/
+
+export const isDigest = (text: unknown): text is string =>
+  typeof text === 'string' && /^sha(256:[0-9a-f]{64}|512:[0-9a-f]{128})$/.test(text)
+
+/** Told apart by their fields, since `mediaType` is optional. An index keeps only the entries that are manifests. */
+export function manifestOf(text: string): Manifest {
+  const { schemaversion, manifests, config, layers } = fieldsOf(objectIn(text, 'the manifest'))
+  if (schemaversion === 1) throw new Error('Docker’s manifests of schema 1 are no longer supported: build and push the image again')
+  // Both at once would be one digest for two images (CVE-2021-41190).
+  if (schemaversion !== 2 || Array.isArray(manifests) === (config != null)) throw new Error('the manifest is neither an index nor an image')
+  if (Array.isArray(manifests))
+    return { kind: 'index', manifests: manifests.filter(one => manifestTypes.includes(one?.mediaType)).map(descriptorOf) }
+  const image = { config: descriptorOf(config), layers: listOf(layers).map(descriptorOf) }
+  const other = configType.test(image.config.mediaType) ? image.layers.find(one => !layerType.test(one.mediaType)) : image.config
+  if (other !== undefined) throw new Error(`it is no image that can be run: it holds the media type ${JSON.stringify(other.mediaType)}`)
+  if (image.config.size > configBytesMax) throw new Error(`its configuration is larger than ${configBytesMax >> 20} MiB`)
+  return { kind: 'image', ...image }
+}
+
+export function configOf(text: string, layerCount: number): { config: ImageConfig; platform: Platform; diffIds: readonly string[] } {
+  const whole = fieldsOf(objectIn(text, 'the image’s configuration'))
+  const diffIds = listOf(fieldsOf(whole.rootfs).diff_ids)
+  if (!diffIds.every(isDigest)) throw new Error('a diff_id of the image is no digest')
+  if (diffIds.length !== layerCount) throw new Error('mismatched image rootfs and manifest layers')
+  if (layerCount > layersMax) throw new Error(`it has more than ${layersMax} layers`)
+  const { user, env, entrypoint, cmd, workingdir, stopsignal, volumes } = fieldsOf(whole.config)
+  const config = {
+    user: textOf(user),
+    env: listOf(env).map(textOf),
+    entrypoint: listOf(entrypoint).map(textOf),
+    cmd: listOf(cmd).map(textOf),
+    workingDir: textOf(workingdir),
+    stopSignal: textOf(stopsignal),
+    volumes: Object.keys(volumes ?? {})
+  }
+  return { config, platform: platformIn(whole), diffIds }
+}
+
+function descriptorOf(value: unknown): Descriptor {
+  const { mediatype, digest, size, platform, annotations } = fieldsOf(value)
+  if (!isDigest(digest)) throw new Error('a descriptor has no digest of SHA-256 or SHA-512')
+  if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0) throw new Error(`the descriptor of ${digest} has no size`)
+  return {
+    mediaType: textOf(mediatype).slice(0, 255),
+    digest,
+    size,
+    annotations: fieldsOf(annotations),
+    ...(platform != null && { platform: platformIn(fieldsOf(platform)) })
+  }
+}
+
+const platformIn = ({ os, architecture, variant }: Record<string, unknown>): Platform => ({
+  os: textOf(os),
+  architecture: textOf(architecture),
+  variant: textOf(variant)
+})
+
+/** The error quotes nothing of the text, which may be a secret, or the answer of a server that is no registry. */
+export function objectIn(text: string, what: string): Record<string, unknown> {
+  try {
+    const value = JSON.parse(text)
+    if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
+  } catch {}
+  throw new Error(`${what} is not a JSON object`)
+}
+
+/** With names in lower case: Go reads them in any. */
+export const fieldsOf = (value: unknown): Record<string, unknown> =>
+  Object.fromEntries(Object.entries(typeof value === 'object' ? (value ?? {}) : {}).map(([name, field]) => [name.toLowerCase(), field]))
+
+function listOf(value: unknown): readonly unknown[] {
+  if (value != null && !Array.isArray(value)) throw new Error('the image has something else where a list belongs')
+  return value ?? []
+}
+
+function textOf(value: unknown): string {
+  if (value != null && typeof value !== 'string') throw new Error('the image has something else where a string belongs')
+  return value ?? ''
 }

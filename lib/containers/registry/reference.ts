@@ -41,14 +41,20 @@ function repositoryOf(name: string): string | undefined {
   const domain = hosted ? head : 'docker.io'
   const path = hosted ? name.slice(slash + 1) : slash < 0 ? `library/${name}` : name
   if (!path.split('/').every(part => pathPart.test(part))) return undefined
-  const [host = '', port] = domain.split(':')
-  if (!host.split('.').every(part => domainPart.test(part)) || (port !== undefined && !/^\d+$/.test(port))) return undefined
+  const host = domain.replace(/:\d+$/, '')
+  if (!/^\[[0-9a-fA-F:]+\]$/.test(host) && !host.split('.').every(part => domainPart.test(part))) return undefined
   const official = (domain === 'docker.io' || domain === 'index.docker.io') && !path.includes('/')
   return `${domain === 'index.docker.io' ? 'docker.io' : domain}/${official ? 'library/' : ''}${path}`
 }
 
 export const formatImage = ({ repository, tag, digest }: ImageReference): string =>
   `${repository}${tag === '' ? '' : `:${tag}`}${digest === '' ? '' : `@${digest}`}`
+
+/** `docker.io` and `library/nginx`. */
+export function splitRepository(repository: string): readonly [registry: string, path: string] {
+  const slash = repository.indexOf('/')
+  return [repository.slice(0, slash), repository.slice(slash + 1)]
+}
 
 /**
  * A digest for an image that has no bytes: always the same for the same reference, different for different ones. It is no

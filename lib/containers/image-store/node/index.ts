@@ -1,3 +1,5 @@
 // The cache of images on the disk.
 
-export { ImageStore, type ImageStoreOptions, type PullOptions, type UsedImage } from './store.js'
+export type { LoadOptions } from './load.js'
+export type { PullOptions } from './pull.js'
+export { ImageStore, type ImageStoreOptions, type UsedImage } from './store.js'

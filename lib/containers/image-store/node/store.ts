@@ -1,26 +1,23 @@
-// ImageStore: one cache of images for all clusters of a user.
+// ImageStore: the images of a user, for all clusters: pulled or loaded, unpacked, and kept while containers run them.
+//
+// All but `status` and `list` belong in the user namespace, where files can have the owners that an image gives them.
 
-import type { Duplex } from 'node:stream'
-import type { Credentials } from '../../registry/index.js'
-import type { PullProgress, StoredImage } from '../index.js'
+import { dialHost } from '../../../io/network/index.js'
+import { formatImage, isDigest, parseImage } from '../../registry/index.js'
+import type { Client } from '../../registry/node/index.js'
+import { type ImageLimits, imageLimits, type ListedImage, type RemovedImage, type StoredImage } from '../index.js'
+import type { Chunks } from './byte-reader.js'
+import { Cache, type Name } from './cache.js'
+import { type LoadOptions, load } from './load.js'
+import { type PullOptions, pull } from './pull.js'
 
-export interface ImageStoreOptions {
-  /** Default: that of the process. It says where the cache and Docker's configuration are, and names mirrors and proxies. */
-  readonly env?: NodeJS.ProcessEnv
-  /** A connection from the host's network. Default: `net.connect`. */
-  readonly dial?: (host: string, port: number) => Promise<Duplex>
-}
-
-export interface PullOptions {
-  /** Of the pod's imagePullSecrets that match the image. They are tried in order, and then the user's own. */
-  readonly credentials?: readonly Credentials[]
-  readonly signal?: AbortSignal
-  readonly onProgress?: (progress: PullProgress) => void
+export interface ImageStoreOptions extends Partial<Client> {
+  readonly limits?: ImageLimits
 }
 
 export interface UsedImage {
   readonly image: StoredImage
-  /** The folder with all its layers applied. Nobody may write there. */
+  /** The folder with all its layers applied. Nobody may write there, and its links are the image's. */
   readonly root: string
   /** What of the image could not be kept. */
   readonly notes: readonly string[]
@@ -28,19 +25,119 @@ export interface UsedImage {
 }
 
 export class ImageStore {
-  constructor(_options: ImageStoreOptions = {}) {}
+  readonly #cache: Cache
+  readonly #client: Client
 
-  /** By name or id. */
-  status(_image: string): StoredImage | undefined {
-    return undefined
+  constructor({ env = process.env, dial = dialHost, limits = imageLimits, ...rest }: ImageStoreOptions = {}) {
+    this.#cache = new Cache(env, limits)
+    this.#client = { ...rest, env, dial }
   }
 
-  async pull(_image: string, _options: PullOptions = {}): Promise<StoredImage> {
-    throw new Error('pulling images is not built yet')
+  /** By name or id. */
+  status(image: string): StoredImage | undefined {
+    const name = isDigest(image) ? this.#nameOfId(image) : this.#cache.named(keyOf(image) ?? '')
+    const file = name && this.#cache.image(name.id)
+    return name && file && { ...name, sizeBytes: file.sizeBytes, config: file.config }
+  }
+
+  /** Fails in containerd's words, or with the signal's reason. */
+  async pull(image: string, options: PullOptions = {}): Promise<StoredImage> {
+    const reference = parseImage(image)
+    if (reference === undefined) throw new Error(`failed to parse image reference "${image}": invalid reference format`)
+    try {
+      await pull(this.#cache, this.#client, reference, options)
+    } catch (error) {
+      options.signal?.throwIfAborted()
+      const cached = this.status(image)
+      const hint = cached !== undefined && cached.imageRef === cached.id ? '; it was loaded: set imagePullPolicy to IfNotPresent' : ''
+      throw new Error(`failed to pull and unpack image "${formatImage(reference)}": ${(error as Error).message}${hint}`)
+    }
+    return this.status(image) ?? notFound(image)
   }
 
   /** Its files stay until `release`, or until this thread ends. */
-  async use(image: string): Promise<UsedImage> {
-    throw new Error(`image "${image}": not found`)
+  async use(nameOrId: string): Promise<UsedImage> {
+    const image = this.status(nameOrId) ?? notFound(nameOrId)
+    const release = await this.#cache.hold(image.id)
+    try {
+      return { image, release, ...(await this.#cache.rootOf(image.id, this.#cache.image(image.id) ?? notFound(nameOrId))) }
+    } catch (error) {
+      release()
+      throw error
+    }
   }
+
+  /** An image that had one of the names goes, unless it has another or is in use. */
+  async load(archive: Chunks, options: LoadOptions = {}): Promise<readonly StoredImage[]> {
+    return (await load(this.#cache, archive, options)).flatMap(name => this.status(name) ?? [])
+  }
+
+  /** Also those that have lost their names and are still in use. */
+  list(): readonly ListedImage[] {
+    const [all, held] = [this.#cache.names(), this.#cache.heldIds()]
+    const images = this.#cache.ids().flatMap(id => {
+      const [file, own] = [this.#cache.image(id), all.flatMap(one => (one.id === id ? one.name : [])).sort()]
+      if (file === undefined || (own.length === 0 && !held.has(id))) return []
+      const { sizeBytes, unpackedBytes } = file
+      return {
+        id,
+        names: own.filter(isTagged),
+        digests: own.filter(name => !isTagged(name)),
+        sizeBytes,
+        unpackedBytes,
+        isInUse: held.has(id)
+      }
+    })
+    const first = ({ names, digests }: ListedImage): string => names[0] ?? digests[0] ?? '~'
+    return images.sort((one, other) => (first(one) < first(other) ? -1 : 1))
+  }
+
+  /**
+   * Each is a name, or an id or its beginning. If one is unknown, none is removed. The files of an image go with its last tag, unless
+   * it is in use: then with a later pull, load or removal. `resisting`: folders with files that this user may not remove.
+   */
+  async remove(images: readonly string[]): Promise<{ readonly removed: readonly RemovedImage[]; readonly resisting: readonly string[] }> {
+    const listed = this.list()
+    const asked = images.map(image => this.#namesFor(image, listed))
+    const changes = listed.flatMap(({ id, names, digests }) => {
+      const own = asked.filter(one => one.id === id)
+      const isGoing = (name: string): boolean => own.some(one => one.name === undefined || one.name === name)
+      const isLast = names.every(isGoing) && own.some(({ name }) => name === undefined || isTagged(name))
+      return own.length === 0 ? [] : { id, names: [...names, ...digests].filter(name => isLast || isGoing(name)) }
+    })
+    for (const name of changes.flatMap(({ names }) => names)) this.#cache.removeName(name)
+    const resisting = await this.#cache.sweep(0)
+    const left = this.list()
+    const removed = changes.map((change): RemovedImage => {
+      const kept = left.find(({ id }) => id === change.id)
+      return kept === undefined ? change : { ...change, keptFor: kept.names.length + kept.digests.length > 0 ? 'names' : 'containers' }
+    })
+    return { removed, resisting }
+  }
+
+  #namesFor(image: string, listed: readonly ListedImage[]): { readonly id: string; readonly name?: string } {
+    const named = this.#cache.named(keyOf(image) ?? '')
+    if (named !== undefined) return named
+    const [, algorithm = 'sha256:', start] = /^(sha\d+:)?([0-9a-f]{4,})$/.exec(image) ?? []
+    const [found, another] = listed.filter(({ id }) => start !== undefined && id.startsWith(`${algorithm}${start}`))
+    if (another !== undefined) throw new Error(`several ids begin with ${image}: give more of it`)
+    if (found === undefined) throw new Error(`there is no image ${image}: \`kabuki image list\` shows those that are there`)
+    return { id: found.id }
+  }
+
+  #nameOfId(id: string): Name {
+    return this.#cache.names().find(one => one.id === id) ?? { id, name: id, imageRef: id }
+  }
+}
+
+const isTagged = (name: string): boolean => !name.includes('@')
+
+/** Beside a digest, a tag says nothing. */
+function keyOf(image: string): string | undefined {
+  const reference = parseImage(image)
+  return reference && formatImage(reference.digest === '' ? reference : { ...reference, tag: '' })
+}
+
+function notFound(image: string): never {
+  throw new Error(`image "${image}": not found`)
 }

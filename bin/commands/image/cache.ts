@@ -1,0 +1,60 @@
+// `kabuki image load`, `list` and `remove`: the user's cache of images. They need no cluster.
+
+import * as fs from 'node:fs'
+import type { RemovedImage, StoredImage } from '../../../lib/containers/image-store/index.js'
+import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
+import { parseImage } from '../../../lib/containers/registry/index.js'
+import { table } from '../../format/table.js'
+import { write } from '../../output.js'
+import { inNamespace, sizeText } from './in-namespace.js'
+
+interface Options {
+  readonly output: 'text' | 'json'
+}
+
+const print = ({ output }: Options, data: object, lines: readonly string[]): void =>
+  write(`${output === 'json' ? JSON.stringify(data, null, 2) : lines.join('\n')}\n`)
+
+const shortId = (id: string): string => id.replace(/.*:/, '').slice(0, 12)
+
+export async function load(file: string, { tag, ...options }: Options & { readonly tag?: string }): Promise<void> {
+  if (tag !== undefined && parseImage(tag)?.digest !== '') throw new Error(`--tag ${tag}: expected a name in lower case, such as myapp:1`)
+  if (file === '-' && process.stdin.isTTY) throw new Error('name an archive, or pipe one: docker save myapp:1 | kabuki image load')
+  if (file !== '-' && /:[\w.-]+$/.test(file) && !fs.existsSync(file))
+    throw new Error(`${file} is no file; for an image of Docker: docker save ${file} | kabuki image load`)
+  const input = file === '-' ? 0 : fs.openSync(file, 'r')
+  if (fs.fstatSync(input).isDirectory()) throw new Error(`${file} is a directory; for an OCI layout: tar -cC ${file} . | kabuki image load`)
+  const images = await inNamespace<readonly StoredImage[]>({ load: file === '-' ? 'standard input' : file, tag }, input)
+  const lines = images.map(({ name, id, sizeBytes }) => `loaded ${name} (${shortId(id)}, ${sizeText(sizeBytes)})`)
+  if (images.some(({ name }) => name.endsWith(':latest')))
+    lines.push('a pod pulls the tag latest from its registry, unless it has imagePullPolicy: IfNotPresent')
+  print(options, { images: images.map(({ name, id, sizeBytes }) => ({ name, id, sizeBytes })) }, lines)
+}
+
+export function list(options: Options): void {
+  const images = new ImageStore().list()
+  const rows = images.flatMap(({ id, names, digests, sizeBytes, unpackedBytes, isInUse }) =>
+    (names.length > 0 ? names : [digests[0] ?? '<none>']).map(name => [
+      name,
+      shortId(id),
+      sizeText(sizeBytes),
+      sizeText(unpackedBytes),
+      isInUse ? 'yes' : 'no'
+    ])
+  )
+  print(options, { images }, [rows.length === 0 ? 'there are no images' : table(['NAME', 'ID', 'SIZE', 'UNPACKED', 'IN USE'], rows)])
+}
+
+export async function remove(named: readonly string[], { all = false, ...options }: Options & { readonly all?: boolean }): Promise<void> {
+  if (all === named.length > 0) throw new Error('name the images to remove, or say --all')
+  const images = all ? new ImageStore().list().map(({ id }) => id) : named
+  const { removed, resisting } = await inNamespace<{ removed: readonly RemovedImage[]; resisting: readonly string[] }>({ remove: images })
+  const kept = {
+    names: 'the image has another name',
+    containers: 'containers still run it, so its files go with a later pull, load or remove'
+  }
+  const lines = removed.map(({ id, names, keptFor }) => `removed ${names[0] ?? shortId(id)}${keptFor ? `; ${kept[keptFor]}` : ''}`)
+  print(options, { removed }, lines.length > 0 ? lines : ['there are no images'])
+  if (resisting.length > 0)
+    throw new Error(`some files belong to ids that /etc/subuid no longer gives you: sudo rm -r ${resisting.join(' ')}`)
+}

@@ -1,0 +1,70 @@
+// In a namespace: a change of the cache, made by this command started again in a user namespace with a cluster's mapping of ids. Only
+// there can files be given to an image's users, or taken from them.
+
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { addAbortSignal } from 'node:stream'
+import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
+import { unshare } from '../../../lib/io/namespace/node/index.js'
+import { Interruption } from '../../interruption.js'
+import { failureText } from '../../output.js'
+import { Progress } from '../../progress.js'
+
+/** `load`: what the archive is called. It comes on standard input. */
+type Change = { readonly load: string; readonly tag: string | undefined } | { readonly remove: readonly string[] }
+
+const tellEveryMs = 100
+
+export const sizeText = (bytes: number): string =>
+  bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : bytes < 1e9 ? `${(bytes / 1e6).toFixed(1)} MB` : `${(bytes / 1e9).toFixed(2)} GB`
+
+export async function inNamespace<Result>(change: Change, input?: number): Promise<Result> {
+  if (process.platform !== 'linux') throw new Error('the cache of images is for --runtime runc, which needs Linux')
+  const command = [process.execPath, process.argv[1] ?? '', 'image', 'in-namespace', JSON.stringify(change)]
+  const { child } = await unshare(command, { stdio: [input ?? 'ignore', 'pipe', 'inherit'] })
+  new Interruption().signal.addEventListener('abort', () => child.kill())
+  const [chunks = [], [code, signal]] = await Promise.all([child.stdout?.toArray(), once(child, 'close')])
+  if (code !== 0) throw new Error(`the process that changes the cache has ended with ${signal ?? `code ${code}`}`)
+  const { result, error } = JSON.parse(Buffer.concat(chunks).toString())
+  if (error !== undefined) throw new Error(error)
+  return result
+}
+
+export async function serve(change: Change): Promise<void> {
+  const [store, stop] = [new ImageStore(), new AbortController()]
+  for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => stop.abort()) // Ctrl-C comes twice: also from the parent.
+  const answer = await ('remove' in change ? store.remove(change.remove) : load(store, change.load, change.tag, stop.signal)).then(
+    result => ({ result }),
+    error => ({ error: 'remove' in change ? failureText(error) : `${change.load} was not loaded: ${failureText(error)}` })
+  )
+  process.stdout.write(JSON.stringify(answer), () => process.exit())
+}
+
+async function load(store: ImageStore, name: string, tag: string | undefined, signal: AbortSignal): Promise<unknown> {
+  const [progress, input] = [new Progress(), fs.fstatSync(0)]
+  let toldMs = 0
+  const tell = (doing: string, doneBytes: number, totalBytes: number): void => {
+    if (performance.now() - toldMs < tellEveryMs) return
+    toldMs = performance.now()
+    progress.tell(`${doing} ${name}: ${sizeText(doneBytes)}${totalBytes > 0 ? ` of ${sizeText(totalBytes)}` : ''}`)
+  }
+  async function* archive(): AsyncGenerator<Buffer> {
+    let bytes = 0
+    for await (const chunk of addAbortSignal(signal, process.stdin)) {
+      bytes += chunk.length
+      tell('reading', bytes, input.isFile() ? input.size : 0)
+      yield chunk
+    }
+  }
+  try {
+    return await store.load(archive(), {
+      tag,
+      signal,
+      onProgress: ({ phase, doneBytes, totalBytes }) => tell(phase, doneBytes, totalBytes)
+    })
+  } catch (error) {
+    throw signal.aborted ? new Error('interrupted') : error
+  } finally {
+    progress.end()
+  }
+}

@@ -1,0 +1,49 @@
+// ByteReader: a stream that is read in pieces of the reader's choice.
+
+export type Chunks = AsyncIterable<Uint8Array>
+
+export class ByteReader {
+  readonly #chunks: AsyncIterator<Uint8Array>
+  #held: Buffer = Buffer.alloc(0)
+
+  constructor(chunks: Chunks) {
+    this.#chunks = chunks[Symbol.asyncIterator]()
+  }
+
+  /** Fewer only at the end. They are still to be read. */
+  async peek(count: number): Promise<Buffer> {
+    while (this.#held.length < count) {
+      const { done, value } = await this.#chunks.next()
+      if (done) break
+      const chunk = Buffer.from(value.buffer, value.byteOffset, value.length)
+      this.#held = this.#held.length === 0 ? chunk : Buffer.concat([this.#held, chunk])
+    }
+    return this.#held.subarray(0, count)
+  }
+
+  /** As many as are at hand, up to `most`. None only at the end. */
+  async some(most = Infinity): Promise<Buffer> {
+    if (this.#held.length === 0) await this.peek(1)
+    const bytes = this.#held.subarray(0, most)
+    this.#held = this.#held.subarray(bytes.length)
+    return bytes
+  }
+
+  async exactly(count: number): Promise<Buffer> {
+    if (this.#held.length < count && (await this.peek(count)).length < count) throw new Error('unexpected EOF')
+    const bytes = this.#held.subarray(0, count)
+    this.#held = this.#held.subarray(count)
+    return bytes
+  }
+
+  /** Returns how many of them were not there. */
+  async skip(count: number): Promise<number> {
+    let left = count
+    for (let length = 1; left > 0 && length > 0; left -= length) length = (await this.some(left)).length
+    return left
+  }
+
+  async *rest(): AsyncGenerator<Buffer> {
+    for (let bytes = await this.some(); bytes.length > 0; bytes = await this.some()) yield bytes
+  }
+}

@@ -1,0 +1,29 @@
+// Contents: from an index or a manifest to the configuration and the layers of the image that this machine can run.
+
+import { checkPlatform, configOf, type Descriptor, manifestFor, manifestOf, platformOf } from '../../registry/index.js'
+
+/** Of a registry or an archive. Both check what they give against its digest. */
+export interface Source {
+  manifest(digest: string): Promise<Buffer>
+  config(descriptor: Descriptor): Promise<Buffer>
+}
+
+const indexesMax = 4
+export const hostPlatform = platformOf(process.arch)
+
+export async function contentsOf(source: Source, top: Pick<Descriptor, 'digest' | 'platform'>) {
+  for (let [chosen, depth] = [top, 0]; depth <= indexesMax; depth++) {
+    const manifest = manifestOf((await source.manifest(chosen.digest)).toString())
+    if (manifest.kind === 'index') {
+      chosen = manifestFor(manifest.manifests, hostPlatform)
+      continue
+    }
+    const { layers, config: descriptor } = manifest
+    const { config, platform, diffIds } = configOf((await source.config(descriptor)).toString(), layers.length)
+    // An index is believed, as by containerd: tools that cross-compile have left their own platform in many configurations.
+    checkPlatform(chosen.platform ?? platform, hostPlatform)
+    const sizeBytes = layers.reduce((sum, { size }) => sum + size, descriptor.size)
+    return { id: descriptor.digest, config, sizeBytes, layers: layers.map((layer, index) => ({ ...layer, diffId: diffIds[index] ?? '' })) }
+  }
+  throw new Error(`more than ${indexesMax} indexes lie within each other`)
+}

@@ -1,0 +1,65 @@
+// Decompression: gzip, zstd or none, told by the first bytes, as containerd does: media types are often wrong.
+//
+// Guarantee: little is in memory at a time, however much the bytes expand.
+
+import { pipeline } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
+import { createGunzip } from 'node:zlib'
+import { ByteReader, type Chunks } from './byte-reader.js'
+
+export const chunkBytes = 256 << 10
+/** What fzstd can look back. Builders of images use 8 MiB. */
+const windowBytesMax = 32 << 20
+const blockBytesMax = 128 << 10
+const zstdMagic = 0xfd2fb528
+const isSkippable = (magic: number): boolean => magic >>> 4 === 0x184d2a5
+
+export async function* decompressed(chunks: Chunks): AsyncGenerator<Uint8Array> {
+  const reader = new ByteReader(chunks)
+  const head = Buffer.concat([await reader.peek(10)], 10)
+  const text = head.toString('latin1')
+  if (text.startsWith('\x1f\x8b\x08')) yield* pipeline(reader.rest(), createGunzip({ chunkSize: chunkBytes }), () => undefined)
+  else if (head.readUInt32LE() === zstdMagic || isSkippable(head.readUInt32LE())) yield* zstdFrames(reader)
+  else if (/^(BZh\d1AY&SY|\xfd7zXZ)/.test(text)) throw new Error('it is compressed by bzip2 or xz: only gzip and zstd are read')
+  else yield* reader.rest()
+}
+
+/** RFC 8878 §3.1. fzstd gets one block at a time: it would expand whatever it is given at once. */
+async function* zstdFrames(reader: ByteReader): AsyncGenerator<Uint8Array> {
+  const { Decompress } = await import('fzstd')
+  while ((await reader.peek(1)).length > 0) {
+    const start = await reader.exactly(4)
+    if (isSkippable(start.readUInt32LE())) {
+      await reader.skip((await reader.exactly(4)).readUInt32LE())
+      continue
+    }
+    if (start.readUInt32LE() !== zstdMagic) throw new Error('zstd: invalid input: magic number mismatch')
+    const header = await frameHeader(reader)
+    const checksumBytes = header.readUInt8() & 4
+    const expanded: Uint8Array[] = []
+    const frame = new Decompress(block => expanded.push(block))
+    frame.push(Buffer.concat([start, header]))
+    for (let isLast = false; !isLast; ) {
+      const fields = Buffer.concat([await reader.peek(3)], 3).readUIntLE(0, 3)
+      const [isRepeated, size] = [(fields & 6) === 2, fields >> 3]
+      if (size > blockBytesMax) throw new Error('zstd: a block is too large')
+      isLast = (fields & 1) === 1
+      frame.push(await reader.exactly(3 + (isRepeated ? 1 : size) + (isLast ? checksumBytes : 0)), isLast)
+      yield* expanded.splice(0)
+      await setImmediate()
+    }
+  }
+}
+
+async function frameHeader(reader: ByteReader): Promise<Buffer> {
+  const flags = (await reader.peek(1))[0] ?? 0
+  const isOneSegment = (flags & 32) !== 0
+  const sizeBytes = flags >> 6 === 0 ? Number(isOneSegment) : 1 << (flags >> 6)
+  const header = await reader.exactly((isOneSegment ? 1 : 2) + ([0, 1, 2, 4][flags & 3] ?? 0) + sizeBytes)
+  const windowBytes = isOneSegment
+    ? header.subarray(-sizeBytes).reduceRight((sum, byte) => sum * 256 + byte, 0)
+    : 2 ** (10 + (header.readUInt8(1) >> 3)) * (1 + (header.readUInt8(1) & 7) / 8)
+  if (windowBytes > windowBytesMax)
+    throw new Error(`zstd: a window over ${windowBytesMax >> 20} MiB: compress it without --long or --ultra`)
+  return header
+}

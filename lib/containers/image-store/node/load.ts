@@ -1,0 +1,175 @@
+// Load: the images of an archive into the cache: what `docker save` writes, before version 25 and since, or an OCI layout.
+//
+// The archive is read once, as a stream. Its files get names of ours, so that its paths and links mean nothing to the host.
+
+import * as fs from 'node:fs'
+import { posix } from 'node:path'
+import {
+  checkPlatform,
+  configBytesMax,
+  configOf,
+  type Descriptor,
+  formatImage,
+  manifestFor,
+  manifestOf,
+  parseImage
+} from '../../registry/index.js'
+import { checkDigest, hashFor } from '../../registry/node/index.js'
+import type { Chunks } from './byte-reader.js'
+import type { Cache, NewImage } from './cache.js'
+import { contentsOf, hostPlatform } from './contents.js'
+import { decompressed } from './decompression.js'
+import { writeEntry } from './flat-root.js'
+import { quoted, tarEntries } from './tar.js'
+import { counted, tooLarge, type Watch } from './unpacking.js'
+
+export interface LoadOptions extends Watch {
+  /** The name of the archive's only image, instead of those that it has there. */
+  readonly tag?: string | undefined
+}
+
+interface Member {
+  readonly file: string
+  readonly digest: string
+  readonly size: number
+}
+
+interface Found extends NewImage {
+  readonly names: readonly string[]
+}
+
+const membersMax = 100_000
+const linksMax = 8
+const noArchive = 'it is no archive of images: make one with `docker save`, not `docker export`'
+
+/** Returns their names. All are checked before any gets its name. */
+export async function load(cache: Cache, chunks: Chunks, options: LoadOptions): Promise<readonly string[]> {
+  const releases: (() => void)[] = []
+  try {
+    return await cache.inScratch(async scratch => {
+      const archive = new Archive()
+      await archive.read(chunks, scratch, cache, options)
+      const images = named(await archive.images(), options.tag)
+      for (const { names: _, ...image } of images) {
+        releases.push(await cache.hold(image.id))
+        await cache.addImage(image, options)
+      }
+      for (const { id, names } of images) for (const name of names) cache.addName({ name, id, imageRef: id })
+      return [...new Set(images.flatMap(({ names }) => names))]
+    })
+  } finally {
+    for (const release of releases) release()
+    await cache.sweep()
+  }
+}
+
+function named(images: readonly Found[], tag: string | undefined): readonly Found[] {
+  const ids = new Set(images.map(({ id }) => id))
+  if (ids.size === 0) throw new Error('it holds no image')
+  if (tag !== undefined && ids.size > 1) throw new Error(`it holds ${ids.size} images, and --tag names one`)
+  return images.map(image => {
+    const names = tag === undefined ? image.names : [tag]
+    if (names.length === 0) throw new Error('an image in it has no name: save it by its name, or give one with --tag')
+    return { ...image, names: names.map(normalised) }
+  })
+}
+
+/** A digest in a name would be the archive's word alone. */
+function normalised(name: unknown): string {
+  const reference = typeof name === 'string' ? parseImage(name) : undefined
+  if (!reference?.tag) throw new Error(`${JSON.stringify(name)} is no name of an image: give one such as myapp:1 with --tag`)
+  return formatImage({ ...reference, digest: '' })
+}
+
+class Archive {
+  /** A string is the path that a link leads to. */
+  readonly #members = new Map<string, Member | string>()
+
+  async read(chunks: Chunks, scratch: string, { limits }: Cache, { signal }: Watch): Promise<void> {
+    let [bytes, count] = [0, 0]
+    const seen = (length: number): void => {
+      signal?.throwIfAborted()
+      bytes += length
+      if (bytes > limits.bytesMax) throw tooLarge(limits)
+    }
+    try {
+      for await (const entry of tarEntries(counted(decompressed(chunks), seen))) {
+        if (++count > membersMax) throw new Error(noArchive)
+        const path = posix.resolve('/', entry.name)
+        if (entry.type === 'symlink') this.#members.set(path, posix.resolve(path, '..', entry.target))
+        if (entry.type === 'link') this.#members.set(path, posix.resolve('/', entry.target))
+        if (entry.type !== 'file') continue
+        const [file, hash] = [`${scratch}/${count}`, hashFor(claimOf(path))]
+        await writeEntry(entry, file, hash.add)
+        this.#members.set(path, { file, digest: hash.digest(), size: entry.size })
+      }
+    } catch (error) {
+      const { message } = error as Error
+      if (count === 0 && /^(invalid tar header|unexpected EOF)$/.test(message)) throw new Error(noArchive)
+      throw /^unexpected (EOF|end of file)$/.test(message) ? new Error('it is cut short: save or copy it again') : error
+    }
+  }
+
+  async images(): Promise<readonly Found[]> {
+    if (this.#members.has('/manifest.json')) return this.#ofDocker()
+    if (this.#members.has('/index.json')) return this.#ofLayout()
+    throw new Error(noArchive)
+  }
+
+  #ofDocker(): readonly Found[] {
+    let entries: readonly { Config: unknown; RepoTags?: unknown; Layers?: unknown }[] | undefined
+    try {
+      entries = JSON.parse(this.#bytes('manifest.json').toString())
+    } catch {}
+    if (!Array.isArray(entries) || entries.some(entry => typeof entry?.Config !== 'string')) throw new Error(noArchive)
+    return entries.map(({ Config, RepoTags, Layers }) => {
+      const members = [Layers ?? []].flat().map(path => this.#member(String(path)))
+      const { config, platform, diffIds } = configOf(this.#bytes(Config).toString(), members.length)
+      checkPlatform(platform, hostPlatform)
+      const { digest: id, size } = this.#member(Config)
+      const layers = members.map(({ file }, index) => ({ file, diffId: diffIds[index] ?? '' }))
+      return { id, config, layers, sizeBytes: members.reduce((sum, one) => sum + one.size, size), names: [RepoTags ?? []].flat() }
+    })
+  }
+
+  /** Entries of the index that have one name are the platforms of one image. */
+  async #ofLayout(): Promise<readonly Found[]> {
+    const index = manifestOf(this.#bytes('index.json').toString())
+    if (index.kind !== 'index') throw new Error(noArchive)
+    const byName = new Map<string, Descriptor[]>()
+    for (const entry of index.manifests) {
+      const name = String(entry.annotations?.['io.containerd.image.name'] ?? entry.annotations?.['org.opencontainers.image.ref.name'] ?? '')
+      if (entry.annotations?.['io.containerd.manifest.subject'] === undefined) byName.set(name, [...(byName.get(name) ?? []), entry])
+    }
+    const pathOf = (digest: string): string => `blobs/${digest.replace(':', '/')}`
+    const manifest = async (digest: string): Promise<Buffer> => this.#bytes(pathOf(digest))
+    const found: Found[] = []
+    for (const [name, entries] of byName) {
+      const contents = await contentsOf({ manifest, config: ({ digest }) => manifest(digest) }, manifestFor(entries, hostPlatform))
+      const layers = contents.layers.map(({ digest, diffId }) => ({ diffId, file: this.#member(pathOf(digest)).file }))
+      found.push({ ...contents, layers, names: /[:/]/.test(name) ? [name] : [] }) // Otherwise it is a tag alone.
+    }
+    return found
+  }
+
+  #bytes(path: string): Buffer {
+    const { file, size } = this.#member(path)
+    if (size > configBytesMax) throw new Error(`${quoted(path)} is larger than ${configBytesMax >> 20} MiB`)
+    return fs.readFileSync(file)
+  }
+
+  #member(path: string): Member {
+    const absolute = posix.resolve('/', path)
+    let member = this.#members.get(absolute)
+    for (let links = 0; typeof member === 'string' && links < linksMax; links++) member = this.#members.get(member)
+    if (typeof member !== 'object') throw new Error(`it lacks ${quoted(path)}: was it saved for linux/${hostPlatform.architecture}?`)
+    checkDigest(member.digest, claimOf(absolute) ?? member.digest)
+    return member
+  }
+}
+
+/** The digest that a path says its file has. */
+function claimOf(path: string): string | undefined {
+  const [, algorithm = 'sha256', hex, ofConfig] = /^\/(?:(?:blobs\/)?(sha\d+)[/:](\w+)|([0-9a-f]{64})\.json)$/.exec(path) ?? []
+  return (hex ?? ofConfig) && `${algorithm}:${hex ?? ofConfig}`
+}

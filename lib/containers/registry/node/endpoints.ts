@@ -1,0 +1,88 @@
+// Endpoints: where an image is asked for, by which way, and where a registry may send the client on.
+//
+// Whoever creates a pod names the registry, and may run one, also behind a NodePort on the host's loopback. So a registry's word never
+// leads to plain HTTP, to an unchecked certificate or to the host itself: only the user's does.
+
+import { isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
+
+export type Env = Readonly<Record<string, string | undefined>>
+
+export interface Endpoint {
+  /** Under which credentials for it are filed. */
+  readonly registry: string
+  /** Ends with `/v2/`, or with a mirror's path below that. */
+  readonly url: URL
+  /** Its certificate is not checked, and plain HTTP is tried if TLS fails. */
+  readonly isInsecure: boolean
+  readonly isMirror: boolean
+}
+
+const listIn = (text = ''): string[] => text.split(/[\s,]+/).filter(Boolean)
+export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
+export const portOf = (url: URL): number => Number(url.port || (url.protocol === 'https:' ? 443 : 80))
+export const isLocalName = (host: string): boolean => /(^|\.)localhost\.?$/.test(host)
+
+function scopeOfHost(url: URL): ReturnType<typeof scopeOf> {
+  const ip = parseIp(hostOf(url))
+  return isLocalName(url.hostname) ? 'loopback' : ip && scopeOf(ip)
+}
+
+/** The mirrors in the user's order, then the registry itself. */
+export function endpointsOf(registry: string, env: Env): readonly Endpoint[] {
+  const endpoint = (address: string, isMirror: boolean): Endpoint => {
+    const text = address.includes('://') ? address : `https://${address}`
+    const url = URL.canParse(text) ? new URL(text) : undefined
+    if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== '')
+      throw new Error(isMirror ? `KABUKI_REGISTRY_MIRRORS: expected [REGISTRY=]URL, without a user` : `invalid registry ${registry}`)
+    url.pathname = `/v2${url.pathname.replace(/^\/v2(?=\/|$)|\/$/g, '')}/`
+    const isInsecure = scopeOfHost(url) === 'loopback' || isListedInsecure(url, env)
+    return { registry: isMirror ? url.host : registry, url, isInsecure, isMirror }
+  }
+  const mirrors = listIn(env.KABUKI_REGISTRY_MIRRORS)
+    .map(entry => (entry.includes('=') ? entry.split('=') : ['docker.io', entry]))
+    .filter(([of]) => of === registry || of === '*')
+  return [
+    ...mirrors.map(([, url = '']) => endpoint(url, true)),
+    endpoint(registry === 'docker.io' ? 'registry-1.docker.io' : registry, false)
+  ]
+}
+
+/** Throws unless a redirect, or the realm of a challenge, may lead there. Says whether the certificate there goes unchecked. */
+export function checkTarget(url: URL, from: Endpoint, env: Env): { readonly isInsecure: boolean } {
+  if (!/^https?:$/.test(url.protocol)) throw new Error('the registry leads to an address that is neither HTTP nor HTTPS')
+  if (url.origin === from.url.origin) return from
+  if (isListedInsecure(url, env)) return { isInsecure: true }
+  if (url.protocol === 'https:' && scopeOfHost(url) === undefined) return { isInsecure: false }
+  throw new Error(
+    `the registry leads to ${url.origin}, which is local or plain HTTP: to allow it, add ${url.host} to KABUKI_INSECURE_REGISTRIES`
+  )
+}
+
+/** `host`, `host:port` or a range of addresses, as Docker's `insecure-registries`. */
+const isListedInsecure = (url: URL, env: Env): boolean =>
+  listIn(env.KABUKI_INSECURE_REGISTRIES?.toLowerCase())
+    .map(entry => entry.replace(/^https?:\/\/|\/$/g, ''))
+    .some(entry => entry === url.host || entry === `${url.hostname}:${portOf(url)}` || isInRangeOf(entry, url))
+
+function isInRangeOf(entry: string, url: URL): boolean {
+  const [range, ip] = [entry.includes('/') ? parseIpRange(entry) : undefined, parseIp(hostOf(url))]
+  return range !== undefined && ip !== undefined && isInRange(range, ip)
+}
+
+/** As Go reads the variables (golang.org/x/net/http/httpproxy), and so Docker and containerd. */
+export function proxyFor(url: URL, env: Env): URL | undefined {
+  const name = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
+  const given = env[name] || env[name.toLowerCase()]
+  if (!given || scopeOfHost(url) === 'loopback') return undefined
+  if (listIn((env.NO_PROXY || env.no_proxy)?.toLowerCase()).some(entry => isExempt(url, entry))) return undefined
+  const text = given.includes('://') ? given : `http://${given}`
+  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw new Error(`${name} is no URL that begins with http:// or https://`)
+  return new URL(text)
+}
+
+function isExempt(url: URL, entry: string): boolean {
+  if (entry === '*' || entry === hostOf(url) || isInRangeOf(entry, url)) return true
+  const [, host = '', port] = /^\*?(.*?)(?::(\d+))?$/.exec(entry) ?? []
+  if (port !== undefined && Number(port) !== portOf(url)) return false
+  return host === url.hostname || url.hostname.endsWith(host.startsWith('.') ? host : `.${host}`)
+}

@@ -1,0 +1,95 @@
+// Repository: manifests and blobs of one name at one endpoint, as the OCI distribution specification has them pulled.
+//
+// Guarantee: what is asked for by digest is that content, or the call fails.
+
+import { open } from 'node:fs/promises'
+import { type Descriptor, isDigest, manifestBytesMax, manifestTypes } from '../index.js'
+import { checkDigest, digestOf, hashFor } from './digest.js'
+import { bytesOf, Denied, type Session, triesMax, unexpected } from './session.js'
+import { NetworkError, type Response } from './transport.js'
+
+const accept = `${manifestTypes.join(', ')}, */*`
+/** Of one blob, if each brought more of it. */
+const resumesMax = 100
+
+export class Repository {
+  readonly #session: Session
+  readonly #path: string
+  readonly #query: string
+
+  /** `mirrored`: the registry for which a mirror is asked. */
+  constructor(session: Session, path: string, mirrored?: string) {
+    this.#session = session
+    this.#path = path
+    this.#query = mirrored === undefined ? '' : `?ns=${encodeURIComponent(mirrored)}`
+  }
+
+  /** The digest of a tag or digest. By HEAD if that tells it: Docker Hub counts only GET against its limits. */
+  async resolve(reference: string, name: string): Promise<string> {
+    const head = await this.#send('HEAD', `manifests/${reference}`, { accept })
+    head.discard()
+    const digest = isDigest(reference) ? reference : head.headers['docker-content-digest']
+    if (head.status === 200 && isDigest(digest)) return digest
+    const bytes = await this.manifest(reference, name)
+    return isDigest(reference) ? reference : digestOf(bytes)
+  }
+
+  /** `name`: what an error calls it. */
+  async manifest(reference: string, name = `content ${reference}`): Promise<Buffer> {
+    for (let tries = 1; ; tries++) {
+      const response = await this.#get(`manifests/${reference}`, { accept }, name)
+      try {
+        const bytes = await bytesOf(response, manifestBytesMax)
+        if (isDigest(reference)) checkDigest(digestOf(bytes, reference), reference)
+        return bytes
+      } catch (error) {
+        if (!(error instanceof NetworkError) || tries === triesMax) throw error
+      }
+      await this.#session.wait(tries)
+    }
+  }
+
+  /** Writes a new file. When the connection breaks, it goes on where it was. `tell`: how much of it is there. */
+  async download({ digest, size }: Descriptor, file: string, tell: (bytes: number) => void): Promise<void> {
+    const handle = await open(file, 'wx', 0o600)
+    let [hash, done, furthest] = [hashFor(digest), 0, 0]
+    try {
+      for (let tries = 1, resumes = 0; done < size; tries++, resumes++) {
+        const response = await this.#get(`blobs/${digest}`, done > 0 ? { range: `bytes=${done}-` } : {}, `content ${digest}`)
+        if (response.status === 200) [hash, done] = [hashFor(digest), 0]
+        let failure: unknown = new Error(`short read of ${digest}: expected ${size} bytes: unexpected EOF`)
+        try {
+          for await (const chunk of response.body) {
+            if (done + chunk.length > size) throw new Error(`unexpected commit size of ${digest}: expected ${size}: failed precondition`)
+            for (let at = 0; at < chunk.length; ) at += (await handle.write(chunk, at, chunk.length - at, done + at)).bytesWritten
+            hash.add(chunk)
+            done += chunk.length
+            tell(done)
+          }
+        } catch (error) {
+          if (!(error instanceof NetworkError)) throw error
+          failure = error
+        }
+        if (done === size) break
+        if (done > furthest) [furthest, tries] = [done, 1]
+        if (tries === triesMax || resumes === resumesMax) throw failure
+        await this.#session.wait(tries)
+      }
+    } finally {
+      await handle.close()
+    }
+    checkDigest(hash.digest(), digest)
+  }
+
+  async #get(path: string, headers: Record<string, string>, name: string): Promise<Response> {
+    const response = await this.#send('GET', path, headers)
+    if (response.status === 200 || (response.status === 206 && 'range' in headers)) return response
+    if (response.status !== 404) throw await unexpected('GET', response)
+    response.discard()
+    throw new Denied(`${name}: not found`) // Some registries hide what the caller may not see.
+  }
+
+  #send(method: 'HEAD' | 'GET', path: string, headers: Record<string, string>): Promise<Response> {
+    return this.#session.send(method, `${this.#path}/${path}${this.#query}`, headers)
+  }
+}

@@ -1,0 +1,177 @@
+// Session: requests to one endpoint with one set of credentials: challenges, tokens, redirects, and tries again.
+//
+// Guarantee: credentials go to the endpoint's own origin, and to the realm that this origin names. No redirect takes them along.
+
+import { STATUS_CODES } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type Credentials, challengesOf, objectIn } from '../index.js'
+import { checkTarget, type Endpoint, type Env } from './endpoints.js'
+import { basic, NetworkError, type Request, type Response, shown, type Transport } from './transport.js'
+
+export const triesMax = 4
+const firstWaitMs = 250
+const retryAfterMsMax = 60_000
+const redirectsMax = 10
+const tokenBytesMax = 1 << 20
+const errorBytesMax = 64 << 10
+const passing = [408, 429, 500, 502, 503, 504]
+const denied = 'pull access denied, repository does not exist or may require authorization'
+
+/** Other credentials may fare better. */
+export class Denied extends Error {}
+
+export interface SessionOptions {
+  readonly endpoint: Endpoint
+  /** `repository:NAME:pull`. */
+  readonly scope: string
+  /** Called when a challenge comes, and not before. */
+  readonly credentials: () => Promise<Credentials | undefined>
+  readonly transport: Transport
+  readonly env: Env
+}
+
+export class Session {
+  readonly #options: SessionOptions
+  #endpoint: Endpoint
+  #hasAnswered = false
+  #authorization: string | undefined
+
+  constructor(options: SessionOptions) {
+    this.#options = options
+    this.#endpoint = options.endpoint
+  }
+
+  /** `path`: below the endpoint. Answers with any status but 401. */
+  async send(method: 'HEAD' | 'GET', path: string, headers: Request['headers']): Promise<Response> {
+    const send = () => this.#patiently({ method, url: new URL(`./${path}`, this.#endpoint.url), headers }, this.#authorization)
+    let response = await send().catch(error => {
+      const { isInsecure, url } = this.#endpoint
+      if (!(error instanceof NetworkError) || this.#hasAnswered || !isInsecure || url.protocol === 'http:') throw error
+      this.#endpoint = { ...this.#endpoint, url: new URL(url.href.replace('https:', 'http:')) }
+      return send()
+    })
+    // Also when a token has expired in the middle of a pull.
+    const isChallenge = (): boolean => response.status === 401 && response.url.origin === this.#endpoint.url.origin
+    if (!isChallenge()) return response
+    response.discard()
+    this.#authorization = await this.#answer(response.headers['www-authenticate'] ?? '')
+    response = await send()
+    if (!isChallenge()) return response
+    const said = challengesOf(response.headers['www-authenticate'] ?? '')[0]
+      ?.parameters.get('error')
+      ?.slice(0, 64)
+    throw new Denied(`${denied}: ${said === undefined ? await statusText(response) : `server message: ${said}`}: authorization failed`)
+  }
+
+  wait(tries: number, askedMs = 0): Promise<void> {
+    return sleep(Math.max(askedMs, firstWaitMs * 2 ** (tries - 1)), undefined, { signal: this.#options.transport.closed })
+  }
+
+  async #answer(header: string): Promise<string> {
+    const challenges = challengesOf(header)
+    const bearer = challenges.find(({ scheme }) => scheme === 'bearer')
+    if (bearer === undefined && !challenges.some(({ scheme }) => scheme === 'basic')) throw new Denied(`${denied}: 401 Unauthorized`)
+    const credentials = (await this.#options.credentials()) ?? {}
+    if (credentials.registryToken) return `Bearer ${credentials.registryToken}`
+    if (bearer !== undefined) return `Bearer ${await this.#token(bearer.parameters, credentials)}`
+    if (!credentials.password) throw new Denied(`${denied}: authorization failed: no basic auth credentials`)
+    return basic(credentials.username ?? '', credentials.password)
+  }
+
+  /** https://distribution.github.io/distribution/spec/auth/: a password goes by GET, which every server has; a refresh token by POST. */
+  async #token(challenge: ReadonlyMap<string, string>, { username = '', password, identityToken }: Credentials): Promise<string> {
+    const [realm = '', service] = [challenge.get('realm'), challenge.get('service')]
+    if (!URL.canParse(realm)) throw new Error('failed to authorize: no realm specified for token auth challenge')
+    const url = new URL(realm)
+    const scopes = [...new Set([this.#options.scope, ...(challenge.get('scope')?.split(' ') ?? [])])].filter(Boolean)
+    let response: Response
+    if (identityToken) {
+      const form = { grant_type: 'refresh_token', refresh_token: identityToken, client_id: 'kabuki', scope: scopes.join(' ') }
+      const body = new URLSearchParams({ ...form, service: service ?? '' }).toString()
+      response = await this.#patiently({ method: 'POST', url, headers: { 'content-type': 'application/x-www-form-urlencoded' }, body })
+    } else {
+      if (service !== undefined) url.searchParams.append('service', service)
+      for (const scope of scopes) url.searchParams.append('scope', scope)
+      response = await this.#patiently({ method: 'GET', url, headers: {} }, password ? basic(username, password) : undefined)
+    }
+    const failed = `failed to authorize: failed to fetch ${identityToken || password ? 'oauth' : 'anonymous'} token`
+    if (response.status !== 200) throw await unexpected(identityToken ? 'POST' : 'GET', response, `${failed}: `)
+    const answer = objectIn((await bytesOf(response, tokenBytesMax)).toString(), `${failed}: the answer`)
+    const token = answer.token || answer.access_token
+    if (typeof token !== 'string' || !/^[ -~]+$/.test(token))
+      throw new Error(`${failed}: authorization server did not include a token in the response`)
+    return token
+  }
+
+  async #patiently(request: Request, authorization?: string): Promise<Response> {
+    for (let tries = 1; ; tries++) {
+      let askedMs = 0
+      try {
+        const response = await this.#followed(request, authorization)
+        askedMs = retryAfterMs(response)
+        // After a HEAD that fails comes a GET, whose answer says why.
+        const isLast = tries === triesMax || askedMs > retryAfterMsMax || (request.method === 'HEAD' && askedMs === 0)
+        if (!passing.includes(response.status) || isLast) return response
+        response.discard()
+      } catch (error) {
+        const mayBePlain = !this.#hasAnswered && this.#endpoint.isInsecure && request.url.protocol === 'https:'
+        if (!(error instanceof NetworkError && error.isPassing) || tries === triesMax || mayBePlain) throw error
+      }
+      await this.wait(tries, askedMs)
+    }
+  }
+
+  async #followed(request: Request, authorization: string | undefined): Promise<Response> {
+    for (let { url } = request, redirects = 0; ; redirects++) {
+      const { isInsecure } = checkTarget(url, this.#endpoint, this.#options.env)
+      const isHome = url.origin === request.url.origin
+      if (!isHome && request.body !== undefined) throw new Error(`failed to authorize: the token server redirects to ${url.origin}`)
+      const headers = { ...request.headers, ...(isHome && authorization !== undefined && { authorization }) }
+      const response = await this.#options.transport.send({ ...request, url, headers }, isInsecure)
+      this.#hasAnswered = true
+      const { location } = response.headers
+      if (![301, 302, 303, 307, 308].includes(response.status) || location === undefined || !URL.canParse(location, url.href))
+        return response
+      response.discard()
+      if (redirects === redirectsMax) throw new Error(`${shown(request.url)}: stopped after ${redirectsMax} redirects`)
+      url = new URL(location, url)
+    }
+  }
+}
+
+/** In seconds, or as a date. */
+function retryAfterMs({ headers }: Response): number {
+  const text = headers['retry-after'] ?? ''
+  return Math.max(0, /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now() || 0)
+}
+
+export async function bytesOf(response: Response, bytesMax: number): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let size = 0
+  for await (const chunk of response.body) {
+    size += chunk.length
+    if (size > bytesMax) {
+      response.discard()
+      throw new Error(`the answer of ${shown(response.url)} is larger than ${bytesMax} bytes`)
+    }
+    chunks.push(chunk)
+  }
+  return Buffer.concat(chunks)
+}
+
+export async function unexpected(method: string, response: Response, before = ''): Promise<Error> {
+  const text = `${before}unexpected status from ${method} request to ${shown(response.url)}: ${await statusText(response)}`
+  return [400, 401, 403].includes(response.status) ? new Denied(text) : new Error(text)
+}
+
+/** Of the body only what has the form of a registry's errors: the pod's author reads this, and the server may be anything. */
+async function statusText(response: Response): Promise<string> {
+  const waitMs = retryAfterMs(response)
+  const status = `${response.status} ${STATUS_CODES[response.status] ?? ''}${waitMs > 0 ? `, retry after ${Math.ceil(waitMs / 1000)}s` : ''}`
+  try {
+    const [{ code, message = '' }] = JSON.parse((await bytesOf(response, errorBytesMax)).toString()).errors
+    return /^[A-Z_]{1,40}$/.test(code) ? `${status} - Server message: ${code.toLowerCase()}: ${message.slice(0, 400)}` : status
+  } catch {
+    return status
+  }
+}

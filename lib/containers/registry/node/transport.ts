@@ -1,0 +1,164 @@
+// Transport: single HTTP requests of one pull, over connections that it keeps: direct or through a proxy, with TLS or plain.
+//
+// It is built on `node:http`, since `fetch` takes neither a connection that another process has made nor, in Node 20, a proxy.
+
+import { once } from 'node:events'
+import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http'
+import { isIP } from 'node:net'
+import { unescape as percentDecoded } from 'node:querystring'
+import type { Duplex } from 'node:stream'
+import { connect as connectTls } from 'node:tls'
+import { type Env, hostOf, isLocalName, portOf, proxyFor } from './endpoints.js'
+
+export type Dial = (host: string, port: number, signal: AbortSignal) => Promise<Duplex>
+
+export interface Request {
+  readonly method: 'HEAD' | 'GET' | 'POST'
+  readonly url: URL
+  readonly headers: Readonly<Record<string, string>>
+  readonly body?: string
+}
+
+export interface Response {
+  readonly url: URL
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  readonly body: AsyncIterable<Buffer>
+  discard(): void
+}
+
+export class NetworkError extends Error {
+  /** The connection broke or stalled. One that is refused, or whose name is unknown, waits for the kubelet's back-off. */
+  readonly isPassing: boolean
+
+  constructor({ method, url }: Request, cause: unknown) {
+    const { code = '', message } = cause as NodeJS.ErrnoException
+    super(
+      `failed to do request: ${method[0]}${method.slice(1).toLowerCase()} "${shown(url)}": ${inGoWords(code, url) ?? (message || code)}`
+    )
+    this.isPassing = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'ERR_STREAM_PREMATURE_CLOSE'].includes(code)
+  }
+}
+
+/** Without the query, which is a signature at a CDN. */
+export const shown = (url: URL): string => `${url.origin}${url.pathname}`.slice(0, 400)
+
+function inGoWords(code: string, url: URL): string | undefined {
+  const insecure = `add ${url.host} to KABUKI_INSECURE_REGISTRIES`
+  if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') return `dial tcp: lookup ${url.hostname}: no such host`
+  if (code === 'ECONNREFUSED') return `dial tcp ${url.hostname}:${portOf(url)}: connect: connection refused`
+  if (/^EPROTO$|WRONG_VERSION|PACKET_LENGTH/.test(code)) return `http: server gave HTTP response to HTTPS client: ${insecure}`
+  if (/CERT|SIGNATURE/.test(code)) return `tls: failed to verify certificate (${code}): name its CA in NODE_EXTRA_CA_CERTS, or ${insecure}`
+  return undefined
+}
+
+export class Transport {
+  readonly #agents = new Map<string, Agent>()
+  readonly #sockets = new Set<Duplex>()
+  readonly #env: Env
+  readonly #dial: Dial
+  readonly #stallMs: number
+  readonly #closed = new AbortController()
+
+  constructor(env: Env, stallMs: number, dial: Dial) {
+    this.#env = env
+    this.#stallMs = stallMs
+    this.#dial = dial
+  }
+
+  get closed(): AbortSignal {
+    return this.#closed.signal
+  }
+
+  /** Fails all requests. */
+  close(): void {
+    this.#closed.abort()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  /** The promise and the body fail with a NetworkError. */
+  async send(asked: Request, isInsecure: boolean): Promise<Response> {
+    this.closed.throwIfAborted()
+    const { method, url, body } = asked
+    const proxy = proxyFor(url, this.#env)
+    const isForwarded = proxy !== undefined && url.protocol === 'http:'
+    const outgoing = request({
+      agent: this.#agentFor(url, proxy, isInsecure),
+      method,
+      path: `${isForwarded ? url.origin : ''}${url.pathname}${url.search}`,
+      headers: { host: url.host, 'user-agent': 'kabuki', ...(isForwarded && proxyHeaders(proxy)), ...asked.headers }
+    })
+    const answered = new Promise<IncomingMessage>((resolve, reject) => outgoing.on('response', resolve).on('error', reject).end(body))
+    const incoming = await this.#inTime(asked, answered, outgoing)
+    const chunks = incoming.on('error', () => undefined)[Symbol.asyncIterator]()
+    const next = () => this.#inTime(asked, chunks.next(), outgoing)
+    const discard = (): void => void (incoming.complete || method === 'HEAD' ? incoming.resume() : incoming.destroy())
+    return { url, status: incoming.statusCode ?? 0, headers: incoming.headers, body: { [Symbol.asyncIterator]: () => ({ next }) }, discard }
+  }
+
+  /** A request that still waits for its connection tells nobody that it was destroyed. */
+  #inTime<T>(asked: Request, step: Promise<T>, outgoing: { destroy(): void }): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        clearTimeout(timer)
+        this.closed.removeEventListener('abort', stalled)
+      }
+      const fail = (cause: unknown): void => {
+        end()
+        outgoing.destroy()
+        reject(this.closed.reason ?? new NetworkError(asked, cause))
+      }
+      const stalled = () => fail({ code: 'ETIMEDOUT', message: `no progress in ${this.#stallMs / 1000}s: i/o timeout` })
+      const timer = setTimeout(stalled, this.#stallMs)
+      this.closed.addEventListener('abort', stalled)
+      step.then(resolve, fail).finally(end)
+    })
+  }
+
+  #agentFor(url: URL, proxy: URL | undefined, isInsecure: boolean): Agent {
+    const agent =
+      this.#agents.get(url.origin) ??
+      Object.assign(new Agent({ keepAlive: true }), {
+        createConnection: (_: unknown, made: (error: unknown, socket?: Duplex) => void): void =>
+          void this.#connect(url, proxy, isInsecure).then(socket => made(null, socket), made)
+      })
+    this.#agents.set(url.origin, agent)
+    return agent
+  }
+
+  async #connect(url: URL, proxy: URL | undefined, isInsecure: boolean): Promise<Duplex> {
+    const dial = async (to: URL) =>
+      this.#kept(await this.#dial(isLocalName(to.hostname) ? 'localhost' : hostOf(to), portOf(to), this.closed))
+    if (proxy === undefined) return this.#secured(await dial(url), url, isInsecure)
+    const socket = await dial(proxy)
+      .then(plain => this.#secured(plain, proxy, false))
+      .catch(error => Promise.reject(new Error(`proxyconnect tcp ${proxy.host}: ${error.code ?? error.message}`)))
+    if (url.protocol === 'http:') return socket
+    const path = `${url.hostname}:${portOf(url)}`
+    const tunnel = request({ createConnection: () => socket, method: 'CONNECT', path, headers: { host: path, ...proxyHeaders(proxy) } })
+    const [{ statusCode }] = await once(tunnel.end(), 'connect')
+    if (statusCode !== 200) throw new Error(`the proxy ${proxy.host} answered ${statusCode}`)
+    return this.#secured(socket, url, isInsecure)
+  }
+
+  async #secured(socket: Duplex, url: URL, isInsecure: boolean): Promise<Duplex> {
+    if (url.protocol === 'http:') return socket
+    const host = hostOf(url)
+    const secure = this.#kept(connectTls({ socket, host, rejectUnauthorized: !isInsecure, ...(isIP(host) === 0 && { servername: host }) }))
+    await once(secure, 'secureConnect')
+    return secure
+  }
+
+  #kept(socket: Duplex): Duplex {
+    this.#sockets.add(socket)
+    socket.on('error', () => undefined).on('close', () => this.#sockets.delete(socket))
+    if (this.closed.aborted) socket.destroy()
+    this.closed.throwIfAborted()
+    return socket
+  }
+}
+
+export const basic = (username: string, password: string): string => `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+
+const proxyHeaders = ({ username, password }: URL): Record<string, string> =>
+  username === '' ? {} : { 'proxy-authorization': basic(percentDecoded(username), percentDecoded(password)) }

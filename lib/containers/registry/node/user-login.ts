@@ -1,0 +1,58 @@
+// User's login: what `docker login` has left for a registry, in Docker's configuration or with a credential helper.
+
+import { execFile } from 'node:child_process'
+import { readFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
+import * as path from 'node:path'
+import { savedText } from '../../../runtime/std/index.js'
+import { type Credentials, type Login, loginFor, objectIn } from '../index.js'
+import type { Env } from './endpoints.js'
+
+/** Runs a program as the user. Fails if it cannot be started. */
+export type Run = (argv: readonly string[], input: string) => Promise<{ readonly code: number; readonly stdout: string }>
+
+export interface UserLogin {
+  readonly credentials?: Credentials | undefined
+  /** Why there may be none. It stops no pull of a public image. */
+  readonly problem?: string
+}
+
+const helperMsMax = 60_000
+
+const runHere =
+  (env: Env): Run =>
+  ([program = '', ...args], input) =>
+    new Promise((resolve, reject) => {
+      const child = execFile(program, args, { env, timeout: helperMsMax, killSignal: 'SIGKILL' }, (error, stdout) =>
+        typeof error?.code === 'string' ? reject(error) : resolve({ code: error === null ? 0 : 1, stdout })
+      )
+      child.stdin?.on('error', () => undefined).end(input)
+    })
+
+export async function userLogin(registry: string, env: Env, run = runHere(env)): Promise<UserLogin> {
+  let login: Login
+  try {
+    const file = path.join(env.DOCKER_CONFIG || path.join(env.HOME || homedir(), '.docker'), 'config.json')
+    login = loginFor(savedText(await readFile(file)), registry)
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    return code === 'ENOENT' ? {} : { problem: `Docker’s config.json cannot be read: ${code ?? message}` }
+  }
+  const { helper, credentials } = login
+  if (helper === undefined) return { credentials }
+  const program = `docker-credential-${helper.name}`
+  try {
+    const { code, stdout } = await run([program, 'get'], helper.server)
+    if (code !== 0 && /credentials not found/.test(stdout)) return { credentials }
+    if (code !== 0) return { credentials, problem: `${program} failed: try \`echo ${helper.server} | ${program} get\`` }
+    const { Username, Secret } = objectIn(stdout, 'its answer')
+    if (typeof Username !== 'string' || typeof Secret !== 'string' || Secret === '') return { credentials }
+    return { credentials: Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret } }
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    return {
+      credentials,
+      problem: `${program}, which Docker’s config.json names, ${code === 'ENOENT' ? 'is not on the PATH' : `failed: ${message}`}`
+    }
+  }
+}

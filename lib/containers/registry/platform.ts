@@ -1,0 +1,41 @@
+// Platform: which image of an index a machine can run. Nothing is emulated.
+
+import type { Descriptor } from './manifest.js'
+
+/** In Go's words: `linux`, `arm64`, `v8`. */
+export interface Platform {
+  readonly os: string
+  readonly architecture: string
+  readonly variant: string
+}
+
+const goNames = new Map(Object.entries({ x64: 'amd64', x86_64: 'amd64', ia32: '386', i386: '386', aarch64: 'arm64', ppc64: 'ppc64le' }))
+/** The safest first: not every processor has the later levels. Any other variant comes last. */
+const variants = new Map(Object.entries({ amd64: ['', 'v1', 'v2', 'v3'], arm64: ['', 'v8'], arm: ['v7', '', 'v6', 'v5'] }))
+const namedMax = 12
+
+/** From Node's name of an architecture. */
+export const platformOf = (arch: string): Platform => ({ os: 'linux', architecture: goNames.get(arch) ?? arch, variant: '' })
+
+/** One that names no platform is taken if none names ours. Attestations name `unknown/unknown`, or say what they are. */
+export function manifestFor(manifests: readonly Descriptor[], host: Platform): Descriptor {
+  const images = manifests.filter(one => one.annotations?.['vnd.docker.reference.type'] === undefined && one.platform?.os !== 'unknown')
+  const order = variants.get(host.architecture) ?? ['']
+  const rank = ({ platform }: Descriptor): number =>
+    platform === undefined ? order.length + 1 : order.includes(platform.variant) ? order.indexOf(platform.variant) : order.length
+  const [best] = images.filter(one => one.platform === undefined || runs(one.platform, host)).sort((a, b) => rank(a) - rank(b))
+  if (best !== undefined) return best
+  const others = [...new Set(images.flatMap(one => (one.platform === undefined ? [] : format(one.platform))))].slice(0, namedMax)
+  throw new Error(`no match for platform in manifest: this machine is ${format(host)}, the image is for ${others.join(', ') || 'none'}`)
+}
+
+export function checkPlatform(platform: Platform, host: Platform): void {
+  if (runs(platform, host)) return
+  throw new Error(`no match for platform: the image is for ${format(platform)}; build it with --platform ${format(host)}`)
+}
+
+const runs = ({ os, architecture }: Platform, host: Platform): boolean =>
+  ['', host.os].includes(os) &&
+  ['', host.architecture].includes(architecture === 'ppc64' ? architecture : platformOf(architecture).architecture)
+
+const format = ({ os, architecture, variant }: Platform): string => [os, architecture, variant].filter(Boolean).join('/').slice(0, 64)
