@@ -8,12 +8,12 @@ import { parseImage, splitRepository } from './reference.js'
 
 /** For one registry. As `AuthConfig` of CRI. */
 export interface Credentials {
-  readonly username?: string | undefined
-  readonly password?: string | undefined
+  readonly username?: string
+  readonly password?: string
   /** A refresh token of OAuth 2. */
-  readonly identityToken?: string | undefined
+  readonly identityToken?: string
   /** A bearer token, sent as it is. */
-  readonly registryToken?: string | undefined
+  readonly registryToken?: string
 }
 
 /** Where the user's credentials for a registry are. */
@@ -86,7 +86,8 @@ function credentialsOf(entry: unknown): Credentials | undefined {
   const auth = text('auth')?.replace(/\s/g, '')
   const pair = auth === undefined ? [text('username'), text('password')] : pairIn(auth)
   const found = { username: pair[0], password: pair[1], identityToken: text('identitytoken'), registryToken: text('registrytoken') }
-  return Object.values(found).some(value => value !== undefined) ? found : undefined
+  const given = Object.entries(found).filter(([, value]) => value !== undefined)
+  return given.length > 0 ? Object.fromEntries(given) : undefined
 }
 
 /** `echo user:password | base64` leaves a line break, which no password ends with. */

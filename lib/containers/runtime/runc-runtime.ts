@@ -16,7 +16,7 @@ import type {
   Work
 } from '../../kubernetes/kubelet/index.js'
 import { ask, type Flow, type Outcome, open, type Ref } from '../../runtime/actor/index.js'
-import { formatImage, invalidName, parseImage } from '../registry/index.js'
+import { credentialsIn, formatImage, invalidName, parseImage } from '../registry/index.js'
 import { ActorRuntime, type ActorRuntimeContext, type ActorRuntimeOptions } from './actor-runtime.js'
 import { type CpuSample, nextSample } from './cpu-rate.js'
 import { containerAddress, type LimitedContainer, type RuntimeProtocol } from './protocol.js'
@@ -180,4 +180,3 @@ export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
 }
 
 const pulled = (status: ImageStatus): Pull => ({ ...status, ok: true, simulated: false })
-const credentialsIn = (_secrets: readonly string[], _image: string): readonly NonNullable<ImagePull['auth']>[] => []

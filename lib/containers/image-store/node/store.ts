@@ -2,7 +2,7 @@
 //
 // All but `status` and `list` belong in the user namespace, where files can have the owners that an image gives them.
 
-import { dialHost } from '../../../io/network/index.js'
+import { dialHost, hasOwnNetwork, runOnHost } from '../../../io/network/index.js'
 import { formatImage, isDigest, parseImage } from '../../registry/index.js'
 import type { Client } from '../../registry/node/index.js'
 import { type ImageLimits, imageLimits, type ListedImage, type RemovedImage, type StoredImage } from '../index.js'
@@ -30,7 +30,7 @@ export class ImageStore {
 
   constructor({ env = process.env, dial = dialHost, limits = imageLimits, ...rest }: ImageStoreOptions = {}) {
     this.#cache = new Cache(env, limits)
-    this.#client = { ...rest, env, dial }
+    this.#client = { run: hasOwnNetwork() ? runOnHost : undefined, ...rest, env, dial }
   }
 
   /** By name or id. */

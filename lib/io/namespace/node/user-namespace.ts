@@ -16,7 +16,7 @@ export interface UnshareOptions {
   readonly flags?: readonly string[]
   /** Commands of the shell, run as root before the program. */
   readonly prepare?: string
-  readonly stdio: readonly [IOType, IOType, IOType] | readonly [IOType, IOType, IOType, 'ipc']
+  readonly stdio: readonly [IOType | number, IOType, IOType] | readonly [IOType, IOType, IOType, 'ipc']
   readonly env?: NodeJS.ProcessEnv
   readonly detached?: boolean
 }
