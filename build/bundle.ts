@@ -18,9 +18,10 @@ import { buildPage } from './page/page.js'
 const root = fileURLToPath(new URL('../', import.meta.url))
 const checkout = fileURLToPath(new URL('../../', import.meta.url))
 
-/** Supervisors run in the main thread, controllers in their manager's. */
-const actorNames = roster.filter(name => name !== 'supervisor' && name !== 'controller')
+/** Supervisors run in the main thread. Controllers and containers have no code but that of the actor that starts them. */
+const actorNames = roster.filter(name => !['supervisor', 'controller', 'container'].includes(name))
 const manager = ['controller-manager', 'controller']
+const withChildren: Readonly<Record<string, readonly string[]>> = { 'controller-manager': manager, containers: ['containers', 'container'] }
 /** What shares a thread in a small cluster. */
 const controlPlane = ['store', 'apiserver', ...manager]
 
@@ -86,10 +87,7 @@ export async function bundle(): Promise<void> {
     makeCommand(`${outdir}/kabuki.js`)
     return metafile
   })
-  const threads = [
-    ...actorNames.map(actor => [actor, actor === 'controller-manager' ? manager : [actor]] as const),
-    ['control-plane', controlPlane] as const
-  ]
+  const threads = [...actorNames.map(actor => [actor, withChildren[actor] ?? [actor]] as const), ['control-plane', controlPlane] as const]
   const compiled = [
     ...threads.map(([name, actors]) => compile({ name, file: `thread-${name}.cjs`, contents: threadOf(actors), actors }, outdir)),
     compile({ name: 'up', file: upFile, contents: "export { up } from './bin/commands/up/up.js'", actors: [] }, outdir),
@@ -107,6 +105,7 @@ export async function bundle(): Promise<void> {
     )
   ]
   const metafiles = await Promise.all([main, library(outdir), ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
+  writeFileSync(`${outdir}/thread-container.cjs`, loaderOf('containers')) // A module's container has a thread of its own.
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
   await warmCaches(outdir)
 }
@@ -119,6 +118,7 @@ async function library(outdir: string): Promise<Metafile> {
   const { metafile } = await build({
     ...common,
     entryPoints: [`${root}lib/index.js`],
+    plugins: [...common.plugins, await apart([])],
     outfile: `${outdir}/index.cjs`,
     format: 'cjs',
     define: { 'import.meta.url': '__moduleUrl' },

@@ -4,6 +4,7 @@
 // So the package that users install depends on no other: it needs no install script, and `overrides`, which do not reach users, no more.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
+import { pathToFileURL } from 'node:url'
 import { build, type Metafile, type Plugin } from 'esbuild'
 
 interface Library {
@@ -19,6 +20,7 @@ const modules: readonly Library[] = [{ name: 'just-bash', file: 'libraries/just-
 const commonJs: readonly Library[] = [
   { name: 'piscina', file: 'libraries/commonjs/piscina.js' },
   { name: 'yaml', file: 'libraries/commonjs/yaml.js', isLate: true },
+  { name: 're2js', file: 'libraries/commonjs/re2js.js', isLate: true },
   { name: 'ws', file: 'libraries/commonjs/ws.js' }
 ]
 const libraries = [...modules, ...commonJs]
@@ -69,6 +71,22 @@ export const besideTheBundles: Plugin = {
   }
 }
 
+/** just-bash loads each command, and its HTTP client, when it is first used. The shell has its own of most, and never asks for those. */
+async function withoutUnusedCommands(root: string): Promise<Plugin> {
+  const { libraryPrograms } = await import(pathToFileURL(`${root}dist/lib/containers/shell/node/programs/library.js`).href)
+  return {
+    name: 'unused',
+    setup({ onResolve, onLoad }) {
+      onResolve({ filter: /^\.\/chunks\// }, ({ path, kind, importer }) => {
+        const isCommand = kind === 'dynamic-import' && /just-bash.dist.bundle.index\.js$/.test(importer)
+        const name = path.replace(/^\.\/chunks\/|-\w+\.js$/g, '')
+        return isCommand && !(name in libraryPrograms) ? { path: 'unused', namespace: 'unused' } : undefined
+      })
+      onLoad({ filter: /./, namespace: 'unused' }, () => ({ contents: "throw new Error('this command of just-bash is not bundled')" }))
+    }
+  }
+}
+
 /** What it exports by name. */
 const namesOf = async (library: string): Promise<readonly string[]> =>
   Object.keys(await import(library)).filter(key => key !== 'default' && key !== 'module.exports')
@@ -80,9 +98,10 @@ export async function bundleLibraries(outdir: string, root: string, requireBanne
   mkdirSync(folder, { recursive: true })
   writeFileSync(`${folder}/package.json`, '{"type":"commonjs"}\n')
   const built = await Promise.all([
-    ...modules.map(({ name, file }) =>
+    ...modules.map(async ({ name, file }) =>
       build({
         ...shared,
+        plugins: [await withoutUnusedCommands(root)],
         stdin: { contents: `export * from '${name}'`, resolveDir: root },
         outdir: `${outdir}/libraries`,
         entryNames: file.replace(/^libraries\/|\.js$/g, ''),
