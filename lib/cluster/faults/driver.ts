@@ -43,13 +43,18 @@ export class FaultDriver {
     const fault = readFault(value)
     const inject = async (): Promise<Injected> => {
       const injected = await onceLed(() => this.injector.inject(fault))
-      return this.#hasRealPods && sparingActions.includes(fault.action) ? { ...injected, done: `${injected.done}\n${spared}` } : injected
+      return { ...injected, done: [injected.done, ...this.caveatsOf(fault)].join('\n') }
     }
     if (kindOf(fault).isExclusive !== true) return inject()
     // Two at a time would both be judged by a cluster that neither has broken yet.
     const turn = (this.#latest.get(fault.action) ?? Promise.resolve()).then(inject, inject)
     this.#latest.set(fault.action, turn)
     return turn
+  }
+
+  /** What that fault does not hit in this cluster, though its user would think so. */
+  caveatsOf({ action }: { readonly action: string }): readonly string[] {
+    return this.#hasRealPods && sparingActions.includes(action) ? [spared] : []
   }
 
   /** Refuses a fault as `inject` would, and does nothing. */

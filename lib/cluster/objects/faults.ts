@@ -129,7 +129,7 @@ export class FaultObjects {
     entry.record = record
     this.#entries.set(name, entry)
     const hit = isDeepStrictEqual(targets, fault.targets) || targets.length === 0 ? '' : `; it hit ${targets.join(', ')}`
-    if (type === 'began') this.#events.tell(entry.metadata, 'Injected', `${text}${hit}`)
+    if (type === 'began') this.#events.tell(entry.metadata, 'Injected', [`${text}${hit}`, ...this.#driver.caveatsOf(fault)].join('; '))
     else this.#events.tell(entry.metadata, 'Ended', `${text}${hits === undefined ? '' : `; it ${hitsInWords(hits)}`}`)
     const inForce = new Set(this.#driver.injector.inForce.map(({ id }) => id))
     if (!entry.isObject && !inForce.has(record.id)) this.#entries.delete(name)
