@@ -2,6 +2,7 @@
 // told. It is to a kubelet what containerd is, and outlives it.
 
 import { findModule, type ModuleImage } from '../lib/containers/images/index.js'
+import { reportedConfig } from '../lib/containers/runtime/index.js'
 import { shellPort } from '../lib/containers/shell/index.js'
 import {
   type ContainerEvents,
@@ -9,7 +10,6 @@ import {
   type ContainersProtocol,
   containerAddress,
   neighboursOf,
-  reportedConfig,
   shellVolume
 } from '../lib/containers/stand-in/index.js'
 import type { ContainerConfig, ContainerReport } from '../lib/kubernetes/kubelet/index.js'

@@ -23,6 +23,7 @@ const sources = {
   fabric: async () => (await import('./fabric.js')).fabric,
   'kube-proxy': async () => (await import('./kube-proxy.js')).kubeProxy,
   kubelet: async () => (await import('./kubelet.js')).kubelet,
+  runc: async () => (await import('./runc.js')).runc,
   scheduler: async () => (await import('./scheduler.js')).scheduler,
   store: async () => (await import('./store.js')).store,
   supervisor: async () => (await import('./supervisor.js')).supervisorOf(find)

@@ -6,7 +6,7 @@ import { machineOf } from '../../lib/runtime/actor/index.js'
 import { printableLine } from '../../lib/runtime/std/index.js'
 
 const now = { up: 'runs again', paused: 'is paused', down: 'is down' } as const
-const comesAndGoes = new Set(['controller', 'container', 'containers'])
+const comesAndGoes = new Set(['controller', 'container', 'containers', 'runc'])
 const stateOf = ({ state, ready }: ActorLine): string => (state === 'running' && ready === false ? 'is not ready' : `is ${state}`)
 
 export function changesBetween(before: JudgedStatus, after: JudgedStatus): string[] {

@@ -118,7 +118,7 @@ const amount = ({ of, min, max }: Load): string => (min === max ? counted(max, o
 function runsOn(actors: readonly ActorLine[]): Runs {
   const running = actors.filter(({ state }) => state === 'running' || state === 'paused')
   const count = (name: string): number => running.filter(({ actor }) => actor === name).length
-  const components = running.filter(({ actor }) => !['controller', 'container', 'containers'].includes(actor))
+  const components = running.filter(({ actor }) => !['controller', 'container', 'containers', 'runc'].includes(actor))
   const kubelet = running.find(({ actor }) => actor === 'kubelet')
   const load = (of: Load['of'], number: number): Load => ({ of, min: number, max: number })
   return {

@@ -18,6 +18,7 @@ export const ports: PortTable = {
   process: immediate(async () => (await import('../io/process/node/port.js')).processUsage),
   resources: immediate(async () => (await import('../io/resources/node/port.js')).resources),
   router: async () => (await import('../kubernetes/network/ingress-router/node/port.js')).router,
+  runc: async () => (await import('../containers/runc/node/port.js')).loadRunc(),
   secrets: immediate(async () => (await import('../io/crypto/node/port.js')).secrets), // Nobody minds if a hash is seen a moment late.
   shell: async () => (await import('../containers/shell/node/port.js')).loadShell(),
   sockets: async () => (await import('../io/sockets/node/port.js')).loadSockets(),

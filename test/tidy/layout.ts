@@ -217,7 +217,15 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/runc/cgroups': { imports: ['lib/containers/directories'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/runc/node': { imports: [...realPorts], node: true },
+  'lib/containers/runc': { imports: [...ports, 'lib/containers/runtime'], types: ['lib/kubernetes/kubelet', 'lib/containers/registry'] },
+  'lib/containers/runc/node': {
+    imports: [
+      ...realPorts,
+      ...of('containers', 'directories image-store image-store/node pod-network/node runc runc/volumes runc/cgroups')
+    ],
+    types: ['lib/kubernetes/kubelet'],
+    node: true
+  },
 
   'lib/faults': { imports: [...base, ...of('kubernetes', 'names object')], types: of('kubernetes', 'apiserver kubelet') },
   'lib/faults/sim': {
@@ -287,7 +295,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
-      ...of('containers', 'runtime shell module images stand-in simulated'),
+      ...of('containers', 'runtime pod-network runc shell module images stand-in simulated'),
       'lib/page/live',
       'lib/plan'
     ],
@@ -330,7 +338,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       ...of('store', 'wal member'),
       ...of('kubernetes', 'gates names health network network/ingress-router/node'),
-      ...of('containers', 'pod-network/node shell/node module/node'),
+      ...of('containers', 'pod-network/node runc/node shell/node module/node'),
       'lib/faults',
       'lib/proof/probe',
       'lib/plan'
@@ -472,7 +480,8 @@ export const headerless: readonly string[] = ['module', 'pause', 'simulated'].ma
 /** Actors import of each other only types, but for the child that an actor starts: `ctx.spawn` takes its definition. */
 export const spawned: Readonly<Record<string, readonly string[]>> = {
   'actors/controller-manager.ts': ['controller'],
-  'actors/containers.ts': ['container']
+  'actors/containers.ts': ['container'],
+  'actors/runc.ts': ['runc-container']
 }
 
 /** Declares what pure code may name of the host. Nowhere else may a file tell the compiler that something exists. */

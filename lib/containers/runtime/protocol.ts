@@ -96,6 +96,11 @@ export interface ContainerEvents {
   containerExited(report: ContainerReport): void
 }
 
+/** What a report repeats of a config. */
+export function reportedConfig({ id, pod, name, attempt, init, image, imageId, imageAsked }: ContainerConfig): ContainerReport['config'] {
+  return { id, pod, name, attempt, init, image, imageId, imageAsked }
+}
+
 /** The address of a container: short, and unique as its id is. */
 export const containerAddress = <Protocol = RunningContainer>(machine: string, id: string): Ref<Protocol> =>
   `${machine}/container-${id.slice(id.indexOf('//') + 2).slice(0, 20)}` as Ref<Protocol>

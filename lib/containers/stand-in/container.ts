@@ -20,7 +20,7 @@ import type {
 import { ask, type Context, delay, type Flow, type Later, type Ref, type Sink } from '../../runtime/actor/index.js'
 import { argvOf, type Image, imageOf, type ModuleImage, type Usage } from '../images/index.js'
 import { modulePort } from '../module/index.js'
-import { LogBuffer, LogStream, withMessage } from '../runtime/index.js'
+import { LogBuffer, LogStream, reportedConfig, withMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { ContainerClient } from './client.js'
 import { ownFiles } from './own-files.js'
@@ -281,10 +281,6 @@ export class StandInContainer {
     ctx.tell(this.args.kubelet, 'containerExited', report)
     this.#tellStarted()
   }
-}
-
-export function reportedConfig({ id, pod, name, attempt, init, image, imageId, imageAsked }: ContainerConfig): ContainerReport['config'] {
-  return { id, pod, name, attempt, init, image, imageId, imageAsked }
 }
 
 /** A container gets no more processor time than its limit. Undefined: it takes more memory than its limit, and is killed for it. */

@@ -1,6 +1,6 @@
 // stand-in: the runtime whose containers are actors that play stand-in images.
 
-export { type ContainerArgs, reportedConfig, StandInContainer } from './container.js'
+export { type ContainerArgs, StandInContainer } from './container.js'
 export { attachToLog } from './log-attachment.js'
 export { type Neighbour, neighboursOf } from './neighbours.js'
 export {

@@ -2,7 +2,7 @@
 
 import type { ContainerReport, Sight, SignalName, VolumeFiles } from '../../kubernetes/kubelet/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
-import { type ContainerService, type RunningContainer, containerAddress as addressOf, type VolumeService } from '../runtime/index.js'
+import { containerAddress as addressOf, type ContainerService, type RunningContainer, type VolumeService } from '../runtime/index.js'
 import type { Neighbour } from './neighbours.js'
 
 export type { ContainerEvents } from '../runtime/index.js'

@@ -44,7 +44,7 @@ const watchEffects = ['hold', 'end', 'reset', 'silence', 'expire'] as const
 const writes = ['create', 'update', 'patch', 'delete', 'deletecollection']
 const verbs = ['get', 'list', 'watch', ...writes]
 /** These send the API no requests. */
-const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container']
+const silentRoles = ['store', 'etcd', 'etcd-storage', 'apiserver', 'containers', 'container', 'runc']
 
 /** Without 409 and 403: a checker takes the one for a broken promise, and users give up on the other. */
 const drawnEffects: readonly ApiOptions[] = [

@@ -36,6 +36,8 @@ export class NodeNamespaces {
   readonly scratchFolder: string
   /** Resolves, with the reason, when all processes of the node are gone. */
   readonly ended: Promise<string>
+  /** The PATH of its commands. */
+  readonly path = [...(process.env.PATH ?? '').split(':').filter(path.isAbsolute), systemPath].join(':')
   readonly #holder: ChildProcessWithoutNullStreams
   readonly #listeners = new Map<string, (word: string, value: number) => void>()
   readonly #lastScripts: string[] = []
@@ -63,7 +65,7 @@ export class NodeNamespaces {
     this.scratchFolder = folder
     this.runFolder = path.join(folder, 'run')
     fs.mkdirSync(this.runFolder)
-    const env = { PATH: `${process.env.PATH ?? ''}:${systemPath}`.replace(/^:/, ''), LC_ALL: 'C' }
+    const env = { PATH: this.path, LC_ALL: 'C' }
     const flags = ['--mount', '--propagation', 'slave', '--pid', '--ipc', '--fork']
     this.#holder = spawn('unshare', [...flags, 'sh'], { env, cwd: '/', detached: true })
     let complaint = ''
@@ -123,7 +125,7 @@ export class NodeNamespaces {
   }
 
   /** Starts a command whose three streams are pipes to this thread. */
-  start(argv: readonly string[]): Promise<NodeProcess> {
+  start(argv: readonly string[], cwd = '/'): Promise<NodeProcess> {
     return new Promise((resolve, reject) => {
       let files: readonly string[] = []
       let streams: Pick<NodeProcess, 'stdin' | 'stdout' | 'stderr'> | undefined
@@ -131,7 +133,7 @@ export class NodeNamespaces {
         files = this.#filesOf(job)
         const [from, out, err] = files.map(file => shellWords([file]))
         // Opening a FIFO waits for its other end.
-        const opened = `exec 4<${from} 5>${out} 6>${err}; read pid _ </proc/self/stat; echo ${job} started $pid`
+        const opened = `${shellWords(['cd', cwd])} || exit; exec 4<${from} 5>${out} 6>${err}; read pid _ </proc/self/stat; echo ${job} started $pid`
         return `mkfifo ${from} ${out} ${err} && echo ${job} made && (${opened}; exec ${shellWords(argv)} <&4 >&5 2>&6 4<&- 5>&- 6>&-)`
       }
       const exited: Promise<number> = this.#job(lineOf, (word, pid) => {
@@ -151,7 +153,7 @@ export class NodeNamespaces {
 
   /** Sends a signal, by its number, to processes of the node. Those that are gone are skipped. */
   kill(signal: number, ...pids: readonly number[]): void {
-    if (pids.length > 0) this.#holder.stdin.write(`kill -${signal} ${pids.join(' ')} 2>/dev/null\n`)
+    if (pids.length > 0) this.#holder.stdin.write(`kill -s ${signal} -- ${pids.join(' ')} 2>/dev/null\n`)
   }
 
   /** Lines of sh for the node's first process to run last, also after SIGKILL of this one. All its other processes have been sent SIGKILL. */

@@ -1,0 +1,8 @@
+// runc: the runtime whose containers run their images. This is its pure part; `node` has the port.
+
+export { isReservedPath } from './confinement.js'
+export { type ContainerNews, RuncContainer, type RuncContainerArgs } from './container.js'
+export * from './protocol.js'
+export { sigkill, signalNumber } from './signals.js'
+export { execProcessOf, type OciMount, type OciProcess, type SpecInputs, specOf } from './spec.js'
+export { userOf } from './user.js'

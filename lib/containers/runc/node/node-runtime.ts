@@ -1,0 +1,119 @@
+// NodeRuntime: the sandboxes, containers and running commands of one node, by their names.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { idMapping } from '../../../io/namespace/node/index.js'
+import type { ContainerConfig, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
+import type { PortServices } from '../../../runtime/threads/index.js'
+import type { ImageStore } from '../../image-store/node/index.js'
+import { PodNetwork } from '../../pod-network/node/index.js'
+import { NodeCgroups } from '../cgroups/index.js'
+import type { Exec, Started } from '../index.js'
+import { NodeVolumes } from '../volumes/index.js'
+import { NodeNamespaces } from './node-namespaces.js'
+import { type NodeParts, RunningContainer } from './running-container.js'
+import { mountShm, nodeShmOf, Sandbox } from './sandbox.js'
+import type { Task } from './task.js'
+
+const execsMax = 512
+
+export class NodeRuntime {
+  readonly parts: NodeParts
+  readonly #network: PodNetwork
+  readonly #sandboxes = new Map<string, Sandbox>() // By the pod's uid.
+  readonly #containers = new Map<string, RunningContainer>()
+  readonly #execs = new Map<string, Task>()
+
+  static async open(services: PortServices, machine: string, images: ImageStore): Promise<NodeRuntime> {
+    const { dataDir } = services
+    const node = await NodeNamespaces.open(path.join(dataDir, 'disks', machine, 'containers'))
+    try {
+      await node.script(mountShm(nodeShmOf(node)))
+      const [volumes, cgroups] = [new NodeVolumes(node, { dataDir, machine }), await NodeCgroups.open(node, machine)]
+      const oomScoreMin = Number(fs.readFileSync('/proc/self/oom_score_adj', 'utf8'))
+      const parts = { node, images, volumes, cgroups, ids: idMapping(), oomScoreMin }
+      return new NodeRuntime(parts, new PodNetwork(services, node))
+    } catch (error) {
+      node.close()
+      throw error
+    }
+  }
+
+  private constructor(parts: NodeParts, network: PodNetwork) {
+    this.parts = parts
+    this.#network = network
+  }
+
+  get sandboxes(): readonly SandboxReport[] {
+    return [...this.#sandboxes.values()].map(({ report }) => report)
+  }
+
+  async runSandbox(config: SandboxConfig): Promise<SandboxReport> {
+    const earlier = this.#sandboxes.get(config.pod.uid)
+    const sandbox = earlier?.isStopped === false ? earlier : new Sandbox(this.parts.node, this.#network, config, earlier?.stop())
+    this.#sandboxes.set(config.pod.uid, sandbox)
+    try {
+      return await sandbox.ready
+    } catch (error) {
+      await sandbox.stop()
+      throw error
+    }
+  }
+
+  async stopSandbox(uid: string): Promise<void> {
+    const killed = this.#containersOf(uid).map(container => container.signal('SIGKILL').then(() => container.ended))
+    await this.#sandboxes.get(uid)?.stop(Promise.all(killed))
+  }
+
+  async removeSandbox(uid: string): Promise<void> {
+    const sandbox = this.#sandboxes.get(uid)
+    await Promise.all([...this.#containersOf(uid).map(({ config }) => this.remove(config.id)), this.stopSandbox(uid)])
+    if (this.#sandboxes.get(uid) !== sandbox) return // It was made anew meanwhile.
+    this.#sandboxes.delete(uid)
+    await this.parts.volumes.removePod(uid)
+  }
+
+  start(config: ContainerConfig): Promise<Started> {
+    const sandbox = this.#sandboxes.get(config.pod.uid)
+    if (sandbox?.isStopped !== false) throw new Error(`the sandbox of pod ${config.pod.name} is not running`)
+    const target = this.#containersOf(config.pod.uid).find(one => one.isRunning && one.config.name === config.sight?.container)
+    const container = new RunningContainer(this.parts, sandbox, config, target)
+    this.#containers.set(config.id, container)
+    return container.started
+  }
+
+  async remove(id: string): Promise<void> {
+    const container = this.#containers.get(id)
+    container?.task.output.destroy()
+    await container?.signal('SIGKILL')
+    await container?.ended
+    this.#containers.delete(id)
+  }
+
+  exec(command: Exec): Task {
+    if (this.#execs.size >= execsMax) throw new Error(`${execsMax} commands run in the containers of this node already`)
+    const task = this.container(command.container).exec(command)
+    this.#execs.set(command.id, task)
+    task.output.once('close', () => this.#execs.delete(command.id))
+    return task
+  }
+
+  container(id: string): RunningContainer {
+    const container = this.#containers.get(id)
+    if (container === undefined) throw new Error(`container ${id} not found`)
+    return container
+  }
+
+  signal(id: string, name: string | undefined): Promise<void> | undefined {
+    return this.#containers.get(id)?.signal(name) ?? this.#execs.get(id)?.use(process => process.abort())
+  }
+
+  /** Undefined: it is over. */
+  task(id: string): Task | undefined {
+    return this.#containers.get(id)?.task ?? this.#execs.get(id)
+  }
+
+  #containersOf(uid: string): readonly RunningContainer[] {
+    return [...this.#containers.values()].filter(({ config }) => config.pod.uid === uid)
+  }
+}

@@ -1,0 +1,129 @@
+// RuncProcess: one `runc run` or `runc exec` in the foreground, and the process that it started.
+//
+// In the foreground runc gives the exit code, and real pipes or a terminal to the process: it is what containerd's shim is.
+// Guarantee: `start` rejects if the program never began, so runc's own complaint is not taken for the program's output.
+
+import * as fs from 'node:fs'
+import type { Socket } from 'node:net'
+import type { Writable } from 'node:stream'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { TerminalSize } from '../index.js'
+import { type NodeNamespaces, type NodeProcess, shellWords } from './node-namespaces.js'
+
+export interface RuncCommand {
+  /** A folder of its own below the node's `runFolder`. runc starts there. */
+  readonly folder: string
+  readonly verb: 'run' | 'exec'
+  readonly flags: readonly string[]
+  readonly container: string
+  /** A command that runs first, in a mount namespace that ends with runc. */
+  readonly mount?: readonly string[]
+  readonly terminal?: TerminalSize | undefined
+}
+
+const startMsMax = 100_000
+const [pollMsMin, pollMsMax] = [3, 100]
+const complaintCharsMax = 2_000
+
+export const stateFolderOf = (node: NodeNamespaces): string => `${node.runFolder}/runc`
+
+export class RuncProcess {
+  /** In the node's pid namespace. */
+  readonly pid: number
+  readonly #node: NodeNamespaces
+  readonly #runc: NodeProcess
+  readonly #hasTerminal: boolean
+  readonly #runcPid: number
+  #hasExited = false
+
+  /** Rejects with runc's words. */
+  static async start(node: NodeNamespaces, command: RuncCommand): Promise<RuncProcess> {
+    const read = (name: string): string => {
+      const file = node.fromOutside(`${command.folder}/${name}`)
+      return fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : ''
+    }
+    const runc = await node.start(argvOf(node, command), command.folder)
+    let hasExited = false
+    const exited = runc.exited.then(() => (hasExited = true))
+    for (const beganMs = performance.now(); ; ) {
+      const pid = Number(read('pid'))
+      if (pid > 0) return new RuncProcess(node, runc, pid, command.terminal && Number(read('runc-pid')))
+      if (hasExited) break
+      const waitedMs = performance.now() - beganMs
+      if (waitedMs > startMsMax) node.kill(9, runc.pid)
+      await Promise.race([exited, sleep(Math.min(pollMsMax, Math.max(pollMsMin, waitedMs / 16)))])
+    }
+    const [logged, written] = [errorIn(read('log')), await Promise.all([runc.stderr, runc.stdout].map(textOf))]
+    throw new Error(logged ?? (written.join('').trim() || `runc exited with ${await runc.exited}`))
+  }
+
+  private constructor(node: NodeNamespaces, runc: NodeProcess, pid: number, pidOnTerminal: number | undefined) {
+    this.pid = pid
+    this.#node = node
+    this.#runc = runc
+    this.#hasTerminal = pidOnTerminal !== undefined
+    this.#runcPid = pidOnTerminal ?? runc.pid
+    void runc.exited.then(() => (this.#hasExited = true))
+  }
+
+  /** Resolves with the exit code when all output has been written to `to`. What a closed `to` does not take is dropped. */
+  async pipe(to: Writable): Promise<number> {
+    const { stdout, stderr, exited } = this.#runc
+    const flow = (): void => void [stdout.resume(), stderr.resume()]
+    to.on('drain', flow).on('close', flow)
+    const copied = Object.entries({ stdout, stderr }).map(([stream, from]) => {
+      from.on('data', (bytes: Buffer) => to.destroyed || to.write({ stream, bytes: new Uint8Array(bytes) }) || from.pause())
+      return from.closed || new Promise(resolve => from.once('close', resolve))
+    })
+    await Promise.all(copied)
+    return exited
+  }
+
+  write(bytes: Uint8Array): Promise<void> {
+    return new Promise(resolve => (this.#runc.stdin.writable ? this.#runc.stdin.write(bytes, () => resolve()) : resolve()))
+  }
+
+  /** A terminal has no end of input. */
+  endInput(): void {
+    if (!this.#hasTerminal) this.#runc.stdin.destroySoon()
+  }
+
+  /** runc hears of it by SIGWINCH, and resizes the container's terminal. */
+  async resize(size: TerminalSize): Promise<void> {
+    if (!this.#hasTerminal || this.#hasExited) return
+    await this.#node.run(['stty', '-F', `/proc/${this.#runcPid}/fd/0`, ...sizeWords(size)]).catch(() => undefined)
+  }
+
+  signal(number: number): void {
+    if (!this.#hasExited) this.#node.kill(number, this.pid)
+  }
+
+  /** Kills its process group, and runc, which would wait for whoever else holds its pipes. */
+  abort(): void {
+    if (!this.#hasExited) this.#node.kill(9, this.pid, -this.pid, this.#runcPid)
+  }
+}
+
+const sizeWords = ({ columns, rows }: TerminalSize): readonly string[] => ['cols', String(columns & 0xffff), 'rows', String(rows & 0xffff)]
+
+function argvOf(node: NodeNamespaces, { folder, verb, flags, container, mount, terminal }: RuncCommand): readonly string[] {
+  const global = ['--root', stateFolderOf(node), '--rootless=true', '--log', `${folder}/log`, '--log-format', 'json']
+  let argv = ['runc', ...global, verb, '--pid-file', `${folder}/pid`, ...flags, container]
+  // runc wants a terminal of its own to give one, and Node can make none.
+  if (terminal !== undefined) {
+    const line = `echo $$ >runc-pid; ${shellWords(['stty', '-echo', ...sizeWords(terminal)])}; exec ${shellWords(argv)}`
+    argv = ['script', '--quiet', '--return', '--command', line, '/dev/null']
+  }
+  if (mount === undefined) return argv
+  return ['unshare', '--mount', '--propagation', 'slave', 'sh', '-c', `${shellWords(mount)} && exec "$@"`, 'sh', ...argv]
+}
+
+function errorIn(log: string): string | undefined {
+  const messages = log.split('\n').flatMap(line => /"level":"(?:error|fatal)".*?"msg":("(?:[^"\\]|\\.)*")/.exec(line)?.slice(1) ?? [])
+  return messages.length === 0 ? undefined : (JSON.parse(messages.at(-1) as string) as string).slice(0, complaintCharsMax)
+}
+
+async function textOf(stream: Socket): Promise<string> {
+  if (stream.destroyed) return ''
+  return Buffer.concat(await stream.toArray()).toString('utf8', 0, complaintCharsMax)
+}

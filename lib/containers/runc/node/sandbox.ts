@@ -1,0 +1,119 @@
+// Sandbox: what the containers of one pod share: network, IPC and UTS namespaces, /dev/shm, the files that name things, and perhaps a pid namespace.
+//
+// A sleeping process of the node holds the namespaces, so no pause image is pulled. Containers cannot see that process.
+
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import type { RuntimeEvent, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
+import type { PodNetwork } from '../../pod-network/node/index.js'
+import type { OciMount, SpecInputs } from '../index.js'
+import { type NodeNamespaces, shellWords } from './node-namespaces.js'
+
+export const bind = (source: string, destination: string, isReadOnly = false): OciMount => ({
+  destination,
+  type: 'bind',
+  source,
+  options: ['rbind', 'rprivate', isReadOnly ? 'ro' : 'rw']
+})
+
+export const nodeShmOf = (node: NodeNamespaces): string => `${node.runFolder}/shm`
+
+/** Lines of sh. */
+export const mountShm = (folder: string): string =>
+  `${shellWords(['mount', '-n', '-t', 'tmpfs', '-o', 'nosuid,nodev,noexec,mode=1777,size=65536k,X-mount.mkdir', 'shm', folder])}`
+
+/** The first process of a shared pid namespace. It leaves the host's files, says its pid in the node, and reaps orphans. The links are for `umount`. */
+const pauseScript = `read pid _ </proc/self/stat
+for name in /*; do set -- "$@" ".old$name"; done
+mount -n -t tmpfs -o size=64k pause /sys && cd /sys && mkdir .old && ln -s "$@" . && pivot_root . .old && umount -ncl /.old || exit
+echo $pid; trap : CHLD; while :; do read _; jobs; done
+`
+
+export class Sandbox {
+  readonly config: SandboxConfig
+  /** Rejects with why it could not be made. */
+  readonly ready: Promise<SandboxReport>
+  readonly #node: NodeNamespaces
+  readonly #network: PodNetwork
+  readonly #files: string // On disk: containers may write to them.
+  readonly #shm: string
+  #holder: number | undefined
+  #pause: number | undefined
+  #stopped: Promise<void> | undefined
+
+  /** It is made when `after` has resolved. */
+  constructor(node: NodeNamespaces, network: PodNetwork, config: SandboxConfig, after: Promise<void> | undefined) {
+    this.config = config
+    this.#node = node
+    this.#network = network
+    this.#files = fs.mkdtempSync(`${node.scratchFolder}/pod-`)
+    this.#shm = config.hostIpc ? nodeShmOf(node) : `${node.runFolder}/shm-${this.#files.slice(-6)}`
+    this.ready = (after ?? Promise.resolve()).then(() => this.#make())
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped !== undefined
+  }
+
+  get report(): SandboxReport {
+    const { pod, hostNetwork, hostPid } = this.config
+    const hasNetwork = !hostNetwork && this.#holder !== undefined && !this.isStopped
+    const message = "hostPID shows the processes of this pod only: the node's own can reach files of the host"
+    const events: readonly RuntimeEvent[] = hostPid ? [{ type: 'Warning', reason: 'PrivilegesWithheld', message }] : []
+    return { pod, events, ...(hasNetwork && { networkNamespace: this.#node.fromOutside(`/proc/${this.#holder}/ns/net`) }) }
+  }
+
+  get namespaces(): SpecInputs['namespaces'] {
+    const held = `/proc/${this.#holder}/ns`
+    return {
+      uts: `${held}/uts`,
+      ...(!this.config.hostNetwork && { network: `${held}/net` }),
+      ...(!this.config.hostIpc && { ipc: `${held}/ipc` }),
+      ...(this.#pause !== undefined && { pid: `/proc/${this.#pause}/ns/pid` })
+    }
+  }
+
+  mounts(isRootReadOnly: boolean): readonly OciMount[] {
+    const file = (name: string, isReadOnly: boolean): OciMount => bind(`${this.#files}/${name}`, `/etc/${name}`, isReadOnly)
+    return [bind(this.#shm, '/dev/shm'), file('hosts', false), file('hostname', isRootReadOnly), file('resolv.conf', isRootReadOnly)]
+  }
+
+  /** No container starts in it any more. It ends after those that it has. It never rejects. */
+  stop(containersEnded?: Promise<unknown>): Promise<void> {
+    this.#stopped ??= Promise.allSettled([this.ready, containersEnded]).then(() => this.#unmake().catch(() => undefined))
+    return this.#stopped
+  }
+
+  async #make(): Promise<SandboxReport> {
+    const { pod, hosts, resolvConf, hostNetwork, hostIpc, hostPid, sharesProcesses, hasOwnUsers } = this.config
+    if (hasOwnUsers) throw new Error('hostUsers: false is not supported: all pods share the user namespace of the cluster')
+    for (const [name, text] of Object.entries({ hosts, hostname: `${pod.hostname}\n`, 'resolv.conf': resolvConf })) {
+      fs.writeFileSync(`${this.#files}/${name}`, text)
+      fs.chmodSync(`${this.#files}/${name}`, 0o644)
+    }
+    const flags = ['--uts', ...(hostNetwork ? [] : ['--net']), ...(hostIpc ? [] : ['--ipc'])]
+    const hold = shellWords(['unshare', ...flags, 'sh', '-c', 'sleep 2147483647 >/dev/null 2>&1 & echo $!'])
+    this.#holder = Number(await this.#node.script(hostIpc ? hold : `${mountShm(this.#shm)}\n${hold}`))
+    if (!hostNetwork) await this.#network.attach(pod.uid, pod.ip, this.#holder)
+    if (sharesProcesses || hostPid) await this.#startPause()
+    return this.report
+  }
+
+  async #startPause(): Promise<void> {
+    const process = await this.#node.start(['unshare', '--mount', '--pid', '--fork', 'env', '-i', 'sh'])
+    process.stdin.write(`PATH=${shellWords([this.#node.path])}\n${pauseScript}`)
+    const failed = process.stderr.toArray().then(pieces => Promise.reject(new Error(`cannot share a pid namespace: ${pieces.join('')}`)))
+    const [said] = await Promise.race([once(process.stdout, 'data'), failed])
+    this.#pause = Number(String(said))
+  }
+
+  async #unmake(): Promise<void> {
+    const { pod, hostNetwork, hostIpc } = this.config
+    if (!hostNetwork && this.#holder !== undefined) await this.#network.detach(pod.uid)
+    this.#node.kill(9, ...[this.#holder, this.#pause].filter(pid => pid !== undefined))
+    const remove = shellWords(['rm', '-rf', this.#files])
+    await this.#node.script(
+      hostIpc ? remove : `${remove}\n${shellWords(['umount', '-ncl', this.#shm])}\n${shellWords(['rmdir', this.#shm])}`
+    )
+  }
+}

@@ -1,0 +1,16 @@
+// Signals: the numbers that Linux gives the signals that an image or a pod may name. Pure.
+
+const names = (
+  'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF ' +
+  'WINCH IO PWR SYS'
+).split(' ')
+const others: Readonly<Record<string, number>> = { IOT: 6, CLD: 17, POLL: 29, RTMIN: 34, RTMAX: 64 }
+
+export const sigkill = 9
+
+/** Of `SIGQUIT`, `quit`, `3` or `SIGRTMIN+3`. Undefined: it is no signal. */
+export function signalNumber(text: string): number | undefined {
+  const [, name = '', offset = '0'] = /^(?:SIG)?([A-Z\d]+)((?<=RTM..)[+-]\d+)?$/.exec(text.toUpperCase()) ?? []
+  const number = (/^\d+$/.test(name) ? Number(name) : (others[name] ?? names.indexOf(name) + 1)) + Number(offset)
+  return number >= 1 && number <= 64 ? number : undefined
+}
