@@ -1,14 +1,17 @@
-// Cgroups: which files get which values, and where cgroups are made. A tree of plain files stands in for the kernel's.
+// Cgroups: which files get which values, and where cgroups are made. A tree of plain files stands in for the kernel's, but in the last test.
 
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
+import { fileURLToPath } from 'node:url'
 import t, { type Test } from 'tap'
 import { ContainerCgroup } from '../../../lib/containers/runc/cgroups/container-cgroup.js'
 import { delegationOf } from '../../../lib/containers/runc/cgroups/delegation.js'
 import { type Hierarchy, hierarchiesOf } from '../../../lib/containers/runc/cgroups/hierarchies.js'
 import { NodeCgroups } from '../../../lib/containers/runc/cgroups/index.js'
 import { settingsOf } from '../../../lib/containers/runc/cgroups/limits.js'
+import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
+import { whyNoContainers } from '../../e2e/containers/system.js'
 
 const skip = process.platform !== 'linux' && 'NO /proc HERE'
 const none = { cpuShares: 2, cpuPeriodMicros: 100_000 }
@@ -107,4 +110,19 @@ t.test('a container with the memory controller alone', { skip }, async t => {
   t.throws(() => container.resize({ ...none, memoryLimitBytes: 1999 }), /below current usage \(2000\)/)
   container.resize({ ...none, memoryLimitBytes: 8192 })
   t.equal(read('memory.max'), '8192')
+})
+
+t.test('in the kernel, with the cgroups that this system gives', { skip: whyNoContainers() ?? false }, async t => {
+  const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-cgroups-'))
+  t.teardown(() => fs.rmSync(folder, { recursive: true }))
+  const fixture = fileURLToPath(new URL('fixture-cgroups.js', import.meta.url))
+  const { path: cgroupPath, events, killed, ...seen } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folder]))
+  t.strictSame(seen, { isMeasured: true, isFrozen: true, isThawed: true })
+  if (events.length > 0) t.pass('a container over its memory limit', { skip: `NO CGROUP HERE: ${events[0].message}` })
+  else t.strictSame(killed, { code: 137, greedy: true, busy: false })
+  const own = hierarchiesOf(...(['cgroup', 'mountinfo'].map(name => fs.readFileSync(`/proc/self/${name}`, 'utf8')) as [string, string]))
+  const left = own.map(({ directory, mountPoint }) =>
+    path.join(cgroupPath?.[0] === '/' ? mountPoint : directory, cgroupPath ?? 'busy/a', '..')
+  )
+  t.strictSame(left.filter(fs.existsSync), [])
 })

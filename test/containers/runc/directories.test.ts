@@ -8,7 +8,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import t, { type Test } from 'tap'
 import { giveToGroup, measureDirectory, removeDirectory } from '../../../lib/containers/directories/index.js'
-import { root } from '../../../lib/containers/filesystem/index.js'
+import type { HostDirectory } from '../../../lib/containers/filesystem/host-nodes.js'
 import { sharedTreeOf } from '../../../lib/containers/filesystem/lent-tree.js'
 import { writeAtomically } from '../../../lib/containers/runc/volumes/atomic-writer.js'
 import { withMappedOwners } from '../../../lib/containers/runc/volumes/owners.js'
@@ -91,16 +91,11 @@ t.test('a directory that is swapped for a link again and again', { skip }, async
     for (;;) for (const step of steps) try { step() } catch {}`
   const swapper = new Worker(swap, { eval: true, workerData: { volume, outside } })
   await once(swapper, 'online')
-  const tree = sharedTreeOf(volume, Date.now)
   const acts = [
     () => subPathOf(volume, {}, 'x/made').handle.close(),
     () => giveToGroup(volume, process.getgid?.() ?? 0),
     () => removeDirectory(`${volume}/d`),
-    async () => (mostBytes = Math.max(mostBytes, await measureDirectory(volume))),
-    () => {
-      const found = tree.root.entries.get('x')
-      if (found?.kind === 'directory') tree.enter(found, 'of-a-stand-in', tree.newFile(root, 0o644))
-    }
+    async () => (mostBytes = Math.max(mostBytes, await measureDirectory(volume)))
   ]
   let mostBytes = 0
   for (let round = 0; round < raceRounds; round++) {
@@ -109,6 +104,16 @@ t.test('a directory that is swapped for a link again and again', { skip }, async
   }
   await swapper.terminate()
   t.ok(mostBytes < 1 << 20)
+  isUntouched()
+})
+
+t.test("a stand-in's path holds its directory", { skip }, async t => {
+  const { volume, outside, isUntouched } = folders(t)
+  const at = (sharedTreeOf(volume, Date.now).root.entries.get('a') as HostDirectory).pathOf('written')
+  fs.renameSync(`${volume}/a`, `${volume}/moved`)
+  fs.symlinkSync(outside, `${volume}/a`)
+  fs.writeFileSync(at, '')
+  t.ok(fs.existsSync(`${volume}/moved/written`))
   isUntouched()
 })
 
