@@ -13,6 +13,7 @@ const scenarios: Readonly<Record<string, () => Promise<Scenario>>> = {
   start: async () => (await import('./start.js')).start,
   nodes: async () => (await import('./nodes.js')).nodes,
   envtest: async () => (await import('./envtest.js')).envtest,
+  containers: async () => (await import('./containers.js')).containers,
   rollout: async () => (await import('./rollout.js')).rollout,
   decisions: async () => (await import('./decisions.js')).decisions,
   binding: async () => (await import('./binding.js')).binding,

@@ -9,7 +9,7 @@ import { callControl, controlSocketPath } from '../lib/io/control/node/index.js'
 import type { ClusterStatus } from '../lib/kubernetes/health/index.js'
 import { processorMs } from './processor.js'
 
-const ownCommand = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
+export const ownCommand = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
 const portFirst = 21_000
 const portSpan = 8_000
 const stopTimeoutMs = 10_000
@@ -36,12 +36,12 @@ export class ClusterProcess {
   }
 
   /** By the `kabuki` command of any checkout. */
-  static async startBy(command: string, options: readonly string[]): Promise<ClusterProcess> {
+  static async startBy(command: string, options: readonly string[], env = process.env): Promise<ClusterProcess> {
     const dataDir = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-'))
     const port = String(portFirst + Math.floor(Math.random() * portSpan))
     const startedMs = performance.now()
     const args = ['up', '--output', 'json', '--data-dir', dataDir, '--port', port, ...options]
-    const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] })
+    const child = spawn(command, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
     const said = await new Promise<string>((resolve, reject) => {
       let text = ''
       child.on('error', reject)

@@ -1,4 +1,4 @@
-// Processor: how long a process has had it, all its threads together.
+// Processor: how long a process has had it, all its threads together; and the memory that it takes.
 
 import * as fs from 'node:fs'
 
@@ -17,4 +17,26 @@ export function processorMs(pid: number): number {
 export function residentBytes(pid: number): number {
   const kibibytes = /VmRSS:\s+(\d+) kB/.exec(fs.readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]
   return Number(kibibytes) * 1024
+}
+
+/** The proportional set size of a process and all its descendants, by the names of their programs. */
+export function proportionalBytesBelow(root: number): ReadonlyMap<string, number> {
+  const read = (pid: string, file: string): string => {
+    try {
+      return fs.readFileSync(`/proc/${pid}/${file}`, 'utf8')
+    } catch {
+      return '' // It has ended.
+    }
+  }
+  const all = fs.readdirSync('/proc').filter(name => /^\d+$/.test(name))
+  const parents = new Map(all.map(pid => [pid, /^PPid:\s+(\d+)/m.exec(read(pid, 'status'))?.[1]]))
+  const family = [String(root)]
+  const bytes = new Map<string, number>()
+  for (const pid of family) {
+    family.push(...all.filter(other => parents.get(other) === pid))
+    const kibibytes = /^Pss:\s+(\d+) kB/m.exec(read(pid, 'smaps_rollup'))?.[1]
+    const program = read(pid, 'comm').trim()
+    if (kibibytes !== undefined) bytes.set(program, (bytes.get(program) ?? 0) + Number(kibibytes) * 1024)
+  }
+  return bytes
 }

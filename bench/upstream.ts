@@ -1,4 +1,5 @@
-// Upstream: a control plane of Kubernetes' own programs on loopback, if they are on the PATH: etcd, kube-apiserver and, when asked for, kube-scheduler.
+// Upstream: a control plane of Kubernetes' own programs on loopback, if they are on the PATH: etcd, kube-apiserver and, when asked for, kube-scheduler
+// and kube-controller-manager.
 //
 // Nothing slows it down: no limits of requests, no audit, one member of etcd. conda-forge has the programs (`kubernetes-server`, `etcd`).
 
@@ -19,22 +20,22 @@ const portSpan = 1_000
 const readyTimeoutMs = 30_000
 const pollMs = 200
 
+/** Requests a second that no client reaches. */
+export const unlimitedRate = 5_000
+
+const clientOptions = (kubeconfig: string): string[] => [
+  `--kubeconfig=${kubeconfig}`,
+  '--leader-elect=false',
+  `--kube-api-qps=${unlimitedRate}`,
+  `--kube-api-burst=${unlimitedRate}`,
+  '--secure-port=0',
+  '--authentication-skip-lookup'
+]
+
 export const isInstalled = (program: string): boolean => spawnSync(program, ['--version']).status === 0
 
 /** Without its limit of requests. */
-export const startScheduler = (kubeconfig: string): ChildProcess =>
-  spawn(
-    upstreamScheduler,
-    [
-      `--kubeconfig=${kubeconfig}`,
-      '--leader-elect=false',
-      '--kube-api-qps=5000',
-      '--kube-api-burst=5000',
-      '--secure-port=0',
-      '--authentication-skip-lookup'
-    ],
-    { stdio: 'ignore' }
-  )
+export const startScheduler = (kubeconfig: string): ChildProcess => spawn(upstreamScheduler, clientOptions(kubeconfig), { stdio: 'ignore' })
 
 export class Upstream {
   readonly kubeconfig: string
@@ -51,7 +52,7 @@ export class Upstream {
   }
 
   /** Undefined: its programs are not on the PATH. */
-  static async start(): Promise<Upstream | undefined> {
+  static async start({ hasControllers = false } = {}): Promise<Upstream | undefined> {
     if (!isInstalled('etcd') || !isInstalled(upstreamServer)) return undefined
     const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'kabuki-bench-upstream-'))
     const ports: number[] = []
@@ -61,13 +62,15 @@ export class Upstream {
     const pki = ensurePki({ directory: path.join(directory, 'pki'), nowMs: Date.now() })
     const server = `https://127.0.0.1:${api}`
     const stdio: StdioOptions = ['ignore', 'ignore', fs.openSync(path.join(directory, logName), 'w')]
+    const admission = hasControllers ? [] : ['--disable-admission-plugins=ServiceAccount'] // Only a controller makes accounts.
     const upstream = new Upstream(directory, [
       spawn('etcd', etcdOptions(directory, `http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`), { stdio: 'ignore' }),
-      spawn(upstreamServer, serverOptions(directory, pki, api, `http://127.0.0.1:${client}`), { stdio })
+      spawn(upstreamServer, [...serverOptions(directory, pki, api, `http://127.0.0.1:${client}`), ...admission], { stdio })
     ])
     writeKubeconfig(upstream.kubeconfig, { cluster: 'upstream', user: 'admin', server, caPem: pki.caPem, client: pki.admin })
     try {
       await upstream.#ready()
+      if (hasControllers) upstream.#startControllers()
       return upstream
     } catch (error) {
       await upstream.stop()
@@ -92,6 +95,11 @@ export class Upstream {
   async stop(): Promise<void> {
     await Promise.all(this.#children.map(end))
     fs.rmSync(this.#directory, { recursive: true, force: true })
+  }
+
+  #startControllers(): void {
+    const options = [...clientOptions(this.kubeconfig), `--flex-volume-plugin-dir=${path.join(this.#directory, 'volume-plugins')}`]
+    this.#children.push(spawn('kube-controller-manager', options, { stdio: 'ignore' }))
   }
 
   async #ready(): Promise<void> {
@@ -152,7 +160,6 @@ function serverOptions(directory: string, { caPem, server }: Pki, port: number, 
     `--service-account-signing-key-file=${key}`,
     '--service-cluster-ip-range=10.0.0.0/24',
     '--authorization-mode=RBAC',
-    '--disable-admission-plugins=ServiceAccount', // No controller makes accounts here.
     '--enable-priority-and-fairness=false',
     '--http2-max-streams-per-connection=4096', // A thousand watchers share four.
     '--max-requests-inflight=0',

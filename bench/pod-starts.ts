@@ -1,0 +1,47 @@
+// Pod starts: how long pods take from the first request that creates one until a watcher has seen all of them Ready. The same for any cluster.
+//
+// They are pods as users write them: a scheduler places them, and each gets the token of its service account.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Client, KubernetesObject } from '../lib/testing/index.js'
+
+const podsPath = '/api/v1/namespaces/default/pods'
+const waitMsMax = 120_000
+const pollMs = 100
+
+const isReady = ({ status }: KubernetesObject): boolean =>
+  status?.conditions?.some((one: { type: string; status: string }) => one.type === 'Ready' && one.status === 'True') === true
+
+/** In milliseconds. The namespace has no other pods. */
+export async function startPods(client: Client, image: string, count: number): Promise<number> {
+  const { resourceVersion } = (await client.request('GET', podsPath)).metadata
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { generateName: 'bench-' }, spec: { containers: [{ name: 'main', image }] } }
+  const create = async (): Promise<void> => {
+    for (let each = 0; each < count; each++) await client.request('POST', podsPath, pod)
+  }
+  const watch = async (): Promise<void> => {
+    const ready = new Set<unknown>()
+    const options = { namespace: 'default', resourceVersion, signal: AbortSignal.timeout(waitMsMax) }
+    for await (const { object } of client.watch('v1', 'Pod', options))
+      if (isReady(object) && ready.add(object.metadata.name).size === count) return
+    const late = (await client.list('v1', 'Pod', { namespace: 'default' })).find(one => !isReady(one))
+    throw new Error(
+      `${ready.size} of ${count} pods are Ready after ${waitMsMax / 1000} s. One that is not: ${JSON.stringify(late?.status)}`
+    )
+  }
+  const startMs = performance.now()
+  await Promise.all([create(), watch()])
+  return performance.now() - startMs
+}
+
+/** Gracefully: when they are gone, their containers have ended. */
+export async function removePods(client: Client): Promise<void> {
+  await client.request('DELETE', podsPath)
+  for (
+    const endMs = performance.now() + waitMsMax;
+    (await client.request('GET', `${podsPath}?limit=1`)).items.length > 0;
+    await sleep(pollMs)
+  ) {
+    if (performance.now() > endMs) throw new Error(`pods are left ${waitMsMax / 1000} s after their deletion`)
+  }
+}
