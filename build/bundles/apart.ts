@@ -34,11 +34,15 @@ export async function apart(actors: readonly string[]): Promise<Plugin> {
   return {
     name: 'apart',
     setup({ onLoad, onResolve }) {
-      onLoad({ filter: /\/lib\/cluster\/ports\.js$/ }, ({ path }) => ({
-        contents: readFileSync(path, 'utf8').replace(portLoader, (line: string, before: string, kind: string) =>
+      onLoad({ filter: /\/lib\/cluster\/ports\.js$/ }, ({ path }) => {
+        const text = readFileSync(path, 'utf8')
+        const odd = /^.*await import\(.*$/m.exec(text.replace(portLoader, ''))
+        if (odd !== null) throw new Error(`every thread would hold this port; write it in one line, as the others are: ${odd[0].trim()}`)
+        const contents = text.replace(portLoader, (line: string, before: string, kind: string) =>
           own.has(kind) ? line : `${before}async () => (await import('./ports.js')).ports['${kind}']()`
         )
-      }))
+        return { contents }
+      })
       for (const [filter, file] of importsApart)
         onResolve({ filter }, ({ kind }) => (kind === 'dynamic-import' ? { path: `./${file}.js`, external: true } : undefined))
     }
