@@ -1,6 +1,7 @@
 // container: one run of one stand-in container (`StandInContainer`). It takes the messages of its kubelet and of its ports.
 
 import { type ModuleOwner, modulePort } from '../lib/containers/module/index.js'
+import { type ProgramOwner, programPort } from '../lib/containers/program/index.js'
 import { type ShellOwner, shellPort } from '../lib/containers/shell/index.js'
 import {
   attachToLog,
@@ -16,17 +17,30 @@ import { type GrpcOwner, grpcPort } from '../lib/io/grpc/index.js'
 import { type HttpOwner, httpPort } from '../lib/io/http/index.js'
 import { type SocketsHearer, type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
 import type { TalkEnd } from '../lib/kubernetes/kubelet/index.js'
-import { type Actor, ask, type Context, type Flow, machineOf, passOn, type Ref, type Refusal, refuse } from '../lib/runtime/actor/index.js'
+import {
+  type Actor,
+  ask,
+  type Context,
+  type Flow,
+  machineOf,
+  open,
+  passOn,
+  type Ref,
+  type Refusal,
+  refuse
+} from '../lib/runtime/actor/index.js'
 import type { KubeProxyProtocol } from './kube-proxy.js'
 
-type Protocol = ContainerProtocol & HttpOwner & GrpcOwner & SocketsOwner & SocketsHearer & ShellOwner & ModuleOwner
+type Protocol = ContainerProtocol & HttpOwner & GrpcOwner & SocketsOwner & SocketsHearer & ShellOwner & ModuleOwner & ProgramOwner
 
 const ignored = (): void => undefined // Health checks are calls of one message.
+const answerGraceMs = 1_000
+const talkTimeoutMs = 20_000
 const resolveTimeoutMs = 2_000 // Below what the shell waits for an answer.
 
 export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
   name: 'container',
-  ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, cryptoPort],
+  ports: [httpPort, grpcPort, socketsPort, shellPort, modulePort, programPort, cryptoPort],
   init: (ctx, args) => new StandInContainer(ctx, args, name => lookup(ctx, name)),
   on: {
     started: (ctx, state) => state.started(() => ctx.defer()),
@@ -34,7 +48,8 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     crash: (_ctx, state, { exitCode }) => state.crash(exitCode),
     *exec(_ctx, state, command) {
       if (!state.isRunning) return notRunning(state)
-      const outcome = yield* state.shell.exec(command)
+      const host = state.hostProgram?.commands
+      const outcome = yield* host === undefined ? state.shell.exec(command) : ask(host, command.timeoutMs + answerGraceMs, 'exec', command)
       return outcome.ok ? outcome.value : passOn(outcome.error)
     },
     *converse(ctx, state, talk) {
@@ -45,7 +60,8 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
         sink.push({ code: 0 })
         return
       }
-      const opened = yield* state.shell.converse(talk)
+      const host = state.hostProgram?.commands
+      const opened = yield* host === undefined ? state.shell.converse(talk) : open(host, talkTimeoutMs, 'converse', talk)
       if (!opened.ok) return passOn(opened.error)
       const sink = ctx.stream()
       try {
@@ -89,6 +105,9 @@ export const container: Actor<Protocol, ContainerArgs, StandInContainer> = {
     *shellNeighbourSignal(_ctx, { args }, { pid, signal }) {
       return (yield* neighbours(args, { pid, signal })).length > 0
     },
+    programOutput: (_ctx, state, { stream, bytes }) => state.write(stream, bytes),
+    programExit: (_ctx, state, { code, lastWords, ...signal }) => state.finish({ exitCode: code, ...signal }, lastWords),
+    programResolve: (_ctx, { client }, { name }) => client.resolve(name),
     moduleOutput: (_ctx, state, { stream, text }) => state.write(stream, text),
     moduleExit: (_ctx, state, { code, detail }) => state.moduleExited(code, detail),
     modulePortMoved: (_ctx, { ports }, { from, to }) => ports.movedTo(from, to)

@@ -1,7 +1,8 @@
 // containers: what runs the containers of one machine, in a thread of its own: it starts them, knows them, and forgets them when
 // told. It is to a kubelet what containerd is, and outlives it.
 
-import { findModule, type ModuleImage } from '../lib/containers/images/index.js'
+import { findModule, type ModuleImage, programScheme } from '../lib/containers/images/index.js'
+import { refusalToRun } from '../lib/containers/program/index.js'
 import { reportedConfig } from '../lib/containers/runtime/index.js'
 import { shellPort } from '../lib/containers/shell/index.js'
 import {
@@ -9,7 +10,10 @@ import {
   type ContainerProtocol,
   type ContainersProtocol,
   containerAddress,
+  type GivenProgram,
   neighboursOf,
+  programFolders,
+  shareWithProgram,
   shellVolume
 } from '../lib/containers/stand-in/index.js'
 import type { ContainerConfig, ContainerReport } from '../lib/kubernetes/kubelet/index.js'
@@ -25,6 +29,7 @@ import {
   refuse
 } from '../lib/runtime/actor/index.js'
 import { container } from './container.js'
+import type { Revisable } from './supervisor.js'
 
 export interface ContainersArgs {
   readonly modules?: readonly ModuleImage[]
@@ -33,7 +38,7 @@ export interface ContainersArgs {
 }
 
 interface ContainersState {
-  readonly args: ContainersArgs
+  args: ContainersArgs // Its images change while it runs.
   readonly known: Map<string, ContainerReport> // By address.
   readonly removed: Set<string> // Addresses that are to be gone when they die.
   readonly volumes: Map<string, Set<string>> // Names of those that go with their pod, by its uid.
@@ -43,12 +48,16 @@ const startTimeoutMs = 25_000
 const volumeTimeoutMs = 10_000
 const containersMax = 2_000
 
-export const containers: Actor<ContainersProtocol, ContainersArgs, ContainersState> = {
+export const containers: Actor<ContainersProtocol & Revisable<ContainersArgs>, ContainersArgs, ContainersState> = {
   name: 'containers',
   ports: container.ports as NonNullable<typeof container.ports>, // Its children run in its thread, and a thread loads ports for who is started in it.
   init: (_ctx, args) => ({ args, known: new Map(), removed: new Set(), volumes: new Map() }),
   on: {
     start: (ctx, state, config) => start(ctx, state, config),
+    revise(_ctx, state, args) {
+      state.args = args
+      return {}
+    },
     list: (_ctx, { known }) => [...known.values()],
     remove(ctx, state, { id }) {
       const address = containerAddress(machineOf(ctx.self), id)
@@ -90,8 +99,7 @@ export const containers: Actor<ContainersProtocol, ContainersArgs, ContainersSta
       for (const [address, { config, phase }] of state.known) {
         const own = volumes.filter(({ name }) => name.startsWith(`${config.pod.uid}/`))
         if (phase === 'exited' || own.length === 0) continue
-        // Who shares this thread finds the files changed already.
-        ctx.tell(address as Ref<ContainerProtocol>, 'refresh', hasOwnThread(state, config) ? own : [])
+        ctx.tell(address as Ref<ContainerProtocol>, 'refresh', own)
       }
     }
   },
@@ -118,11 +126,15 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
   state.known.set(address, { config: reportedConfig(config), startedAtMs: ctx.clusterMs, notes: [], phase: 'running' })
   noteVolumes(state, config)
   const astray = options === undefined ? yield* strayMount(ctx, config) : undefined
-  if (astray !== undefined) {
+  const program =
+    astray === undefined
+      ? yield* programOf(ctx, config, modules)
+      : `failed to prepare subPath for volumeMount "${astray}" of container "${config.name}"`
+  if (typeof program === 'string') {
     state.known.delete(address)
-    return refuse('unfit', `failed to prepare subPath for volumeMount "${astray}" of container "${config.name}"`)
+    return refuse('unfit', program)
   }
-  ctx.spawn(name, container, args, options)
+  ctx.spawn(name, container, { ...args, program }, options)
   const started: Outcome<ContainerReport> = yield* ask(address, startTimeoutMs, 'started')
   if (!started.ok) {
     state.known.delete(address)
@@ -132,6 +144,21 @@ function* start(ctx: Context<ContainersProtocol>, state: ContainersState, config
   }
   if (state.known.get(address)?.phase === 'running') state.known.set(address, started.value)
   return started.value
+}
+
+/** Undefined: its image is no program of the host. A text says why it cannot start. */
+function* programOf(
+  ctx: Context<ContainersProtocol>,
+  config: ContainerConfig,
+  modules: readonly ModuleImage[]
+): Flow<GivenProgram | string | undefined> {
+  const program = findModule(config.image, modules)?.program
+  const isProgram = (image: string): boolean => findModule(image, modules)?.program !== undefined
+  if (program === undefined && config.podImages?.some(isProgram) === true) yield* shareWithProgram(ctx.port(shellPort), config)
+  // The kubelet learns of an image a moment before or after this actor does.
+  if (program === undefined) return config.imageId.startsWith(programScheme) ? `image "${config.image}" is not on the node` : undefined
+  const folders = refusalToRun(program, config) ?? (yield* programFolders(ctx.port(shellPort), config, program))
+  return typeof folders === 'string' ? folders : { program, folders }
 }
 
 /** Sees to subPaths. The name of a volume whose own links lead out of it: only what containers write can hold such links. */
@@ -149,7 +176,7 @@ function* strayMount(ctx: Context<ContainersProtocol>, { mounts, volumes }: Cont
 /** A user's module is trusted, but may hang. */
 function hasOwnThread({ args }: ContainersState, { image }: Pick<ContainerConfig, 'image'>): boolean {
   const own = findModule(image, args.modules ?? [])
-  return own !== undefined && own.files === undefined
+  return own !== undefined && own.files === undefined && own.program === undefined
 }
 
 const kubeletOf = (ctx: Context<ContainersProtocol>, { args }: ContainersState): Ref<ContainerEvents> =>

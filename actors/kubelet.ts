@@ -75,7 +75,7 @@ import {
   type Stream,
   sleep
 } from '../lib/runtime/actor/index.js'
-import type { Breakable, SupervisorProtocol } from './supervisor.js'
+import type { Breakable, Revisable, SupervisorProtocol } from './supervisor.js'
 
 export interface KubeletArgs extends NodeArgs, StaticPodsOptions, Partial<NodePace> {
   readonly apiservers: readonly ApiRef[]
@@ -112,7 +112,7 @@ export interface ExecQuery {
   readonly timeoutMs: number
 }
 
-export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, Breakable<readonly PodFault[]> {
+export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, Breakable<readonly PodFault[]>, Revisable<KubeletArgs> {
   /** A container's log as pods/log sends it. Refused `not found` (no such pod here), `bad request` (no such run, or it has not begun). */
   logs(query: LogQuery): Stream<Uint8Array>
   /** What the node and its pods use now. */
@@ -128,7 +128,7 @@ export interface KubeletProtocol extends ContainerEvents, HttpOwner, GrpcOwner, 
 }
 
 interface KubeletState {
-  readonly args: KubeletArgs
+  args: KubeletArgs // Its images change while it runs.
   readonly runtimes: Runtimes
   readonly workers: PodWorkers
   readonly server: KubeletServer
@@ -216,6 +216,11 @@ export const kubelet: Actor<KubeletProtocol, KubeletArgs, KubeletState, 'pods'> 
     },
     setFaults(_ctx, { workers }, { faults }) {
       workers.setFaults(faults)
+      return {}
+    },
+    revise(_ctx, state, args) {
+      state.args = args
+      for (const worker of [...state.workers.values()]) worker.containers.imagesChanged()
       return {}
     },
     killPod: (_ctx, { workers }, { namespace, name, container }) =>

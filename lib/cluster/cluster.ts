@@ -14,6 +14,7 @@ import {
   supervisorSpec
 } from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
+import { withAddedImages } from './added-images.js'
 import { answerControl } from './control/control.js'
 import type { History } from './control/history.js'
 import { ActionLog, pageToken } from './control/page.js'
@@ -247,7 +248,7 @@ export class Cluster {
       ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
       page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir) }
     }
-    const planOf = (nodeChanges: NodeChanges): ClusterPlan => plan(shape, { ...provided, nodeChanges })
+    const planOf = (nodeChanges: NodeChanges): ClusterPlan => plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges })
     const made = planOf(facts.nodes ?? noNodeChanges)
     for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
     makeDriverFolders(made, shape.kubeletRoot)

@@ -5,13 +5,10 @@
 // port N is a socket on port N of an address that stands for all claims. Of other programs it keeps those away that listen on all
 // addresses.
 
-import { createSocket } from 'node:dgram'
+import { type ClaimedPort, holdDatagrams } from '../io/network/index.js'
 import { type Listen, listenAlone, type Release } from './claim.js'
 
-export interface ClaimedPort {
-  readonly port: number
-  release: Release
-}
+export type { ClaimedPort }
 
 const triesMax = 100
 // Above the addresses that clusters take (addresses.ts).
@@ -47,18 +44,6 @@ export async function claimPort(port: number, listen: Listen = listenAlone): Pro
   if (await canListen('127.0.0.1', port)) return release
   await release()
   return undefined
-}
-
-/** A claim that needs no second loopback address, which macOS lacks. Nothing here uses UDP on the ports that are claimed. */
-export function holdDatagrams(port: number): Promise<Release> {
-  return new Promise((resolve, reject) => {
-    const socket = createSocket('udp4')
-    socket.once('error', error => socket.close(() => reject(error)))
-    socket.bind({ address: '127.0.0.1', port, exclusive: true }, () => {
-      socket.unref()
-      resolve(() => new Promise(done => socket.close(() => done())))
-    })
-  })
 }
 
 export const canListen = (host: string, port: number): Promise<boolean> =>

@@ -16,6 +16,7 @@ export const ports: PortTable = {
   module: async () => (await import('../containers/module/node/port.js')).module,
   'named-files': immediate(async () => (await import('../io/named-files/node/port.js')).namedFiles),
   process: immediate(async () => (await import('../io/process/node/port.js')).processUsage),
+  program: async () => (await import('../containers/program/node/port.js')).program,
   resources: immediate(async () => (await import('../io/resources/node/port.js')).resources),
   router: async () => (await import('../kubernetes/network/ingress-router/node/port.js')).router,
   runc: async () => (await import('../containers/runc/node/port.js')).loadRunc(),

@@ -1,6 +1,7 @@
 // testing: what tests import: `startCluster`, its client, `check`, the folder for envtest.
 
-export type { HistoryOptions, NodeOptions, ResetOptions } from '../cluster/index.js'
+export type { HistoryOptions, NamedProgram, NodeOptions, ProgramOptions, ResetOptions } from '../cluster/index.js'
+export type { Exit } from '../io/process/node/index.js'
 export type { HistoryEntry } from '../kubernetes/apiserver/index.js'
 export type { ExecAnswer } from '../kubernetes/exec/index.js'
 export type { Account } from './accounts.js'
@@ -17,7 +18,6 @@ export {
 export { archiveOf } from './envtest/archive.js'
 export { envtestFolder, envtestPrograms } from './envtest/folder.js'
 export type { RuleHandle } from './rule-handle.js'
-export type { Exit } from './run/process-group.js'
 export type { Program } from './run/program.js'
 export type { RunOptions } from './run/run.js'
 export type { SettledOptions } from './settled.js'

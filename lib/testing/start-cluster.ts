@@ -5,7 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { fileURLToPath } from 'node:url'
-import type { HistoryOptions, NodeChanged, NodeOptions, PastReply, ResetOptions, SettleReply } from '../cluster/index.js'
+import type { HistoryOptions, NamedProgram, NodeChanged, NodeOptions, PastReply, ResetOptions, SettleReply } from '../cluster/index.js'
 import { advance, outerUrl, processUrl, refuseWindows } from '../cluster/index.js'
 import type { Fault } from '../faults/index.js'
 import { callControl, controlSocketPath } from '../io/control/node/index.js'
@@ -20,13 +20,16 @@ import { Client } from './client.js'
 import { define } from './define.js'
 import { storeAnswers } from './exec-answers.js'
 import { history } from './history.js'
+import { type ImageMethods, imageMethods } from './images.js'
 import { type ManifestFile, manifestFilesIn } from './manifest-files.js'
 import type { Program, Programs } from './run/program.js'
 import type { RunOptions } from './run/run.js'
 import { type SettledOptions, settled } from './settled.js'
 
 /** All as `kabuki up` has it, but for a cluster of one store member and one node. */
-export interface StartOptions extends Partial<ClusterShape> {
+export interface StartOptions extends Partial<Omit<ClusterShape, 'images'>> {
+  /** JS modules and folders, by `url`; programs of this machine, by `command`. */
+  readonly images?: readonly (Omit<ClusterShape['images'][number], 'program'> | NamedProgram)[]
   /** Keeps the cluster's data, for another start. Absent: a temporary directory that goes with it. */
   readonly dataDir?: string
   /** The first port to try for the API. */
@@ -163,6 +166,9 @@ export class RunningCluster {
   /** A method for each fault: `chaos.kill('store:leader', { forMs: 5_000 })`. */
   readonly chaos: ChaosMethods = chaosMethods((method, params) => this.#ask(method, params))
 
+  /** Programs of this machine as images: `images.add('shop:1', ['node', 'server.js'])`. */
+  readonly images: ImageMethods = imageMethods((method, params) => this.#ask(method, params))
+
   /** As `kabuki node`. `reset()` undoes both. */
   readonly nodes = {
     /** Resolves to its name when it is ready. */
@@ -240,6 +246,7 @@ export async function startCluster({ crds = [], ...options }: StartOptions = {})
   for (const stream of [child.stdin, child.stdout, child.stderr]) (stream as unknown as Socket).unref()
   const cluster = new RunningCluster(told, child, ended)
   try {
+    for (const image of options.images ?? []) if ('command' in image) await cluster.images.add(image.name, image.command, image)
     for (const file of definitions) await defineAll(cluster.client, file)
     await callControl(controlSocketPath(told.dataDir), { method: 'remember', params: {} }, answerTimeoutMs)
   } catch (error) {

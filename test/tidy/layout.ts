@@ -188,6 +188,8 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/containers/shell': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/program': { imports: ports, types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/program/node': { imports: [...realPorts, 'lib/containers/program'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/module': { imports: ports, types: ['lib/kubernetes/kubelet'] },
   'lib/containers/directories': { imports: ['lib/runtime/threads'], types: ['lib/kubernetes/kubelet'], node: true },
   'lib/containers/filesystem': {
@@ -204,10 +206,16 @@ export const layout: Readonly<Record<string, Folder>> = {
     partsShareTypes: true,
     node: true
   },
-  'lib/containers/module/node': { imports: [...realPorts, 'lib/containers/module'], types: ['lib/kubernetes/kubelet'], node: true },
-  'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell')], types: ['lib/kubernetes/kubelet'] },
+  'lib/containers/module/node': {
+    imports: [...realPorts, ...of('containers', 'module program/node')],
+    types: ['lib/kubernetes/kubelet'],
+    node: true
+  },
+  'lib/containers/images': { imports: [...component, ...of('containers', 'registry shell program')], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/runtime': { imports: [...component, 'lib/containers/registry'], types: ['lib/kubernetes/kubelet'] },
-  'lib/containers/stand-in': { imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell module images')] },
+  'lib/containers/stand-in': {
+    imports: [...component, 'lib/kubernetes/kubelet', ...of('containers', 'runtime shell program module images')]
+  },
   'lib/containers/simulated': { imports: [...component, 'lib/kubernetes/kubelet'] },
   'lib/containers/pod-network': { imports: [...ports, 'lib/kubernetes/network'], types: ['lib/kubernetes/kubelet'] },
   'lib/containers/pod-network/node': { imports: [...realPorts, 'lib/kubernetes/network', 'lib/containers/pod-network'], node: true },
@@ -295,7 +303,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/protobuf',
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
-      ...of('containers', 'runtime pod-network runc shell module images stand-in simulated'),
+      ...of('containers', 'runtime pod-network runc shell program module images stand-in simulated'),
       'lib/page/live',
       'lib/plan'
     ],
@@ -338,14 +346,14 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...realPorts,
       ...of('store', 'wal member'),
       ...of('kubernetes', 'gates names health network network/ingress-router/node'),
-      ...of('containers', 'pod-network/node runc/node shell/node module/node'),
+      ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
       'lib/faults',
       'lib/proof/probe',
       'lib/plan'
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],
     parts:
-      'command-line modules claim addresses free-port data-dir stored-cluster ground pki start api faults control objects backup'.split(
+      'command-line modules claim addresses free-port data-dir added-images stored-cluster ground pki start api faults control objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
@@ -356,7 +364,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       ...base,
       'lib/runtime/threads',
-      'lib/io/control/node',
+      ...of('io', 'control/node network process/node'),
       'lib/kubernetes/exec',
       'lib/kubernetes/object',
       'lib/kubernetes/yaml',
@@ -520,6 +528,5 @@ export const longFiles: readonly Ratchet[] = []
 
 export const longFunctions: readonly Ratchet[] = [
   { name: 'actors/supervisor.ts: supervisorOf', lines: 69, reason: 'an actor that closes over how its children are found' },
-  { name: 'lib/containers/module/node/port.ts: module', lines: 77, reason: 'an actor that closes over what it loaded' },
   { name: 'lib/io/http/node/port.ts: http', lines: 73, reason: 'an actor that closes over its listeners' }
 ]

@@ -1,4 +1,4 @@
-// `kabuki image load`, `list` and `remove`: the user's cache of images. They need no cluster.
+// `kabuki image load`, `list` and `remove`: the user's cache of images. They need no cluster, but show and remove the programs of one that runs.
 
 import * as fs from 'node:fs'
 import type { RemovedImage, StoredImage } from '../../../lib/containers/image-store/index.js'
@@ -7,8 +7,10 @@ import { parseImage } from '../../../lib/containers/registry/index.js'
 import { table } from '../../format/table.js'
 import { write } from '../../output.js'
 import { inNamespace, sizeText } from './in-namespace.js'
+import { commandText, listPrograms, removeProgram } from './programs.js'
 
 interface Options {
+  readonly dataDir: string
   readonly output: 'text' | 'json'
 }
 
@@ -31,7 +33,8 @@ export async function load(file: string, { tag, ...options }: Options & { readon
   print(options, { images: images.map(({ name, id, sizeBytes }) => ({ name, id, sizeBytes })) }, lines)
 }
 
-export function list(options: Options): void {
+export async function list(options: Options): Promise<void> {
+  const programs = await listPrograms(options)
   const images = new ImageStore().list()
   const rows = images.flatMap(({ id, names, digests, sizeBytes, unpackedBytes, isInUse }) =>
     (names.length > 0 ? names : [digests[0] ?? '<none>']).map(name => [
@@ -42,19 +45,30 @@ export function list(options: Options): void {
       isInUse ? 'yes' : 'no'
     ])
   )
-  print(options, { images }, [rows.length === 0 ? 'there are no images' : table(['NAME', 'ID', 'SIZE', 'UNPACKED', 'IN USE'], rows)])
+  const programRows = programs.map(({ name, command, cwd, trustPods }) => [name, commandText(command), cwd, trustPods ? 'yes' : 'no'])
+  const tables = [
+    ...(rows.length === 0 ? [] : [table(['NAME', 'ID', 'SIZE', 'UNPACKED', 'IN USE'], rows)]),
+    ...(programs.length === 0 ? [] : [table(['PROGRAM', 'COMMAND', 'DIRECTORY', 'TRUSTS PODS'], programRows)])
+  ]
+  print(options, { images, programs }, [tables.join('\n\n') || 'there are no images'])
 }
 
 export async function remove(named: readonly string[], { all = false, ...options }: Options & { readonly all?: boolean }): Promise<void> {
   if (all === named.length > 0) throw new Error('name the images to remove, or say --all')
-  const images = all ? new ImageStore().list().map(({ id }) => id) : named
-  const { removed, resisting } = await inNamespace<{ removed: readonly RemovedImage[]; resisting: readonly string[] }>({ remove: images })
+  const asPrograms = await Promise.all(named.map(name => removeProgram(options, name)))
+  const programs = asPrograms.filter(name => name !== undefined)
+  const images = all ? new ImageStore().list().map(({ id }) => id) : named.filter((_, index) => asPrograms[index] === undefined)
+  const { removed, resisting } =
+    images.length === 0 && !all
+      ? { removed: [], resisting: [] }
+      : await inNamespace<{ removed: readonly RemovedImage[]; resisting: readonly string[] }>({ remove: images })
   const kept = {
     names: 'the image has another name',
     containers: 'containers still run it, so its files go with a later pull, load or remove'
   }
   const lines = removed.map(({ id, names, keptFor }) => `removed ${names[0] ?? shortId(id)}${keptFor ? `; ${kept[keptFor]}` : ''}`)
-  print(options, { removed }, lines.length > 0 ? lines : ['there are no images'])
+  lines.push(...programs.map(name => `removed ${name}; its containers go on, but none starts any more`))
+  print(options, { removed, programs }, lines.length > 0 ? lines : ['there are no images'])
   if (resisting.length > 0)
     throw new Error(`some files belong to ids that /etc/subuid no longer gives you: sudo rm -r ${resisting.join(' ')}`)
 }

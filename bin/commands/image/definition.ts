@@ -1,11 +1,13 @@
 // The commands of `kabuki image`, with their arguments and options.
 
 import type { Command } from 'commander'
-import { filePath, output } from '../../arguments.js'
+import { dataDir, filePath, output } from '../../arguments.js'
+import { defineAdd } from './add-definition.js'
 
 const cache = () => import('./cache.js')
 
 export function define(image: Command): void {
+  defineAdd(image)
   image
     .command('load')
     .description('put the images of an archive into the cache that all your clusters with --runtime runc share')
@@ -16,7 +18,8 @@ export function define(image: Command): void {
   image
     .command('list')
     .alias('ls')
-    .description('show the images that were pulled or loaded')
+    .description('show the images that were pulled or loaded, and the programs of the running cluster')
+    .addOption(dataDir())
     .addOption(output())
     .action(async options => (await cache()).list(options))
   image
@@ -25,6 +28,7 @@ export function define(image: Command): void {
     .description('remove images; containers that run them keep their files')
     .argument('[images...]', 'names, or ids as `image list` shows them')
     .option('--all', 'every image of the cache')
+    .addOption(dataDir())
     .addOption(output())
     .action(async (images, options) => (await cache()).remove(images, options))
   image

@@ -40,7 +40,11 @@ const notHere = ['detach', 'output', 'ephemeral']
 export async function readStartOptions({ flags = [], images = [], ...options }: StartOptions): Promise<ClusterOptions> {
   const passedOn = Object.fromEntries(plain.flatMap(name => (options[name] === undefined ? [] : [[name, options[name]]])))
   const spoken = Object.entries(options).filter(([name]) => !(name in passedOn))
-  const words = [...spoken.flatMap(([name, value]) => wordsOf(name, value)), ...images.map(imageWord), ...flags]
+  const words = [
+    ...spoken.flatMap(([name, value]) => wordsOf(name, value)),
+    ...images.flatMap(image => ('command' in image ? [] : imageWord(image))),
+    ...flags
+  ]
   const { podDelayMs = 0 } = options
   if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs is a number of milliseconds, not ${podDelayMs}`)
   if (options.schedulerConfiguration !== undefined) await judgeScheduler(options)

@@ -9,6 +9,7 @@ import type { Cluster } from '../cluster.js'
 import { clusterPid } from '../namespaces/index.js'
 import type { ClientName } from '../pki/pki.js'
 import type { HistoryOptions, Whose } from './history.js'
+import type { NamedProgram } from './images.js'
 import type { NodeOptions } from './nodes.js'
 import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
@@ -85,7 +86,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
   }
 }
 
-/** What is asked about nodes and the members of the store. */
+/** What is asked about nodes, their images, and the members of the store. */
 function answerAboutMachines(cluster: Cluster, method: string, params: unknown): unknown {
   switch (method) {
     case 'members':
@@ -96,6 +97,12 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./nodes.js')).addNode(cluster, params as NodeOptions))
     case 'removeNode':
       return cluster.inTurn(async () => (await import('./nodes.js')).removeNode(cluster, params as { readonly name: string }))
+    case 'addProgram':
+      return cluster.inTurn(async () => (await import('./images.js')).addProgram(cluster, params as NamedProgram))
+    case 'removeProgram':
+      return cluster.inTurn(async () => (await import('./images.js')).removeProgram(cluster, params as { readonly name: string }))
+    case 'programs':
+      return cluster.inTurn(async () => (await import('./images.js')).listPrograms(cluster))
     case 'freshSnapshot':
       return freshSnapshot(cluster)
     case 'snapshotPart':

@@ -29,6 +29,17 @@ export async function changeMachines(cluster: Cluster, nodes: NodeChanges): Prom
   for (const machine of changed.filter(isNode)) await begin(cluster, machine)
 }
 
+/** Tells the components of all machines their arguments of now, and restarts no node. Supervisors keep them for those that do not run. */
+export async function reviseMachines(cluster: Cluster): Promise<void> {
+  const before = new Map(cluster.plan.machines.flatMap(({ children }) => children.map(({ address, args }) => [address, args])))
+  cluster.plan = cluster.replan(cluster.nodeChanges)
+  for (const { name, children } of cluster.plan.machines) {
+    // A kubelet comes after its runtime, which has to know an image when it is asked to start it.
+    for (const child of [...children].reverse().filter(({ address, args }) => !isDeepStrictEqual(args, before.get(address))))
+      await cluster.runtime.call(`root/${name}` as Ref<SupervisorProtocol>, tellMs, 'revise', child)
+  }
+}
+
 /** The components that know of nodes learn of them. One that starts on demand, the page, shows what it finds. */
 async function revise({ runtime }: Cluster, before: MachinePlan, after: MachinePlan): Promise<void> {
   const supervisor = `root/${after.name}` as Ref<SupervisorProtocol>

@@ -198,8 +198,10 @@ export class Chaos {
     if (part.thread === mainThread && part.actor !== 'supervisor') throw new Error(`${name} carries out commands and cannot be paused`)
     if (part.actor !== 'container') return
     const report = await this.#cast.runtime.where.of(name)?.report()
-    if (report?.actors.some(({ address }) => address === `${name}:shell`) === true)
-      throw new Error(`the shell of ${name} cannot be paused alone: \`kabuki chaos pause ${part.thread}\` pauses all of its node`)
+    if (report?.actors.some(({ address }) => address === `${name}:shell` || address === `${name}:program`) === true)
+      throw new Error(
+        `the shell or program of ${name} cannot be paused alone: \`kabuki chaos pause ${part.thread}\` pauses all of its node`
+      )
   }
 
   #links(a: string, b: string | undefined): string[] {

@@ -6,6 +6,7 @@
 // see is up to each kind of tree.
 
 import * as fs from 'node:fs'
+import { isLinkRefused } from './confined-links.js'
 import { type Access, contentOf, type DirectoryNode, FileFault, type FileNode, FileTree, type Inode, walk } from './file-tree.js'
 import {
   type Attributes,
@@ -64,6 +65,7 @@ export abstract class HostTree extends FileTree {
     const path = `${parent.inner}/${name}`
     if (depthOf(path) > depthMax) throw new FileFault('ENAMETOOLONG', `open '${name}'`)
     if (parent.entries.has(name)) throw new FileFault('EEXIST', `open '${name}'`)
+    if (node.kind === 'link' && isLinkRefused(this.root.path, node.target)) throw new FileFault('EPERM', `symlink '${name}'`)
     const inode: SharedInode = node instanceof HostFile ? node.inode : newInode(attributesIn(node))
     attempt(`open '${name}'`, () => {
       if (node instanceof HostFile) this.record({ op: 'link', path, from: node.inner }, () => fs.linkSync(node.path, at))

@@ -7,6 +7,7 @@ import { certManager } from './cert-manager/cert-manager.js'
 import { etcd } from './etcd.js'
 import { helloWorld } from './hello-world.js'
 import { memcached } from './memcached.js'
+import { isMissingTag } from './missing-tags.js'
 import { type ModuleImage, moduleImage } from './module.js'
 import { nginx, nginxHttps } from './nginx/nginx.js'
 import { nonewprivs } from './nonewprivs.js'
@@ -92,23 +93,31 @@ export const images: readonly Image[] = [
 
 const byRepository = new Map(images.flatMap(image => image.repositories.map(name => [name, image] as const)))
 
-/** What a pull of that name comes to. Tags are taken as they are; a name that breaks the grammar is no name. */
+/** The id of a program of the host begins with it. */
+export const programScheme = 'program://'
+
+/** What a pull of that name comes to. Tags are taken as they are, but for those of missing-tags.ts; a name that breaks the grammar is no name. */
 export function resolveImage(text: string, modules: readonly ModuleImage[], unknown: 'refuse' | 'simulate'): Pull {
   const reference = parseImage(text)
   if (reference === undefined) return { ok: false, reason: 'InvalidImageName', message: invalidName(text) }
   const image = formatImage(reference)
-  const { repository, digest } = reference
+  const { repository, tag, digest } = reference
   const own = findModule(text, modules)
   const standIn = own === undefined ? byRepository.get(originOf(repository)) : undefined
   const known = own !== undefined || standIn !== undefined
+  const isOtherTag = !known && modules.some(({ name, program }) => program !== undefined && parseImage(name)?.repository === repository)
+  if (isOtherTag || (own === undefined && digest === '' && isMissingTag(repository, tag))) {
+    const message = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`
+    return { ok: false, reason: 'ErrImagePull', message: `rpc error: code = NotFound desc = ${message}` }
+  }
   if (!known && unknown === 'refuse') {
-    const way = `give it a program with --image ${text}=./module.mjs, or start the cluster with --unknown-images simulate`
+    const way = `give it a program with \`kabuki image add ${text} -- COMMAND\` or --image ${text}=./module.mjs, or start the cluster with --unknown-images simulate`
     return { ok: false, reason: 'ErrImagePull', message: `kabuki has no stand-in for image ${JSON.stringify(image)}: ${way}` }
   }
   return {
     ok: true,
     image,
-    imageId: `${repository}@${digest === '' ? standInDigest(image) : digest}`,
+    imageId: `${own?.program === undefined ? '' : programScheme}${repository}@${digest === '' ? standInDigest(image) : digest}`,
     simulated: !known,
     user: standIn && (standIn.user ?? ''),
     filesIn: pod => imageOf(image, modules).files?.({ image, pod }) ?? {}

@@ -1,29 +1,32 @@
+import type { ProgramImage } from '../program/index.js'
 import type { ShellFiles } from '../shell/index.js'
 import type { Image } from './program.js'
 import { shellProgram } from './shells.js'
 
-/** An image that is a user's own: a JS module, or a folder. */
+/** An image that is a user's own: a JS module, a folder, or a program of the host. */
 export interface ModuleImage {
   readonly name: string // As pods name it; its tag, if it has one, is part of it.
   readonly url: string // What `import()` takes; of a folder it ends in `/`.
   /** What was in the folder at the start of the cluster, by absolute path. */
   readonly files?: ShellFiles
+  /** Then `url` is empty. */
+  readonly program?: ProgramImage
 }
 
 /**
  * `import(url)` in a thread of its own: trusted code. lib/containers/module/protocol.ts says what the module exports. A folder is an image with these
  * files and a shell: for volumes, and for commands that read them.
  */
-export const moduleImage = ({ name, url, files }: ModuleImage): Image =>
+export const moduleImage = ({ name, url, files, program }: ModuleImage): Image =>
   files === undefined
     ? {
         repositories: [name],
-        entrypoint: [url],
+        entrypoint: program?.command ?? [url],
         cmd: [],
         stopSignal: 'SIGTERM',
         program: {
           begin(process) {
-            process.module(url)
+            if (program === undefined) process.module(url) // A program of the host is started by its container.
             return {}
           }
         }

@@ -29,6 +29,8 @@ export interface ShellProtocol {
   volume(volume: ShellVolume): void
   /** As `volume`, for one that lasts. Refused with what is damaged, and what to do. */
   openVolume(volume: ShellVolume): OpenedVolume
+  /** As `volume`, for a program of the host: answers a directory with its files. `confinesLinks`: no run makes a link that leads out of it. */
+  directoryOf(wanted: { readonly volume: ShellVolume; readonly confinesLinks: boolean }): string
   removeVolume(volume: { readonly name: string }): void
   /** Makes the volume, if there is none, and sees to what is to be at that path of it. Refused: something else is there, or nothing. */
   provide(place: ProvidedPlace): void

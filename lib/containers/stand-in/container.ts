@@ -23,6 +23,7 @@ import { modulePort } from '../module/index.js'
 import { LogBuffer, LogStream, reportedConfig, withMessage } from '../runtime/index.js'
 import { type ShellExit, type ShellFiles, shellPort } from '../shell/index.js'
 import { ContainerClient } from './client.js'
+import { type GivenProgram, HostProgram } from './host-program.js'
 import { ownFiles } from './own-files.js'
 import { ContainerPorts } from './ports.js'
 import { ContainerPrograms } from './programs.js'
@@ -38,6 +39,8 @@ export interface ContainerArgs {
   readonly containers: Ref<ContainersProtocol>
   readonly kubelet: Ref<ContainerEvents>
   readonly hasOwnThread?: boolean
+  /** If its image is a program of the host. */
+  readonly program?: GivenProgram | undefined
 }
 
 const startTimeoutMs = 20_000
@@ -48,6 +51,8 @@ export class StandInContainer {
   readonly shell: ContainerShell
   readonly ports: ContainerPorts
   readonly programs: ContainerPrograms
+  readonly client: ContainerClient
+  readonly hostProgram: HostProgram | undefined
   readonly #ctx: Context<ContainerProtocol>
   readonly #image: Image
   readonly #argv: readonly string[]
@@ -75,11 +80,13 @@ export class StandInContainer {
     this.#files = { ...this.#image.files?.(config), ...ownFiles(config) }
     this.shell = new ContainerShell(refs.shell, this.#files, config.mounts, (argv, id) => this.#startShell(argv, id))
     this.ports = new ContainerPorts(ctx, refs, config.pod.ip, config.name, () => this.#show())
+    this.client = new ContainerClient(refs.sockets, config.pod.ip, config.resolvConf, lookup)
+    this.hostProgram = args.program && new HostProgram(ctx, args.program, config)
     this.programs = new ContainerPrograms(ctx, refs, this.#image, {
       config,
       ports: this.ports,
       shell: this.shell,
-      client: new ContainerClient(refs.sockets, config.pod.ip, config.resolvConf, lookup),
+      client: this.client,
       nowMs: () => ctx.clusterMs,
       write: (stream, text) => this.write(stream, text),
       run: flow => void ctx.run(flow),
@@ -134,6 +141,8 @@ export class StandInContainer {
     if (isSimulated) this.#notes.push(`Image "${config.image}" is not known here: container ${config.name} is simulated`)
     if (program.shell !== undefined && !(yield* this.#startShell(program.shell, mainRun))) return
     if (program.module !== undefined && !(yield* this.#startModule(program.module))) return
+    const fault = this.hostProgram && (yield* this.hostProgram.start(this.ports))
+    if (fault !== undefined) return void this.#failStart(fault)
     for (const port of config.ports) yield* this.ports.expose(port)
     if (config.script !== undefined && isSimulated) {
       if (config.script.afterMs > 0) this.#ctx.run(this.#exitLater(config.script))
@@ -192,7 +201,10 @@ export class StandInContainer {
   refresh(volumes: readonly VolumeFiles[]): void {
     const ctx = this.#ctx
     if (this.#moduleRuns) ctx.tell(ctx.port(modulePort), 'refresh', volumes)
-    if (this.shell.runs.length > 0) for (const volume of volumes) ctx.tell(ctx.port(shellPort), 'volume', shellVolume(volume, true))
+    this.hostProgram?.refresh(volumes)
+    // The shell of the node's thread has the new files already.
+    if (this.shell.runs.length > 0 && this.args.hasOwnThread === true)
+      for (const volume of volumes) ctx.tell(ctx.port(shellPort), 'volume', shellVolume(volume, true))
     this.programs.refreshed()
   }
 
@@ -242,6 +254,8 @@ export class StandInContainer {
     const killed = { exitCode: 128 + signalNumbers[signal], signal: signalNumbers[signal] }
     if (this.shell.mainRuns) {
       ctx.tell(ctx.port(shellPort), 'signal', { id: mainRun, signal: signal === 'SIGWINCH' ? 'SIGTERM' : signal })
+    } else if (this.hostProgram !== undefined) {
+      this.hostProgram.signal(signal)
     } else if (this.#moduleRuns) {
       ctx.tell(ctx.port(modulePort), 'signal', { name: signal })
       if (signal === 'SIGKILL') this.finish(killed)
@@ -274,6 +288,7 @@ export class StandInContainer {
     this.#phase = 'exited'
     this.#exit = withMessage({ atMs: ctx.clusterMs, ...exit }, this.args.config, lastWords, this.#log)
     this.ports.close()
+    this.hostProgram?.signal('SIGKILL')
     for (const id of this.shell.runs) ctx.tell(ctx.port(shellPort), 'signal', { id, signal: 'SIGKILL' })
     this.#pump()
     const { report } = this

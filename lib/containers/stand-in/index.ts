@@ -1,8 +1,10 @@
 // stand-in: the runtime whose containers are actors that play stand-in images.
 
 export { type ContainerArgs, StandInContainer } from './container.js'
+export type { GivenProgram } from './host-program.js'
 export { attachToLog } from './log-attachment.js'
 export { type Neighbour, neighboursOf } from './neighbours.js'
+export { programFolders, shareWithProgram } from './program-volumes.js'
 export {
   type ContainerEvents,
   type ContainerProtocol,

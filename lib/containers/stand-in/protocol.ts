@@ -11,7 +11,7 @@ export type { ContainerEvents } from '../runtime/index.js'
 export interface ContainerProtocol extends RunningContainer {
   /** Answered once it runs, or has exited at once. */
   started(): ContainerReport
-  /** Of one in a thread of its own: files of these volumes have changed. */
+  /** Files of these volumes have changed. */
   refresh(volumes: readonly VolumeFiles[]): void
 }
 

@@ -34,4 +34,5 @@ export {
   socketError
 } from './network.js'
 export { connectionOf, type Served, serveOnHost } from './on-host.js'
+export { type ClaimedPort, claimProgramPort, holdDatagrams, isPortFree } from './port-claims.js'
 export { distrustOf, trusting } from './trust.js'

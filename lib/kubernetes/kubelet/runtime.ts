@@ -98,6 +98,8 @@ export interface ContainerConfig {
   readonly init: boolean
   readonly image: string // Normalised: what status shows.
   readonly imageId: string
+  /** The images of all containers of its pod, as the spec has them. */
+  readonly podImages?: readonly string[]
   readonly imageAsked: string // As the pod's spec has it: another one there replaces the container.
   readonly command: readonly string[] | undefined // Instead of the image's ENTRYPOINT.
   readonly args: readonly string[] | undefined // Instead of the image's CMD.

@@ -7,7 +7,7 @@ import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { closeSync, lstatSync, mkdirSync, openSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { connect, type Server, type Socket } from 'node:net'
 import { join } from 'node:path'
-import { executable } from './process-group.js'
+import { executable } from '../../io/process/node/index.js'
 import { webhookFolder } from './webhook-relay.js'
 
 const toolPath = `${process.env.PATH ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`

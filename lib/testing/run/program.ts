@@ -7,11 +7,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { ClaimedPort } from '../../cluster/index.js'
+import { claimProgramPort } from '../../io/network/index.js'
+import { type Exit, Guard, ProcessGroup } from '../../io/process/node/index.js'
 import type { BoundRole } from './install.js'
 import { asInPod, hostNetwork, type Network, restoring } from './namespaces.js'
 import { checkOptions, type OptionTypes } from './options.js'
-import { claimProgramPort, ephemeralPortFirst, portsOf } from './ports.js'
-import { type Exit, Guard, ProcessGroup } from './process-group.js'
+import { ephemeralPortFirst, portsOf } from './ports.js'
 import { type Backend, type WebhookRelay, webhookPortDefault } from './webhook-relay.js'
 
 export interface ReplicaOptions {
@@ -239,9 +240,9 @@ export class Program {
       env,
       cwd: this.#template.cwd,
       guard: this.#guard,
-      onOutput: text => this.#write(text),
       isAwaited: this.#onExit !== undefined
     })
+    for (const stream of Object.values(started.output)) stream.setEncoding('utf8').on('data', text => this.#write(text))
     this.#process = started
     this.#hasRun = true
     void started.ended.then(exit => {

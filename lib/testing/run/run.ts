@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { executable } from '../../io/process/node/index.js'
 import { isMap } from '../../kubernetes/object/index.js'
 import type { Account } from '../accounts.js'
 import type { Client } from '../client.js'
@@ -10,7 +11,6 @@ import { type InstallOptions, readInstallation } from './installation.js'
 import { freeLeases } from './leases.js'
 import { hostNetwork, ownNetwork } from './namespaces.js'
 import { checkOptions, type OptionTypes } from './options.js'
-import { executable } from './process-group.js'
 import { Program, type Programs, type ReplicaOptions, replicaOptionTypes } from './program.js'
 import { WebhookRelay, webhookFolder } from './webhook-relay.js'
 

@@ -38,7 +38,12 @@ t.test('resolving: stand-ins, modules, the rest', async t => {
   const modules = [{ name: 'example.com/own:2', url: 'file:///own.mjs' }]
   const cases: [string, 'refuse' | 'simulate', object][] = [
     ['nginx', 'refuse', { ok: true, image: 'docker.io/library/nginx:latest', simulated: false }],
-    ['nginx:does-not-exist', 'refuse', { ok: true, image: 'docker.io/library/nginx:does-not-exist' }],
+    ['nginx:any-tag', 'refuse', { ok: true, image: 'docker.io/library/nginx:any-tag' }],
+    ['nginx:does-not-exist', 'refuse', { ok: false, reason: 'ErrImagePull' }],
+    ['mirror.gcr.io/library/nginx:1.161', 'simulate', { ok: false, reason: 'ErrImagePull' }],
+    ['gcr.io/google-samples/kubernetes-bootcamp:v10', 'refuse', { ok: false, reason: 'ErrImagePull' }],
+    ['example.com/any:nonexistent', 'simulate', { ok: false, reason: 'ErrImagePull' }],
+    ['busybox:v10', 'refuse', { ok: true }],
     ['example.com/own:2', 'refuse', { ok: true, image: 'example.com/own:2', simulated: false }],
     ['example.com/own:3', 'refuse', { ok: false, reason: 'ErrImagePull' }],
     ['example.com/own:3', 'simulate', { ok: true, simulated: true }],

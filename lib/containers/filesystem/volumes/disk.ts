@@ -10,8 +10,9 @@ import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
 import { type VolumeFolders, volumePaths } from '../../directories/index.js'
+import { confinementOf } from '../confined-links.js'
 import { type DirectoryNode, type FileTree, type Inode, walk } from '../file-tree.js'
-import { syncPath } from '../host-tree.js'
+import { type HostTree, syncPath } from '../host-tree.js'
 import { readVolumeFile } from './first-format.js'
 import { DamagedFile, VolumeIndex } from './index-file.js'
 import { VolumeTree } from './tree.js'
@@ -95,7 +96,7 @@ export class VolumeDisk {
 
   /** Links in it are removed, not followed. */
   async remove(): Promise<void> {
-    fs.rmSync(this.#mark, { force: true })
+    for (const mark of [this.#mark, confinementOf(this.directory)]) fs.rmSync(mark, { force: true })
     if (exists(this.directory)) {
       await removeAll(this.#aside)
       fs.renameSync(this.directory, this.#aside)
@@ -109,7 +110,7 @@ const exists = (at: string): boolean => fs.lstatSync(at, { throwIfNoEntry: false
 
 const removeAll = (at: string): Promise<void> => fs.promises.rm(at, { recursive: true, force: true })
 
-async function copy(from: FileTree, to: VolumeTree): Promise<void> {
+export async function copy(from: FileTree, to: HostTree): Promise<void> {
   const { mode, uid, gid } = from.root
   to.setAccess(to.root, { mode, uid, gid })
   const copies = new Map<Inode, Inode>([[from.root, to.root]])

@@ -1,15 +1,17 @@
 // Volumes: the filesystems that runs of a thread share, by name, each as a mount of the node's; what runs see are copies of these. Most are in
 // memory. Those that outlast the thread are directories on the machine's disk, and one thread of a machine opens them.
 
+import * as fs from 'node:fs'
 import type { OpenedVolume } from '../../../kubernetes/kubelet/index.js'
 import { LastingDirectory, type VolumeFolders } from '../../directories/index.js'
 import type { ProvidedPlace, ShellVolume } from '../../shell/index.js'
+import { confineLinks, confinementOf } from '../confined-links.js'
 import { type DirectoryNode, FileTree, type Inode, root, type Special, walk } from '../file-tree.js'
 import { lentTreeOf, sharedTreeOf } from '../lent-tree.js'
 import { enterAt, mountedAt, newDirectory, providedAt, viewOf } from '../mount-points.js'
 import { format, formatOf, Mount } from '../mounts.js'
 import { bootNode, hideOnNode, showOnNode } from '../node-root.js'
-import { VolumeDisk } from './disk.js'
+import { copy, VolumeDisk } from './disk.js'
 
 export const volumeBytesMax = 128 << 20
 const nodeBytesMax = 100 * 2 ** 30 // The `ephemeral-storage` that a node says it has.
@@ -36,6 +38,7 @@ export class ShellVolumes {
   readonly #machine: VolumesMachine
   /** Those that are open on disk, with what was found then and nobody was told yet. */
   readonly #onDisk = new Map<string, OpenedVolume>()
+  readonly #moved = new Map<string, string>() // The directories of those that were in memory.
   readonly #busy = new Map<string, Promise<unknown>>()
 
   constructor(machine: VolumesMachine) {
@@ -64,6 +67,31 @@ export class ShellVolumes {
     const found = this.#onDisk.get(volume.name)
     if (found !== undefined) this.#onDisk.set(volume.name, nothingToTell)
     return found ?? nothingToTell
+  }
+
+  /**
+   * Its directory on the host, for a program there. One that is in memory moves to a new directory in `scratch`; runs that have mounted it
+   * before keep what is in memory. Rejects with why it cannot be given.
+   */
+  async directoryOf(volume: ShellVolume, confinesLinks: boolean, scratch: string): Promise<string> {
+    const { name, lasts = false } = volume
+    const { tree } = await this.set(volume)
+    const directory = lasts
+      ? this.#diskOf(name).directory
+      : await this.#queued(name, async () => this.#moved.get(name) ?? this.#moveToDisk(volume, tree, scratch))
+    if (confinesLinks) confineLinks(directory)
+    return directory
+  }
+
+  async #moveToDisk(volume: ShellVolume, from: FileTree, scratch: string): Promise<string> {
+    fs.mkdirSync(scratch, { recursive: true, mode: 0o700 })
+    const directory = fs.realpathSync(fs.mkdtempSync(`${scratch}/volume-`))
+    const tree = lentTreeOf(directory, this.#nowMs)
+    await copy(from, tree)
+    this.#unmount(volume.name)
+    this.#mount(volume, tree)
+    this.#moved.set(volume.name, directory)
+    return directory
   }
 
   #inMemory(volume: ShellVolume): Mount {
@@ -162,6 +190,13 @@ export class ShellVolumes {
 
   /** With all that is in it, unless its files are lent. */
   async remove(name: string): Promise<void> {
+    const moved = this.#moved.get(name)
+    this.#moved.delete(name)
+    if (moved !== undefined) {
+      this.#unmount(name)
+      for (const part of [moved, confinementOf(moved)]) await fs.promises.rm(part, { recursive: true, force: true, maxRetries: 3 })
+      return
+    }
     if (this.#mounts.has(name) && !this.#onDisk.has(name)) return this.#unmount(name)
     await this.#queued(name, async () => {
       this.#unmount(name)

@@ -8,8 +8,8 @@ import { syncBuiltinESMExports } from 'node:module'
 import * as path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Mount, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { writeProjected } from '../../program/node/index.js'
 
-const linkToData = '..data'
 /** Functions of `node:fs` whose first argument is the path of something to be read. */
 const readers = [
   ...[
@@ -35,7 +35,6 @@ export class ModuleFiles {
   readonly #mounts: readonly Mount[]
   readonly #directories = new Map<string, string>() // By volume.
   readonly #root: string | undefined
-  #writes = 0
 
   /** `folder`: where it makes its directory. Throws if it cannot be written. */
   constructor(mounts: readonly Mount[], volumes: readonly VolumeFiles[], folder: string) {
@@ -57,22 +56,9 @@ export class ModuleFiles {
   }
 
   refresh(volumes: readonly VolumeFiles[]): void {
-    for (const { name, files, modes = {} } of volumes) {
-      const directory = this.#directories.get(name)
-      if (directory === undefined) continue
-      const data = `..${++this.#writes}`
-      const before = fs.existsSync(directory) ? fs.readdirSync(directory) : []
-      for (const [at, content] of Object.entries(files)) {
-        const file = path.join(directory, data, at)
-        fs.mkdirSync(path.dirname(file), { recursive: true })
-        fs.writeFileSync(file, content, { mode: Object.hasOwn(modes, at) ? modes[at] : 0o644 })
-      }
-      fs.mkdirSync(path.join(directory, data), { recursive: true })
-      fs.symlinkSync(data, path.join(directory, `${linkToData}_new`))
-      fs.renameSync(path.join(directory, `${linkToData}_new`), path.join(directory, linkToData))
-      const names = new Set(Object.keys(files).map(at => at.split('/', 1)[0] ?? ''))
-      for (const one of names) if (!before.includes(one)) fs.symlinkSync(`${linkToData}/${one}`, path.join(directory, one))
-      for (const one of before) if (one !== linkToData && !names.has(one)) fs.rmSync(path.join(directory, one), { recursive: true })
+    for (const volume of volumes) {
+      const directory = this.#directories.get(volume.name)
+      if (directory !== undefined) writeProjected(directory, volume)
     }
   }
 

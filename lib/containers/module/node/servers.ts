@@ -1,7 +1,7 @@
 // ModuleServers: what a user's module serves on the address of its pod, and where that stands on the host.
 
 import * as http from 'node:http'
-import * as net from 'node:net'
+import type * as net from 'node:net'
 import { type AddressTable, bind, type TryBind } from '../../../io/network/index.js'
 import type { ModuleOwner } from '../index.js'
 
@@ -57,20 +57,6 @@ export class ModuleServers {
     if (!this.#servers.delete(server)) return
     this.#addresses.note('TCP', server.address, server.port, null)
     server.http.close()
-  }
-}
-
-type Listen = (this: net.Server, ...args: unknown[]) => net.Server
-
-/** What a module serves by itself, by `node:net` or `node:http`: an IPv6 address of its pod is a name, and the system has the address behind it. */
-export function routeListens(addresses: AddressTable): void {
-  const prototype = net.Server.prototype as unknown as { listen: Listen }
-  const original = prototype.listen
-  const own = (host: unknown): unknown => (typeof host === 'string' && net.isIPv6(host) ? addresses.standIn(host) : host)
-  prototype.listen = function listen(...args) {
-    const [first, second, ...rest] = args
-    if (typeof first !== 'object' || first === null) return original.call(this, first, own(second), ...rest)
-    return original.call(this, 'host' in first ? { ...first, host: own(first.host) } : first, second, ...rest)
   }
 }
 

@@ -19,7 +19,7 @@ import {
   type Refusal,
   refuse
 } from '../../../runtime/actor/index.js'
-import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
+import { type PortLoader, type PortServices, scratchIn } from '../../../runtime/threads/index.js'
 import { newRoot, provideSubPath, type RunFiles, ShellVolumes, volumeFolders } from '../../filesystem/index.js'
 import {
   type CalledProgram,
@@ -65,7 +65,7 @@ export const loadShell: PortLoader = async () => services => {
   })
   return (owner, post) => {
     machine = machineOf(owner)
-    return shellActor(new Shell(services, owner, post, volumes), owner)
+    return shellActor(new Shell(services, owner, post, volumes), owner, scratchIn(services.dataDir))
   }
 }
 
@@ -96,12 +96,13 @@ type NoticeHandlers = { [K in keyof Notices]: (ctx: Context<Notices>, state: und
 const nothing = (): undefined => undefined
 const unfit = (fault: string | undefined): Refusal | undefined => (fault === undefined ? undefined : refuse('unfit', fault))
 
-function shellActor(shell: Shell, owner: string): AnyActor {
+function shellActor(shell: Shell, owner: string, scratch: string): AnyActor {
   const to = owner as Ref<ShellOwner>
   const talks = new ShellTalks(shell)
   const on: Handlers & NoticeHandlers = {
     volume: (ctx, _, volume) => shell.begin(ctx, shell.volumes.set(volume).then(nothing)),
     openVolume: (ctx, _, volume) => shell.begin(ctx, shell.volumes.open(volume)),
+    directoryOf: (ctx, _, { volume, confinesLinks }) => shell.begin(ctx, shell.volumes.directoryOf(volume, confinesLinks, scratch)),
     removeVolume: (ctx, _, { name }) => shell.begin(ctx, shell.volumes.remove(name)),
     provide: (ctx, _, place) => shell.begin(ctx, shell.volumes.provide(place).then(unfit)),
     provideSubPath: (ctx, _, place) => shell.begin(ctx, provideSubPath(shell.volumes, place)),

@@ -3,7 +3,7 @@
 import type { Container, Pod, Volume } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { milliValue, quantity, unitValue } from '../../object/index.js'
-import { isSidecar } from '../container-view.js'
+import { containersOf, isSidecar } from '../container-view.js'
 import { expand } from '../inputs/environment.js'
 import { capacityDefault } from '../node/status.js'
 import type { DeviceGifts } from '../plugins/device-plugins/messages.js'
@@ -44,6 +44,7 @@ export function containerConfig(host: PodHost, request: ConfigRequest, pulled: P
     init,
     image: pulled.image,
     imageId: pulled.imageId,
+    podImages: containersOf(pod).map(({ image = '' }) => image),
     imageAsked: container.image ?? '',
     command: container.command?.map(text => expand(text, env)),
     args: container.args?.map(text => expand(text, env)),

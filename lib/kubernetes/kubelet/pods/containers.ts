@@ -59,6 +59,16 @@ export class PodContainers {
     this.#owner.changed()
   }
 
+  /** The user has added or changed an image: containers that could not start try again at once. */
+  imagesChanged(): void {
+    for (const [name, record] of this.#records) {
+      record.pullBackOff = undefined
+      const { waiting } = this.views.get(name) ?? {}
+      if (waiting !== undefined && waiting.reason !== 'CrashLoopBackOff') this.set(name, { retryAtMs: 0 })
+    }
+    this.#owner.sync()
+  }
+
   /** Whether the runtime has any container of the pod. */
   get hasRuns(): boolean {
     return this.#keptIds.length > 0

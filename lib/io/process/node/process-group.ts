@@ -1,6 +1,6 @@
 // ProcessGroup: a command and all that it starts, and the guard that ends them when this process cannot.
 //
-// Guarantee: when this process ends, even by SIGKILL, the group is killed and its folder removed. A descendant that makes a process group of its own
+// Guarantee: when this process or thread ends, even by SIGKILL, the group is killed and its folder removed. A descendant that makes a process group of its own
 // escapes that. Neither keeps this process alive, unless somebody waits for its end.
 
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -8,6 +8,7 @@ import { once } from 'node:events'
 import { accessSync, constants, statSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { delimiter, resolve } from 'node:path'
+import type { Readable, Writable } from 'node:stream'
 
 /** How a process ended: by a code or by a signal. */
 export interface Exit {
@@ -20,7 +21,8 @@ interface Launch {
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
   readonly guard: Guard
-  readonly onOutput: (text: string) => void
+  /** Somebody writes to its standard input. Otherwise that is at its end. */
+  readonly hasInput?: boolean
   /** Somebody waits for its end. */
   readonly isAwaited: boolean
 }
@@ -31,15 +33,18 @@ export class ProcessGroup {
   readonly pid: number
   /** Resolves when all are gone, and their last output has been passed on. */
   readonly ended: Promise<Exit>
+  readonly stdin: Writable | undefined
+  /** To be read at once. */
+  readonly output: Readonly<Record<'stdout' | 'stderr', Readable>>
   readonly #child: ChildProcess
   #hasEnded = false
 
   /** Rejects with the system's error. */
-  static async start({ words: [program = '', ...words], env, cwd, guard, onOutput, isAwaited }: Launch): Promise<ProcessGroup> {
-    const child = spawn(program, words, { env, cwd, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+  static async start({ words: [program = '', ...words], env, cwd, guard, hasInput, isAwaited }: Launch): Promise<ProcessGroup> {
+    const child = spawn(program, words, { env, cwd, detached: true, stdio: [hasInput === true ? 'pipe' : 'ignore', 'pipe', 'pipe'] })
     if (child.pid === undefined) throw (await once(child, 'error'))[0]
     guard.watch(child.pid)
-    for (const stream of [child.stdout, child.stderr]) (stream.setEncoding('utf8').on('data', onOutput) as Socket).unref()
+    for (const stream of [child.stdout, child.stderr]) (stream as Socket).unref()
     if (!isAwaited) child.unref()
     return new ProcessGroup(child, child.pid, guard)
   }
@@ -47,11 +52,13 @@ export class ProcessGroup {
   private constructor(child: ChildProcess, pid: number, guard: Guard) {
     this.#child = child
     this.pid = pid
+    this.stdin = child.stdin?.on('error', () => undefined) // It has stopped reading.
+    this.output = { stdout: child.stdout as Readable, stderr: child.stderr as Readable }
     this.ended = new Promise(resolve =>
       child.once('exit', (code, signal) => {
         this.signal('SIGKILL')
         this.#hasEnded = true // Its number may be somebody else's soon.
-        guard.watch(undefined)
+        guard.forget(pid)
         const timer = setTimeout(() => [child.stdout, child.stderr].map(stream => stream?.destroy()), outputTimeoutMs)
         child.once('close', () => {
           clearTimeout(timer)
@@ -61,23 +68,29 @@ export class ProcessGroup {
     )
   }
 
-  signal(signal: NodeJS.Signals): void {
+  /** Its first process has ended. Output may still come. */
+  get hasEnded(): boolean {
+    return this.#hasEnded
+  }
+
+  signal(signal: NodeJS.Signals, to: 'group' | 'leader' = 'group'): void {
     if (signal === 'SIGKILL') this.#child.ref()
     try {
-      if (!this.#hasEnded) process.kill(-this.pid, signal)
+      if (!this.#hasEnded) process.kill(to === 'group' ? -this.pid : this.pid, signal)
     } catch {
       // Nobody is left.
     }
   }
 }
 
-/** Reads the current group from its input. When that closes, it kills the group and removes the folder: twice, if a dying process still wrote to it. */
+/** Reads the current groups from its input. When that closes, it kills them and removes the folder: twice, if a dying process still wrote to it. */
 const guardScript =
-  'while read -r line; do group=$line; done; [ -z "$group" ] || kill -9 "-$group"; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }'
+  'while read -r line; do groups=$line; done; for group in $groups; do kill -9 "-$group"; done; rm -rf -- "$1" || { sleep 1; rm -rf -- "$1"; }'
 
 export class Guard {
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
+  readonly #groups = new Set<number>()
 
   constructor(folder: string) {
     // In a session of its own, Ctrl-C does not reach it.
@@ -87,8 +100,18 @@ export class Guard {
     this.#child.unref()
   }
 
-  watch(group: number | undefined): void {
-    this.#child.stdin?.write(`${group ?? ''}\n`)
+  watch(group: number): void {
+    this.#groups.add(group)
+    this.#tell()
+  }
+
+  forget(group: number): void {
+    this.#groups.delete(group)
+    this.#tell()
+  }
+
+  #tell(): void {
+    this.#child.stdin?.write(`${[...this.#groups].join(' ')}\n`)
   }
 
   /** Resolves when the folder is gone. */

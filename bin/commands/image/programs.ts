@@ -1,0 +1,34 @@
+// Programs: the images that are programs of this machine. A running cluster has them, not the cache of images.
+
+import * as path from 'node:path'
+import { type ListedProgram, type NamedProgram, shellWord } from '../../../lib/cluster/index.js'
+import { callControl, controlSocketPath, NotRunning } from '../../../lib/io/control/node/index.js'
+import { type CommandOptions, call, print } from '../call.js'
+
+interface AddOptions extends CommandOptions, Omit<NamedProgram, 'name' | 'command'> {}
+
+const timeoutMs = 60_000
+
+export async function addProgram(name: string, command: readonly string[], options: AddOptions): Promise<void> {
+  const { cwd = '.', env, allowArgs, trustPods } = options
+  const params = { name, command, cwd: path.resolve(cwd), env: { PATH: process.env.PATH ?? '', ...env }, allowArgs, trustPods }
+  const added = await call<{ readonly name: string; readonly replaced: boolean }>(options, 'addProgram', params, timeoutMs)
+  const next = added.replaced
+    ? 'Containers that run keep the old command until they restart: kubectl rollout restart deployment NAME'
+    : `It is to listen on $PORT of 127.0.0.1. Try: kubectl create deployment app --image=${name} --port=8080`
+  print(options, added, `${name} runs \`${commandText(command)}\` in ${params.cwd}\n${next}`)
+}
+
+export const commandText = (command: readonly string[]): string => command.map(shellWord).join(' ')
+
+export const listPrograms = async (options: CommandOptions): Promise<readonly ListedProgram[]> =>
+  ((await ifRunning(options, 'programs', {})) ?? []) as readonly ListedProgram[]
+
+/** Answers its full name. Undefined: no cluster runs, or it has no such program. */
+export const removeProgram = async (options: CommandOptions, name: string): Promise<string | undefined> =>
+  ((await ifRunning(options, 'removeProgram', { name })) ?? undefined) as string | undefined
+
+const ifRunning = ({ dataDir }: CommandOptions, method: string, params: unknown): Promise<unknown> =>
+  callControl(controlSocketPath(dataDir), { method, params }, timeoutMs).catch(error => {
+    if (!(error instanceof NotRunning)) throw error
+  })

@@ -1,0 +1,36 @@
+// AddedImages: the programs of the host that were made images, in a file of the data directory. So they last as the cluster's pods do.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { ProgramImage } from '../containers/program/index.js'
+import type { ClusterShape } from '../plan/index.js'
+
+/** By the full name of the image. */
+export type AddedImages = Readonly<Record<string, ProgramImage>>
+
+const fileIn = (dataDir: string): string => path.join(dataDir, 'programs.json')
+
+/** Throws an Error that says what to do. */
+export function readAddedImages(dataDir: string): AddedImages {
+  const file = fileIn(dataDir)
+  if (!fs.existsSync(file)) return {}
+  try {
+    const images = JSON.parse(fs.readFileSync(file, 'utf8')) as AddedImages
+    if (Object.values(images).every(({ command, cwd, env }) => Array.isArray(command) && typeof cwd === 'string' && env)) return images
+  } catch {
+    // It is told below.
+  }
+  throw new Error(`${file} is damaged: remove it, and add its images again with \`kabuki image add\``)
+}
+
+export function writeAddedImages(dataDir: string, images: AddedImages): void {
+  const file = fileIn(dataDir)
+  fs.writeFileSync(`${file}.tmp`, `${JSON.stringify(images, null, 2)}\n`, { mode: 0o600, flush: true })
+  fs.renameSync(`${file}.tmp`, file)
+}
+
+/** They come before an image of the same name that the cluster was started with. */
+export function withAddedImages(shape: ClusterShape, dataDir: string): ClusterShape {
+  const added = Object.entries(readAddedImages(dataDir)).map(([name, program]) => ({ name, url: '', program }))
+  return { ...shape, images: [...added, ...shape.images] }
+}

@@ -1,0 +1,93 @@
+// Images: makes a program of the host an image of a running cluster, or takes it away. Only the control socket leads here, never the API or the page.
+
+import { statSync } from 'node:fs'
+import * as path from 'node:path'
+import type { ProgramImage } from '../../containers/program/index.js'
+import { formatImage, parseImage } from '../../containers/registry/index.js'
+import { executable } from '../../io/process/node/index.js'
+import { type AddedImages, readAddedImages, writeAddedImages } from '../added-images.js'
+import type { Cluster } from '../cluster.js'
+import { reviseMachines } from './machines.js'
+
+export interface ProgramOptions {
+  /** Where it runs. Default: the current directory. */
+  readonly cwd?: string
+  /** Variables that it has in every pod. PATH is that of this process, unless it is given here. */
+  readonly env?: Readonly<Record<string, string>>
+  /** A pod's `args` are appended to the command, even if that is no script. */
+  readonly allowArgs?: boolean
+  /** Pods may choose any command and variable, and `exec` runs on this machine. Whoever may create a pod can then do all that you can. */
+  readonly trustPods?: boolean
+}
+
+export interface NamedProgram extends ProgramOptions {
+  readonly name: string
+  readonly command: readonly string[]
+}
+
+export interface ListedProgram extends Omit<ProgramImage, 'env'> {
+  readonly name: string
+}
+
+const programsMax = 256
+
+export const listPrograms = ({ dataDir }: Cluster): readonly ListedProgram[] =>
+  Object.entries(readAddedImages(dataDir)).map(([name, { env: _, ...program }]) => ({ name, ...program }))
+
+/** Throws an Error that says what is wrong, and has changed nothing then. */
+export async function addProgram(cluster: Cluster, asked: NamedProgram): Promise<{ readonly name: string; readonly replaced: boolean }> {
+  if (cluster.shape.runtime === 'simulated')
+    throw new Error('a cluster with --runtime simulated runs no programs: start it without that flag')
+  const name = fullName(asked.name)
+  const images = readAddedImages(cluster.dataDir)
+  const replaced = Object.hasOwn(images, name)
+  if (!replaced && Object.keys(images).length >= programsMax)
+    throw new Error(`a cluster has ${programsMax} programs at most: \`kabuki image remove\` removes one`)
+  await keep(cluster, { ...images, [name]: programOf(asked) })
+  return { name, replaced }
+}
+
+/** Answers its full name. Null: no program has that name. */
+export async function removeProgram(cluster: Cluster, asked: { readonly name: string }): Promise<string | null> {
+  const reference = parseImage(String(asked.name))
+  const name = reference === undefined ? '' : formatImage(reference)
+  const { [name]: program, ...others } = readAddedImages(cluster.dataDir)
+  if (program === undefined) return null
+  await keep(cluster, others)
+  return name
+}
+
+async function keep(cluster: Cluster, images: AddedImages): Promise<void> {
+  writeAddedImages(cluster.dataDir, images)
+  await reviseMachines(cluster)
+}
+
+function fullName(name: string): string {
+  const reference = typeof name === 'string' ? parseImage(name) : undefined
+  if (reference === undefined || reference.digest !== '')
+    throw new Error(`${JSON.stringify(name)} is no name for an image: take one in lower case, with a tag or without, such as myapp:1`)
+  return formatImage(reference)
+}
+
+function programOf({ command, cwd = '', env = {}, allowArgs, trustPods }: NamedProgram): ProgramImage {
+  const isText = (word: unknown): boolean => typeof word === 'string' && !word.includes('\0')
+  if (!Array.isArray(command) || command.length === 0 || !command.every(isText))
+    throw new Error("the command of an image is a list of words, such as ['node', 'server.js']")
+  for (const [name, value] of Object.entries(env))
+    if (!/^[^=\s\0]+$/.test(name) || !isText(value))
+      throw new Error(`the variable ${JSON.stringify(name)} needs a name without spaces, and a text`)
+  if (!path.isAbsolute(cwd) || statSync(cwd, { throwIfNoEntry: false })?.isDirectory() !== true) throw new Error(`${cwd} is no directory`)
+  const [first = ''] = command
+  if (executable(first, env.PATH ?? '', cwd) === undefined) throw new Error(`${JSON.stringify(first)} ${whyNoProgram(first, cwd)}`)
+  return { command, cwd, env, allowArgs: allowArgs === true, trustPods: trustPods === true }
+}
+
+function whyNoProgram(word: string, cwd: string): string {
+  if (/^\w+=/.test(word)) return `is no program: give variables by --env ${word}`
+  if (/\s/.test(word)) return 'is no program: give each word by itself, or put `sh -c` before it'
+  if (statSync(path.resolve(cwd, word), { throwIfNoEntry: false })?.isFile() !== true)
+    return word.includes('/') ? `does not exist in ${cwd}` : 'is not on PATH'
+  return word.includes('/')
+    ? 'may not be run: name its interpreter first, or `chmod +x` it'
+    : `is not on PATH: name its interpreter first, or say ./${word}`
+}

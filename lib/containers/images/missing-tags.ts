@@ -1,0 +1,16 @@
+// MissingTags: tags that no registry has, with which people rehearse a rollout that fails. Any other tag of a stand-in is there. Pure.
+
+import { originOf } from './registries.js'
+
+/** Of every image. */
+const saysSo = /^(does-?not-?exist|non-?existent|no-?such-?tag)$/i
+
+/** Those that Kubernetes' tutorials and documentation fail with. */
+const ofTutorials: Readonly<Record<string, readonly string[]>> = {
+  'docker.io/library/nginx': ['1.161', '1.91', 'sometag'],
+  'gcr.io/google-samples/kubernetes-bootcamp': ['v10'],
+  'docker.io/jocatalin/kubernetes-bootcamp': ['v10']
+}
+
+export const isMissingTag = (repository: string, tag: string): boolean =>
+  saysSo.test(tag) || ofTutorials[originOf(repository)]?.includes(tag) === true

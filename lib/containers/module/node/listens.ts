@@ -1,0 +1,103 @@
+// ModuleListens: the servers that a user's module opens by itself, by `node:net`, `node:http` or `node:dgram`. In its thread, which is its
+// alone, a TCP port on all addresses is that port of its pod, as in a container.
+//
+// Guarantee: after `close`, no server of the thread listens or has a connection, and none begins to.
+
+import * as dgram from 'node:dgram'
+import * as net from 'node:net'
+import { type AddressTable, bind } from '../../../io/network/index.js'
+import { openTcp } from '../../../io/sockets/node/index.js'
+import type { ModuleOwner } from '../index.js'
+
+type Method<Self> = (this: Self, ...args: unknown[]) => Self
+type Moved = Parameters<ModuleOwner['modulePortMoved']>[0]
+
+const everywhere: readonly unknown[] = [undefined, '', '0.0.0.0', '::']
+
+export class ModuleListens {
+  /** The module has asked for a port of its pod. */
+  hasAsked = false
+  readonly #addresses: AddressTable
+  readonly #podIp: string
+  readonly #moved: (moved: Moved) => void
+  readonly #closers = new Set<() => void>()
+  readonly #opening = new Set<Promise<unknown>>()
+  #isClosed = false
+
+  constructor(addresses: AddressTable, podIp: string, moved: (moved: Moved) => void) {
+    this.#addresses = addresses
+    this.#podIp = podIp
+    this.#moved = moved
+    const listens = this
+    const servers = net.Server.prototype as unknown as { listen: Method<net.Server> }
+    const sockets = dgram.Socket.prototype as unknown as { bind: Method<dgram.Socket> }
+    const [listen, bindDatagrams] = [servers.listen, sockets.bind]
+    servers.listen = function (...args) {
+      listens.#listen(this, args, (...changed) => listen.apply(this, changed))
+      return this
+    }
+    sockets.bind = function (...args) {
+      if (listens.#isClosed) return this
+      listens.#keep(this, () => {
+        this.close()
+        this.close = () => this // Its owner may close it too, and a second time throws.
+      })
+      return bindDatagrams.apply(this, args)
+    }
+  }
+
+  async opened(): Promise<void> {
+    await Promise.all(this.#opening)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const close of this.#closers) close()
+    this.#closers.clear()
+  }
+
+  #listen(server: net.Server, args: readonly unknown[], listen: (...args: unknown[]) => void): void {
+    if (this.#isClosed) return
+    const [first, second, ...rest] = args
+    const options = typeof first === 'object' && first !== null ? (first as { port?: unknown; host?: unknown }) : undefined
+    const { port, host } = options ?? { port: first, host: typeof second === 'string' ? second : undefined }
+    this.#watch(server)
+    if (Number(port) > 0 && everywhere.includes(host)) {
+      const listening = args.find(arg => typeof arg === 'function')
+      if (listening !== undefined) server.once('listening', listening as () => void)
+      const opening = this.#onPod(server, Number(port), listen).catch(error => process.nextTick(() => server.emit('error', error)))
+      this.#opening.add(opening)
+      void opening.then(() => this.#opening.delete(opening))
+      this.hasAsked = true
+      return
+    }
+    // An IPv6 address of its pod is a name, and the system has the address behind it.
+    const own = typeof host === 'string' && net.isIPv6(host) ? this.#addresses.standIn(host) : host
+    if (own === host) listen(...args)
+    else if (options === undefined) listen(first, own, ...rest)
+    else listen({ ...options, host: own }, ...args.slice(1))
+  }
+
+  async #onPod(server: net.Server, port: number, listen: (options: net.ListenOptions) => void): Promise<void> {
+    const { socket, moved, ...at } = await bind(this.#addresses, { transport: 'TCP', address: this.#podIp, port }, openTcp)
+    await new Promise(closed => socket.close(closed))
+    const forget = (): void => {
+      if (this.#addresses.boundAt('TCP', this.#podIp, port) === at.port) this.#addresses.note('TCP', this.#podIp, port, null)
+    }
+    if (this.#isClosed) return forget()
+    server.once('close', forget)
+    listen({ host: at.address, port: at.port, exclusive: true })
+    if (moved) this.#moved({ from: port, to: at })
+  }
+
+  #watch(server: net.Server): void {
+    server.on('connection', socket => this.#keep(socket, () => socket.destroy()))
+    this.#keep(server, () => void server.close())
+    server.once('listening', () => this.#isClosed && server.close())
+  }
+
+  #keep(open: NodeJS.EventEmitter, close: () => void): void {
+    this.#closers.add(close)
+    open.once('close', () => this.#closers.delete(close))
+  }
+}

@@ -1,0 +1,52 @@
+// Forwarded: a container's variables and arguments, with ports of 127.0.0.1 in the place of the Services that they name. Pure.
+//
+// A program of the host knows neither the cluster's names nor its moved ports, and the cluster would not know who calls.
+
+import { joinHostPort } from '../../runtime/std/index.js'
+
+type Env = Readonly<Record<string, string>>
+
+/** The port of 127.0.0.1 that leads there. Undefined: there is none. */
+type PortFor = (host: string, port: number) => number | undefined
+
+const here = '127.0.0.1'
+/** Scheme and user, host, port. */
+const url = /\b([a-z][a-z\d+.-]*:\/\/(?:[^/@\s]*@)?)([a-z\d][a-z\d.-]*)(?::(\d{1,5}))?(?![\w.:@-])/g
+const addressAndPort = /(?<![\w.])(\d+\.\d+\.\d+\.\d+|\[[\da-f:]+\]):(\d{1,5})(?!\d)/g
+const clusterName = /^(?!localhost$)[a-z][a-z\d-]*$|\.svc(\.cluster\.local\.?)?$/
+/** A certificate for the name would not fit 127.0.0.1. */
+const overTls = /^(https|wss|rediss|amqps|grpcs):/
+const httpPort = 80
+
+export function forwarded(env: Env, args: readonly string[], portFor: PortFor): { env: Env; args: readonly string[] } {
+  const services = servicesIn(env)
+  const known = new Set(services.map(({ host, port }) => joinHostPort(host, port)))
+  const changed = (text: string): string =>
+    text
+      .replace(addressAndPort, (whole, host: string, port: string) => {
+        const own = known.has(whole) ? portFor(host.replace(/[[\]]/g, ''), Number(port)) : undefined
+        return own === undefined ? whole : `${here}:${own}`
+      })
+      .replace(url, (whole, before: string, host: string, given: string | undefined) => {
+        const port = given === undefined ? (/^(http|ws):/.test(before) ? httpPort : 0) : Number(given)
+        const own = port > 0 && port < 65_536 && clusterName.test(host) && !overTls.test(before) ? portFor(host, port) : undefined
+        return own === undefined ? whole : `${before}${here}:${own}`
+      })
+  const result = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, changed(value)]))
+  for (const { prefix, link, host, port } of services) {
+    const own = env[`${prefix}_SERVICE_HOST`] === host ? portFor(host, port) : undefined
+    if (own === undefined) continue
+    const ofPort = Object.keys(env).filter(name => name.startsWith(`${prefix}_SERVICE_PORT`) && env[name] === String(port))
+    for (const name of [`${prefix}_SERVICE_HOST`, `${link}_ADDR`]) result[name] = here
+    for (const name of [...ofPort, `${link}_PORT`]) result[name] = String(own)
+  }
+  return { env: result, args: args.map(changed) }
+}
+
+/** The TCP ports of Services, by the kubelet's variables: `WEB_PORT_80_TCP_ADDR=10.96.0.7`. */
+function servicesIn(env: Env): readonly { prefix: string; link: string; host: string; port: number }[] {
+  return Object.entries(env).flatMap(([name, host]) => {
+    const [, link, prefix, port] = /^((\w+)_PORT_(\d{1,5})_TCP)_ADDR$/.exec(name) ?? []
+    return link === undefined || prefix === undefined || Number(port) > 65_535 ? [] : [{ prefix, link, host, port: Number(port) }]
+  })
+}

@@ -1,0 +1,64 @@
+// ProgramImage: a command of the host that pods run as an image, and what a pod may ask of it. Pure.
+//
+// Guarantee: unless the image trusts pods, a pod starts no other command than the image's, gives options to no interpreter, and sets no
+// variable of `guarded`. What the program makes of its arguments and of other variables is up to the program.
+
+import type { ContainerConfig } from '../../kubernetes/kubelet/index.js'
+
+export interface ProgramImage {
+  readonly command: readonly string[] // As it was typed; never empty.
+  readonly cwd: string // Absolute.
+  /** As a Dockerfile's ENV. It has the PATH of whoever added the image. */
+  readonly env: Readonly<Record<string, string>>
+  /** A pod's `args` are appended, whatever the command is. */
+  readonly allowArgs: boolean
+  /** Whoever may create a pod or exec into one may run anything on the host. */
+  readonly trustPods: boolean
+}
+
+type Asked = Pick<ContainerConfig, 'image' | 'command' | 'args' | 'env'>
+
+/** They pass all words after the name of a script on to that script. */
+const interpreters = /(^|\/)(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)$/
+
+/** Variables that make a loader, a shell, a language's runtime or a usual tool load code, run a command or write a file. */
+const guarded = new RegExp(
+  `^(${[
+    'PATH|HOME|TMPDIR|TMP|TEMP|KUBECONFIG|KUBERC|KABUKI_ROOT|XDG_.*|EDITOR|VISUAL|PAGER|BROWSER|LESS.*|SSLKEYLOGFILE|OPENSSL_.*',
+    'LD_.*|DYLD_.*|GCONV_PATH|GLIBC_TUNABLES|LOCPATH|NLSPATH|HOSTALIASES|MALLOC_TRACE',
+    'SHELL|SHELLOPTS|BASH.*|CDPATH|IFS|PS4|PROMPT_COMMAND|ZDOTDIR',
+    'NODE|NODE_(OPTIONS|PATH|REPL_.*|V8_COVERAGE|REDIRECT_WARNINGS|COMPILE_CACHE|ICU_DATA|CHANNEL_.*)',
+    '(NPM|PNPM|YARN|COREPACK|BUN|DENO|TSX|TS_NODE|ESBUILD|NVM|VOLTA|ASDF|MISE)_.*|PREFIX',
+    '_*PYTHON.*|__PYVENV_.*|(PYENV|PIP|UV|POETRY|CONDA|GUNICORN|UVICORN)_.*|VIRTUAL_ENV|FLASK_APP|DJANGO_SETTINGS_MODULE',
+    'RUBY.*|(GEM|BUNDLE|RBENV)_.*|PERL.*|PHPRC|PHP_INI_.*|LUA_.*|(ERL|ELIXIR)_.*',
+    '_?JAVA_.*|JDK_.*|CLASSPATH|(MAVEN|GRADLE)_.*|(DOTNET|CORECLR|COMPLUS)_.*',
+    'GO(FLAGS|ENV|ROOT|PATH|PROXY|TOOLCHAIN|WORK|CACHE.*|MODCACHE|TMPDIR|COVERDIR|AUTH)|CGO_.*|CC|CXX|CARGO.*|RUST(C.*|UP_.*|FLAGS)',
+    'MAKE(FLAGS|FILES)|(GIT|SSH)_(ASKPASS|SSH.*|CONFIG.*|EXEC_PATH|DIR|EDITOR|PAGER|EXTERNAL_DIFF|PROXY_COMMAND|TEMPLATE_DIR|TRACE.*)',
+    'AWS_CONFIG_FILE|AWS_SHARED_CREDENTIALS_FILE|CURL_HOME|WGETRC'
+  ].join('|')})$`,
+  'i'
+)
+/** Usual in manifests, and harmless; the last two are what the kubelet says of a Service that is called `python`, say. */
+const harmless =
+  /^(PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|DOTNET_ENVIRONMENT|\w+_SERVICE_(HOST|PORT\w*)|\w+_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?)$/
+
+/** What the container runs, as Kubernetes has it: `command` replaces the image's, and `args` follow. */
+export const argvOfProgram = (program: ProgramImage, { command = [], args = [] }: Pick<Asked, 'command' | 'args'>): readonly string[] => [
+  ...(command.length > 0 ? command : program.command),
+  ...args
+]
+
+/** Why the container may not start, and what its user can do. Undefined: it may. */
+export function refusalToRun(program: ProgramImage, asked: Asked): string | undefined {
+  if (program.trustPods) return undefined
+  const { command, env, allowArgs } = program
+  const argv = argvOfProgram(program, asked)
+  const refusal = (what: string, way: string): string =>
+    `image "${asked.image}" is a program of the host, and ${what}: remove that from the pod, or add the image again with ${way}`
+  if (command.some((word, index) => argv[index] !== word)) return refusal('runs no other command', '--trust-pods')
+  const [first = '', script = '-'] = command
+  const passesArgsOn = interpreters.test(first) && /^[^-+]/.test(script) && script !== 'inspect' // `node inspect` is a debugger.
+  if (argv.length > command.length && !allowArgs && !passesArgsOn) return refusal('takes no args', '--allow-args')
+  const name = Object.keys(asked.env).find(name => guarded.test(name) && !harmless.test(name) && asked.env[name] !== env[name])
+  return name && refusal(`a pod may not set its ${name}`, `--env ${name}=VALUE, the same value`)
+}

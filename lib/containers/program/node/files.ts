@@ -1,0 +1,114 @@
+// ProgramFiles: the folder of one run: its mounts below `root`, and beside them its home, its temporary files and its kubeconfig.
+//
+// Guarantee: whatever paths a pod names, nothing is written outside `root`. So a pod cannot put a start-up file into the program's home.
+// Volumes that containers write to are links to their directories, and nothing is mounted below them.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { ContainerConfig, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import type { ProgramRun } from '../index.js'
+import { writeFiles, writeProjected } from './projected-folder.js'
+
+const accountPath = '/var/run/secrets/kubernetes.io/serviceaccount'
+const lastWordsBytesMax = 4096
+
+export class ProgramFiles {
+  readonly folder: string
+  readonly #root: string
+  readonly #config: ContainerConfig
+  readonly #projected: { readonly volume: string; readonly at: string }[] = []
+
+  /** Makes its folder in `scratch`. Whoever has it removes it. */
+  constructor(scratch: string, config: ContainerConfig) {
+    fs.mkdirSync(scratch, { recursive: true, mode: 0o700 })
+    this.folder = fs.mkdtempSync(path.resolve(scratch, 'program-'))
+    this.#root = path.join(this.folder, 'root')
+    this.#config = config
+    for (const name of ['root', 'home', 'tmp']) fs.mkdirSync(path.join(this.folder, name))
+  }
+
+  get variables(): Readonly<Record<string, string>> {
+    return { KABUKI_ROOT: this.#root, HOME: path.join(this.folder, 'home'), TMPDIR: path.join(this.folder, 'tmp') }
+  }
+
+  /** Throws an Error that says what cannot be mounted. */
+  mount(folders: ProgramRun['folders']): void {
+    const { mounts, volumes, terminationMessagePath } = this.#config
+    const outerFirst = mounts.map(mount => ({ ...mount, at: this.#located(mount.path) })).sort((a, b) => a.at.length - b.at.length)
+    const words = path.dirname(this.#located(terminationMessagePath))
+    const made = outerFirst.some(({ at }) => `${words}/`.startsWith(`${at}/`)) || !words.startsWith(this.#root)
+    if (!made) fs.mkdirSync(words, { recursive: true })
+    for (const { at, volume: name, subPath = '', path: asked } of outerFirst) {
+      const volume = volumes.find(one => one.name === name)
+      if (volume === undefined || volume.filesystem === 'cgroup2') continue
+      if (at === this.#root || this.#crossesLink(path.dirname(at)))
+        throw new Error(`a program can have no mount at ${asked}, inside another volume`)
+      fs.mkdirSync(path.dirname(at), { recursive: true })
+      fs.rmSync(at, { recursive: true, force: true }) // A mount hides what was there.
+      const folder = Object.hasOwn(folders, name) ? folders[name] : undefined
+      if (folder !== undefined) fs.symlinkSync(path.join(folder, path.resolve('/', subPath)), at)
+      else if (subPath !== '') this.#takePart(volume, subPath, at)
+      else {
+        writeProjected(at, volume)
+        this.#projected.push({ volume: name, at })
+      }
+    }
+  }
+
+  refresh(volumes: readonly VolumeFiles[]): void {
+    for (const volume of volumes) for (const { volume: name, at } of this.#projected) if (name === volume.name) writeProjected(at, volume)
+  }
+
+  /** Its path. Undefined: the pod has no token. The token is read from its file, where it is renewed. */
+  writeKubeconfig(server: string): string | undefined {
+    const account = this.#located(accountPath)
+    if (!this.#projected.some(({ at }) => at === account)) return undefined
+    const file = path.join(this.folder, 'kubeconfig')
+    const name = 'kabuki'
+    const config = {
+      apiVersion: 'v1',
+      kind: 'Config',
+      'current-context': name,
+      clusters: [{ name, cluster: { server, 'certificate-authority': `${account}/ca.crt` } }],
+      contexts: [{ name, context: { cluster: name, user: name, namespace: this.#config.pod.namespace } }],
+      // The client for JavaScript calls it `token-file`.
+      users: [{ name, user: { tokenFile: `${account}/token`, 'token-file': `${account}/token` } }]
+    }
+    fs.writeFileSync(file, JSON.stringify(config, null, 2))
+    return file
+  }
+
+  /** What it has written to its `terminationMessagePath`. Not through a link: anybody who sees the pod reads this. */
+  lastWords(): Uint8Array | undefined {
+    const file = this.#located(this.#config.terminationMessagePath)
+    try {
+      if (this.#crossesLink(file) || !fs.statSync(file).isFile()) return undefined
+      const descriptor = fs.openSync(file, 'r')
+      const bytes = new Uint8Array(lastWordsBytesMax)
+      const count = fs.readSync(descriptor, bytes, 0, bytes.length, Math.max(0, fs.fstatSync(descriptor).size - bytes.length))
+      fs.closeSync(descriptor)
+      return bytes.slice(0, count)
+    } catch {
+      return undefined // It has written none.
+    }
+  }
+
+  /** A subPath keeps the files of this moment. */
+  #takePart(volume: VolumeFiles, subPath: string, at: string): void {
+    const whole = fs.mkdtempSync(path.join(this.folder, 'volume-'))
+    writeFiles(whole, volume)
+    const part = path.join(whole, path.resolve('/', subPath))
+    if (fs.existsSync(part)) fs.renameSync(part, at)
+    else fs.mkdirSync(at)
+  }
+
+  #located(inContainer: string): string {
+    return path.resolve(this.#root, `.${path.resolve('/', inContainer)}`)
+  }
+
+  /** Asks the file system, which may take `/Data` for `/data`. */
+  #crossesLink(at: string): boolean {
+    if (at.length <= this.#root.length) return false
+    return this.#crossesLink(path.dirname(at)) || fs.lstatSync(at, { throwIfNoEntry: false })?.isSymbolicLink() === true
+  }
+}

@@ -1,0 +1,89 @@
+// program: the real implementation. Its handlers start the work; what comes of it returns as a message to itself.
+
+import type { TalkEnd } from '../../../kubernetes/kubelet/index.js'
+import {
+  ask,
+  type Flow,
+  type Later,
+  type Outcome,
+  type PortFactory,
+  portOf,
+  type Ref,
+  Refusal,
+  refuse,
+  type Sink
+} from '../../../runtime/actor/index.js'
+import type { PortServices } from '../../../runtime/threads/index.js'
+import type { ProgramOwner, ProgramProtocol } from '../index.js'
+import { converse, execute } from './commands.js'
+import { Replica } from './replica.js'
+
+interface Notices {
+  worked(work: { readonly later: Later<unknown>; readonly outcome: unknown }): void
+  talked(talk: { readonly sink: Sink<TalkEnd>; readonly outcome: TalkEnd | Refusal }): void
+  asked(question: { readonly to: string; readonly type: string; readonly body: object; answered(outcome: Outcome<unknown>): void }): void
+  exited(exit: Parameters<ProgramOwner['programExit']>[0]): void
+}
+
+const answerTimeoutMs = 24 * 3_600_000 // A client may be silent, and a machine paused, for long.
+const mailboxMax = 1 << 18 // Commands and connections are bounded, and none of their messages may be lost.
+
+const failed = (error: Error): Refusal => refuse('failed', error.message)
+const notRunning = (): Refusal => refuse('not running', 'the program does not run')
+
+export const program =
+  (services: PortServices): PortFactory =>
+  (owner, post) => {
+    let replica: Replica | undefined
+    const hangUps = new Map<unknown, AbortController>() // By sink.
+    const asker = (to: string) => (type: string, body: object) => askFor(post, to, type, body)
+    const answer = <V>(later: Later<V>, work: Promise<V>): Later<V> => {
+      void work.catch(failed).then(outcome => post('worked', { later, outcome }))
+      return later
+    }
+    return portOf<ProgramProtocol & Notices>({
+      name: 'program',
+      mailboxMax,
+      on: {
+        run(ctx, _, run) {
+          if (replica !== undefined) return refuse('exists', 'the program runs')
+          replica = new Replica(services, run, {
+            write: (stream, bytes) => asker(owner)('programOutput', { stream, bytes }),
+            exited: exit => post('exited', exit),
+            resolve: name => asker(owner)('programResolve', { name }).catch(() => []) as Promise<readonly string[]>
+          })
+          return answer(ctx.defer(), replica.start())
+        },
+        signal: (_ctx, _, { name }) => replica?.signal(name),
+        refresh: (_ctx, _, volumes) => replica?.refresh(volumes),
+        exec: (ctx, _, command) => (replica === undefined ? notRunning() : answer(ctx.defer(), execute(replica, command))),
+        converse(ctx, _, talk) {
+          if (replica === undefined) return notRunning()
+          const [sink, hangUp] = [ctx.stream(), new AbortController()]
+          hangUps.set(sink, hangUp)
+          const talked = converse(replica, talk, asker(talk.with.port), hangUp.signal)
+          void talked.catch(failed).then(outcome => post('talked', { sink, outcome }))
+          return sink
+        },
+        worked: (ctx, _, { later, outcome }) => ctx.answer(later, outcome),
+        talked(_ctx, _, { sink, outcome }) {
+          hangUps.delete(sink)
+          if (!(outcome instanceof Refusal)) sink.push(outcome)
+          sink.end(outcome instanceof Refusal ? outcome : undefined)
+        },
+        *asked(_ctx, _, { to, type, body, answered }): Flow<void> {
+          answered(yield* ask(to as Ref<ProgramOwner>, answerTimeoutMs, type as 'programOutput', body as never))
+        },
+        exited: (ctx, _, exit) => ctx.tell(owner as Ref<ProgramOwner>, 'programExit', exit)
+      },
+      sink: (_ctx, _, sink, event) => (event === 'closed' ? hangUps.get(sink)?.abort() : undefined),
+      stopping: () => replica?.close()
+    })
+  }
+
+/** Has the port ask another actor. Rejects with the detail of a failure. */
+const askFor = (post: (type: keyof Notices, body: unknown) => void, to: string, type: string, body: object): Promise<unknown> =>
+  new Promise((resolve, reject) => {
+    const answered = (outcome: Outcome<unknown>): void => (outcome.ok ? resolve(outcome.value) : reject(new Error(outcome.error.detail)))
+    post('asked', { to, type, body, answered })
+  })

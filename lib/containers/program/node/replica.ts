@@ -1,0 +1,151 @@
+// Replica: one run of a program of the host: its files, its ports, its process group, and the commands that run beside it.
+//
+// Guarantee: once it is closed, or its first process has ended, it starts nothing, and all its groups are killed.
+
+import { existsSync } from 'node:fs'
+import { constants } from 'node:os'
+import { hasOwnNetwork, Network } from '../../../io/network/index.js'
+import { type Exit, executable, Guard, ProcessGroup } from '../../../io/process/node/index.js'
+import type { SignalName, VolumeFiles } from '../../../kubernetes/kubelet/index.js'
+import { type PortServices, scratchIn } from '../../../runtime/threads/index.js'
+import { argvOfProgram, type ProgramOwner, type ProgramRun, type ProgramStarted } from '../index.js'
+import { ProgramFiles } from './files.js'
+import { ProgramNetwork } from './network.js'
+
+export type Write = (stream: 'stdout' | 'stderr', bytes: Uint8Array) => Promise<unknown>
+
+export interface ReplicaOwner {
+  readonly write: Write
+  exited(exit: Parameters<ProgramOwner['programExit']>[0]): void
+  resolve(name: string): Promise<readonly string[]>
+}
+
+export interface Command {
+  readonly group: ProcessGroup
+  /** Resolves when all its output is written. */
+  readonly ended: Promise<{ readonly code: number; readonly signal?: number }>
+}
+
+/** Python would keep its output to itself, since that goes to no terminal. */
+const defaults = { HOST: '127.0.0.1', PYTHONUNBUFFERED: '1' }
+const groupsMax = 64
+const signalsAtPause = { paused: 'SIGSTOP', resumed: 'SIGCONT', killed: 'SIGKILL' } as const
+
+export class Replica {
+  readonly #run: ProgramRun
+  readonly #owner: ReplicaOwner
+  readonly #files: ProgramFiles
+  readonly #network: ProgramNetwork
+  readonly #guard: Guard
+  readonly #groups = new Set<ProcessGroup>()
+  readonly #unsubscribe: () => void
+  #env: Readonly<Record<string, string>> = {}
+  #first: ProcessGroup | undefined
+  #early: SignalName | undefined // It came before the program had started.
+  #isClosed = false
+
+  constructor(services: PortServices, run: ProgramRun, owner: ReplicaOwner) {
+    this.#run = run
+    this.#owner = owner
+    this.#files = new ProgramFiles(scratchIn(services.dataDir), run.config)
+    this.#guard = new Guard(this.#files.folder)
+    this.#network = new ProgramNetwork(new Network(services), run.config, owner.resolve)
+    this.#unsubscribe = services.onPause(change => {
+      if (change === 'killed') this.close()
+      for (const group of this.#groups) group.signal(signalsAtPause[change])
+    })
+  }
+
+  /** Rejects with why it cannot start, and is closed then. */
+  async start(): Promise<ProgramStarted> {
+    try {
+      const { group, ended } = await this.command(await this.#prepare(), this.#owner.write, false)
+      this.#first = group
+      if (this.#early !== undefined) this.signal(this.#early)
+      void ended.then(exit => {
+        const lastWords = this.#files.lastWords()
+        this.close()
+        this.#owner.exited({ ...exit, ...(lastWords !== undefined && { lastWords }) })
+      })
+      return { moved: this.#network.moved, notes: this.#network.notes }
+    } catch (error) {
+      this.close()
+      throw error
+    }
+  }
+
+  /** Starts a process group with the program's environment. Rejects with why it cannot. */
+  async command([name = '', ...words]: readonly string[], write: Write, hasInput: boolean): Promise<Command> {
+    const { cwd } = this.#run.program
+    if (this.#isClosed) throw new Error('the container has ended')
+    if (this.#groups.size >= groupsMax) throw new Error(`${groupsMax} commands run in the container`)
+    if (!existsSync(cwd)) throw new Error('the directory in which its image was added is gone')
+    const file = executable(name, this.#env.PATH ?? '', cwd)
+    if (file === undefined) throw new Error(`exec: ${JSON.stringify(name)}: executable file not found in $PATH`)
+    const group = await ProcessGroup.start({ words: [file, ...words], env: this.#env, cwd, guard: this.#guard, hasInput, isAwaited: true })
+    this.#groups.add(group)
+    const written = passOutput(group, write)
+    const ended = group.ended.then(async exit => {
+      this.#groups.delete(group)
+      await written()
+      return exitOf(exit)
+    })
+    return { group, ended }
+  }
+
+  signal(name: SignalName): void {
+    if (name === 'SIGKILL') this.close()
+    else if (this.#first === undefined) this.#early = name
+    else this.#first.signal(name, 'leader')
+  }
+
+  refresh(volumes: readonly VolumeFiles[]): void {
+    if (!this.#isClosed) this.#files.refresh(volumes)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#unsubscribe()
+    for (const group of this.#groups) group.signal('SIGKILL')
+    this.#network.close()
+    void this.#guard.close()
+  }
+
+  /** Makes its surroundings, and answers its command. */
+  async #prepare(): Promise<readonly string[]> {
+    const { program, config, folders } = this.#run
+    if (hasOwnNetwork() && !program.trustPods && config.volumes.some(({ lasts }) => lasts === true))
+      throw new Error('real containers can put links to files of the host into a claim: add the image again with --trust-pods to mount one')
+    this.#files.mount(folders) // In the turn of the request, so that no update comes before it.
+    const ports = await this.#network.expose()
+    const argv = argvOfProgram(program, config)
+    const own = argv.slice(0, program.command.length)
+    const { env, args } = await this.#network.forward(argv.slice(own.length))
+    const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = env
+    const kubeconfig = this.#isClosed ? undefined : this.#files.writeKubeconfig(`https://${host}:${port}`)
+    const given = { ...defaults, ...this.#files.variables, ...(kubeconfig !== undefined && { KUBECONFIG: kubeconfig }) }
+    const namesPod = ['0.0.0.0', '::', config.pod.ip].includes(env.HOST ?? '') // In a container, that is no address of the host.
+    this.#env = { ...given, ...program.env, ...env, ...ports, ...(namesPod && { HOST: defaults.HOST }) }
+    return [...own, ...args]
+  }
+}
+
+/** A group that writes faster than `write` takes it waits. Answers a function that resolves when all that came is written. */
+function passOutput(group: ProcessGroup, write: Write): () => Promise<unknown> {
+  let written: Promise<unknown> = Promise.resolve()
+  for (const name of ['stdout', 'stderr'] as const) {
+    const stream = group.output[name]
+    const resume = (): unknown => stream.resume()
+    stream.on('data', (chunk: Buffer) => {
+      if (!group.hasEnded) stream.pause() // After its end the pipes stay open only for a moment.
+      written = written.then(() => write(name, new Uint8Array(chunk))).then(resume, resume)
+    })
+  }
+  return () => written
+}
+
+function exitOf({ code, signal }: Exit): Awaited<Command['ended']> {
+  if (signal === null) return { code: code ?? 0 }
+  const number = constants.signals[signal as NodeJS.Signals]
+  return { code: 128 + number, signal: number }
+}

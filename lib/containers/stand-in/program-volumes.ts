@@ -1,0 +1,37 @@
+// ProgramVolumes: the volumes that a program of the host writes to. They are directories of the host, which stand-ins of its pod see too.
+
+import type { ContainerConfig, VolumeFiles } from '../../kubernetes/kubelet/index.js'
+import { ask, type Flow, type Ref } from '../../runtime/actor/index.js'
+import type { ProgramImage } from '../program/index.js'
+import type { ShellProtocol } from '../shell/index.js'
+import { shellVolume } from './runs.js'
+
+const timeoutMs = 20_000
+
+/** Their directories by name, or why the program cannot have them. */
+export function* programFolders(
+  shell: Ref<ShellProtocol>,
+  { volumes, image }: ContainerConfig,
+  { trustPods }: ProgramImage
+): Flow<Readonly<Record<string, string>> | string> {
+  const folders: Record<string, string> = {}
+  for (const volume of volumes.filter(isWritten)) {
+    const refusal = (why: string): string =>
+      `image "${image}" is a program of the host, and cannot mount "${volume.of ?? volume.name}": ${why}`
+    if (!isPlain(volume)) return refusal('it takes no hostPath, no device and no volume of a CSI driver')
+    const folder = yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: !trustPods })
+    if (!folder.ok) return refusal(folder.error.detail)
+    folders[volume.name] = folder.value
+  }
+  return folders
+}
+
+/** For a stand-in in the pod of a program: its emptyDirs are on disk from the start, so that both see the same. */
+export function* shareWithProgram(shell: Ref<ShellProtocol>, { volumes }: ContainerConfig): Flow<void> {
+  for (const volume of volumes.filter(one => isWritten(one) && isPlain(one) && one.lasts !== true))
+    yield* ask(shell, timeoutMs, 'directoryOf', { volume: shellVolume(volume, false), confinesLinks: false })
+}
+
+const isWritten = ({ kept, filesystem }: VolumeFiles): boolean => kept && filesystem !== 'cgroup2'
+
+const isPlain = ({ isNode, folder, devices }: VolumeFiles): boolean => isNode !== true && folder === undefined && devices === undefined
