@@ -1,15 +1,18 @@
+import * as dgram from 'node:dgram'
+import { once } from 'node:events'
 import * as http from 'node:http'
 import * as net from 'node:net'
 import t from 'tap'
-import { routeListens } from '../../../lib/containers/module/node/servers.js'
+import { ModuleListens } from '../../../lib/containers/module/node/listens.js'
 import { AddressTable, addressTableBytes } from '../../../lib/io/network/address-table.js'
 
-t.test('a server that names an address of IPv6 is behind it', async t => {
+t.test('a server that names an address of IPv6 is behind it, and none outlives its container', async t => {
   const { listen } = net.Server.prototype
-  t.teardown(() => Object.assign(net.Server.prototype, { listen }))
+  const { bind } = dgram.Socket.prototype
+  t.teardown(() => [Object.assign(net.Server.prototype, { listen }), Object.assign(dgram.Socket.prototype, { bind })])
   const table = new AddressTable(new SharedArrayBuffer(addressTableBytes))
   table.place({ range: 'fd00:10:244:1::/120', twin: '127.0.0.0/24', isFirst: true })
-  routeListens(table)
+  const listens = new ModuleListens(table, '127.0.0.1', () => undefined)
   const opened = async (...args: unknown[]): Promise<string> => {
     const server = http.createServer()
     await new Promise<void>(resolve => (server.listen as (...all: unknown[]) => unknown)(...args, resolve))
@@ -21,4 +24,12 @@ t.test('a server that names an address of IPv6 is behind it', async t => {
   t.equal(await opened({ port: 0, host: 'fd00:10:244:1::1' }), '127.0.0.1')
   t.equal(await opened(0, '127.0.0.1'), '127.0.0.1')
   t.match(await opened(0), /^(::|0\.0\.0\.0)$/)
+
+  const [server, late, socket] = [net.createServer().listen(0, '127.0.0.1'), net.createServer(), dgram.createSocket('udp4').bind(0, '127.0.0.1')]
+  await once(server, 'listening')
+  const client = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1').resume()
+  await once(server, 'connection')
+  listens.close()
+  await Promise.all([once(server, 'close'), once(socket, 'close'), once(client, 'close')])
+  t.notOk(late.listen(0).listening)
 })

@@ -1,0 +1,168 @@
+// OwnImages: programs of the host and JS modules as pods, by the command and kubectl. Only `npm run test:long` goes through all that a container does.
+
+import { spawnSync } from 'node:child_process'
+import { existsSync, writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { startCluster } from '../../lib/index.js'
+import { command, run, runNode, TestCluster, until } from './cluster.js'
+import { kubectlPath } from '../../build/kubectl-layer.js'
+
+const onlyLong = { skip: process.env.KABUKI_LONG !== '1' && 'only in test:long' }
+const examples = fileURLToPath(new URL('../../../examples/own-images', import.meta.url))
+const app = fileURLToPath(new URL('fixture-app.js', import.meta.url))
+const hasPython = spawnSync('python3', ['--version']).status === 0
+const modules = [`--image=hello=${examples}/hello.mjs`, `--image=plain=${examples}/plain.mjs`]
+const shape = ['--nodes=3', '--stores=1', ...modules]
+
+let cluster = await TestCluster.up({ args: shape })
+t.teardown(async () => {
+  await cluster.end()
+  cluster.remove()
+})
+
+const add = (name: string, words: readonly string[], ...options: string[]) =>
+  runNode([command, 'image', 'add', name, '--data-dir', cluster.dataDir, '--cwd', examples, ...options, '--', ...words])
+const get = async (pod: string, path = '/'): Promise<string> =>
+  cluster.kubectlOk('get', '--raw', `/api/v1/namespaces/default/pods/${pod}:8080/proxy${path}`)
+const told = (pod: string): Promise<{ pids: number[]; args: string[]; env: Record<string, string> }> =>
+  until(`${pod} answers`, async () => JSON.parse(await get(pod)))
+const statusOf = async (pod: string) => (await cluster.get('pod', pod)).status.containerStatuses[0]
+const waitsWith = (pod: string, why: RegExp) => until(`${pod}: ${why}`, async () => why.test((await statusOf(pod)).state.waiting.message))
+
+/** Their states by ps(1), without those that have ended. */
+const statesOf = (pids: readonly number[]): string =>
+  spawnSync('ps', ['-o', 'state=', '-p', pids.join(',')], { encoding: 'utf8' }).stdout.replace(/[^A-Y]/g, '')
+
+async function runPod(name: string, container: object, spec: object = {}): Promise<void> {
+  const own = { name, image: 'app:1', ports: [{ containerPort: 8080 }], ...container }
+  const overrides = JSON.stringify({ spec: { nodeName: 'worker-1', terminationGracePeriodSeconds: 5, containers: [own], ...spec } })
+  await cluster.kubectlOk('run', name, `--image=${own.image}`, `--overrides=${overrides}`)
+}
+
+t.test('a Node and a Python server have three replicas each, and a probe tells what a dead node cost them', async t => {
+  if (!hasPython) t.skip('Python: there is no python3')
+  const servers = { 'node-app': [process.execPath, 'server.mjs'], ...(hasPython && { 'python-app': ['python3', 'server.py'] }) }
+  const names = Object.keys(servers)
+  await cluster.kubectlOk('apply', ...names.map(name => `--filename=${examples}/${name}.yaml`))
+  await until('pods wait for their image', async () => /ImagePullBackOff/.test(await cluster.kubectlOk('get', 'pods')))
+  for (const [name, words] of Object.entries(servers)) t.match(await add(`${name}:1`, words), { code: 0, stdout: /runs `.*server/ })
+  await cluster.kubectlOk('rollout', 'status', 'deployment')
+  t.match(await cluster.kubectlOk('logs', 'deployment/node-app'), /^listening on 2\d{4}\n/)
+
+  const probes = names.map(name => `--probe=service/${name}`)
+  const said = JSON.parse(await cluster.kabukiOk('chaos', 'run', ...probes, '--faults=kill-machine', '--for=2s', '--seed=1', '-o', 'json'))
+  t.equal(said.probes.length, names.length)
+  for (const { share, outages } of said.probes) {
+    t.ok(share > 0 && share <= 1, `${share} of the calls were answered`)
+    for (const { fault } of outages) t.match(fault, /kill-machine worker-/)
+  }
+  const { items } = await cluster.get('pods')
+  t.ok(items.some((pod: any) => pod.status.containerStatuses[0].restartCount > 0), 'replicas died with their node')
+  await cluster.kubectlOk('scale', 'deployments', '--all', '--replicas=1')
+})
+
+t.test('a module, and an ordinary server as a module, twice on one node', async t => {
+  await runPod('hello', { image: 'hello', env: [{ name: 'GREETING', value: 'hi' }] })
+  for (const name of ['plain-1', 'plain-2']) await runPod(name, { image: 'plain' })
+  t.equal(await until('hello answers', () => get('hello')), 'hi from hello\n')
+  for (const name of ['plain-1', 'plain-2']) t.equal(await until(`${name} answers`, () => get(name)), `a module on ${name}\n`)
+  await cluster.kabukiOk('chaos', 'kill', 'pod/plain-1')
+  await until('it has restarted, so its port was free', async () => (await statusOf('plain-1')).restartCount > 0 && get('plain-1'))
+  t.equal(await cluster.kubectlOk('logs', 'plain-1'), 'serving\n')
+})
+
+t.test('a program has what a container has', onlyLong, async t => {
+  await add('app:1', [process.execPath, app], '--env=MODE=test')
+  await cluster.kubectlOk('create', 'configmap', 'settings', '--from-literal=colour=red')
+  const volumes = [{ name: 'settings', configMap: { name: 'settings' } }, { name: 'work', emptyDir: {} }]
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
+  const initContainers = [{ name: 'init', image: 'busybox', command: ['sh', '-c', 'echo made > /work/first'], volumeMounts }]
+  const env = [{ name: 'NAMED', value: 'http://node-app' }, { name: 'LINKED', value: 'http://$(NODE_APP_SERVICE_HOST):$(NODE_APP_SERVICE_PORT)' }]
+  const readinessProbe = { exec: { command: ['cat', '/work/ready'] }, periodSeconds: 1 }
+  await runPod('app', { args: ['-v'], env, volumeMounts, readinessProbe }, { volumes, initContainers })
+  const first = await told('app')
+  t.hasStrict(first, { args: ['-v'], env: { MODE: 'test', HOSTNAME: 'app' } })
+  t.equal(await get('app', '/read?/work/first'), 'made\n')
+  await get('app', '/write?/work/ready')
+  await cluster.kubectlOk('wait', 'pod/app', '--for=condition=Ready')
+  t.match(await cluster.kubectl('exec', 'app', '--', 'ln', '-s', examples, '/work/out'), { code: 1, stderr: /not permitted/ })
+
+  await cluster.kubectlOk('patch', 'configmap', 'settings', '-p', '{"data":{"colour":"blue"}}')
+  await until('its file changes', async () => (await get('app', '/read?/settings/colour')) === 'blue')
+  const whoami = await run(kubectlPath(), [`--kubeconfig=${first.env.KUBECONFIG}`, 'auth', 'whoami'], { HOME: t.testdir() })
+  t.match(whoami.stdout, /system:serviceaccount:default:default/)
+  for (const name of ['NAMED', 'LINKED']) await until(`it calls ${name}`, async () => /^Node on node-app-/.test(await get('app', `/call?${name}`)))
+
+  const policy = `${t.testdirName}/policy.json`
+  const spec = { podSelector: { matchLabels: { run: 'app' } }, policyTypes: ['Ingress', 'Egress'] }
+  writeFileSync(policy, JSON.stringify({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'alone' }, spec }))
+  const { podIP } = (await cluster.get('pod', 'app')).status
+  const isReached = async () => (await cluster.kubectl('exec', 'hello', '--', 'wget', '-qO-', '-T', '2', `${podIP}:8080`)).code === 0
+  t.ok(await isReached())
+  await cluster.kubectlOk('apply', '-f', policy)
+  await until('a policy keeps callers out', async () => !(await isReached()))
+  t.match(await get('app', '/call?LINKED'), /^failed/, 'and keeps it in')
+  await cluster.kubectlOk('delete', '-f', policy)
+
+  await get('app', '/exit?7')
+  await until('it restarts', async () => (await statusOf('app')).lastState.terminated?.exitCode === 7)
+  t.equal(statesOf(first.pids), '', 'with all that it had started')
+  t.notOk(existsSync(first.env.KABUKI_ROOT as string))
+  await told('app')
+  await cluster.kubectlOk('set', 'image', 'pod/app', 'app=app:2')
+  await waitsWith('app', /app:2: not found/)
+  t.hasStrict((await statusOf('app')).lastState.terminated, { exitCode: 3, message: 'asked to stop' })
+})
+
+t.test('a pod gets no more than its image allows', onlyLong, async t => {
+  await runPod('other', { command: ['sh', '-c', 'exec "$0" "$1"', process.execPath, app] })
+  await runPod('options', { env: [{ name: 'NODE_OPTIONS', value: '--no-warnings' }] })
+  await runPod('node-files', { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] }, { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] })
+  await waitsWith('other', /runs no other command/)
+  await waitsWith('options', /may not set its NODE_OPTIONS/)
+  await waitsWith('node-files', /takes no hostPath/)
+  await runPod('plain', {})
+  await told('plain')
+  t.not((await cluster.kubectl('exec', 'plain', '--', 'cat', `${examples}/server.py`)).code, 0, 'exec sees no file of the host')
+
+  t.match((await add('app:1', [process.execPath, app], '--trust-pods')).stdout, /keep the old command/)
+  await Promise.all([told('other'), told('options')])
+  t.match(await cluster.kubectl('exec', 'other', '--', 'sh', '-c', 'cat server.py; exit 4'), { code: 4, stdout: /ThreadingHTTPServer/ })
+})
+
+t.test('its processes hold still and end with their machine, and with the cluster', onlyLong, async t => {
+  const { pids } = await told('plain')
+  await cluster.kabukiOk('chaos', 'pause', 'worker-1')
+  await until('they hold still', async () => statesOf(pids) === 'TT')
+  await cluster.kabukiOk('chaos', 'resume', 'worker-1')
+  t.strictSame((await told('plain')).pids, pids)
+  await cluster.kabukiOk('chaos', 'kill', 'worker-1')
+  await until('they are gone', async () => statesOf(pids) === '')
+
+  const later = (await told('plain')).pids
+  await cluster.kabukiOk('chaos', 'pause', 'worker-1')
+  await cluster.end('SIGKILL')
+  await until('the later ones are gone', async () => statesOf(later) === '')
+  cluster = await TestCluster.up({ args: shape, dataDir: cluster.dataDir })
+  const last = (await told('plain')).pids
+  t.match(await cluster.kabukiOk('image', 'list'), /app:1 .*fixture-app/)
+  await cluster.kabukiOk('image', 'remove', 'app:1')
+  await cluster.kabukiOk('chaos', 'kill', 'pod/plain')
+  await waitsWith('plain', /no stand-in for image/)
+  t.equal(statesOf(last), '')
+})
+
+t.test('startCluster takes programs as an option and by a method', onlyLong, async t => {
+  const own = await startCluster({ images: [{ name: 'first', command: ['sh', '-c', 'exit $CODE'], env: { CODE: '5' } }] })
+  t.teardown(() => own.stop())
+  await own.images.add('second:1', ['sh', '-c', 'kill -9 $$'])
+  for (const [name, image, exitCode] of [['first', 'first', 5], ['second', 'second:1', 137]] as const) {
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { restartPolicy: 'Never', containers: [{ name, image }] } }
+    await own.client.create(pod)
+    await own.client.until(pod, (now: any) => now?.status.containerStatuses?.[0].state.terminated?.exitCode === exitCode)
+  }
+  await t.rejects(own.images.add('third', ['node server.js']), /give each word by itself/)
+  await own.images.remove('first')
+  t.match(await own.images.list(), [{ name: 'docker.io/library/second:1' }])
+})
