@@ -11,12 +11,14 @@ const answers: Readonly<Record<string, (word: string) => unknown>> = {
   '/': () => JSON.stringify({ pids: [process.pid, child.pid], args: process.argv.slice(2), env: process.env }),
   '/read': file => readFileSync(`${KABUKI_ROOT}${file}`),
   '/write': file => writeFileSync(`${KABUKI_ROOT}${file}`, 'written'),
-  '/call': async name => (await fetch(process.env[name] ?? '', { signal: AbortSignal.timeout(3_000), headers: { connection: 'close' } })).text(),
+  '/call': async name =>
+    (await fetch(process.env[name] ?? '', { signal: AbortSignal.timeout(3_000), headers: { connection: 'close' } })).text(),
   '/exit': code => setTimeout(() => process.exit(Number(code)), 100) && ''
 }
 
 createServer(async (request, response) => {
-  const [path = '', word = ''] = (request.url ?? '').split('?')
+  const { pathname: path, searchParams } = new URL(request.url ?? '', 'http://app')
+  const [word = ''] = searchParams.keys()
   try {
     response.end(await answers[path]?.(word))
   } catch (error) {

@@ -4,9 +4,9 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { kubectlPath } from '../../build/kubectl-layer.js'
 import { startCluster } from '../../lib/index.js'
 import { command, run, runNode, TestCluster, until } from './cluster.js'
-import { kubectlPath } from '../../build/kubectl-layer.js'
 
 const onlyLong = { skip: process.env.KABUKI_LONG !== '1' && 'only in test:long' }
 const examples = fileURLToPath(new URL('../../../examples/own-images', import.meta.url))
@@ -58,7 +58,10 @@ t.test('a Node and a Python server have three replicas each, and a probe tells w
     for (const { fault } of outages) t.match(fault, /kill-machine worker-/)
   }
   const { items } = await cluster.get('pods')
-  t.ok(items.some((pod: any) => pod.status.containerStatuses[0].restartCount > 0), 'replicas died with their node')
+  t.ok(
+    items.some((pod: any) => pod.status.containerStatuses[0].restartCount > 0),
+    'replicas died with their node'
+  )
   await cluster.kubectlOk('scale', 'deployments', '--all', '--replicas=1')
 })
 
@@ -75,10 +78,16 @@ t.test('a module, and an ordinary server as a module, twice on one node', async 
 t.test('a program has what a container has', onlyLong, async t => {
   await add('app:1', [process.execPath, app], '--env=MODE=test')
   await cluster.kubectlOk('create', 'configmap', 'settings', '--from-literal=colour=red')
-  const volumes = [{ name: 'settings', configMap: { name: 'settings' } }, { name: 'work', emptyDir: {} }]
+  const volumes = [
+    { name: 'settings', configMap: { name: 'settings' } },
+    { name: 'work', emptyDir: {} }
+  ]
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
   const initContainers = [{ name: 'init', image: 'busybox', command: ['sh', '-c', 'echo made > /work/first'], volumeMounts }]
-  const env = [{ name: 'NAMED', value: 'http://node-app' }, { name: 'LINKED', value: 'http://$(NODE_APP_SERVICE_HOST):$(NODE_APP_SERVICE_PORT)' }]
+  const env = [
+    { name: 'NAMED', value: 'http://node-app' },
+    { name: 'LINKED', value: 'http://$(NODE_APP_SERVICE_HOST):$(NODE_APP_SERVICE_PORT)' }
+  ]
   const readinessProbe = { exec: { command: ['cat', '/work/ready'] }, periodSeconds: 1 }
   await runPod('app', { args: ['-v'], env, volumeMounts, readinessProbe }, { volumes, initContainers })
   const first = await told('app')
@@ -92,7 +101,8 @@ t.test('a program has what a container has', onlyLong, async t => {
   await until('its file changes', async () => (await get('app', '/read?/settings/colour')) === 'blue')
   const whoami = await run(kubectlPath(), [`--kubeconfig=${first.env.KUBECONFIG}`, 'auth', 'whoami'], { HOME: t.testdir() })
   t.match(whoami.stdout, /system:serviceaccount:default:default/)
-  for (const name of ['NAMED', 'LINKED']) await until(`it calls ${name}`, async () => /^Node on node-app-/.test(await get('app', `/call?${name}`)))
+  for (const name of ['NAMED', 'LINKED'])
+    await until(`it calls ${name}`, async () => /^Node on node-app-/.test(await get('app', `/call?${name}`)))
 
   const policy = `${t.testdirName}/policy.json`
   const spec = { podSelector: { matchLabels: { run: 'app' } }, policyTypes: ['Ingress', 'Egress'] }
@@ -118,7 +128,11 @@ t.test('a program has what a container has', onlyLong, async t => {
 t.test('a pod gets no more than its image allows', onlyLong, async t => {
   await runPod('other', { command: ['sh', '-c', 'exec "$0" "$1"', process.execPath, app] })
   await runPod('options', { env: [{ name: 'NODE_OPTIONS', value: '--no-warnings' }] })
-  await runPod('node-files', { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] }, { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] })
+  await runPod(
+    'node-files',
+    { volumeMounts: [{ name: 'tmp', mountPath: '/tmp' }] },
+    { volumes: [{ name: 'tmp', hostPath: { path: '/tmp' } }] }
+  )
   await waitsWith('other', /runs no other command/)
   await waitsWith('options', /may not set its NODE_OPTIONS/)
   await waitsWith('node-files', /takes no hostPath/)
@@ -157,7 +171,10 @@ t.test('startCluster takes programs as an option and by a method', onlyLong, asy
   const own = await startCluster({ images: [{ name: 'first', command: ['sh', '-c', 'exit $CODE'], env: { CODE: '5' } }] })
   t.teardown(() => own.stop())
   await own.images.add('second:1', ['sh', '-c', 'kill -9 $$'])
-  for (const [name, image, exitCode] of [['first', 'first', 5], ['second', 'second:1', 137]] as const) {
+  for (const [name, image, exitCode] of [
+    ['first', 'first', 5],
+    ['second', 'second:1', 137]
+  ] as const) {
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name }, spec: { restartPolicy: 'Never', containers: [{ name, image }] } }
     await own.client.create(pod)
     await own.client.until(pod, (now: any) => now?.status.containerStatuses?.[0].state.terminated?.exitCode === exitCode)

@@ -25,7 +25,11 @@ t.test('a server that names an address of IPv6 is behind it, and none outlives i
   t.equal(await opened(0, '127.0.0.1'), '127.0.0.1')
   t.match(await opened(0), /^(::|0\.0\.0\.0)$/)
 
-  const [server, late, socket] = [net.createServer().listen(0, '127.0.0.1'), net.createServer(), dgram.createSocket('udp4').bind(0, '127.0.0.1')]
+  const [server, late, socket] = [
+    net.createServer().listen(0, '127.0.0.1'),
+    net.createServer(),
+    dgram.createSocket('udp4').bind(0, '127.0.0.1')
+  ]
   await once(server, 'listening')
   const client = net.connect((server.address() as net.AddressInfo).port, '127.0.0.1').resume()
   await once(server, 'connection')

@@ -18,9 +18,13 @@ t.test('what a pod may ask of a program', async t => {
     ['./server', { env: { NODE_OPTIONS: '-r x' } }, { allowArgs: true }, /may not set its NODE_OPTIONS/],
     ['./server', { env: { NODE_OPTIONS: '-r x' } }, { env: { NODE_OPTIONS: '-r x' } }, undefined]
   ]
-  for (const name of 'PATH HOME LD_PRELOAD DYLD_INSERT_LIBRARIES BASH_ENV BASH_FUNC_a%% PYTHONPATH npm_config_node_options KUBECONFIG'.split(' '))
+  for (const name of 'PATH HOME LD_PRELOAD DYLD_INSERT_LIBRARIES BASH_ENV BASH_FUNC_a%% PYTHONPATH npm_config_node_options KUBECONFIG'.split(
+    ' '
+  ))
     cases.push(['./server', { env: { [name]: 'x' } }, {}, /may not set/])
-  for (const name of 'NODE_ENV NODE_NAME ENV PYTHONUNBUFFERED PYTHON_APP_SERVICE_HOST PYTHON_PORT_80_TCP_ADDR GOMAXPROCS GIT_SHA'.split(' '))
+  for (const name of 'NODE_ENV NODE_NAME ENV PYTHONUNBUFFERED PYTHON_APP_SERVICE_HOST PYTHON_PORT_80_TCP_ADDR GOMAXPROCS GIT_SHA'.split(
+    ' '
+  ))
     cases.push(['./server', { env: { [name]: 'x' } }, {}, undefined])
   for (const [command, asked, options, expected] of cases) {
     const program = { command: command.split(' '), cwd: '/', env: {}, allowArgs: false, trustPods: false, ...options }
@@ -37,7 +41,11 @@ t.test('PORT is the port that the pod names, or its first', async t => {
     [{ PORT: '3000' }, [3000, 8080, 9090]],
     [{ PORT: 'tcp://10.96.0.1:80' }, [8080, 9090]]
   ]
-  for (const [env, expected] of cases) t.strictSame(programPorts({ ports, env }).map(({ port }) => port), expected)
+  for (const [env, expected] of cases)
+    t.strictSame(
+      programPorts({ ports, env }).map(({ port }) => port),
+      expected
+    )
 })
 
 t.test('Services are named by ports of 127.0.0.1', async t => {
@@ -65,5 +73,6 @@ t.test('Services are named by ports of 127.0.0.1', async t => {
     'http://web:99999': undefined,
     'myapp:1': undefined
   }
-  for (const [text, expected] of Object.entries(cases)) t.equal(forwarded(links('10.96.0.7', 80), [text], portFor).args[0], expected ?? text)
+  for (const [text, expected] of Object.entries(cases))
+    t.equal(forwarded(links('10.96.0.7', 80), [text], portFor).args[0], expected ?? text)
 })
