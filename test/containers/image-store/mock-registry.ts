@@ -1,0 +1,34 @@
+// Mock registry: serves samples by their tags, under any name, on loopback. A test makes it misbehave.
+
+import { once } from 'node:events'
+import * as http from 'node:http'
+import * as https from 'node:https'
+import type { AddressInfo } from 'node:net'
+import type { Test } from 'tap'
+import type { Sample } from './samples.js'
+
+/** Returns something if it has answered, or means not to. */
+export type Handler = (request: http.IncomingMessage & { url: string }, response: http.ServerResponse) => unknown
+
+export async function mockRegistry(t: Test, tags: Record<string, Sample>, before?: Handler, tls?: https.ServerOptions) {
+  const asked: string[] = []
+  const serve = async (request: http.IncomingMessage, response: http.ServerResponse): Promise<void> => {
+    const url = request.url ?? ''
+    asked.push(`${request.method} ${url}`)
+    if (await before?.(Object.assign(request, { url }), response)) return
+    const reference = /([^/?]+)(\?.*)?$/.exec(url)?.[1] ?? ''
+    const digest = tags[reference]?.digest ?? reference
+    const [bytes] = Object.values(tags).flatMap(({ blobs }) => blobs.get(digest) ?? [])
+    const from = Number(/\d+/.exec(request.headers.range ?? '0'))
+    response.writeHead(bytes === undefined ? 404 : from > 0 ? 206 : 200, {
+      'docker-content-digest': digest,
+      'content-length': (bytes?.length ?? 0) - from
+    })
+    response.end(bytes?.subarray(from))
+  }
+  const server = (tls === undefined ? http.createServer(serve) : https.createServer(tls, serve)).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => void server.close().closeAllConnections())
+  const { port } = server.address() as AddressInfo
+  return { server, port, host: `127.0.0.1:${port}`, asked, count: (part: string) => asked.filter(line => line.includes(part)).length }
+}

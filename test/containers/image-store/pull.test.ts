@@ -1,0 +1,192 @@
+// Pulls from mocks on loopback that behave as the large registries do, and as broken or hostile ones.
+
+import { execFile, spawn } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import { connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { Worker } from 'node:worker_threads'
+import t from 'tap'
+import { ImageStore } from '../../../lib/containers/image-store/node/index.js'
+import { makeAuthority, makeLeaf, selfSigned } from '../../../lib/io/crypto/node/x509/index.js'
+import { type Handler, mockRegistry } from './mock-registry.js'
+import { imageOf, json, loopbackOnly, skip, storeFor, tarOf, treeOf } from './samples.js'
+
+const fixture = fileURLToPath(new URL('fixture-pull.js', import.meta.url))
+const base = tarOf({ name: 'base', body: randomBytes(100_000) })
+const app = imageOf([base, tarOf('app')])
+const [layer = ''] = app.layers
+const layerBytes = app.blobs.get(layer) ?? Buffer.alloc(0)
+const basic = (pair: string): string => `Basic ${btoa(pair)}`
+
+function logIn(home: string, config: object): void {
+  fs.mkdirSync(`${home}/.docker`, { recursive: true })
+  fs.writeFileSync(`${home}/.docker/config.json`, json(config))
+}
+
+t.test('Docker Hub through a proxy: a helper, tokens that expire, and a CDN', { skip }, async t => {
+  const period = { notBefore: new Date(0), notAfter: new Date(Date.now() + 1e7) }
+  const authority = makeAuthority(period)
+  const hosts = ['registry-1.docker.io', 'auth.hub.test', 'cdn.hub.test']
+  const { certPem: cert, keyPem: key } = makeLeaf(authority, { commonName: 'hub', organizations: [], hosts }, period)
+  const seen = new Set<string>()
+  let token = 'first'
+  const handler: Handler = ({ url, headers: { host, authorization } }, response) => {
+    seen.add(`${host} ${authorization}`)
+    if (host === 'auth.hub.test') return response.end(json({ token }))
+    if (host === 'cdn.hub.test') return false
+    if (url.includes(layer)) token = 'second'
+    const challenge = 'Bearer realm="https://auth.hub.test/token",service="hub",scope="repository:library/app:pull"'
+    if (authorization !== `Bearer ${token}`) return response.writeHead(401, { 'www-authenticate': challenge }).end()
+    return url.includes('/blobs/') && response.writeHead(307, { location: `https://cdn.hub.test${url}?signature=1` }).end()
+  }
+  const hub = await mockRegistry(t, { latest: app }, handler, { cert, key })
+  const proxy = await mockRegistry(t, {})
+  proxy.server.on('connect', ({ headers }, socket) => {
+    if (headers['proxy-authorization'] !== basic('me:p@ss')) return void socket.end('HTTP/1.1 407 No\r\n\r\n')
+    socket.write('HTTP/1.1 200 OK\r\n\r\n')
+    const onward = connect(hub.port, '127.0.0.1').on('error', () => socket.destroy())
+    socket
+      .on('error', () => onward.destroy())
+      .pipe(onward)
+      .pipe(socket)
+  })
+  const { store, home, env } = storeFor(t, { env: { HTTPS_PROXY: `http://me:p%40ss@${proxy.host}` } })
+  await t.rejects(store.pull('app'), /failed to verify certificate.*NODE_EXTRA_CA_CERTS/)
+  logIn(home, { credsStore: 'test' })
+  const helper = '#!/bin/sh\n[ "$1 $(cat)" = "get https://index.docker.io/v1/" ] && echo \'{"Username":"user","Secret":"secret"}\''
+  fs.writeFileSync(`${home}/docker-credential-test`, helper, { mode: 0o755 })
+  fs.writeFileSync(`${home}/ca.pem`, authority.certPem)
+  await promisify(execFile)(process.execPath, [fixture, 'app'], { env: { ...env, NODE_EXTRA_CA_CERTS: `${home}/ca.pem` } })
+  t.hasStrict(store.status('app'), { id: app.id, imageRef: `docker.io/library/app@${app.digest}` })
+  t.ok(hub.count('GET /token?service=hub&scope=repository%3Alibrary%2Fapp%3Apull'))
+  const atHub = ['Bearer first', 'Bearer second', 'undefined'].map(one => `registry-1.docker.io ${one}`)
+  t.strictSame([...seen].sort(), [`auth.hub.test ${basic('user:secret')}`, 'cdn.hub.test undefined', ...atHub])
+})
+
+t.test('credentials: the pod’s, the user’s, then none', { skip }, async t => {
+  const tried: (string | undefined)[] = []
+  const { host } = await mockRegistry(t, { 1: app }, async (request, response) => {
+    const { url, headers } = request
+    if (url.startsWith('/token')) {
+      const refresh = new URLSearchParams(await text(request)).get('refresh_token')
+      tried.push(refresh ?? headers.authorization)
+      return headers.authorization ? response.writeHead(401).end() : response.end(json({ access_token: refresh ?? 'anonymous' }))
+    }
+    const [, name] = url.split('/').slice(1)
+    if (headers.authorization === (name === 'basic' ? basic('user:right') : `Bearer ${name}`)) return false
+    const challenge = name === 'basic' ? 'Basic realm="x"' : `Bearer realm="http://${headers.host}/token",error="insufficient_scope"`
+    return response.writeHead(401, { 'www-authenticate': challenge }).end()
+  })
+  const { store, home } = storeFor(t)
+  logIn(home, { credsStore: 'absent' })
+  await t.rejects(store.pull(`${host}/basic:1`), /no basic auth credentials \(docker-credential-absent, .* is not on the PATH\)$/)
+  await t.rejects(store.pull(`${host}/private:1`), /pull access denied, repository does not exist .*: insufficient_scope/)
+  logIn(home, { auths: { [host]: { auth: btoa('user:right') } } })
+  const credentials = [{ username: 'pod', password: 'wrong' }]
+  await store.pull(`${host}/basic:1`, { credentials })
+  tried.length = 0
+  await store.pull(`${host}/anonymous:1`, { credentials })
+  await store.pull(`${host}/refresh:1`, { credentials: [{ identityToken: 'refresh' }] })
+  t.strictSame(tried, [basic('pod:wrong'), basic('user:right'), undefined, 'refresh'])
+})
+
+t.test('a mirror comes first, and gets no credentials of another', { skip }, async t => {
+  const given: unknown[] = []
+  const mirror = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
+    given.push(headers.authorization)
+    return url.includes('/2?') && response.writeHead(401, { 'www-authenticate': 'Basic' }).end()
+  })
+  const { certPem: cert, keyPem: key } = selfSigned(['other'])
+  const origin = await mockRegistry(t, { 2: imageOf([]) }, undefined, { cert, key })
+  const { store, home } = storeFor(t, { env: { KABUKI_REGISTRY_MIRRORS: `*=http://${mirror.host}/cache` } })
+  logIn(home, { auths: { [origin.host]: { auth: btoa('user:secret') } } })
+  await store.pull(`${origin.host}/app:1`)
+  t.strictSame([mirror.asked[0], origin.asked], [`HEAD /v2/cache/app/manifests/1?ns=${encodeURIComponent(origin.host)}`, []])
+  await store.pull(`${origin.host}/app:2`, { credentials: [{ username: 'pod', password: 'secret' }] })
+  t.strictSame(given.filter(Boolean), [])
+  await t.rejects(store.pull(`${origin.host}/app:3`), /app:3: not found; mirror 127/)
+})
+
+t.test('a download goes on after a break, a stall and Retry-After', { skip }, async t => {
+  const ranges: unknown[] = []
+  const { host } = await mockRegistry(t, { 1: app }, ({ url, headers }, response) => {
+    if (!url.includes(layer)) return false
+    const turn = ranges.push(headers.range)
+    if (turn === 3) return response.writeHead(429, { 'retry-after': '1' }).end()
+    if (turn > 3) return false
+    response.writeHead(200, { 'content-length': layerBytes.length })
+    response.write(layerBytes.subarray(0, turn * 1000), () => turn === 1 && response.socket?.end())
+    return true
+  })
+  const { store } = storeFor(t, { stallMs: 500 })
+  const startMs = Date.now()
+  await store.pull(`${host}/app:1`)
+  t.equal(ranges.at(-1), 'bytes=2000-')
+  t.ok(Date.now() - startMs >= 1500)
+})
+
+t.test('what a registry gets wrong is refused', { skip }, async t => {
+  const neighbour = await mockRegistry(t, { 1: app })
+  const limit = json({ errors: [{ code: 'TOOMANYREQUESTS', message: 'rate limit' }] })
+  const cases: readonly (readonly [string, (...given: Parameters<Handler>) => unknown, RegExp])[] = [
+    [layer, (_, out) => out.end(Buffer.alloc(layerBytes.length)), /unexpected commit digest/],
+    [layer, (_, out) => out.end(Buffer.alloc(layerBytes.length + 1)), /unexpected commit size/],
+    [app.digest, (_, out) => out.end('{}'), /unexpected commit digest/],
+    [layer, ({ url }, out) => out.writeHead(302, { location: url }).end(), /stopped after 10 redirects/],
+    [layer, ({ url }, out) => out.writeHead(302, { location: `http://${neighbour.host}${url}` }).end(), /KABUKI_INSECURE_REGISTRIES/],
+    ['/', (_, out) => out.writeHead(401, { 'www-authenticate': `Bearer realm="http://${neighbour.host}"` }).end(), /local or plain HTTP/],
+    ['/', (_, out) => out.writeHead(429, { 'retry-after': '3600' }).end(limit), /retry after 3600s - .* toomanyrequests: rate limit$/],
+    ['/', (_, out) => out.writeHead(400, 'secret').end('secret'), /: 400 Bad Request$/],
+    ['/', (_, out) => out.end(Buffer.alloc(5 << 20)), /is larger than/]
+  ]
+  const { store, filesIn } = storeFor(t)
+  for (const [part, answer, error] of cases) {
+    const { host } = await mockRegistry(t, { 1: app }, (request, response) => request.url.includes(part) && answer(request, response))
+    await t.rejects(store.pull(`${host}/app:1`), error)
+  }
+  t.strictSame([neighbour.asked, ...['images', 'names', 'work', 'turns', 'holds'].flatMap(filesIn)], [[]])
+  const remote = storeFor(t, { dial: (_, __, signal) => loopbackOnly('127.0.0.1', neighbour.port, signal) })
+  await t.rejects(remote.store.pull('lan.test/app:1'), /server gave HTTP response to HTTPS client: add lan.test to/)
+})
+
+t.test('nodes share a download, and images their layers', { skip }, async t => {
+  const { host, count } = await mockRegistry(t, { 1: app, 2: imageOf([base, tarOf('next')]) })
+  const { store, env, filesIn } = storeFor(t)
+  await Promise.all([1, 2, 3].map(() => new ImageStore({ env }).pull(`${host}/app:1`)))
+  await store.pull(`${host}/app:1@${app.digest}`)
+  t.equal(count('GET /v2/app/manifests'), 2, 'the index and the manifest, once')
+  t.strictSame(treeOf((await store.pull(`${host}/app:2`).then(({ id }) => store.use(id))).root), ['base', 'next'])
+  t.equal(count(layer), 1)
+  await store.remove([`${host}/app:1`])
+  t.strictSame([store.list().length, filesIn('blobs').length], [1, 2])
+})
+
+t.test('a pull that is aborted or killed leaves no image, and a dead thread holds none', { skip }, async t => {
+  let onLayer: (() => void) | undefined
+  const { host } = await mockRegistry(t, { 1: app }, ({ url }, response) => {
+    if (url.includes(layer) && onLayer !== undefined) response.write('half', onLayer)
+    return response.headersSent
+  })
+  const [image, stop] = [`${host}/app:1`, new AbortController()]
+  const { store, env, filesIn } = storeFor(t)
+  onLayer = () => stop.abort(new Error('given up'))
+  await t.rejects(store.pull(image, { signal: stop.signal }), { message: /^given up$/ })
+  t.strictSame(filesIn('work'), [])
+  const child = spawn(process.execPath, [fixture, image], { env })
+  onLayer = () => child.kill('SIGKILL')
+  await once(child, 'exit')
+  t.strictSame([store.list(), filesIn('work').length], [[], 1])
+  onLayer = undefined
+  const thread = new Worker(fixture, { argv: [image, 'hold'], env, execArgv: [], stdout: true })
+  await once(thread.stdout, 'data')
+  t.strictSame([store.list()[0]?.isInUse, filesIn('work'), filesIn('turns')], [true, [], []])
+  await thread.terminate()
+  for (let looks = 0; looks < 1000 && store.list()[0]?.isInUse; looks++) await sleep(10) // The kernel ends it a moment later.
+  await store.remove([image])
+  t.strictSame(['images', 'holds', 'blobs'].flatMap(filesIn), [])
+})
