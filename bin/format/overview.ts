@@ -131,7 +131,7 @@ function runsOn(actors: readonly ActorLine[]): Runs {
     load:
       kubelet?.runtime === 'simulated'
         ? load('pod', Number(kubelet.pods))
-        : kubelet?.runtime === 'stand-in' || count('container') > 0
+        : kubelet?.runtime !== undefined || count('container') > 0
           ? load('container', count('container'))
           : undefined
   }

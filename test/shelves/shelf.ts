@@ -9,7 +9,7 @@ import t from 'tap'
 delete process.env.NODE_OPTIONS // What `tap` loads into every Node that a test starts takes it longer than most have to do.
 
 /** Files that have a process of their own: they start clusters, use all cores, or end their process. */
-export const ownProcess = ['docs/', 'e2e/', 'zoo/', 'tidy.test.js', 'kubernetes/kubelet/real-host.test.js']
+export const ownProcess = ['docs/', 'e2e/', 'zoo/', 'tidy.test.js', 'kubernetes/kubelet/real-host.test.js', 'containers/contract/']
 
 const root = new URL('../', import.meta.url)
 const names = readdirSync(root, { recursive: true, encoding: 'utf8' })

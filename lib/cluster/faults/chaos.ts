@@ -189,7 +189,7 @@ export class Chaos {
       throw new Error(`${name} has no power of its own: \`kabuki chaos kill ${machineOf(name)} --power\` cuts that of its machine`)
     if (lasts && kept.length === 0)
       throw new Error(
-        `the container ${name} cannot be kept down, since its kubelet starts another: name ${machineOf(name)}/containers instead`
+        `the container ${name} cannot be kept down, since its kubelet starts another: name ${parts[0]?.parent ?? `${machineOf(name)}/containers`} instead`
       )
   }
 

@@ -32,9 +32,11 @@ const listTimeoutMs = 5_000
 const pullLookMs = 200 // So soon a pull that is no longer wanted is given up.
 const imagesMax = 50 // As upstream's --node-status-max-images.
 
+export const runcCapabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: true, namespaces: true }
+
 export class RuncRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'runc'
-  readonly capabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: true, namespaces: true }
+  readonly capabilities = runcCapabilities
   readonly #ctx: ActorRuntimeContext
   readonly #options: RuncRuntimeOptions
   readonly #actor: Ref<RuntimeProtocol>

@@ -37,9 +37,11 @@ export interface SimulatedRuntimeOptions {
 
 const signalNumbers: Partial<Record<SignalName, number>> = { SIGKILL: 9 }
 
+export const simulatedCapabilities: RuntimeCapabilities = { programs: false, volumes: false, registries: false, namespaces: false }
+
 export class SimulatedRuntime implements ContainerRuntime {
   readonly name = 'simulated'
-  readonly capabilities: RuntimeCapabilities = { programs: false, volumes: false, registries: false, namespaces: false }
+  readonly capabilities = simulatedCapabilities
   readonly #ctx: ClientContext
   readonly #options: SimulatedRuntimeOptions
   readonly #containers = new Map<string, ContainerReport>()

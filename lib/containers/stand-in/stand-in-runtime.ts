@@ -24,9 +24,11 @@ export interface StandInRuntimeOptions extends ActorRuntimeOptions {
 
 const startTimeoutMs = 30_000
 
+export const standInCapabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: false, namespaces: false }
+
 export class StandInRuntime extends ActorRuntime implements ContainerRuntime {
   readonly name = 'stand-in'
-  readonly capabilities: RuntimeCapabilities = { programs: true, volumes: true, registries: false, namespaces: false }
+  readonly capabilities = standInCapabilities
   readonly #pull: (image: string) => Pull
 
   constructor(ctx: ActorRuntimeContext, options: StandInRuntimeOptions) {

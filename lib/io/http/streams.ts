@@ -21,7 +21,16 @@ export interface HttpStreamsProtocol {
   /** How it ended, as a Status; `text` is for clients that know no such thing. */
   conclude(end: { readonly id: number; readonly status: object; readonly text: string }): void
   /** Connects the client to ports of that address, for as long as it likes. `ports`: for clients that name them in the request. */
-  forward(to: { readonly id: number; readonly address: string; readonly pod: string; readonly ports: readonly number[] }): void
+  forward(to: HttpForward): void
+}
+
+export interface HttpForward {
+  readonly id: number
+  readonly address: string
+  readonly pod: string
+  readonly ports: readonly number[]
+  /** The path of the pod's network namespace: localhost there is dialled instead of `address`. */
+  readonly networkNamespace?: string | undefined
 }
 
 export interface HttpRelay extends Destination {

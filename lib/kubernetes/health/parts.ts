@@ -13,7 +13,7 @@ export interface Part {
 }
 
 /** They come and go, and stand still with who starts them. */
-const starters: Readonly<Record<string, string>> = { controller: 'controller-manager', container: 'containers' }
+const starters: Readonly<Record<string, readonly string[]>> = { controller: ['controller-manager'], container: ['containers', 'runc'] }
 const isUp = ({ state }: Part): boolean => state === 'running' || state === 'paused'
 
 /** Without those that nobody misses. */
@@ -42,8 +42,7 @@ const states = { paused: 'is paused', down: 'is down', held: 'is held down', 'gi
 
 function problemsWith({ address, actor, state, facts }: Part, neighbours: readonly Part[]): Problem[] {
   const { alarms = '', problem = '', down = '', ready } = facts
-  const starter = starters[actor]
-  if (state === 'paused' && neighbours.some(other => other.actor === starter && other.state === 'paused')) return []
+  if (state === 'paused' && neighbours.some(other => starters[actor]?.includes(other.actor) && other.state === 'paused')) return []
   const of = (level: Problem['level'], text: string, subject = address): Problem => ({ subject, level, text: `${subject}${text}` })
   if (state !== 'running') return [{ ...of('bad', ` ${states[state]}`), ...(state !== 'down' && { resume: address }) }]
   const missed = String(down)

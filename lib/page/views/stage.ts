@@ -50,7 +50,18 @@ export interface Pod {
 }
 
 /** In this order; who else runs there is a helper. */
-const parts = ['store', 'etcd-storage', 'etcd', 'apiserver', 'controller-manager', 'scheduler', 'kubelet', 'containers', 'kube-proxy']
+const parts = [
+  'store',
+  'etcd-storage',
+  'etcd',
+  'apiserver',
+  'controller-manager',
+  'scheduler',
+  'kubelet',
+  'containers',
+  'runc',
+  'kube-proxy'
+]
 
 export function stageAt(chronicle: Chronicle, us: number): StageModel {
   const actors = chronicle.actorsAt(us)

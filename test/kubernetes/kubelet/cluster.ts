@@ -26,6 +26,8 @@ export interface ClusterOptions {
   readonly args?: Partial<KubeletArgs>
   readonly containers?: ContainersArgs
   readonly ports?: Readonly<Record<string, PortMaker>>
+  /** What plays `worker-1/runc`. */
+  readonly runc?: AnyActor
 }
 
 const cast: Readonly<Record<string, AnyActor>> = {
@@ -37,16 +39,17 @@ const cast: Readonly<Record<string, AnyActor>> = {
 export class Cluster {
   readonly world: World
 
-  constructor({ seed = 1, args = {}, containers: containersArgs = {}, ports = simulatedPorts().ports }: ClusterOptions = {}) {
+  constructor({ seed = 1, args = {}, containers: containersArgs = {}, ports = simulatedPorts().ports, runc }: ClusterOptions = {}) {
     this.world = new World({ seed, ports: { ...storePorts, ...ports } })
     this.world.start(apiAddress, fakeApi as AnyActor)
     this.world.run(100)
     const kubeletArgs: KubeletArgs = { node: 'worker-1', podPrefix: '127.9.2', apiservers: [apiAddress], ...args }
     const children = [
       { address: kubeletAddress, actor: 'kubelet', args: kubeletArgs, thread: kubeletAddress },
-      { address: containersAddress, actor: 'containers', args: containersArgs, thread: containersAddress, onDemand: true as const }
+      { address: containersAddress, actor: 'containers', args: containersArgs, thread: containersAddress, onDemand: true as const },
+      { address: 'worker-1/runc', actor: 'runc', args: {}, thread: 'worker-1/runc', onDemand: true as const }
     ]
-    this.world.start('root/worker-1', supervisorOf(name => cast[name] as AnyActor) as AnyActor, { children })
+    this.world.start('root/worker-1', supervisorOf(name => (cast[name] ?? runc) as AnyActor) as AnyActor, { children })
     this.until('the node is registered', () => this.get('/api/v1/nodes/worker-1') !== undefined)
   }
 

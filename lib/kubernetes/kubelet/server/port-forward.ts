@@ -18,7 +18,8 @@ export const portForward: Route = {
     const ports = asked.map(Number)
     const wrong = ports.findIndex(port => !Number.isInteger(port) || port < 1 || port > 65_535)
     if (wrong >= 0) return refused(400, `unable to parse ${JSON.stringify(asked[wrong])} as a port`)
-    const to = { id: request.id, address: worker.podIp, pod: worker.pod.metadata.name ?? '', ports }
+    const { podIp: address, networkNamespace } = worker
+    const to = { id: request.id, address, pod: worker.pod.metadata.name ?? '', ports, networkNamespace }
     yield* ask(surroundings.http, openTimeoutMs, 'forward', to)
     return undefined
   }

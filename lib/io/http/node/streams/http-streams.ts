@@ -8,6 +8,7 @@ import type { SocketAddress } from '../../../sockets/index.js'
 import type { HttpStreamsProtocol } from '../../index.js'
 import type { Exchange } from '../exchange.js'
 import type { Conversation } from './conversation.js'
+import { NamespaceDialler } from './namespace-dialler.js'
 import { relay } from './relay.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
 import { converse, forward } from './upgrades.js'
@@ -74,10 +75,15 @@ export function httpStreams(
       return conversation === undefined ? notThere(id) : later(ctx, conversation.say(stream, bytes))
     },
     conclude: (_ctx, _, { id, status, text }) => conversations.get(id)?.conclude(status, text),
-    forward(ctx, _, { id, address, pod, ports }) {
+    forward(ctx, _, { id, address, pod, ports, networkNamespace }) {
       const exchange = upgradeOf(id)
       if (exchange === undefined || network === undefined) return notThere(id)
-      const dial = (port: number): Promise<Socket> => dialPod(network, machine, { address, port })
+      const dialler = networkNamespace === undefined ? undefined : new NamespaceDialler(networkNamespace)
+      exchange.request.socket.once('close', () => dialler?.close())
+      const dial = (port: number): Promise<Socket> =>
+        (dialler?.dial(port, dialTimeoutMs) ?? dialPod(network, machine, { address, port })).catch(error => {
+          throw new Error(`failed to connect to localhost:${port}: dial tcp4 127.0.0.1:${port}: ${reasonOf(error)}`)
+        })
       return later(ctx, forward(exchange, { pod, ports, dial }))
     }
   }
@@ -85,11 +91,7 @@ export function httpStreams(
 
 const dialPod = (network: Network, machine: string, at: SocketAddress): Promise<Socket> =>
   new Promise((resolve, reject) => {
-    const why = (error: NodeJS.ErrnoException): string =>
-      `failed to connect to localhost:${at.port}: dial tcp4 127.0.0.1:${at.port}: ${reasonOf(error)}`
-    network.connect(at, at.address, machine, dialTimeoutMs, (error, socket) =>
-      error === undefined ? resolve(socket) : reject(new Error(why(error)))
-    )
+    network.connect(at, at.address, machine, dialTimeoutMs, (error, socket) => (error === undefined ? resolve(socket) : reject(error)))
   })
 
 const reasonOf = ({ code, message }: NodeJS.ErrnoException): string =>

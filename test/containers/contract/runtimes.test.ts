@@ -1,0 +1,27 @@
+// Every runtime against the one suite.
+
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import * as path from 'node:path'
+import t from 'tap'
+import { runcCapabilities } from '../../../lib/containers/runtime/runc-runtime.js'
+import { simulatedCapabilities } from '../../../lib/containers/simulated/runtime.js'
+import { standInCapabilities } from '../../../lib/containers/stand-in/stand-in-runtime.js'
+import { startRegistry } from '../../e2e/containers/registry.js'
+import { whyNoContainers } from '../../e2e/containers/system.js'
+import { runtimeContract } from './suite.js'
+
+t.test('simulated', t => runtimeContract(t, { name: 'simulated', capabilities: simulatedCapabilities, busybox: 'busybox:1' }))
+
+t.test('stand-in', t => runtimeContract(t, { name: 'stand-in', capabilities: standInCapabilities, busybox: 'busybox:1' }))
+
+t.test('runc', { skip: whyNoContainers() ?? false }, async t => {
+  const registry = await startRegistry(['busybox'])
+  const cache = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-contract-'))
+  t.teardown(async () => {
+    await registry.stop()
+    fs.rmSync(cache, { recursive: true, force: true })
+  })
+  const env = { XDG_CACHE_HOME: cache }
+  await runtimeContract(t, { name: 'runc', capabilities: runcCapabilities, busybox: registry.image('busybox'), env })
+})

@@ -1,0 +1,193 @@
+// The suite that every container runtime passes, on a node of a real cluster. A test that needs a capability is skipped where the runtime
+// does not declare it. The tests have a pod each and run side by side.
+
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { Test } from 'tap'
+import type { ContainerStatus, Event, Pod } from '../../../lib/kubernetes/kinds/index.js'
+import type { RuntimeCapabilities } from '../../../lib/kubernetes/kubelet/index.js'
+import { TestCluster, until } from '../../e2e/cluster.js'
+
+export interface RuntimeUnderTest {
+  readonly name: string
+  readonly capabilities: RuntimeCapabilities
+  readonly busybox: string
+  readonly env?: Readonly<Record<string, string>>
+}
+
+type Case = readonly [title: string, needs: keyof RuntimeCapabilities | undefined, run: (t: Test, pod: TestPod) => Promise<void>]
+
+const idle = 'trap "exit 0" TERM; while true; do sleep 1 & wait; done'
+const serve = (at: string): string => `mkdir -p /tmp/www; echo served >/tmp/www/index.html; exec httpd -f -p ${at} -h /tmp/www`
+const sh = (script: string) => ({ command: ['sh', '-c', script] })
+
+class TestPod {
+  readonly cluster: TestCluster
+  readonly name: string
+  readonly image: string
+
+  constructor(cluster: TestCluster, name: string, image: string) {
+    this.cluster = cluster
+    this.name = name
+    this.image = image
+  }
+
+  async create(container: object = {}, spec: object = {}): Promise<void> {
+    const containers = [{ name: 'main', image: this.image, ...sh(idle), ...container }]
+    const file = path.join(this.cluster.dataDir, `${this.name}.json`)
+    fs.writeFileSync(file, JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata: { name: this.name }, spec: { containers, ...spec } }))
+    await this.cluster.kubectlOk('create', '-f', file)
+  }
+
+  async start(container: object = {}, spec: object = {}): Promise<ContainerStatus> {
+    await this.create(container, spec)
+    return this.until('is ready', ({ ready }) => ready)
+  }
+
+  until(what: string, holds: (status: ContainerStatus) => boolean): Promise<ContainerStatus> {
+    return until(`${this.name} ${what}`, async () => {
+      const status = ((await this.cluster.get('pod', this.name)) as Pod).status?.containerStatuses?.[0]
+      if (status === undefined || !holds(status)) throw new Error(JSON.stringify(status))
+      return status
+    })
+  }
+
+  event(pattern: RegExp): Promise<string> {
+    return until(`${this.name} has the event ${pattern}`, async () => {
+      const { items } = await this.cluster.get('events', `--field-selector=involvedObject.name=${this.name}`)
+      return (items as Event[]).map(({ reason, message }) => `${reason}: ${message}`).find(line => pattern.test(line))
+    })
+  }
+
+  async run(script: string): Promise<string> {
+    return (await this.cluster.kubectlOk('exec', this.name, '--', 'sh', '-c', script)).trim()
+  }
+
+  /** What `port` answers to an HTTP request through `kubectl port-forward`. */
+  async forwarded(port: number): Promise<string> {
+    const child = this.cluster.kubectlProcess('port-forward', this.name, `:${port}`)
+    try {
+      const [line] = await once(child.stdout as NodeJS.ReadableStream, 'data')
+      return await (await fetch(`http://${/127\.0\.0\.1:\d+/.exec(String(line))?.[0]}/`)).text()
+    } finally {
+      child.kill('SIGKILL')
+    }
+  }
+}
+
+const cases: readonly Case[] = [
+  [
+    'a container that is killed starts again, and a deleted pod ends',
+    undefined,
+    async (t, pod) => {
+      const first = await pod.start()
+      await pod.cluster.kabukiOk('chaos', 'kill', `pod/${pod.name}`)
+      const second = await pod.until('is restarted', ({ restartCount, ready }) => restartCount === 1 && ready)
+      t.equal(second.lastState?.terminated?.exitCode, 137)
+      t.not(second.containerID, first.containerID)
+      await pod.cluster.kubectlOk('delete', 'pod', pod.name)
+    }
+  ],
+  [
+    'an image name that breaks the grammar is refused',
+    undefined,
+    async (t, pod) => {
+      await pod.create({ image: 'No Image' })
+      const { state } = await pod.until('waits', ({ state }) => state?.waiting?.reason === 'InvalidImageName')
+      t.match(state?.waiting?.message, 'invalid reference format')
+    }
+  ],
+  [
+    'an exit leaves its code, message and log',
+    'programs',
+    async (t, pod) => {
+      const script = 'echo $WORD $(hostname); echo last >/dev/termination-log; exit 3'
+      await pod.create({ ...sh(script), env: [{ name: 'WORD', value: 'hello' }] }, { restartPolicy: 'Never' })
+      const { state } = await pod.until('has ended', ({ state }) => state?.terminated !== undefined)
+      t.has(state?.terminated, { exitCode: 3, reason: 'Error', message: 'last\n' })
+      t.equal(await pod.cluster.kubectlOk('logs', pod.name), `hello ${pod.name}\n`)
+    }
+  ],
+  [
+    'probes, hooks, commands and port-forward reach a container',
+    'programs',
+    async (t, pod) => {
+      const probes = { startupProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, failureThreshold: 200 } }
+      const lifecycle = { postStart: { exec: sh('echo hooked >/tmp/hook') } }
+      await pod.start({ ...sh(serve('8080')), ...probes, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 }, lifecycle })
+      t.equal(await until('the hook has run', () => pod.run('cat /tmp/hook')), 'hooked')
+      t.has(await pod.cluster.kubectl('exec', pod.name, '--', 'sh', '-c', 'echo out; exit 7'), { code: 7, stdout: 'out\n' })
+      t.equal(await pod.forwarded(8080), 'served\n')
+    }
+  ],
+  [
+    'an image that runs as root is refused under runAsNonRoot',
+    'programs',
+    async (t, pod) => {
+      await pod.create({ securityContext: { runAsNonRoot: true } })
+      t.ok(await pod.event(/image will run as root/))
+    }
+  ],
+  [
+    'volumes show ConfigMaps and their changes, and what an init container wrote',
+    'volumes',
+    async (t, pod) => {
+      await pod.cluster.kubectlOk('create', 'configmap', pod.name, '--from-literal=key=one')
+      const volumes = [
+        { name: 'config', configMap: { name: pod.name } },
+        { name: 'shared', emptyDir: {} }
+      ]
+      const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }))
+      const initContainers = [{ name: 'init', image: pod.image, ...sh('cp /config/key /shared/copy'), volumeMounts }]
+      await pod.start({ volumeMounts }, { volumes, initContainers })
+      await pod.cluster.kubectlOk('patch', 'configmap', pod.name, '-p', '{"data":{"key":"two"}}')
+      t.ok(await until('the file changes', async () => (await pod.run('cat /shared/copy /config/key')) === 'onetwo'))
+    }
+  ],
+  [
+    'a pull tells its size, the node lists the image, and a missing tag backs off',
+    'registries',
+    async (t, pod) => {
+      const { imageID } = await pod.start({ imagePullPolicy: 'Always' })
+      t.match(imageID, /\/test\/busybox@sha256:[0-9a-f]{64}$/)
+      t.match(await pod.event(/^Pulled: /), /Image size: [1-9]\d+ bytes/)
+      const listed = async () => JSON.stringify((await pod.cluster.get('node', 'worker-1')).status.images).includes(pod.image)
+      await until('the node lists it', listed)
+      await pod.cluster.kubectlOk('set', 'image', `pod/${pod.name}`, `main=${pod.image}0`)
+      t.ok(await pod.until('backs off', ({ state }) => state?.waiting?.reason === 'ImagePullBackOff'))
+    }
+  ],
+  [
+    'port-forward reaches what listens only on localhost',
+    'namespaces',
+    async (t, pod) => {
+      await pod.start({ ...sh(serve('127.0.0.1:80')), readinessProbe: { exec: sh('wget -qO- 127.0.0.1'), periodSeconds: 1 } })
+      t.equal(await pod.forwarded(80), 'served\n')
+    }
+  ]
+]
+
+export async function runtimeContract(t: Test, { name, capabilities, busybox, env = {} }: RuntimeUnderTest): Promise<void> {
+  const cluster = await TestCluster.up({ args: ['--runtime', name, '--nodes', '1'], env })
+  t.teardown(async () => {
+    await cluster.end()
+    cluster.remove()
+  })
+  await t.test('containers', async t => {
+    t.jobs = cases.length
+    for (const [index, [title, needs, run]] of cases.entries()) {
+      const skip = needs !== undefined && !capabilities[needs] && `${name} lacks the capability ${needs}`
+      void t.test(title, { skip }, t => run(t, new TestPod(cluster, `case-${index}`, busybox)))
+    }
+  })
+  await t.test('a kubelet that is killed finds its containers again', async t => {
+    const pod = new TestPod(cluster, 'survivor', busybox)
+    const { containerID } = await pod.start()
+    await cluster.kabukiOk('chaos', 'kill', 'worker-1/kubelet')
+    await new TestPod(cluster, 'newcomer', busybox).start()
+    t.has(await pod.until('is ready', ({ ready }) => ready), { containerID, restartCount: 0 })
+    const [one, other] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
+    t.not(one.status.podIP, other.status.podIP)
+  })
+}

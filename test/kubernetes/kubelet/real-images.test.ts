@@ -1,0 +1,101 @@
+// The kubelet's side of real containers, in the simulator: pulls that take minutes, credentials, sandboxes, and the choice of a runtime.
+
+import t from 'tap'
+import type { KubeletArgs } from '../../../actors/kubelet.js'
+import { nextSample } from '../../../lib/containers/runtime/cpu-rate.js'
+import type { Node } from '../../../lib/kubernetes/kinds/index.js'
+import { Cluster, kubeletAddress } from './cluster.js'
+import { fakeRunc, imageNamed } from './fake-runc.js'
+
+function node(args: Partial<KubeletArgs> = {}) {
+  const runc = fakeRunc()
+  return { ...runc, cluster: new Cluster({ args: { runtime: 'runc', ...args }, runc: runc.actor }) }
+}
+
+const of = (image: string, more = {}) => ({ containers: [{ name: 'app', image, ...more }] })
+const waitsFor = (cluster: Cluster, name: string, reason: string): void =>
+  cluster.until(reason, () => cluster.status(name)?.state?.waiting?.reason === reason)
+
+t.test('a long pull tells of its progress, size and time, and the node lists the image', async t => {
+  const { cluster } = node()
+  cluster.create('web', of('slow'))
+  cluster.until('it is ready', () => cluster.ready('web'))
+  cluster.pass(1_000)
+  const events = cluster.events('web')
+  t.equal(events.filter(line => line === 'Noted: by the runtime').length, 1)
+  t.match(events.join('\n'), /^Pulling: Pulling image "slow": (39|40)\.0 of 60\.0 MB after 40s$/m)
+  t.match(events.join('\n'), /^Pulled: Successfully pulled image "slow" in 1m0[.\d]*s .* Image size: 60000000 bytes\.$/m)
+  t.has(cluster.get<Node>('/api/v1/nodes/worker-1')?.status, {
+    images: [{ names: ['docker.io/library/slow:latest'] }],
+    nodeInfo: { containerRuntimeVersion: 'runc://1.2.3' }
+  })
+})
+
+t.test('a pod is deleted during its pull; a kubelet that restarts meanwhile keeps its sandbox', async t => {
+  const { cluster, calls, images } = node()
+  cluster.create('web', of('slow'))
+  cluster.until('it pulls', () => calls.length === 2)
+  cluster.world.killThread(kubeletAddress)
+  cluster.until('it pulls again', () => calls.length === 3)
+  cluster.call('DELETE', '/api/v1/namespaces/default/pods/web')
+  cluster.until('it is gone', () => cluster.pod('web') === undefined, 2_000)
+  cluster.pass(100_000)
+  t.strictSame(calls, ['run web 127.9.2.2', 'pull anonymously', 'pull anonymously', 'stop web', 'remove web'])
+  t.equal(images.size, 0, 'the pull was given up')
+})
+
+t.test('the credentials of both types of Secret are tried, if they are for that registry', async t => {
+  const { cluster, calls } = node()
+  const secret = (name: string, type: string, content: object): void => {
+    const data = { [`.${type}`]: btoa(JSON.stringify(content)) }
+    const object = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'default' }, type: `kubernetes.io/${type}`, data }
+    cluster.call('POST', '/api/v1/namespaces/default/secrets', object)
+  }
+  const user = (password: string) => ({ username: 'me', password })
+  secret('new', 'dockerconfigjson', { auths: { 'hub.example.com/private': user('wrong'), 'other.example.com': user('foreign') } })
+  secret('old', 'dockercfg', { '*.example.com': user('right') })
+  cluster.create('web', { ...of('hub.example.com/private'), imagePullSecrets: ['new', 'missing', 'old'].map(name => ({ name })) })
+  cluster.until('it is ready', () => cluster.ready('web'))
+  t.strictSame(calls.slice(1), ['pull wrong', 'pull right', 'start app'])
+  t.match(cluster.events('web').join('\n'), /^FailedToRetrieveImagePullSecret: .*\(missing\)/m)
+})
+
+t.test('a pod in back-off starts soon after its image was loaded', async t => {
+  const { cluster, calls, images } = node()
+  cluster.create('web', of('private'))
+  cluster.create('never', of('private', { imagePullPolicy: 'Never' }))
+  waitsFor(cluster, 'never', 'ErrImageNeverPull')
+  cluster.pass(200_000)
+  t.match(cluster.status('web')?.state?.waiting, { reason: 'ImagePullBackOff', message: /401 Unauthorized$/ })
+  t.equal(calls.filter(call => call.startsWith('pull')).length, 5)
+  images.set('docker.io/library/private:latest', imageNamed('private'))
+  cluster.until('both are ready', () => cluster.ready('web') && cluster.ready('never'), 11_000)
+})
+
+t.test('a RuntimeClass chooses the runtime', async t => {
+  const { cluster, calls } = node()
+  const standIn = { apiVersion: 'node.k8s.io/v1', kind: 'RuntimeClass', metadata: { name: 'played' }, handler: 'stand-in' }
+  cluster.call('POST', '/apis/node.k8s.io/v1/runtimeclasses', standIn)
+  cluster.create('web', { ...of('nginx'), runtimeClassName: 'played' })
+  cluster.until('it is ready', () => cluster.ready('web'))
+  t.strictSame(calls, [])
+})
+
+t.test('when the runtime dies, a pod gets a new sandbox and its init containers run again', async t => {
+  const { cluster, calls } = node()
+  cluster.create('web', { ...of('web'), initContainers: [{ name: 'init', image: 'web' }] })
+  cluster.until('it is ready', () => cluster.ready('web'))
+  calls.length = 0
+  cluster.world.killThread('worker-1/runc')
+  cluster.until('it is back', () => cluster.status('web')?.restartCount === 1 && cluster.ready('web'))
+  t.strictSame(calls, ['run web 127.9.2.2', 'start init', 'start app'])
+  t.equal(cluster.status('web')?.lastState?.terminated?.exitCode, 137)
+})
+
+t.test('the cores that a container uses', async t => {
+  const last = { atMs: 1_000, cpuSeconds: 2, cpuCores: 1 }
+  t.strictSame(nextSample(undefined, 2, 1_000), { ...last, cpuCores: undefined })
+  t.equal(nextSample(last, 2.01, 1_005), last, 'too short an interval')
+  t.equal(nextSample(last, 3, 5_000).cpuCores, 0.25)
+  t.equal(nextSample(last, 1, 5_000).cpuCores, 0, 'a process that ended took its time with it')
+})
