@@ -1,7 +1,7 @@
 // Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
 //
-// Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules where only a flag
-// needs them; and what injects faults, shows them as objects, and changes nodes.
+// Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules and the stand-ins'
+// images where only a flag needs them; and what injects faults, shows them as objects, and changes nodes.
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -11,6 +11,7 @@ import { load } from '../../actors/roster.js'
 export const filesApart = {
   ports: 'lib/cluster/ports.js',
   server: 'lib/kubernetes/apiserver/index.js',
+  images: 'lib/containers/images/index.js',
   faults: 'lib/cluster/faults/driver.js',
   objects: 'lib/cluster/objects/objects.js',
   nodes: 'lib/cluster/control/nodes.js'
@@ -20,6 +21,7 @@ export const filesApart = {
 const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
   [/^\.\/ports\.js$/, 'ports'],
   [/\/apiserver\/index\.js$/, 'server'],
+  [/\/containers\/images\/index\.js$/, 'images'],
   [/\/faults\/driver\.js$/, 'faults'],
   [/\/objects\/objects\.js$/, 'objects'],
   [/^\.\/nodes\.js$/, 'nodes']
