@@ -1,6 +1,6 @@
 // The options of `kabuki explore`.
 
-import { type Command, InvalidArgumentError } from 'commander'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import { jobsMax } from '../../../lib/testing/explore/index.js'
 import { count, duration, filePath, output, timerMsMax } from '../../arguments.js'
 import { type ExploreFlags, exitCodes, runExploration } from './explore.js'
@@ -52,6 +52,13 @@ export const define = (command: Command): void =>
     .option('--patience <duration>', 'how long a quiet operator gets to mend a difference; default: 65s', duration(3_600_000, 500))
     .option('--jobs <n>', 'clusters side by side; default: by cores and memory', count(1, jobsMax))
     .option('--nodes <n>', 'nodes of each cluster; default: 1', count(0, 20))
+    .addOption(
+      new Option('--runtime <name>', 'what the operator’s pods run, as for `kabuki up`; default: simulated').choices([
+        'simulated',
+        'stand-in',
+        'runc'
+      ])
+    )
     .optionsGroup('The report:')
     .option('--ignore <pattern>', 'a difference that does not count, such as "Widget * .status.retries"; may be repeated', repeated(filled))
     .option('--accept <file>', 'ids of findings that do not fail it, one on each line', filePath)

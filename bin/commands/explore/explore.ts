@@ -18,6 +18,7 @@ export interface ExploreFlags extends Pick<ExploreOptions, 'namespace' | 'env' |
   readonly isolate: boolean
   readonly patience?: number
   readonly nodes?: number
+  readonly runtime?: 'simulated' | 'stand-in' | 'runc'
   readonly junit?: string
   readonly output: 'text' | 'json'
 }
@@ -77,6 +78,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     plan: plans,
     patience: patienceMs,
     nodes,
+    runtime,
     env,
     isolate,
     ignore = [],
@@ -97,7 +99,7 @@ async function optionsOf(operands: readonly string[], flags: ExploreFlags): Prom
     command,
     env: { ...module.env, ...env },
     ignore: [module.ignore ?? [], ignore].flat(),
-    cluster: { ...module.cluster, ...(nodes !== undefined && { nodes }) },
+    cluster: { ...module.cluster, ...(nodes !== undefined && { nodes }), ...(runtime !== undefined && { runtime }) },
     ...(!isolate && { isolate }),
     ...(forMs !== undefined && { forMs }),
     ...(patienceMs !== undefined && { patienceMs }),

@@ -3,6 +3,8 @@
 // It knows three kinds of work. Messages under way, open requests and threads that wait for a processor are certain, and are waited out.
 // A brief wait of an actor is probably a retry, and is waited for while things still change. A program's timers cannot be seen: only a
 // stretch of silence covers them. A delay is skipped only when all is quiet, so that everybody has seen the state before it.
+//
+// Real containers go by no clock of the cluster's: moving it on would use up their probes and their grace. So there such a delay is waited out.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RecordedRequest, ServerProtocol } from '../../kubernetes/apiserver/index.js'
@@ -127,6 +129,8 @@ class Settler {
     const { runtime, history } = this.#cluster
     const running = programs.find(({ pid }) => this.#groups.isRunnable(pid))
     if (running !== undefined) return this.#work(`${running.user} is running`)
+    const starting = this.#realNodes().find(node => Number(runtime.facts.of(`${node}/runc`)?.working) > 0)
+    if (starting !== undefined) return this.#work(`${starting} pulls images, or starts or stops containers`)
     const { isMoving, waits, delay } = await (isExact ? survey : glance)(runtime.where)
     if (isMoving) return { busy: ['messages are under way between components'] }
     if (delay?.isSkippable === true && delay.inMs <= 0) {
@@ -140,6 +144,11 @@ class Settler {
     const served = open.filter(({ state, resource }) => state === 'serving' && !background.includes(resource))
     const busy = served.map(({ user, verb, resource }) => `${user} asks to ${verb} ${resource}`)
     return { busy, delay: delay !== undefined && delay.inMs <= delayMsMax && this.#vainSkips < vainSkipsMax ? delay : undefined }
+  }
+
+  #realNodes(): readonly string[] {
+    const { shape, plan } = this.#cluster
+    return shape.runtime === 'runc' ? plan.machines.map(({ name }) => name) : []
   }
 
   #retrying(waits: readonly BriefWait[]): string[] {
@@ -160,9 +169,11 @@ class Settler {
   }
 
   async #skip({ inMs, isSkippable }: Delay): Promise<void> {
-    const { runtime } = this.#cluster
-    this.#vainSkips++
+    const { runtime, shape } = this.#cluster
+    const isReal = !isSkippable && shape.runtime === 'runc'
+    if (!isReal || inMs <= silenceMsMax) this.#vainSkips++
     if (isSkippable) await runtime.skipDelays(inMs + togetherMs)
+    else if (isReal) await sleep(Math.min(inMs, silenceMsMax))
     else {
       await runtime.advanceClock(Math.max(0, inMs))
       this.#cluster.keepFacts()

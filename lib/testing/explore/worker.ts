@@ -41,6 +41,7 @@ export class Worker implements Stage {
   static async start(options: SearchOptions): Promise<Worker> {
     const cluster = await startCluster({ ...clusterDefaults, ...options.cluster })
     try {
+      if (options.cluster?.runtime !== 'runc') await cluster.answerExec([{}]) // Real containers have the commands.
       await makeObliging(cluster, options.cluster?.nodes === undefined)
       const operator = await cluster.run(options.command, { ...options.program, start: false })
       await options.setup?.(cluster)
@@ -80,7 +81,6 @@ export class Worker implements Stage {
 
 /** A sample is written for a real cluster: its commands succeed, its volumes grow, and its pods fit. */
 async function makeObliging(cluster: RunningCluster, mayReplaceNode: boolean): Promise<void> {
-  await cluster.answerExec([{}])
   await cluster.client.patch({
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',

@@ -1,0 +1,43 @@
+// What kabuki says of a system on which real containers cannot run.
+
+import t from 'tap'
+import { missingToolsText } from '../../lib/cluster/namespaces/index.js'
+import { restrictionText, subordinateRange } from '../../lib/io/namespace/node/index.js'
+
+t.test('all that is missing is named at once, with its packages', async t => {
+  const lacking =
+    (...tools: string[]) =>
+    (tool: string) =>
+      !tools.includes(tool)
+  t.equal(missingToolsText('linux', lacking()), undefined)
+  t.equal(
+    missingToolsText('linux', lacking('runc', 'nft', 'unshare', 'flock')),
+    '--runtime runc needs runc, nft, unshare, flock, which this system lacks: run `sudo apt-get install runc nftables util-linux`'
+  )
+  t.match(missingToolsText('linux', lacking('ip', 'apt-get')), /`sudo dnf install iproute`$/)
+  t.match(missingToolsText('linux', lacking('ip', 'apt-get', 'dnf', 'zypper', 'pacman', 'apk')), /: install iproute2$/)
+  t.match(missingToolsText('darwin', lacking()), /needs Linux.*kabuki image add/)
+})
+
+t.test('a system that gives no user namespace is told what to change', async t => {
+  const apparmor = { 'sys/kernel/apparmor_restrict_unprivileged_userns': '1\n' }
+  const rows: readonly (readonly [Record<string, string>, boolean, RegExp])[] = [
+    [{ 'sys/user/max_net_namespaces': '0\n' }, true, /sysctl user.max_net_namespaces=15000/],
+    [{ 'sys/kernel/unprivileged_userns_clone': '0\n' }, false, /sysctl kernel.unprivileged_userns_clone=1/],
+    [apparmor, false, /^AppArmor.*apparmor_restrict_unprivileged_userns=0/],
+    [apparmor, true, /\(denied\).*chroot/],
+    [{ 'self/status': 'Name:\tnode\nSeccomp:\t2\n' }, false, /\(denied\).*--privileged/]
+  ]
+  for (const [files, isRoot, expected] of rows)
+    t.match(
+      restrictionText('denied', isRoot, file => files[file]),
+      expected
+    )
+})
+
+t.test('a range of subordinate ids is found by name or number', async t => {
+  const text = '# ann:1:1\nanne:100000:65536\nann:5:0\n1000:200000:1000\nann:300000:65536\n'
+  t.strictSame(subordinateRange(text, ['1000', 'ann']), { first: 200_000, count: 1000 })
+  t.strictSame(subordinateRange(text, ['1001', 'ann']), { first: 300_000, count: 65_536 })
+  t.equal(subordinateRange(text, ['1002']), undefined)
+})

@@ -1,0 +1,173 @@
+// Between a cluster in namespaces of its own and the host: the relay both ways, claims, signals, and what is left after a kill.
+// Its pods are stand-ins, so it needs no image.
+
+import { execFileSync } from 'node:child_process'
+import { createHash, randomBytes } from 'node:crypto'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import * as https from 'node:https'
+import * as net from 'node:net'
+import { tmpdir } from 'node:os'
+import * as path from 'node:path'
+import t from 'tap'
+import { startCluster } from '../../lib/index.js'
+import { command, portStart, runNode, TestCluster, until } from './cluster.js'
+import { whyNoContainers } from './containers/system.js'
+
+const missing = whyNoContainers()
+if (missing !== undefined) {
+  t.plan(0, missing)
+  process.exit()
+}
+const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG'
+const home = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-namespaces-'))
+t.teardown(() => fs.rmSync(home, { recursive: true, force: true }))
+
+const portOf = (server: net.Server): number => (server.address() as net.AddressInfo).port
+const listening = async <S extends net.Server>(server: S, port = 0): Promise<S> => {
+  await once(server.listen(port, '127.0.0.1'), 'listening')
+  return server
+}
+
+/** Sends, half-closes, and collects all that comes back. */
+async function exchange(host: string, port: number, bytes: Uint8Array | string): Promise<Buffer> {
+  return Buffer.concat(await net.connect(port, host).end(bytes).toArray())
+}
+
+async function askUdp(port: number, text: string): Promise<string> {
+  const socket = createSocket('udp4')
+  socket.send(text, port, '127.0.0.1')
+  const [answer] = await once(socket, 'message', { signal: AbortSignal.timeout(2_000) }).finally(() => socket.close())
+  return String(answer)
+}
+
+/** The processes that were given this variable. */
+const processesWith = (mark: string): string[] =>
+  fs.readdirSync('/proc').filter(pid => {
+    try {
+      return /^\d+$/.test(pid) && fs.readFileSync(`/proc/${pid}/environ`, 'latin1').includes(mark)
+    } catch {
+      return false
+    }
+  })
+
+const cluster = await startCluster({ runtime: 'runc' })
+t.teardown(() => cluster.stop())
+const service = (name: string, spec: object) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec })
+const read = async (object: Parameters<typeof cluster.client.read>[0]): Promise<any> => cluster.client.read(object)
+
+t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t => {
+  const ports = [
+    { name: 'http', port: 8080 },
+    { name: 'udp', port: 8081, protocol: 'UDP' }
+  ]
+  const web = service('web', { type: 'LoadBalancer', selector: { app: 'web' }, ports })
+  const containers = [{ name: 'main', image: 'registry.k8s.io/e2e-test-images/agnhost:2.53', args: ['netexec'] }]
+  const metadata = { name: 'web', labels: { app: 'web' } }
+  await cluster.client.apply([web, { apiVersion: 'v1', kind: 'Pod', metadata, spec: { runtimeClassName: 'stand-in', containers } }])
+  const address = await until('an address', async () => (await read(web)).status.loadBalancer.ingress?.[0].ip)
+  const [tcp, udp] = (await read(web)).spec.ports.map(({ nodePort }: { nodePort: number }) => nodePort)
+  const get = (at: string) => until(at, async () => (await fetch(`http://${at}/hostname`)).text())
+  t.equal(await get(`${address}:8080`), 'web')
+  t.equal(await get(`127.0.0.1:${tcp}`), 'web')
+  t.equal(await until('a datagram', () => askUdp(udp, 'hostname')), 'web')
+  await cluster.client.delete(web)
+  t.ok(await until('the host has its port back', async () => (await listening(net.createServer(), tcp)).close()))
+})
+
+t.test('a NodePort that the host has taken moves, and leads back to a server of the host', async t => {
+  const digestOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
+  // It speaks first, and answers only after the client's end.
+  const server = net.createServer({ allowHalfOpen: true }, socket => {
+    const pieces: Buffer[] = []
+    socket.on('error', () => undefined).write('hello ')
+    socket.on('data', piece => pieces.push(piece)).on('end', () => socket.end(digestOf(Buffer.concat(pieces))))
+  })
+  const nodePort = 30_000 + (portStart % 2_700)
+  await listening(server, nodePort)
+  t.teardown(() => server.close())
+  const slice = {
+    apiVersion: 'discovery.k8s.io/v1',
+    kind: 'EndpointSlice',
+    metadata: { name: 'back', labels: { 'kubernetes.io/service-name': 'back' } },
+    addressType: 'IPv4',
+    endpoints: [{ addresses: ['127.0.0.1'] }],
+    ports: [{ port: nodePort }]
+  }
+  await cluster.client.apply([service('back', { type: 'NodePort', ports: [{ port: 80, nodePort }] }), slice])
+  const moved = await until('an event', async () => {
+    const events = JSON.stringify(await cluster.client.list({ apiVersion: 'v1', kind: 'Event' }))
+    return new RegExp(`Port ${nodePort} is taken by another program of this host and is served on 127.0.0.1:(\\d+)`).exec(events)?.[1]
+  })
+  const bytes = randomBytes(8 << 20)
+  t.equal(String(await exchange('127.0.0.1', Number(moved), bytes)), `hello ${digestOf(bytes)}`)
+})
+
+t.test('the API server reaches a webhook on the host, and says when nobody listens', async t => {
+  const { cert, key, ca } = await cluster.certificate()
+  const server = https.createServer({ cert, key }, async (request, response) => {
+    const { request: asked, ...review } = JSON.parse(Buffer.concat(await request.toArray()).toString())
+    response.setHeader('content-type', 'application/json')
+    response.end(JSON.stringify({ ...review, response: { uid: asked.uid, allowed: false, status: { message: 'the host says no' } } }))
+  })
+  const clientConfig = { url: `https://127.0.0.1:${portOf(await listening(server))}`, caBundle: btoa(ca) }
+  const rules = [{ operations: ['CREATE'], apiGroups: [''], apiVersions: ['v1'], resources: ['secrets'] }]
+  const webhooks = [{ name: 'no.example.com', clientConfig, rules, sideEffects: 'None', admissionReviewVersions: ['v1'] }]
+  await cluster.client.apply({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'no' },
+    webhooks
+  })
+  const refusal = () =>
+    cluster.client.create({ apiVersion: 'v1', kind: 'Secret', metadata: { generateName: 's' } }).then(() => undefined, String)
+  t.match(await until('a refusal', refusal), /the host says no/)
+  server.close()
+  t.match(await refusal(), /connection refused/)
+})
+
+t.test('a program after -- runs on the host, beside a cluster whose port stays its own', { skip }, async t => {
+  const script = 'readlink /proc/self/ns/net /proc/self/ns/user; grep -o "https.*" "$KUBECONFIG"; exit 7'
+  const { port } = new URL(cluster.api)
+  const { code, stdout } = await runNode([command, 'up', '--runtime=runc', '--nodes=0', '--port', port, '--', 'sh', '-c', script])
+  const [network, user, api] = stdout.split('\n')
+  t.strictSame([code, network, user], [7, fs.readlinkSync('/proc/self/ns/net'), fs.readlinkSync('/proc/self/ns/user')])
+  t.not(api?.replace('"', ''), cluster.api)
+})
+
+for (const victim of ['outer', 'inner'])
+  t.test(`after SIGKILL of the ${victim} process nothing is left`, { skip }, async t => {
+    const folder = fs.mkdtempSync(path.join(home, 'temporary-'))
+    const killed = await TestCluster.up({ args: ['--runtime=runc', '--nodes=1', '--ephemeral'], dataDir: home, env: { TMPDIR: folder } })
+    const isInner = (pid: string): boolean =>
+      fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('\0up\0') && Number(pid) !== killed.process.pid
+    process.kill(Number(victim === 'outer' ? killed.process.pid : processesWith(folder).find(isInner)), 'SIGKILL')
+    await until('all have ended', async () => processesWith(folder).length === 0)
+    t.strictSame(fs.readdirSync(folder), [])
+  })
+
+const uid = Number(execFileSync('sh', ['-c', 'id -u "$(head -1 /etc/subuid | cut -d: -f1)" || true'], { encoding: 'utf8', stdio: 'pipe' }))
+const lacksUser = (process.getuid?.() !== 0 || uid === 0) && 'ONLY AS ROOT, WITH A USER IN /etc/subuid'
+
+t.test(
+  'the user can remove what other users of the cluster own, and the next start gives it back',
+  { skip: skip || lacksUser },
+  async t => {
+    const dataDir = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-owners-'))
+    fs.chownSync(dataDir, uid, uid)
+    const up = () => TestCluster.up({ args: ['--runtime=runc', '--nodes=0', '--stores=1'], dataDir, uid })
+    const other = Number(fs.readFileSync('/etc/subuid', 'utf8').split(':')[1]) + 998
+    const rows = path.join(dataDir, 'rows')
+    let running = await up()
+    t.teardown(() => running.end().then(() => running.remove()))
+    fs.mkdirSync(rows, { mode: 0o500 })
+    fs.chownSync(rows, other, uid)
+    for (const signal of ['SIGINT', 'SIGKILL'] as const) {
+      t.equal(await running.end(signal), signal === 'SIGINT' ? 0 : null)
+      await until('it is the user’s', async () => fs.statSync(rows).uid === uid && fs.statSync(rows).mode === 0o40700)
+      running = await up()
+      t.hasStrict(fs.statSync(rows), { uid: other, mode: 0o40500 })
+    }
+  }
+)
