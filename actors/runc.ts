@@ -6,7 +6,14 @@ import { HostPorts } from '../lib/containers/pod-network/index.js'
 import { type ContainerNews, type RuncOwner, type RuncProtocol, runcPort } from '../lib/containers/runc/index.js'
 import { type ContainerEvents, containerAddress, type RuntimeProtocol, reportedConfig } from '../lib/containers/runtime/index.js'
 import { type SocketsOwner, socketsPort } from '../lib/io/sockets/index.js'
-import type { ContainerReport, ImageStatus, PullProgress } from '../lib/kubernetes/kubelet/index.js'
+import type {
+  ContainerReport,
+  ImagePull,
+  ImageStatus,
+  PullProgress,
+  SandboxConfig,
+  SandboxReport
+} from '../lib/kubernetes/kubelet/index.js'
 import {
   type Actor,
   type Answer,
@@ -24,6 +31,7 @@ import {
   type Ref,
   type Refusal,
   refuse,
+  type Sink,
   type Source
 } from '../lib/runtime/actor/index.js'
 import { runcContainer } from './runc-container.js'
@@ -34,6 +42,9 @@ interface RuncState {
   readonly known: Map<string, ContainerReport> // By address.
   readonly starting: Map<string, Later<ContainerReport>>
   readonly hostPorts: HostPorts
+  /** Pulls, and sandboxes that are made or stopped. */
+  working: number
+  shownWorking: number
 }
 
 const portTimeoutMs = 120_000
@@ -42,16 +53,19 @@ const containersMax = 2_000
 export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
   name: 'runc',
   ports: [runcPort, socketsPort],
-  init: ctx => ({ known: new Map(), starting: new Map(), hostPorts: new HostPorts(ctx, ctx.port(socketsPort)) }),
+  init: ctx => ({
+    known: new Map(),
+    starting: new Map(),
+    hostPorts: new HostPorts(ctx, ctx.port(socketsPort)),
+    working: 0,
+    shownWorking: 0
+  }),
   on: {
     version: ctx => ofPort(ctx, 'version'),
-    *runSandbox(ctx, { hostPorts }, config) {
-      const made = yield* ask(ctx.port(runcPort), portTimeoutMs, 'runSandbox', config)
-      return made.ok ? { ...made.value, events: [...(made.value.events ?? []), ...(yield* hostPorts.open(config))] } : passOn(made.error)
-    },
-    stopSandbox(ctx, { hostPorts }, pod) {
-      hostPorts.close(pod.uid)
-      return ofPort(ctx, 'stopSandbox', pod)
+    runSandbox: (ctx, state, config) => counted(state, runSandbox(ctx, state, config)),
+    stopSandbox(ctx, state, pod) {
+      state.hostPorts.close(pod.uid)
+      return counted(state, ofPort(ctx, 'stopSandbox', pod))
     },
     removeSandbox(ctx, state, pod) {
       state.hostPorts.close(pod.uid)
@@ -62,20 +76,11 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
 
     imageStatus: (ctx, _state, named) => ofPort(ctx, 'imageStatus', named),
     listImages: ctx => ofPort(ctx, 'listImages'),
-    *pullImage(ctx, _state, pull) {
-      const sink = ctx.stream()
-      const opened: Outcome<Source<PullProgress | ImageStatus>> = yield* open(ctx.port(runcPort), portTimeoutMs, 'pullImage', pull)
-      if (!opened.ok) return passOn(opened.error)
-      try {
-        for (;;) {
-          const batch = yield* opened.value.next()
-          if (batch.kind !== 'items') return batch.kind === 'failed' ? passOn(batch.error) : undefined
-          for (const item of batch.items) if (yield* credit(sink)) sink.push(item)
-        }
-      } finally {
-        opened.value.close()
-      }
-    },
+    pullImage: (ctx, state, pull) =>
+      counted(
+        state,
+        pullImage(ctx, pull, () => ctx.stream())
+      ),
 
     openVolume: (ctx, _state, volume) => ofPort(ctx, 'openVolume', volume),
     provide: (ctx, _state, place) => ofPort(ctx, 'provide', place),
@@ -101,6 +106,12 @@ export const runc: Actor<Protocol, Record<never, never>, RuncState> = {
     connection: (_ctx, { hostPorts }, asked) => hostPorts.endpointsFor(asked),
     nodeEnded: (ctx, _state, { reason }) => ctx.stop(reason)
   },
+  // A test that waits until the cluster is at rest reads it.
+  settled(ctx, state) {
+    const working = state.working + state.starting.size
+    if (working !== state.shownWorking) ctx.show({ working })
+    state.shownWorking = working
+  },
   down(ctx, state, actor, reason) {
     const report = state.known.get(actor)
     if (report === undefined || report.phase === 'exited') return
@@ -121,6 +132,35 @@ function* ofPort<K extends AskName<RuncProtocol>>(
 ): Flow<Answer<RuncProtocol, K> | Refusal> {
   const outcome = yield* ask(ctx.port(runcPort), portTimeoutMs, type, ...body)
   return outcome.ok ? outcome.value : passOn(outcome.error)
+}
+
+function* counted<V>(state: RuncState, flow: Flow<V>): Flow<V> {
+  state.working++
+  try {
+    return yield* flow
+  } finally {
+    state.working--
+  }
+}
+
+function* runSandbox(ctx: Context<Protocol>, { hostPorts }: RuncState, config: SandboxConfig): Flow<SandboxReport | Refusal> {
+  const made = yield* ask(ctx.port(runcPort), portTimeoutMs, 'runSandbox', config)
+  return made.ok ? { ...made.value, events: [...(made.value.events ?? []), ...(yield* hostPorts.open(config))] } : passOn(made.error)
+}
+
+function* pullImage(ctx: Context<Protocol>, pull: ImagePull, stream: () => Sink<PullProgress | ImageStatus>): Flow<Refusal | undefined> {
+  const sink = stream()
+  const opened: Outcome<Source<PullProgress | ImageStatus>> = yield* open(ctx.port(runcPort), portTimeoutMs, 'pullImage', pull)
+  if (!opened.ok) return passOn(opened.error)
+  try {
+    for (;;) {
+      const batch = yield* opened.value.next()
+      if (batch.kind !== 'items') return batch.kind === 'failed' ? passOn(batch.error) : undefined
+      for (const item of batch.items) if (yield* credit(sink)) sink.push(item)
+    }
+  } finally {
+    opened.value.close()
+  }
 }
 
 function note(ctx: Context<Protocol>, state: RuncState, report: ContainerReport): void {

@@ -22,6 +22,12 @@ export const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys',
 /** A volume there would replace what runc makes the masks of. */
 export const isReservedPath = (path: string): boolean => /^\/(?:$|proc(?:\/|$)|sys$|dev$|dev\/(?:null|console|ptmx|pts)(?:\/|$))/.test(path)
 
+/** Before 1.2.8 and 1.3.3, containers that race with runc can have it write to /proc/sys, which the host's root may (CVE-2025-52881). */
+export function hasKnownRaces(runcVersion: string): boolean {
+  const [major = 0, minor = 0, patch = 0] = runcVersion.match(/\d+/g)?.map(Number) ?? []
+  return major < 1 || (major === 1 && (minor < 2 || (minor === 2 && patch < 8) || (minor === 3 && patch < 3)))
+}
+
 const words = (text: string): readonly string[] => text.split(' ')
 
 /** Mounts, and what no namespace confines: the user's keys, the kernel's log, sockets made past this filter. */

@@ -1,6 +1,6 @@
 // runc: the runtime whose containers run their images. This is its pure part; `node` has the port.
 
-export { isReservedPath } from './confinement.js'
+export { hasKnownRaces, isReservedPath } from './confinement.js'
 export { type ContainerNews, RuncContainer, type RuncContainerArgs } from './container.js'
 export * from './protocol.js'
 export { sigkill, signalNumber } from './signals.js'

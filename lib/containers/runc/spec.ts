@@ -155,5 +155,7 @@ function mountsOf({ imageVolumes, mounts, ids, cgroupsPath }: SpecInputs): reado
   ]
   const depth = ({ destination }: OciMount): number => destination.split('/').length
   const own = [...new Map(mounts.map(mount => [mount.destination, mount])).values()].sort((a, b) => depth(a) - depth(b))
-  return [...imageVolumes, ...system, ...own]
+  // A link in a volume may lead a mount to /dev or /proc. The system's mounts then cover it.
+  const isInSystem = ({ destination }: OciMount): boolean => /^\/(?:dev|sys)\//.test(destination)
+  return [...imageVolumes, ...own.filter(mount => !isInSystem(mount)), ...system, ...own.filter(isInSystem)]
 }

@@ -15,6 +15,16 @@ const terminationMessageBytesMax = 4096
 
 /** The overlay's folders have relative names, so that /proc/mounts tells a container no path of the host. Nothing there outlives a crash. */
 const overlayOptions = 'lowerdir=image,upperdir=disk/upper,workdir=disk/work,userxattr,volatile'
+const mountOverlay = (name: string): readonly string[] => ['mount', '-nc', '-t', 'overlay', '-o', overlayOptions, name, 'rootfs']
+
+/** Where containers write their roots: on the node's disk, or in memory if that cannot bear an overlay, as NFS and overlays cannot. */
+export async function layersFolderOf(node: NodeNamespaces): Promise<{ readonly folder: string; readonly isInMemory: boolean }> {
+  const folder = `${node.scratchFolder}/layers`
+  for (const name of ['image', 'rootfs', 'disk/upper', 'disk/work']) fs.mkdirSync(`${folder}/${name}`, { recursive: true })
+  const tried = shellWords(['unshare', '--mount', ...mountOverlay('trial')])
+  const said = await node.script(`${shellWords(['cd', folder])}\n${tried} || { mount -n -t tmpfs -o mode=700 layers "$PWD"; echo memory; }`)
+  return { folder, isInMemory: said !== '' }
+}
 
 export class Bundle {
   /** The container's name for runc, and the source of its overlay. */
@@ -24,31 +34,32 @@ export class Bundle {
   readonly #disk: string
   readonly #node: NodeNamespaces
 
-  constructor(node: NodeNamespaces, id: string) {
+  /** `layers`: of `layersFolderOf`. */
+  constructor(node: NodeNamespaces, layers: string, id: string) {
     this.name = id
       .replace(/^.*\/\//, '')
       .replace(/\W/g, '_')
       .slice(0, 20)
     this.folder = `${node.runFolder}/${this.name}`
-    this.#disk = `${node.scratchFolder}/${this.name}`
+    this.#disk = `${layers}/${this.name}`
     this.#node = node
   }
 
-  /** Where what it writes to its root lies. */
+  /** Where this thread finds what it has written to its root. */
   get upper(): string {
-    return `${this.#disk}/upper`
+    return this.#node.fromOutside(`${this.#disk}/upper`)
   }
 
   get mountCommand(): readonly string[] {
-    return ['mount', '-nc', '-t', 'overlay', '-o', overlayOptions, this.name, 'rootfs']
+    return mountOverlay(this.name)
   }
 
   write(imageRoot: string, spec: object): void {
-    const folder = this.#node.fromOutside(this.folder)
-    for (const made of [folder, `${folder}/rootfs`, this.#disk, this.upper, `${this.#disk}/work`]) fs.mkdirSync(made)
+    const [folder, disk] = [this.#node.fromOutside(this.folder), this.#node.fromOutside(this.#disk)]
+    for (const made of [folder, `${folder}/rootfs`, disk, this.upper, `${disk}/work`]) fs.mkdirSync(made)
     fs.chmodSync(this.upper, 0o755)
-    fs.writeFileSync(`${this.#disk}/termination-log`, '')
-    fs.chmodSync(`${this.#disk}/termination-log`, 0o666)
+    fs.writeFileSync(`${disk}/termination-log`, '')
+    fs.chmodSync(`${disk}/termination-log`, 0o666)
     fs.symlinkSync(imageRoot, `${folder}/image`)
     fs.symlinkSync(this.#disk, `${folder}/disk`)
     fs.writeFileSync(`${folder}/config.json`, JSON.stringify(spec))
@@ -67,7 +78,7 @@ export class Bundle {
 
   /** Its end, as upstream's kubelet reads it. */
   terminationMessage(): Uint8Array {
-    const fd = fs.openSync(`${this.#disk}/termination-log`, 'r')
+    const fd = fs.openSync(this.#node.fromOutside(`${this.#disk}/termination-log`), 'r')
     try {
       const bytes = new Uint8Array(terminationMessageBytesMax)
       return bytes.slice(0, fs.readSync(fd, bytes, 0, bytes.length, Math.max(0, fs.fstatSync(fd).size - bytes.length)))

@@ -3,13 +3,14 @@
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import { idMapping } from '../../../io/namespace/node/index.js'
-import type { ContainerConfig, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
+import type { ContainerConfig, RuntimeEvent, SandboxConfig, SandboxReport } from '../../../kubernetes/kubelet/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
 import type { ImageStore } from '../../image-store/node/index.js'
 import { PodNetwork } from '../../pod-network/node/index.js'
 import { NodeCgroups } from '../cgroups/index.js'
-import type { Exec, Started } from '../index.js'
+import { type Exec, hasKnownRaces, type Started } from '../index.js'
 import { NodeVolumes } from '../volumes/index.js'
+import { layersFolderOf } from './bundle.js'
 import { NodeNamespaces } from './node-namespaces.js'
 import { type NodeParts, RunningContainer } from './running-container.js'
 import { mountShm, nodeShmOf, Sandbox } from './sandbox.js'
@@ -17,8 +18,22 @@ import type { Task } from './task.js'
 
 const execsMax = 512
 
+const rootsInMemory: RuntimeEvent = {
+  type: 'Normal',
+  reason: 'RootInMemory',
+  message: "What containers write outside volumes is kept in memory: the data directory's filesystem cannot bear an overlay"
+}
+const oldRunc: RuntimeEvent = {
+  type: 'Warning',
+  reason: 'RuncOutdated',
+  message: 'As root, a hostile pod can get out of this runc (CVE-2025-52881): install 1.2.8, 1.3.3 or later, or run kabuki as another user'
+}
+
 export class NodeRuntime {
   readonly parts: NodeParts
+  /** Of runc. */
+  readonly version: string
+  readonly #events: readonly RuntimeEvent[] // Every pod is told them.
   readonly #network: PodNetwork
   readonly #sandboxes = new Map<string, Sandbox>() // By the pod's uid.
   readonly #containers = new Map<string, RunningContainer>()
@@ -28,18 +43,27 @@ export class NodeRuntime {
     const { dataDir } = services
     const node = await NodeNamespaces.open(path.join(dataDir, 'disks', machine, 'containers'))
     try {
-      await node.script(mountShm(nodeShmOf(node)))
-      const [volumes, cgroups] = [new NodeVolumes(node, { dataDir, machine }), await NodeCgroups.open(node, machine)]
+      const [said, layers, cgroups] = await Promise.all([
+        node.run(['runc', '--version']),
+        layersFolderOf(node),
+        NodeCgroups.open(node, machine),
+        node.script(mountShm(nodeShmOf(node)))
+      ])
+      const [version, ids] = [/version (\S+)/.exec(said)?.[1] ?? 'unknown', idMapping()]
       const oomScoreMin = Number(fs.readFileSync('/proc/self/oom_score_adj', 'utf8'))
-      const parts = { node, images, volumes, cgroups, ids: idMapping(), oomScoreMin }
-      return new NodeRuntime(parts, new PodNetwork(services, node))
+      const volumes = new NodeVolumes(node, { dataDir, machine })
+      const parts = { node, layers: layers.folder, images, volumes, cgroups, ids, oomScoreMin }
+      const events = [...(layers.isInMemory ? [rootsInMemory] : []), ...(ids.kind === 'root' && hasKnownRaces(version) ? [oldRunc] : [])]
+      return new NodeRuntime(parts, new PodNetwork(services, node), version, events)
     } catch (error) {
       node.close()
       throw error
     }
   }
 
-  private constructor(parts: NodeParts, network: PodNetwork) {
+  private constructor(parts: NodeParts, network: PodNetwork, version: string, events: readonly RuntimeEvent[]) {
+    this.version = version
+    this.#events = events
     this.parts = parts
     this.#network = network
   }
@@ -53,7 +77,8 @@ export class NodeRuntime {
     const sandbox = earlier?.isStopped === false ? earlier : new Sandbox(this.parts.node, this.#network, config, earlier?.stop())
     this.#sandboxes.set(config.pod.uid, sandbox)
     try {
-      return await sandbox.ready
+      const report = await sandbox.ready
+      return { ...report, events: [...this.#events, ...(report.events ?? [])] }
     } catch (error) {
       await sandbox.stop()
       throw error

@@ -1,7 +1,7 @@
 // runc: the real implementation. It turns messages into calls of `NodeRuntime`, and their promises and streams into answers.
 
 import { PassThrough, type Readable } from 'node:stream'
-import { dialHost } from '../../../io/network/index.js'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImagePull, ImageStatus } from '../../../kubernetes/kubelet/index.js'
 import { type Later, machineOf, portOf, type Ref, type Refusal, refuse, type Sink } from '../../../runtime/actor/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
@@ -18,10 +18,11 @@ interface Notices {
   ended(end: { readonly reason: string }): void
 }
 
+const retryMs = 30_000
 const mailboxMax = 1 << 16 // Bounded by the containers and commands, and what each has under way.
 
 export const loadRunc: PortLoader = async () => services => (owner, post) => {
-  const images = new ImageStore({ dial: dialHost })
+  const images = new ImageStore()
   const opened = NodeRuntime.open(services, machineOf(owner), images)
   const streams = new Streams(key => post('readable', { key }))
   const close = follow(opened, services, reason => post('ended', { reason }))
@@ -36,7 +37,7 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
     name: 'runc',
     mailboxMax,
     on: {
-      version: ctx => call(ctx, async ({ parts }) => /version (\S+)/.exec(await parts.node.run(['runc', '--version']))?.[1] ?? 'unknown'),
+      version: ctx => call(ctx, runtime => runtime.version),
       runSandbox: (ctx, _, config) => call(ctx, runtime => runtime.runSandbox(config)),
       stopSandbox: (ctx, _, { uid }) => call(ctx, runtime => runtime.stopSandbox(uid)),
       removeSandbox: (ctx, _, { uid }) => call(ctx, runtime => runtime.removeSandbox(uid)),
@@ -93,11 +94,15 @@ const refusalOf = (error: Error): Refusal => refuse(error instanceof UnfitError 
 function follow(opened: Promise<NodeRuntime>, services: PortServices, ended: (reason: string) => void): () => void {
   let running: NodeParts | undefined
   const unsubscribe = services.onPause(change => change === 'killed' || running?.cgroups.setFrozen(change === 'paused'))
-  const parts = opened.then(runtime => (running = runtime.parts)).catch(() => undefined) // Every call tells why it failed.
-  void parts.then(async made => made && ended(await made.node.ended))
+  const parts = opened.then(runtime => (running = runtime.parts))
+  const over = parts.then(
+    ({ node }) => node.ended,
+    (error: Error) => sleep(retryMs, error.message, { ref: false }) // Until then every call tells why.
+  )
+  void over.then(ended)
   return () => {
     unsubscribe()
-    void parts.then(made => made?.node.close())
+    parts.then(({ node }) => node.close()).catch(() => undefined)
   }
 }
 

@@ -30,6 +30,7 @@ import { Task } from './task.js'
 /** What all containers of a node use. */
 export interface NodeParts extends Pick<SpecInputs, 'ids' | 'oomScoreMin'> {
   readonly node: NodeNamespaces
+  readonly layers: string
   readonly images: ImageStore
   readonly volumes: NodeVolumes
   readonly cgroups: NodeCgroups
@@ -63,7 +64,7 @@ export class RunningContainer {
   constructor(parts: NodeParts, sandbox: Sandbox, config: ContainerConfig, target: RunningContainer | undefined) {
     this.config = config
     this.#parts = parts
-    this.#bundle = new Bundle(parts.node, config.id)
+    this.#bundle = new Bundle(parts.node, parts.layers, config.id)
     this.started = this.#start(sandbox, target)
     this.task = new Task(() => this.started.then(() => this.#process))
     this.ended = this.#watch(config.sight !== undefined)

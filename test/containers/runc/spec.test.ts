@@ -1,0 +1,125 @@
+// Spec: what runc is told for a pod's container and an image, and who the container runs as.
+
+import t from 'tap'
+import { hasKnownRaces, isReservedPath, type SpecInputs, signalNumber, specOf, userOf } from '../../../lib/containers/runc/index.js'
+import type { ContainerConfig, SandboxConfig } from '../../../lib/kubernetes/kubelet/index.js'
+
+interface Changes extends Partial<Omit<SpecInputs, 'config' | 'image' | 'sandbox'>> {
+  readonly config?: Partial<ContainerConfig>
+  readonly image?: Partial<SpecInputs['image']>
+  readonly sandbox?: Partial<SandboxConfig>
+}
+
+const privileges = (...capabilities: string[]) => ({ capabilities, isFiltered: false })
+const oneId = { uids: 1, gids: 1 }
+const user = (uid: number, ...groups: number[]) => ({ uid, gid: groups[0] ?? 0, groups })
+
+function attempt({ config, image, sandbox, ...rest }: Changes) {
+  const usual = { name: 'main', pod: { hostname: 'web' }, env: {}, runAs: {}, mayEscalate: true, privileges: privileges('KILL') }
+  return specOf({
+    config: { ...usual, readOnlyRootFilesystem: false, ...config } as ContainerConfig,
+    image: { user: '', env: [], entrypoint: ['entry'], cmd: ['cmd'], workingDir: '', stopSignal: '', volumes: [], ...image },
+    sandbox: { sysctls: [], hostNetwork: false, ...sandbox } as SandboxConfig,
+    user: user(0, 0),
+    ids: { uids: 65_536, gids: 65_536 },
+    namespaces: { uts: '/uts' },
+    imageVolumes: [],
+    mounts: [],
+    cgroupsPath: undefined,
+    oomScoreMin: 0,
+    ...rest
+  })
+}
+
+function made(changes: Changes) {
+  const result = attempt(changes)
+  if (typeof result === 'string') throw new Error(result)
+  return result
+}
+
+t.test('the process', async t => {
+  const rows: readonly [string, Changes, keyof ReturnType<typeof made>['spec']['process'], unknown][] = [
+    ['the image alone', {}, 'args', ['entry', 'cmd']],
+    ['args replace CMD', { config: { args: ['a'] } }, 'args', ['entry', 'a']],
+    ['a command drops CMD', { config: { command: ['c'] } }, 'args', ['c']],
+    ['both', { config: { command: ['c'], args: ['a'] } }, 'args', ['c', 'a']],
+    ['empty lists are none', { config: { command: [], args: [] } }, 'args', ['entry', 'cmd']],
+    ['ENTRYPOINT [""]', { image: { entrypoint: [''] } }, 'args', ['cmd']],
+    ['the pod wins', { image: { env: ['PATH=/x', 'A=1=2', 'B=1'] }, config: { env: { B: '' } } }, 'env', ['PATH=/x', 'A=1=2', 'B=']],
+    ['a terminal', { image: { env: ['PATH='] }, config: { tty: true } }, 'env', ['PATH=', 'TERM=xterm']],
+    ['no directory', {}, 'cwd', '/'],
+    ['that of the image', { image: { workingDir: 'app' } }, 'cwd', '/app'],
+    ['that of the pod', { image: { workingDir: '/app' }, config: { cwd: '/own' } }, 'cwd', '/own'],
+    ['no escalation', { config: { mayEscalate: false } }, 'noNewPrivileges', true],
+    ['a score cannot be lowered', { config: { oomScore: -997 }, oomScoreMin: 100 }, 'oomScoreAdj', 100],
+    ['groups', { user: user(5, 6, 7) }, 'user', { uid: 5, gid: 6, additionalGids: [6, 7] }],
+    ['a single id', { user: user(5, 6, 7), ids: oneId }, 'user', { uid: 0, gid: 0 }]
+  ]
+  for (const [name, changes, field, wanted] of rows) t.strictSame(made(changes).spec.process[field], wanted, name)
+})
+
+t.test('what is withheld is told', async t => {
+  const all = { privileges: privileges('KILL', 'NET_RAW', 'NET_ADMIN', 'SYS_ADMIN', 'SYS_PTRACE') }
+  const rows: readonly [Changes, string, string][] = [
+    [{}, 'CAP_KILL', ''],
+    [{ config: all }, 'CAP_KILL CAP_NET_RAW CAP_NET_ADMIN', 'PrivilegesWithheld'],
+    [{ config: all, sandbox: { hostNetwork: true } }, 'CAP_KILL', 'PrivilegesWithheld'],
+    [{ ids: oneId }, 'CAP_KILL', ''],
+    [{ ids: oneId, user: user(999, 999) }, '', 'SingleUser']
+  ]
+  for (const [changes, capabilities, reasons] of rows) {
+    const { spec, events } = made(changes)
+    t.strictSame([spec.process.capabilities.bounding.join(' '), events.map(({ reason }) => reason).join()], [capabilities, reasons])
+  }
+  const { linux } = made({ config: { ...all, isPrivileged: true } }).spec
+  t.strictSame(linux, made({}).spec.linux, 'a privileged container has the same masks and filter')
+})
+
+t.test('what is refused', async t => {
+  t.match(attempt({ image: { entrypoint: [], cmd: [] } }), /no command specified/)
+  t.match(attempt({ user: user(70_000, 0) }), /^user 70000 .* end at 65535.*subuid/)
+  t.match(attempt({ user: user(1, 0, 70_000) }), /^group 70000 .*subgid/)
+  t.match(attempt({ config: { privileges: { ...privileges(), localProfile: 'own.json' } } }), /Localhost/)
+  const paths = '/ /proc /proc/sys /processes /sys /sys/fs/x /dev /dev/null /dev/pts/0 /dev/shm /devel'.split(' ')
+  t.strictSame(paths.filter(isReservedPath), ['/', '/proc', '/proc/sys', '/sys', '/dev', '/dev/null', '/dev/pts/0'])
+  t.strictSame(['1.1.5+ds1', '1.2.7', '1.2.8', '1.3.2', '1.3.3', '1.4.1'].filter(hasKnownRaces), ['1.1.5+ds1', '1.2.7', '1.3.2'])
+})
+
+t.test('mounts, namespaces and sysctls', async t => {
+  const mount = (destination: string, source = '') => ({ destination, source, type: 'bind', options: [] })
+  const { mounts } = made({ mounts: [mount('/dev/shm', 'pod'), mount('/a/b'), mount('/a'), mount('/dev/shm', 'volume')] }).spec
+  t.equal(mounts.map(({ destination }) => destination).join(' '), '/a /a/b /proc /dev /dev/pts /dev/mqueue /sys /dev/shm')
+  t.equal(mounts.at(-1)?.source, 'volume')
+  const sysctls = [{ name: 'net/ipv4/conf/a.1/x', value: '1' }]
+  const { linux } = made({ namespaces: { uts: '/uts', pid: '/pid' }, sandbox: { hostNetwork: true, sysctls } }).spec
+  t.strictSame(linux.namespaces, [{ type: 'mount' }, { type: 'cgroup' }, { type: 'uts', path: '/uts' }, { type: 'pid', path: '/pid' }])
+  t.strictSame(linux.sysctl, { 'net.ipv4.conf.a/1.x': '1' }, 'nothing is set in the network of the cluster')
+})
+
+t.test('users', async t => {
+  const files = { passwd: 'root:x:0:0::/:\n# note\napp:x:10:20::/:\n', group: 'root:x:0:\nown:x:20:\nstaff:x:30:other,app\n' }
+  const rows: readonly [string, ContainerConfig['runAs'], object | RegExp][] = [
+    ['', {}, user(0, 0)],
+    ['app', {}, user(10, 20, 30)],
+    ['10', {}, user(10, 20, 30)],
+    ['99', {}, user(99, 0)],
+    ['app:staff', {}, user(10, 30)],
+    ['99:98', {}, user(99, 98)],
+    ['99:98', { uid: 10 }, user(10, 20, 30)],
+    ['app', { gid: 5, groups: [6] }, user(10, 5, 30, 6)],
+    ['app', { groups: [6], isStrict: true }, user(10, 20, 6)],
+    ['nobody', {}, /unable to find user nobody/],
+    ['app:none', {}, /unable to find group none/]
+  ]
+  for (const [name, runAs, wanted] of rows) {
+    const found = userOf(runAs, { user: name, ...files })
+    if (wanted instanceof RegExp) t.match(found, wanted)
+    else t.strictSame(found, wanted, `${name} ${JSON.stringify(runAs)}`)
+  }
+})
+
+t.test('signals', async t => {
+  const wanted = { SIGQUIT: 3, term: 15, 9: 9, SIGWINCH: 28, 'SIGRTMIN+3': 37, 'SIGRTMAX-1': 63 }
+  for (const [name, number] of Object.entries(wanted)) t.equal(signalNumber(name), number, name)
+  for (const name of ['', '0', '65', 'SIGNONE', 'SIGTERM+1']) t.equal(signalNumber(name), undefined, name)
+})
