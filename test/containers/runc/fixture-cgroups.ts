@@ -28,7 +28,7 @@ async function run(id: string, script: string) {
     process: { user: { uid: 0, gid: 0 }, cwd: '/', env: ['PATH=/usr/bin:/bin'], args: ['sh', '-c', script] },
     mounts: [
       { destination: '/proc', type: 'proc', source: 'proc' },
-      { destination: '/dev', type: 'tmpfs', source: 'tmpfs' },
+      { destination: '/dev', type: 'tmpfs', source: 'tmpfs', options: ['mode=755'] },
       ...system.map(at => ({ destination: at, type: 'bind', source: at, options: ['rbind', 'ro'] }))
     ],
     linux: { namespaces: [{ type: 'pid' }, { type: 'mount' }], cgroupsPath: cgroup.path }

@@ -2,7 +2,7 @@
 //
 // Guarantee: nothing above the cgroup of this process is written, and no process is moved but this one and its descendants.
 
-import { execFile } from 'node:child_process'
+import { type ExecFileException, execFile } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { Hierarchy } from './hierarchies.js'
@@ -41,8 +41,15 @@ export async function delegationPrefix(): Promise<string[]> {
   if (!fs.existsSync('/sys/fs/cgroup/cgroup.controllers') || !fs.existsSync('/run/systemd/system')) return []
   const manager = process.getuid?.() === 0 ? [] : ['--user']
   const flags = [...manager, '--scope', '--quiet', '--collect', '--description=kabuki', '--property=Delegate=yes', '--']
-  const works = await new Promise(done => execFile('systemd-run', [...flags, 'true'], { timeout: probeTimeoutMs }, error => done(!error)))
-  return works ? ['systemd-run', ...flags] : []
+  // systemd 254 brought this flag. Before that it left the `$` in a scope's command alone.
+  for (const words of [['--expand-environment=no', ...flags], flags]) {
+    const error = await new Promise<ExecFileException | null>(done =>
+      execFile('systemd-run', [...words, 'true'], { timeout: probeTimeoutMs }, done)
+    )
+    if (error === null) return ['systemd-run', ...words]
+    if (error.killed === true) break
+  }
+  return []
 }
 
 /** The cgroup below which this process may make others. Any number of its threads may ask at once. */
