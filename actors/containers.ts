@@ -163,8 +163,8 @@ function* programOf(
 
 /** Sees to subPaths. The name of a volume whose own links lead out of it: only what containers write can hold such links. */
 function* strayMount(ctx: Context<ContainersProtocol>, { mounts, volumes }: ContainerConfig): Flow<string | undefined> {
-  for (const { volume, subPath } of mounts) {
-    const files = volumes.find(({ name, kept }) => name === volume && kept)
+  for (const { volume, of, subPath } of mounts) {
+    const files = volumes.find(one => one.name === volume && one.of === of && one.kept)
     if (files === undefined || subPath === undefined || subPath === files.at) continue
     const place = { volume: shellVolume(files, false), base: files.at ?? '/', subPath: subPath.slice(files.at?.length ?? 0) }
     const provided = yield* ask(ctx.port(shellPort), volumeTimeoutMs, 'provideSubPath', place)

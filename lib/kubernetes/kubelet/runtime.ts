@@ -175,6 +175,8 @@ export interface KeyPair {
 export interface Mount {
   readonly path: string
   readonly volume: string // Unique on the node: pod uid and name, or what pods share.
+  /** What the pod calls it. Its hostPaths are all in one volume, which `volumes` lists once for each, with its `at`. */
+  readonly of?: string
   readonly subPath?: string
   readonly readOnly?: boolean
   readonly isDeeplyReadOnly?: boolean // With all that is mounted below.
@@ -197,6 +199,7 @@ export interface VolumeFiles {
   readonly lasts?: boolean // It is on the machine's disk until it is removed, and outlives its pods. `files` are only what it begins with.
   readonly bytesMax?: number // Writes over it fail with ENOSPC. A volume that lasts holds at least as much as one without a limit.
   readonly filesystem?: 'ext4' | 'tmpfs' | 'cgroup2' // What /proc/mounts calls it. Default: ext4, as a disk has it.
+  readonly isHugePages?: boolean // The `medium` of an emptyDir.
   readonly isNode?: boolean // The root of the node, in which it mounts what it needs at its start.
   readonly nodePath?: string // Where the node has it.
   readonly folder?: string // A directory of the host whose files it shows and changes. A file there is a block device.

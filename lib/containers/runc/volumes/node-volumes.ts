@@ -85,7 +85,7 @@ export class NodeVolumes {
       const mounts: BindMount[] = []
       const projected: BindMount[] = []
       for (const [index, mount] of container.mounts.toSorted((a, b) => depthOf(a.path) - depthOf(b.path)).entries()) {
-        const volume = container.volumes.find(({ name }) => name === mount.volume) as VolumeFiles
+        const volume = container.volumes.find(({ name, of }) => name === mount.volume && of === mount.of) as VolumeFiles
         const own = path.join(this.#containerFolder(container), String(index))
         const source = await this.#sourceOf(pod, volume, mount, own, imageRoot).catch(error => {
           const what = mount.subPath === volume.at ? 'volumeMount' : 'subPath for volumeMount'
@@ -104,10 +104,12 @@ export class NodeVolumes {
 
   /** `own`: a free path for this mount alone. */
   async #sourceOf(pod: PodState, asked: VolumeFiles, mount: Mount, own: string, imageRoot: ImageRoot): Promise<string> {
+    if (mount.propagation === 'shared') throw new Error(`mountPropagation Bidirectional is not supported: real containers cannot mount`)
+    if (asked.isHugePages === true) throw new Error('an emptyDir of huge pages cannot be mounted in a user namespace: use medium Memory')
     const volume = withMappedOwners(asked, this.#ids)
     const subPath = (mount.subPath ?? '').slice(volume.at?.length ?? 0)
     if (volume.imageId !== undefined) return this.#unchanging(await imageRoot(volume.imageId), subPath, false)
-    if (volume.folder !== undefined && volume.at !== undefined) return fs.realpathSync(path.join(volume.folder, volume.at)) // A device's.
+    if (volume.folder !== undefined && volume.at !== undefined) return fs.realpathSync(path.join(volume.folder, mount.subPath ?? '')) // A device's.
     if (volume.isFrozen === true) {
       writeAtomically(this.#node.fromOutside(own), volume)
       return this.#unchanging(own, subPath, true)

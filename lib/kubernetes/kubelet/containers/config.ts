@@ -120,10 +120,11 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
     const subPath = subPathExpr === undefined ? plain : expand(subPathExpr, env)
     const isFrozen = !isKept(volume) && volume.image === undefined && subPath !== undefined && subPath !== ''
     const own = isFrozen ? { ...files, name: `${files.name}/${container.name}`, isFrozen } : files
-    used.set(own.name, own)
+    used.set(`${own.name} ${name}`, own)
     mounts.push({
       path: `/${mountPath.replace(/^\/+|\/+$/g, '')}`, // Absolute, as upstream's, and without the slash that people put at its end.
       volume: own.name,
+      of: name,
       ...((subPath ?? files.at) === undefined ? {} : { subPath: [files.at, subPath].filter(part => part !== undefined).join('/') }),
       ...(mountPropagation in propagations && { propagation: propagations[mountPropagation] }),
       readOnly: readOnly || isReadOnly(volume),
@@ -133,14 +134,14 @@ function mounted({ pod, container, volumes }: ConfigRequest, env: Env, hasProc: 
   for (const { name, devicePath } of container.volumeDevices ?? []) {
     const files = volumes.find(one => one.of === name)
     if (files === undefined) continue
-    used.set(files.name, files)
+    used.set(`${files.name} ${name}`, files)
     const readOnly = pod.spec.volumes?.find(one => one.name === name)?.persistentVolumeClaim?.readOnly === true
-    mounts.push({ path: devicePath, volume: files.name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
+    mounts.push({ path: devicePath, volume: files.name, of: name, ...(files.at !== undefined && { subPath: files.at }), readOnly })
   }
   if (!hasProc && pod.spec.hostPID === true && container.securityContext?.privileged === true) {
     // As Linux has it: the root of the node's first process.
     const node = wholeNode(pod.spec.nodeName ?? '')
-    if (!used.has(node.name)) used.set(node.name, node)
+    used.set(node.name, node)
     mounts.push({ path: '/proc/1/root', volume: node.name })
   }
   return { mounts, volumes: [...used.values()] }

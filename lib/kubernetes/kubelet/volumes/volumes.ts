@@ -186,6 +186,7 @@ export function podVolumes(pod: Pod, sources: VolumeSources, facts: DownwardFact
       kept: isKept(volume) || volume.image !== undefined, // Nobody writes to an image, and it does not change.
       ...given,
       ...(isInMemory(volume) && { filesystem: 'tmpfs', rootMode: 0o1777 }),
+      ...(volume.emptyDir?.medium?.startsWith('HugePages') === true && { isHugePages: true }),
       ...limitOf(volume)
     })
   }
