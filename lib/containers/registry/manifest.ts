@@ -104,7 +104,10 @@ export function objectIn(text: string, what: string): Record<string, unknown> {
   try {
     const value = JSON.parse(text)
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value
-  } catch {}
+  } catch (error) {
+    const position = / at position \d+/.exec((error as Error).message)?.[0] ?? ''
+    throw new Error(`${what} is not valid JSON${position}`)
+  }
   throw new Error(`${what} is not a JSON object`)
 }
 

@@ -36,7 +36,7 @@ t.test('the user’s login is for its registry alone', async t => {
     t.strictSame([credentials?.username, helper && `${helper.name} ${helper.server}`], expected, registry)
   }
   t.strictSame(loginFor(text, 'a.example').credentials, { username: 'a', password: 'se:cret' })
-  t.throws(() => loginFor('{"auths": {"a": {"auth": "secret"},}}', 'a'), { message: /^it is not a JSON object$/ })
+  t.throws(() => loginFor('{"auths": {"a": {"auth": "secret"},}}', 'a'), { message: /^it is not valid JSON at position 35$/ })
   t.throws(() => loginFor('{"auths": {"a": {"auth": "me:secret"}}}', 'a'), /not user:password in base64/)
 })
 
