@@ -106,7 +106,7 @@ t.test('docs/annotations.md has the annotations and labels of the source, and no
 
 t.test('docs/annotations.md has the variables that the source reads, and no others', async t => {
   // Not the stand-ins, whose `process.env` is their container's.
-  const source = sourcesOf('bin', 'lib/runtime', 'lib/io', 'lib/cluster', 'lib/testing')
+  const source = sourcesOf('bin', 'lib/runtime', 'lib/io', 'lib/cluster', 'lib/testing', 'lib/containers/registry')
   const inSource = [
     ...found(source, /\b(?:env|environment)\.([A-Z]\w+|npm_\w+)/g),
     ...found(source, /\{([^{}]*)\} = \w+\.env(?:ironment)?\b/g).flatMap(names => found(names, /\b([A-Z][A-Z\d_]+)\b/g))
@@ -117,6 +117,8 @@ t.test('docs/annotations.md has the variables that the source reads, and no othe
     TMPDIR: 'os.tmpdir()',
     PATH: '$PATH',
     KUBECONFIG: 'KUBECONFIG:',
+    HTTPS_PROXY: "'HTTPS_PROXY'",
+    HTTP_PROXY: "'HTTP_PROXY'",
     MALLOC_TRIM_THRESHOLD_: 'launchEnv('
   }
   inSource.push(...Object.keys(indirect).filter(name => source.includes(indirect[name])))
