@@ -5,6 +5,8 @@ import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { KernelRules, PodNetwork, setUpNetwork } from '../../lib/containers/pod-network/node/index.js'
+import { worldNameserver } from '../../lib/io/dns/index.js'
+import { forward } from '../../lib/io/dns/node/forwarding.js'
 import { AddressTable, addressTableBytes } from '../../lib/io/network/index.js'
 import { noFirewall } from '../../lib/io/sockets/index.js'
 import type { LinkCondition } from '../../lib/runtime/actor/index.js'
@@ -120,6 +122,25 @@ t.test('a policy drops new connections, also to a Service that leads nowhere els
   await kernel.set({ firewall: { gates, services, pods: { [at.a]: { out: [1] } } } })
   t.strictSame([...(await tries(neverMs)), await a.dial(at.world, 80, soonMs)], ['silence', 'silence', '10.0.2.100'])
   await kernel.set({ firewall: noFirewall })
+})
+
+t.test('a table that is too large for one transaction is loaded all the same', async t => {
+  const others = Array.from({ length: 2000 }, (_, index) => `10.244.${3 + (index >> 7)}.${2 + (index & 127)}`)
+  const gates = [{ peers: [...others, at.a] }, { peers: others }]
+  const pods = (into: number[]) => Object.fromEntries([...others, at.b].map(address => [address, { into, out: [] }]))
+  await kernel.set({ firewall: { gates, services: {}, pods: pods([1]) } })
+  t.equal(await a.dial(at.b, 80, neverMs), 'silence')
+  await kernel.set({ firewall: { gates, services: {}, pods: pods([0]) } })
+  t.equal(await a.dial(at.b, 80, soonMs), at.a)
+  await kernel.set({ firewall: noFirewall })
+})
+
+t.test('a question is forwarded to the name server of the world', async t => {
+  sh(`nsenter -t ${world.pid} -n ip address add ${worldNameserver} dev eth0`)
+  await world.listen(worldNameserver, 53)
+  t.equal(String(await forward(Buffer.from('?'), 'UDP', worldNameserver)), '10.0.2.100')
+  sh('ip route del default')
+  for (const transport of ['UDP', 'TCP'] as const) t.equal(await forward(Buffer.from('?'), transport, at.world), 'unreachable')
 })
 
 t.test('a pod finds a listener that was moved', async t => {

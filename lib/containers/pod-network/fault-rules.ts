@@ -5,7 +5,7 @@
 
 import type { Firewall, MovedListener } from '../../io/sockets/index.js'
 import type { LinkCondition } from '../../runtime/actor/index.js'
-import { chain, nftRange, Table } from './nft.js'
+import { lookUp, nftRange, Table } from './nft.js'
 import { policyRules } from './policy-rules.js'
 import { ownMark, podLinks } from './routes.js'
 
@@ -22,26 +22,23 @@ export interface FaultedNetwork {
 
 const chances = 1_000_000
 
-/** For `nft -f`: it replaces the table that is there. */
-export function faultRules(network: FaultedNetwork): string {
-  const table = new Table('kabuki-faults')
+export function faultRules(network: FaultedNetwork): Table {
+  const table = new Table()
   const silent = network.silent.flatMap(machine => network.machines[machine] ?? [])
   const power = silent.length === 0 ? [] : ['saddr', 'daddr'].map(field => `ip ${field} { ${silent.join(', ')} } drop`)
   const links = linkRules(table, network)
   const crossing = (side: string): string[] => (links === undefined ? [] : [`${side} ${podLinks} ct mark != ${ownMark} jump ${links}`])
   const policy = policyRules(table, network.firewall)
   const opening = policy === undefined ? [] : [`iifname ${podLinks} ct state != { established, related } jump ${policy}`]
-  const hook = (name: string, type: string, rules: readonly string[]): void => {
-    if (rules.length > 0) table.add(chain(name, [`type ${type}`, ...rules]))
-  }
-  hook('prerouting', 'filter hook prerouting priority mangle + 1', [...power, ...opening])
-  hook('moved', 'nat hook prerouting priority dstnat + 1', network.moved.flatMap(movedRule))
-  hook('input', 'filter hook input priority filter + 1', crossing('iifname'))
-  hook('forward', 'filter hook forward priority filter + 1', crossing('iifname'))
+  const moved = network.moved.flatMap(movedRule)
+  table.hook('prerouting', 'filter hook prerouting priority mangle + 1', [...power, ...opening])
+  table.hook('moved', 'nat hook prerouting priority dstnat + 1', moved.length === 0 ? [] : [`jump ${table.chain('moved', moved)}`])
+  table.hook('input', 'filter hook input priority filter + 1', crossing('iifname'))
+  table.hook('forward', 'filter hook forward priority filter + 1', crossing('iifname'))
   // A pod hears of a cut from its own node.
   const told = links === undefined ? [] : ['icmp type destination-unreachable icmp code host-unreachable accept']
-  hook('output', 'filter hook output priority filter + 1', [...power, ...told, ...crossing('oifname')])
-  return table.text
+  table.hook('output', 'filter hook output priority filter + 1', [...power, ...told, ...crossing('oifname')])
+  return table
 }
 
 /** The chain that looks up a packet's link. Undefined: the kernel has nothing to do to any. */
@@ -52,10 +49,12 @@ function linkRules(table: Table, { machines, links }: FaultedNetwork): string | 
     const [source, destination] = [machines[from], machines[to]]
     const rules = fateOf(link, links.get(`${to}>${from}`))
     if (source === undefined || destination === undefined || rules.length === 0) continue
-    bySource.set(source, [...(bySource.get(source) ?? []), `${destination} : goto ${table.chain('link', rules)}`])
+    const ways = bySource.get(source) ?? []
+    ways.push(`${destination} : goto ${table.chain('link', rules)}`)
+    bySource.set(source, ways)
   }
-  const sources = [...bySource].map(([source, ways]) => `${source} : goto ${table.chain('from', [`ip daddr vmap { ${ways.join(', ')} }`])}`)
-  return sources.length === 0 ? undefined : table.chain('links', [`ip saddr vmap { ${sources.join(', ')} }`])
+  const sources = [...bySource].map(([source, ways]) => `${source} : goto ${table.chain('from', lookUp('ip daddr', ways))}`)
+  return sources.length === 0 ? undefined : table.chain('links', lookUp('ip saddr', sources))
 }
 
 function fateOf({ cut, loss = 0 }: LinkCondition, back: LinkCondition | undefined): readonly string[] {

@@ -30,7 +30,8 @@ export class HostPorts {
     const events: RuntimeEvent[] = []
     const node = nodeAddressOf(pod.ip)
     for (const { protocol, containerPort, hostPort, hostIP = '' } of hostNetwork ? [] : portMappings) {
-      const unserved = (why: string) => events.push({ type: 'Warning', reason: 'HostPortNotServed', message: `Host port ${hostPort}: ${why}` })
+      const unserved = (why: string) =>
+        events.push({ type: 'Warning', reason: 'HostPortNotServed', message: `Host port ${hostPort}: ${why}` })
       if (protocol === 'SCTP') unserved('kabuki does not pass on SCTP')
       for (const address of protocol === 'SCTP' ? [] : hostPortAddresses(node, hostIP)) {
         const listener = { transport: protocol === 'UDP' ? 'UDP' : 'TCP', address, port: hostPort } as const

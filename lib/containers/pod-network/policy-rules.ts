@@ -3,45 +3,58 @@
 // They decide as `isKeptOut` (lib/io/sockets/firewall.ts) does. Of a Service they only drop what no endpoint would get: the fabric
 // judges the rest when it has chosen one.
 
-import { type Firewall, type FirewallRule, isAllowed, type SocketAddress, type Transport } from '../../io/sockets/index.js'
+import { type Firewall, type FirewallRule, type Isolation, isAllowed, type SocketAddress, type Transport } from '../../io/sockets/index.js'
 import { splitHostPort } from '../../runtime/std/index.js'
-import { nftRange, type Table } from './nft.js'
+import { lookUp, nftRange, type Table } from './nft.js'
 
 /** The chain to begin with. Undefined: nobody is isolated. */
 export function policyRules(table: Table, firewall: Firewall): string | undefined {
   const pods = Object.entries(firewall.pods).filter(([address]) => isAddress(address))
   if (pods.length === 0) return undefined
   const isolation = (way: 'into' | 'out', own: string, peer: string): string[] => {
-    const chainOf = remembered((open: readonly number[]) => {
-      const allowed = open.flatMap(index => matchesOf(table, firewall.gates[index] ?? {}, peer))
-      return table.chain(way, [...allowed.map(match => `${match}return`), 'drop'])
-    })
+    const known = new Map<string, string>() // Most pods have the same few lists of rules.
+    const chainOf = (open: readonly number[]): string => {
+      const allowed = () => open.flatMap(index => matchesOf(table, firewall.gates[index] ?? {}, peer)).map(match => `${match}return`)
+      const name = known.get(open.join()) ?? table.chain(way, [...allowed(), 'drop'])
+      known.set(open.join(), name)
+      return name
+    }
     const chains = pods.flatMap(([address, { [way]: open }]) => (open === undefined ? [] : [`${address} : jump ${chainOf(open)}`]))
-    return chains.length === 0 ? [] : [`ip ${own} vmap { ${chains.join(', ')} }`]
+    return lookUp(`ip ${own}`, chains)
   }
+  const keptIn = keptInBy(table, firewall, pods)
   const services = Object.entries(firewall.services).flatMap(([name, behind]) => {
     const [transport, at = ''] = name.split(' ')
     const [address, port] = splitHostPort(at)
     if ((transport !== 'TCP' && transport !== 'UDP') || !isAddress(address) || port === '') return []
-    const rules = behind.length === 0 ? [] : [...keptIn(table, firewall, transport, behind), ...keptOut(table, firewall, transport, behind)]
+    const rules = behind.length === 0 ? [] : [...keptIn(transport, behind), ...keptOut(table, firewall, transport, behind)]
     const verdict = rules.length === 0 ? 'accept' : `goto ${table.chain('service', [...rules, 'accept'])}`
     return [`${address} . ${transport.toLowerCase()} . ${port} : ${verdict}`]
   })
   return table.chain('policy', [
-    ...(services.length === 0 ? [] : [`ip daddr . meta l4proto . th dport vmap { ${services.join(', ')} }`]),
+    ...lookUp('ip daddr . meta l4proto . th dport', services),
     ...isolation('out', 'saddr', 'daddr'),
     ...isolation('into', 'daddr', 'saddr')
   ])
 }
 
-/** Drops the pods that may open a connection to none of these endpoints. */
-function keptIn(table: Table, firewall: Firewall, transport: Transport, behind: readonly SocketAddress[]): string[] {
-  const reachesAny = remembered((out: readonly number[]) => behind.some(to => isAllowed(firewall, out, transport, to.address, to.port)))
-  const own = new Set(behind.map(({ address }) => address))
-  const kept = Object.entries(firewall.pods).flatMap(([address, { out }]) =>
-    out === undefined || own.has(address) || !isAddress(address) || reachesAny(out) ? [] : [address]
-  )
-  return kept.length === 0 ? [] : [`ip saddr ${table.set(kept)} drop`]
+/** Drops the pods that may open a connection to none of some endpoints. Those that may are named, since they are usually fewer. */
+function keptInBy(table: Table, firewall: Firewall, pods: readonly (readonly [string, Isolation])[]) {
+  const alike = new Map<string, { readonly out: readonly number[]; readonly addresses: string[] }>()
+  for (const [address, { out }] of pods) {
+    if (out === undefined) continue
+    const group = alike.get(out.join()) ?? { out, addresses: [] }
+    group.addresses.push(address)
+    alike.set(out.join(), group)
+  }
+  const groups = [...alike.values()]
+  const isolated = groups.length === 0 ? undefined : table.set(groups.flatMap(({ addresses }) => addresses))
+  return (transport: Transport, behind: readonly SocketAddress[]): string[] => {
+    const free = groups.filter(({ out }) => behind.some(to => isAllowed(firewall, out, transport, to.address, to.port)))
+    if (free.length === groups.length) return []
+    const allowed = [...free.flatMap(({ addresses }) => addresses), ...behind.map(({ address }) => address).filter(isAddress)]
+    return [`ip saddr ${isolated} ${allowed.length === 0 ? '' : `ip saddr != ${table.set(allowed)} `}drop`]
+  }
 }
 
 /** Drops whom none of these endpoints lets in. */
@@ -73,14 +86,5 @@ function peersOf(table: Table, { peers, blocks }: FirewallRule, field: string): 
   return [...(addresses.length === 0 ? [] : [`ip ${field} ${table.set(addresses)} `]), ...ranges]
 }
 
-const isAddress = (text: string): boolean => !text.includes('/') && nftRange(text) === text
-
-/** Most pods have the same few lists of rules. */
-function remembered<V>(make: (open: readonly number[]) => V): (open: readonly number[]) => V {
-  const made = new Map<string, V>()
-  return open => {
-    const key = open.join()
-    if (!made.has(key)) made.set(key, make(open))
-    return made.get(key) as V
-  }
-}
+const fourBytes = /^((25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(\.(?=.)|$)){4}$/
+const isAddress = (text: string): boolean => fourBytes.test(text)

@@ -13,9 +13,9 @@ const service = { 'TCP 10.96.0.5:80': [{ address: server, port: 80 }] }
 
 /** The rules and sets of the table, without the chains that hang in hooks. */
 const rulesOf = (change: Partial<FaultedNetwork>): string[] =>
-  [
-    ...faultRules({ ...whole, ...change }).matchAll(/^ {2}(?:set (\w+) .*elements = (.*); \}|chain (\w+_\d+) \{\n([\s\S]*?)\n {2}\})$/gm)
-  ].map(([, set, elements, name, rules = '']) => (set ? `${set} ${elements}` : `${name}: ${rules.trim().split(/\n */).join('; ')}`))
+  faultRules({ ...whole, ...change }).parts.map(part =>
+    part.replace(/^set (\w+) .*elements = (.*); \}$/, '$1 $2').replace(/^chain (\w+) \{ (.*); \}$/, '$1: $2')
+  )
 
 const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] = [
   ['what the kernel cannot do', links({ 'a>b': { delayMs: 5, duplicate: 1, reorder: 1 } }), []],
@@ -68,11 +68,15 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
       pods: { [client]: { out: [0] }, 'fd00::1': { out: [] }, '10.0.0.0/8': { out: [] } },
       services: { 'SCTP 10.96.0.5:80': [], 'TCP fd00::5:80': [] }
     }),
-    ['out_0: ip daddr 10.0.0.0/8 ip daddr != 10.2.0.0/16 return; drop', 'policy_1: ip saddr vmap { 10.244.1.2 : jump out_0 }']
+    [
+      'pods_0 { 10.244.1.2 }',
+      'out_1: ip daddr 10.0.0.0/8 ip daddr != 10.2.0.0/16 return; drop',
+      'policy_2: ip saddr vmap { 10.244.1.2 : jump out_1 }'
+    ]
   ]
 ]
 
 t.test('what faults and policies come to', async t => {
   for (const [name, change, rules] of table) t.strictSame(rulesOf(change), rules, name)
-  t.equal(faultRules(whole), 'table ip kabuki-faults\ndelete table ip kabuki-faults\ntable ip kabuki-faults {\n}\n', 'no fault, no hook')
+  t.strictSame(faultRules(whole).hooks, [], 'no fault, no hook')
 })

@@ -3,12 +3,13 @@
 // Guarantee: when `set` resolves, the kernel has a table with that change. Changes that come while one is loaded are loaded together.
 
 import { noFirewall } from '../../../io/sockets/index.js'
-import { type FaultedNetwork, faultRules } from '../index.js'
+import { type FaultedNetwork, faultRules, transactionsOf } from '../index.js'
 import { loadRules } from './cluster-network.js'
 
 export class KernelRules {
   #wanted: FaultedNetwork = { machines: {}, links: new Map(), silent: [], firewall: noFirewall, moved: [] }
-  #loaded = faultRules(this.#wanted)
+  #loaded = ''
+  #names: readonly [next: string, loaded: string] = ['kabuki-faults-a', 'kabuki-faults-b']
   #loading: Promise<unknown> = Promise.resolve()
   #next: Promise<void> | undefined
 
@@ -22,8 +23,12 @@ export class KernelRules {
 
   async #load(): Promise<void> {
     this.#next = undefined
-    const rules = faultRules(this.#wanted)
-    if (rules !== this.#loaded) await loadRules(rules)
-    this.#loaded = rules
+    const table = faultRules(this.#wanted)
+    const text = [...table.parts, ...table.hooks].join('\n')
+    if (text === this.#loaded) return
+    const [name, before] = this.#names
+    for (const transaction of transactionsOf(table, name, before)) await loadRules(transaction)
+    this.#names = [before, name]
+    this.#loaded = text
   }
 }
