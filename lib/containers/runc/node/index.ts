@@ -1,3 +1,3 @@
 // runc/node: the namespaces of a node whose containers are real.
 
-export { NodeNamespaces, type NodeProcess, shellWords } from './node-namespaces.js'
+export { NodeNamespaces } from './node-namespaces.js'

@@ -21,6 +21,8 @@ export interface NodeProcess {
   readonly exited: Promise<number>
 }
 
+type Pipes = Pick<NodeProcess, 'stdin' | 'stdout' | 'stderr'>
+
 const complaintCharsMax = 2_000
 const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 const { O_RDONLY, O_RDWR, O_NONBLOCK } = fs.constants
@@ -50,9 +52,14 @@ export class NodeNamespaces {
     fs.mkdirSync(folder, { recursive: true, mode: 0o700 })
     const earlier = fs.readdirSync(folder).map(name => path.join(folder, name))
     const node = new NodeNamespaces(fs.mkdtempSync(path.join(fs.realpathSync(folder), 'life-')))
-    // runc binds devices of /dev into containers, whose root may be their owner: on a read-only mount it cannot change their modes.
-    const run = shellWords(['mount', '-n', '-t', 'tmpfs', '-o', 'mode=700', 'run', node.runFolder])
-    const prepare = `mount -n -t proc -o nosuid,nodev,noexec proc /proc && ${run} && mount -n -o remount,bind,ro /dev`
+    const mounts = [
+      ['-t', 'proc', '-o', 'nosuid,nodev,noexec', 'proc', '/proc'],
+      ['--bind', node.scratchFolder, node.scratchFolder], // One `umount` then takes all that is mounted in it.
+      ['-t', 'tmpfs', '-o', 'mode=700', 'run', node.runFolder],
+      // runc binds devices of /dev into containers, whose root may be their owner: on a read-only mount it cannot change their modes.
+      ['-o', 'remount,bind,ro', '/dev']
+    ]
+    const prepare = mounts.map(words => shellWords(['mount', '-n', ...words])).join(' && ')
     if ((await node.#job(() => prepare)) !== 0) {
       node.close()
       throw new Error(await node.ended)
@@ -128,7 +135,8 @@ export class NodeNamespaces {
   start(argv: readonly string[], cwd = '/'): Promise<NodeProcess> {
     return new Promise((resolve, reject) => {
       let files: readonly string[] = []
-      let streams: Pick<NodeProcess, 'stdin' | 'stdout' | 'stderr'> | undefined
+      let pipes: Promise<Pipes> | undefined
+      let hasStarted = false
       const lineOf = (job: string): string => {
         files = this.#filesOf(job)
         const [from, out, err] = files.map(file => shellWords([file]))
@@ -137,17 +145,24 @@ export class NodeNamespaces {
         return `mkfifo ${from} ${out} ${err} && echo ${job} made && (${opened}; exec ${shellWords(argv)} <&4 >&5 2>&6 4<&- 5>&- 6>&-)`
       }
       const exited: Promise<number> = this.#job(lineOf, (word, pid) => {
-        try {
-          if (word === 'made') streams = openPipes(files.map(file => this.fromOutside(file)))
-          if (word !== 'started' || streams === undefined) return
-          for (const file of files) fs.unlinkSync(this.fromOutside(file))
-          resolve({ pid, ...streams, exited })
-        } catch (error) {
-          reject(error)
-        }
+        const outside = files.map(file => this.fromOutside(file))
+        hasStarted = word === 'started'
+        pipes ??= openPipes(outside)
+        pipes
+          .then(streams => {
+            if (word !== 'started') return
+            for (const file of outside) fs.unlinkSync(file)
+            resolve({ pid, ...streams, exited })
+          })
+          .catch(reject)
       })
-      const fail = (): void => reject(new Error(this.#whyEnded ?? `could not start ${argv[0]}`))
-      exited.finally(() => streams?.stdin.destroy()).then(fail, reject)
+      exited
+        .then(async () => {
+          if (!hasStarted) reject(new Error(this.#whyEnded ?? `could not start ${argv[0]}`))
+          const streams = await pipes
+          streams?.stdin.destroy()
+        })
+        .catch(reject)
     })
   }
 
@@ -159,7 +174,7 @@ export class NodeNamespaces {
   /** Lines of sh for the node's first process to run last, also after SIGKILL of this one. All its other processes have been sent SIGKILL. */
   atEnd(lines: string): void {
     this.#lastScripts.push(lines)
-    const remove = `${shellWords(['umount', '-nl', this.runFolder])}; ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
+    const remove = `${shellWords(['umount', '-ncl', this.scratchFolder])}; ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
     const all = ['kill -9 -1 2>/dev/null', ...this.#lastScripts.map(one => `(${one}\n)`), remove].join('\n')
     this.#holder.stdin.write(`${shellWords(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
   }
@@ -188,11 +203,26 @@ export class NodeNamespaces {
   }
 }
 
-function openPipes(files: readonly string[]): Pick<NodeProcess, 'stdin' | 'stdout' | 'stderr'> {
-  const [stdin, stdout, stderr] = files.map((file, index) => {
+async function openPipes(files: readonly string[]): Promise<Pipes> {
+  const opening = files.map(async (file, index) => {
     const writable = index === 0
-    const fd = fs.openSync(file, (writable ? O_RDWR : O_RDONLY) | O_NONBLOCK)
+    const fd = await openForSocket(file, (writable ? O_RDWR : O_RDONLY) | O_NONBLOCK)
     return new net.Socket({ fd, writable, readable: !writable }).on('error', () => undefined)
-  }) as [net.Socket, net.Socket, net.Socket]
+  })
+  const [stdin, stdout, stderr] = (await Promise.all(opening)) as [net.Socket, net.Socket, net.Socket]
   return { stdin, stdout, stderr }
+}
+
+/**
+ * A descriptor that nobody else will close. A worker remembers those of `fs.open`, does not notice that a socket closes one, and at its
+ * end closes whatever has that number by then. A FileHandle can let go of its own, though only by a method that Node keeps to itself.
+ */
+async function openForSocket(file: string, flags: number): Promise<number> {
+  const handle = await fs.promises.open(file, flags)
+  const { fd } = handle
+  const parts: readonly { releaseFD?(): void }[] = Reflect.ownKeys(handle).map(key => Reflect.get(handle, key))
+  const native = parts.find(part => typeof part?.releaseFD === 'function')
+  if (native?.releaseFD === undefined) throw new Error(`real containers do not work with Node ${process.version}: use Node 20 to 26`)
+  native.releaseFD()
+  return fd
 }
