@@ -1,6 +1,6 @@
 // registry: what the OCI specifications and Docker's files say of images and where they are. The client is in `node`.
 
-export { type Challenge, challengesOf } from './challenge.js'
+export { challengesOf } from './challenge.js'
 export { type Credentials, credentialsIn, type Login, loginFor } from './docker-config.js'
 export {
   configBytesMax,
@@ -8,11 +8,10 @@ export {
   type Descriptor,
   type ImageConfig,
   isDigest,
-  type Manifest,
   manifestBytesMax,
   manifestOf,
   manifestTypes,
   objectIn
 } from './manifest.js'
-export { checkPlatform, manifestFor, type Platform, platformOf } from './platform.js'
+export { checkPlatform, manifestFor, platformOf } from './platform.js'
 export { formatImage, type ImageReference, invalidName, parseImage, splitRepository, standInDigest } from './reference.js'
