@@ -221,9 +221,10 @@ export class Cluster {
     const stored = withServiceRange(readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0), shape)
     const { facts, knownMembers } = stored
     const addresses = { ...ground.addresses, routed: routedOf(facts, shape) }
-    const [{ tls, rootCaPem, signingKeyPem, issuers, pki }, kernel] = await Promise.all([
+    const [{ tls, rootCaPem, signingKeyPem, issuers, pki }, kernel, runc] = await Promise.all([
       credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape)),
-      openNetwork(addresses, shape)
+      openNetwork(addresses, shape),
+      shape.runtime === 'runc' ? import('./runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
     ])
     progress('certificates ready')
     stopping.signal.throwIfAborted()
@@ -234,6 +235,7 @@ export class Cluster {
       podOctet: addresses.podOctet,
       serviceOctet: addresses.serviceOctet,
       routed: addresses.routed,
+      ...(runc !== undefined && { runc }),
       manyLoopbacks: addresses.loopback === 'many',
       hasThreads: true as const,
       hasOneClock: true,

@@ -30,8 +30,8 @@ export interface ClusterGround extends AddressGround {
   readonly knownMembers?: readonly string[]
   /** The nodes that were added to its shape, or removed from it. */
   readonly nodeChanges?: NodeChanges
-  /** Under the runtime runc: its version, and the machine's architecture as Go names it. */
-  readonly runc?: { readonly version: string; readonly architecture: string }
+  /** Under the runtime runc: its version, and the machine's architecture (as Go names it) and kernel. */
+  readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
   readonly manyLoopbacks: boolean
   /** All machines go by one clock, as in one process: then a leader may count on time. */
   readonly hasOneClock?: boolean

@@ -14,7 +14,6 @@ import type { Pod } from '../kinds/index.js'
 export interface SandboxConfig {
   readonly pod: PodIdentity // With `hostNetwork`, its address is the node's.
   readonly addresses: readonly string[] // One of each family; the first is `pod.ip`.
-  readonly images: readonly string[] // Of its containers, as its spec names them.
   readonly resolvConf: string // The content of /etc/resolv.conf.
   readonly hosts: string // The content of /etc/hosts.
   readonly sysctls: readonly { readonly name: string; readonly value: string }[]

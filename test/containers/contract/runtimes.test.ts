@@ -13,7 +13,10 @@ import { runtimeContract } from './suite.js'
 
 t.test('simulated', t => runtimeContract(t, { name: 'simulated', capabilities: simulatedCapabilities, busybox: 'busybox:1' }))
 
-t.test('stand-in', t => runtimeContract(t, { name: 'stand-in', capabilities: standInCapabilities, busybox: 'busybox:1' }))
+t.test('stand-in', t => {
+  const server = { image: 'registry.k8s.io/e2e-test-images/agnhost:2.53', command: ['/agnhost', 'serve-hostname', '--port=8080'] }
+  return runtimeContract(t, { name: 'stand-in', capabilities: standInCapabilities, busybox: 'busybox:1', server })
+})
 
 t.test('runc', { skip: whyNoContainers() ?? false }, async t => {
   const registry = await startRegistry(['busybox'])

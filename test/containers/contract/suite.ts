@@ -13,14 +13,20 @@ export interface RuntimeUnderTest {
   readonly name: string
   readonly capabilities: RuntimeCapabilities
   readonly busybox: string
+  /** A container with a shell that answers HTTP on port 8080 with its host name. Default: busybox's httpd. */
+  readonly server?: object
   readonly env?: Readonly<Record<string, string>>
 }
 
-type Case = readonly [title: string, needs: keyof RuntimeCapabilities | undefined, run: (t: Test, pod: TestPod) => Promise<void>]
+type Case = readonly [
+  title: string,
+  needs: keyof RuntimeCapabilities | undefined,
+  run: (t: Test, pod: TestPod, server: object) => Promise<void>
+]
 
-const idle = 'trap "exit 0" TERM; while true; do sleep 1 & wait; done'
-const serve = (at: string): string => `mkdir -p /tmp/www; echo served >/tmp/www/index.html; exec httpd -f -p ${at} -h /tmp/www`
 const sh = (script: string) => ({ command: ['sh', '-c', script] })
+const idle = 'trap "exit 0" TERM; while true; do sleep 1 & wait; done'
+const serve = (at: string): string => `mkdir -p /tmp/www; hostname >/tmp/www/index.html; exec httpd -f -p ${at} -h /tmp/www`
 
 class TestPod {
   readonly cluster: TestCluster
@@ -69,7 +75,8 @@ class TestPod {
     const child = this.cluster.kubectlProcess('port-forward', this.name, `:${port}`)
     try {
       const [line] = await once(child.stdout as NodeJS.ReadableStream, 'data')
-      return await (await fetch(`http://${/127\.0\.0\.1:\d+/.exec(String(line))?.[0]}/`)).text()
+      const answer = await fetch(`http://${/127\.0\.0\.1:\d+/.exec(String(line))?.[0]}/`)
+      return (await answer.text()).trim()
     } finally {
       child.kill('SIGKILL')
     }
@@ -105,20 +112,20 @@ const cases: readonly Case[] = [
       const script = 'echo $WORD $(hostname); echo last >/dev/termination-log; exit 3'
       await pod.create({ ...sh(script), env: [{ name: 'WORD', value: 'hello' }] }, { restartPolicy: 'Never' })
       const { state } = await pod.until('has ended', ({ state }) => state?.terminated !== undefined)
-      t.has(state?.terminated, { exitCode: 3, reason: 'Error', message: 'last\n' })
+      t.hasStrict(state?.terminated, { exitCode: 3, reason: 'Error', message: 'last\n' })
       t.equal(await pod.cluster.kubectlOk('logs', pod.name), `hello ${pod.name}\n`)
     }
   ],
   [
     'probes, hooks, commands and port-forward reach a container',
     'programs',
-    async (t, pod) => {
+    async (t, pod, server) => {
       const probes = { startupProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, failureThreshold: 200 } }
       const lifecycle = { postStart: { exec: sh('echo hooked >/tmp/hook') } }
-      await pod.start({ ...sh(serve('8080')), ...probes, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 }, lifecycle })
+      await pod.start({ ...server, ...probes, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 }, lifecycle })
       t.equal(await until('the hook has run', () => pod.run('cat /tmp/hook')), 'hooked')
-      t.has(await pod.cluster.kubectl('exec', pod.name, '--', 'sh', '-c', 'echo out; exit 7'), { code: 7, stdout: 'out\n' })
-      t.equal(await pod.forwarded(8080), 'served\n')
+      t.hasStrict(await pod.cluster.kubectl('exec', pod.name, '--', 'sh', '-c', 'echo out; exit 7'), { code: 7, stdout: 'out\n' })
+      t.equal(await pod.forwarded(8080), pod.name)
     }
   ],
   [
@@ -163,12 +170,13 @@ const cases: readonly Case[] = [
     'namespaces',
     async (t, pod) => {
       await pod.start({ ...sh(serve('127.0.0.1:80')), readinessProbe: { exec: sh('wget -qO- 127.0.0.1'), periodSeconds: 1 } })
-      t.equal(await pod.forwarded(80), 'served\n')
+      t.equal(await pod.forwarded(80), pod.name)
     }
   ]
 ]
 
-export async function runtimeContract(t: Test, { name, capabilities, busybox, env = {} }: RuntimeUnderTest): Promise<void> {
+export async function runtimeContract(t: Test, runtime: RuntimeUnderTest): Promise<void> {
+  const { name, capabilities, busybox, server = sh(serve('8080')), env = {} } = runtime
   const cluster = await TestCluster.up({ args: ['--runtime', name, '--nodes', '1'], env })
   t.teardown(async () => {
     await cluster.end()
@@ -178,7 +186,7 @@ export async function runtimeContract(t: Test, { name, capabilities, busybox, en
     t.jobs = cases.length
     for (const [index, [title, needs, run]] of cases.entries()) {
       const skip = needs !== undefined && !capabilities[needs] && `${name} lacks the capability ${needs}`
-      void t.test(title, { skip }, t => run(t, new TestPod(cluster, `case-${index}`, busybox)))
+      void t.test(title, { skip }, t => run(t, new TestPod(cluster, `case-${index}`, busybox), server))
     }
   })
   await t.test('a kubelet that is killed finds its containers again', async t => {
@@ -186,7 +194,7 @@ export async function runtimeContract(t: Test, { name, capabilities, busybox, en
     const { containerID } = await pod.start()
     await cluster.kabukiOk('chaos', 'kill', 'worker-1/kubelet')
     await new TestPod(cluster, 'newcomer', busybox).start()
-    t.has(await pod.until('is ready', ({ ready }) => ready), { containerID, restartCount: 0 })
+    t.hasStrict(await pod.until('is ready', ({ ready }) => ready), { containerID, restartCount: 0 })
     const [one, other] = await Promise.all(['survivor', 'newcomer'].map(name => cluster.get('pod', name)))
     t.not(one.status.podIP, other.status.podIP)
   })

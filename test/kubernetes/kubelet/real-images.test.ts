@@ -25,7 +25,7 @@ t.test('a long pull tells of its progress, size and time, and the node lists the
   t.equal(events.filter(line => line === 'Noted: by the runtime').length, 1)
   t.match(events.join('\n'), /^Pulling: Pulling image "slow": (39|40)\.0 of 60\.0 MB after 40s$/m)
   t.match(events.join('\n'), /^Pulled: Successfully pulled image "slow" in 1m0[.\d]*s .* Image size: 60000000 bytes\.$/m)
-  t.has(cluster.get<Node>('/api/v1/nodes/worker-1')?.status, {
+  t.hasStrict(cluster.get<Node>('/api/v1/nodes/worker-1')?.status, {
     images: [{ names: ['docker.io/library/slow:latest'] }],
     nodeInfo: { containerRuntimeVersion: 'runc://1.2.3' }
   })

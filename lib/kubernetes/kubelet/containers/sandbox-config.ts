@@ -17,15 +17,13 @@ export function sandboxConfig(pod: Pod, ip: string, facts: NodeFacts): SandboxCo
   const { spec } = pod
   const identity = podIdentity(pod, ip, facts.name)
   const addresses = withTwin(ip, facts.twinPrefix)
-  const containers = containersOf(pod)
   return {
     pod: identity,
     addresses,
-    images: containers.map(({ image = '' }) => image),
     resolvConf: resolvConf(pod, facts.clusterDns),
     hosts: hostsFile(pod, addresses, identity.hostname),
     sysctls: spec.securityContext?.sysctls ?? [],
-    portMappings: containers
+    portMappings: containersOf(pod)
       .flatMap(({ ports = [] }) => ports)
       .flatMap(({ containerPort, hostPort = 0, hostIP, protocol = 'TCP' }) =>
         hostPort === 0 ? [] : [{ protocol, containerPort, hostPort, ...(hostIP !== undefined && { hostIP }) }]

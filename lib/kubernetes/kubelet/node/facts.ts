@@ -12,8 +12,8 @@ export interface NodeArgs {
   /** The nameserver of its pods. Default: the node itself. */
   readonly clusterDns?: string
   readonly runtime?: 'stand-in' | 'simulated' | 'runc' // Default: stand-in.
-  /** Under runc: its version, and the machine's architecture as Go names it. */
-  readonly runc?: { readonly version: string; readonly architecture: string }
+  /** Under runc: its version, and the machine's architecture (as Go names it) and kernel. */
+  readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
   readonly labels?: Readonly<Record<string, string>>
   readonly taints?: NodeFacts['taints']
   readonly isOfCloud?: boolean
@@ -38,7 +38,8 @@ export function nodeFacts(args: NodeArgs, kubelet: { readonly version: string; r
     taints: args.taints ?? [],
     isOfCloud: args.isOfCloud === true,
     runtime: runtime === 'runc' ? `runc://${args.runc?.version ?? 'unknown'}` : `kabuki-${runtime}://1.34`,
-    ...(runtime === 'runc' && { hasRunc: true, architecture: args.runc?.architecture ?? 'amd64' }),
+    ...(runtime === 'runc' && { hasRunc: true }),
+    machine: args.runc,
     ids: { machine: node, system: node, boot: node }
   }
 }

@@ -21,7 +21,8 @@ export interface NodeFacts {
   readonly taints: readonly { readonly key: string; readonly value?: string; readonly effect: string }[]
   readonly runtime: string // kabuki-stand-in://0.1.0
   readonly hasRunc?: boolean // It runs real containers, and stand-ins beside them.
-  readonly architecture?: string // As Go names it. Default: amd64.
+  /** The one that real containers run on. Absent: it is made up. */
+  readonly machine?: { readonly architecture: string; readonly kernelVersion: string } | undefined
   readonly isOfCloud?: boolean // A cloud says where it is: --cloud-provider=external.
   readonly ids: { readonly machine: string; readonly system: string; readonly boot: string }
 }
@@ -61,7 +62,8 @@ export const podRanges = ({ podCidrs }: NodeFacts): { podCIDR: string; podCIDRs:
   podCIDRs: [...podCidrs]
 })
 
-export function nodeLabels({ name, labels, architecture = 'amd64' }: NodeFacts): Record<string, string> {
+export function nodeLabels({ name, labels, machine }: NodeFacts): Record<string, string> {
+  const architecture = machine?.architecture ?? 'amd64'
   return {
     'beta.kubernetes.io/arch': architecture,
     'beta.kubernetes.io/os': 'linux',
@@ -91,10 +93,10 @@ export function nodeStatus(
     runtimeHandlers: shownHandlers(annotations, facts.hasRunc === true),
     daemonEndpoints: { kubeletEndpoint: { Port: facts.port ?? 0 } },
     nodeInfo: {
-      architecture: facts.architecture ?? 'amd64',
+      architecture: facts.machine?.architecture ?? 'amd64',
       bootID: facts.ids.boot,
       containerRuntimeVersion: facts.runtime,
-      kernelVersion: 'kabuki',
+      kernelVersion: facts.machine?.kernelVersion ?? 'kabuki',
       kubeProxyVersion: '',
       kubeletVersion: facts.version,
       machineID: facts.ids.machine,

@@ -1,0 +1,16 @@
+// RuncFacts: what the Nodes of a cluster with real containers say of the machine, before any of them has started its runtime.
+
+import { execFile } from 'node:child_process'
+import { release } from 'node:os'
+
+const timeoutMs = 10_000
+/** Where Go has another name than Node. */
+const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' }
+
+export const runcFacts = (): Promise<Record<'version' | 'architecture' | 'kernelVersion', string>> =>
+  new Promise(resolve => {
+    execFile('runc', ['--version'], { timeout: timeoutMs }, (_error, said) => {
+      const version = /version (\S+)/.exec(said)?.[1] ?? 'unknown'
+      resolve({ version, architecture: architectures[process.arch] ?? process.arch, kernelVersion: release() })
+    })
+  })
