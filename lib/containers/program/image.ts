@@ -24,7 +24,7 @@ const interpreters = /(^|\/)(node|nodejs|python[\d.]*|ruby|perl|php|sh|bash)$/
 /** Variables that make a loader, a shell, a language's runtime or a usual tool load code, run a command or write a file. */
 const guarded = new RegExp(
   `^(${[
-    'PATH|HOME|TMPDIR|TMP|TEMP|KUBECONFIG|KUBERC|KABUKI_ROOT|XDG_.*|EDITOR|VISUAL|PAGER|BROWSER|LESS.*|SSLKEYLOGFILE|OPENSSL_.*',
+    'PATH|HOME|TMPDIR|TMP|TEMP|KUBECONFIG|KUBERC|KABUKI_ROOT|XDG_.*|EDITOR|VISUAL|PAGER|BROWSER|LESS(OPEN|CLOSE)|SSLKEYLOGFILE|OPENSSL_.*',
     'LD_.*|DYLD_.*|GCONV_PATH|GLIBC_TUNABLES|LOCPATH|NLSPATH|HOSTALIASES|MALLOC_TRACE',
     'SHELL|SHELLOPTS|BASH.*|CDPATH|IFS|PS4|PROMPT_COMMAND|ZDOTDIR',
     'NODE|NODE_(OPTIONS|PATH|REPL_.*|V8_COVERAGE|REDIRECT_WARNINGS|COMPILE_CACHE|ICU_DATA|CHANNEL_.*)',
@@ -32,15 +32,16 @@ const guarded = new RegExp(
     '_*PYTHON.*|__PYVENV_.*|(PYENV|PIP|UV|POETRY|CONDA|GUNICORN|UVICORN)_.*|VIRTUAL_ENV|FLASK_APP|DJANGO_SETTINGS_MODULE',
     'RUBY.*|(GEM|BUNDLE|RBENV)_.*|PERL.*|PHPRC|PHP_INI_.*|LUA_.*|(ERL|ELIXIR)_.*',
     '_?JAVA_.*|JDK_.*|CLASSPATH|(MAVEN|GRADLE)_.*|(DOTNET|CORECLR|COMPLUS)_.*',
-    'GO(FLAGS|ENV|ROOT|PATH|PROXY|TOOLCHAIN|WORK|CACHE.*|MODCACHE|TMPDIR|COVERDIR|AUTH)|CGO_.*|CC|CXX|CARGO.*|RUST(C.*|UP_.*|FLAGS)',
+    'GO(FLAGS|ENV|ROOT|PATH|PROXY|TOOLCHAIN|WORK|CACHE.*|MODCACHE|TMPDIR|COVERDIR|AUTH)|CGO_.*|CC|CXX|CARGO(_.*)?|RUST(C.*|UP_.*|FLAGS)',
     'MAKE(FLAGS|FILES)|(GIT|SSH)_(ASKPASS|SSH.*|CONFIG.*|EXEC_PATH|DIR|EDITOR|PAGER|EXTERNAL_DIFF|PROXY_COMMAND|TEMPLATE_DIR|TRACE.*)',
-    'AWS_CONFIG_FILE|AWS_SHARED_CREDENTIALS_FILE|CURL_HOME|WGETRC'
+    'AWS_CONFIG_FILE|AWS_SHARED_CREDENTIALS_FILE|CURL_HOME|WGETRC',
+    '.*=.*' // The system would take what comes before the sign for the name.
   ].join('|')})$`,
   'i'
 )
 /** Usual in manifests, and harmless; the last two are what the kubelet says of a Service that is called `python`, say. */
 const harmless =
-  /^(PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|DOTNET_ENVIRONMENT|\w+_SERVICE_(HOST|PORT\w*)|\w+_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?)$/
+  /^(PYTHON(UNBUFFERED|DONTWRITEBYTECODE)|DOTNET_ENVIRONMENT|UV_THREADPOOL_SIZE|\w+_SERVICE_(HOST|PORT\w*)|\w+_PORT(_\d+_(TCP|UDP|SCTP)(_PROTO|_PORT|_ADDR)?)?)$/
 
 /** What the container runs, as Kubernetes has it: `command` replaces the image's, and `args` follow. */
 export const argvOfProgram = (program: ProgramImage, { command = [], args = [] }: Pick<Asked, 'command' | 'args'>): readonly string[] => [
