@@ -63,7 +63,7 @@ t.test('docs/in-a-test.md has every member of the cluster and of its client', as
   const cluster = new RunningCluster({ kubeconfig: join(t.testdir({ config: JSON.stringify(config) }), 'config') })
   const methodsOf = (object: object) => Object.getOwnPropertyNames(Object.getPrototypeOf(object)).filter(name => name !== 'constructor')
   const fields = Object.keys(cluster).flatMap(name =>
-    ['chaos', 'clock', 'nodes'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
+    ['chaos', 'clock', 'images', 'nodes'].includes(name) ? Object.keys(cluster[name]).map(inner => `${name}.${inner}`) : name
   )
   const named = (heading: string) => sorted(rowsOf(inATest, heading).flatMap(([cell]) => found(cell, /`([\w.]+)[^`]*`/g)))
   // One row stands for the methods of all faults.
