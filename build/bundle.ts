@@ -105,7 +105,7 @@ export async function bundle(): Promise<void> {
     )
   ]
   const metafiles = await Promise.all([main, library(outdir), ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
-  writeFileSync(`${outdir}/thread-container.cjs`, loaderOf('containers')) // A module's container has a thread of its own.
+  containerThread(outdir)
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
   await warmCaches(outdir)
 }
@@ -155,6 +155,13 @@ async function compile({ name, file, contents, actors }: Program, outdir: string
   writeFileSync(`${outdir}/${cacheName(name)}`, new Script(code, { filename: `code-${name}.js` }).createCachedData())
   writeFileSync(`${outdir}/${file}`, loaderOf(name))
   return built.metafile
+}
+
+/** A module's container has a thread of its own. It runs the code of `containers`, but not with that cache, which holds much that it never calls. */
+function containerThread(outdir: string): void {
+  const cache = new Script(readFileSync(`${outdir}/code-containers.js`, 'latin1'), { filename: 'code-containers.js' }).createCachedData()
+  writeFileSync(`${outdir}/${cacheName('container')}`, cache)
+  writeFileSync(`${outdir}/thread-container.cjs`, loaderOf('container', 'containers'))
 }
 
 /**

@@ -26,10 +26,12 @@ function nodeBuild(stat: typeof statSync): string {
 /** Of the cache that the build leaves. */
 export const cacheName = (name: string): string => `code-${name}.${nodeBuild(statSync)}.cache`
 
+/** `name`: of its caches. */
 export const loaderOf = (
-  name: string
+  name: string,
+  code = name
 ): string => `const fs = require('node:fs'), vm = require('node:vm'), path = require('node:path'), v8 = require('node:v8')
-const file = path.join(__dirname, 'code-${name}.js')
+const file = path.join(__dirname, 'code-${code}.js')
 const threads = require('node:worker_threads')
 const node = threads.getEnvironmentData('kabuki-node') ?? (${nodeBuild.toString()})(fs.statSync)
 threads.setEnvironmentData('kabuki-node', node)
