@@ -119,6 +119,7 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
     },
     *fence(ctx, _state, firewall) {
       const answer = yield* ask(ctx.port(socketsPort), listenMs, 'fence', firewall)
+      if (!answer.ok) ctx.log('network policies are not in force', { detail: answer.error.detail })
       return answer.ok ? undefined : refuse(answer.error.code, answer.error.detail)
     },
     *route(ctx, _state, table) {

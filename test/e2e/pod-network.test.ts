@@ -111,7 +111,14 @@ t.test('a policy drops new connections, also to a Service that leads nowhere els
   const services = { [`TCP ${at.service}:80`]: [{ address: at.b, port: 80 }] }
   const gates = [
     { peers: [at.a], ports: [{ transport: 'TCP', first: 80, last: 80 } as const] },
-    { blocks: [{ cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] }] }
+    {
+      blocks: [
+        {
+          cidr: '0.0.0.0/0',
+          except: ['10.1.0.0/16', '10.0.0.0/8', '10.0.0.0/8', ...Array.from({ length: 100 }, (_, at) => `172.16.${2 * at}.0/24`)]
+        }
+      ]
+    }
   ]
   const tries = (waitMs: number) => all(a.dial(at.b, 80, waitMs), a.dial(at.service, 80, waitMs))
   await kernel.set({ firewall: { gates, services, pods: { [at.b]: { into: [] } } } })

@@ -80,8 +80,8 @@ function peersOf(table: Table, { peers, blocks }: FirewallRule, field: string): 
   const addresses = (peers ?? []).filter(isAddress)
   const ranges = (blocks ?? []).flatMap(({ cidr, except }) => {
     const range = nftRange(cidr)
-    const others = except.flatMap(one => nftRange(one) ?? []).map(one => `ip ${field} != ${one} `)
-    return range === undefined ? [] : [`ip ${field} ${range} ${others.join('')}`]
+    const others = except.flatMap(one => nftRange(one) ?? [])
+    return range === undefined ? [] : [`ip ${field} ${range} ${others.length === 0 ? '' : `ip ${field} != { ${others.join(', ')} } `}`]
   })
   return [...(addresses.length === 0 ? [] : [`ip ${field} ${table.set(addresses)} `]), ...ranges]
 }

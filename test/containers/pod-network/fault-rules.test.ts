@@ -70,7 +70,7 @@ const table: [name: string, change: Partial<FaultedNetwork>, rules: string[]][] 
     }),
     [
       'pods_0 { 10.244.1.2 }',
-      'out_1: ip daddr 10.0.0.0/8 ip daddr != 10.2.0.0/16 return; drop',
+      'out_1: ip daddr 10.0.0.0/8 ip daddr != { 10.2.0.0/16 } return; drop',
       'policy_2: ip saddr vmap { 10.244.1.2 : jump out_1 }'
     ]
   ]

@@ -1,0 +1,67 @@
+// The traffic of real pods in a whole cluster: that faults and policies reach the kernel. pod-network.test.ts tries the rules themselves.
+
+import * as fs from 'node:fs'
+import { tmpdir } from 'node:os'
+import t from 'tap'
+import { TestCluster, until } from './cluster.js'
+import { startRegistry } from './containers/registry.js'
+import { whyNoContainers } from './containers/system.js'
+
+const missing = process.env.KABUKI_LONG === '1' ? whyNoContainers() : 'only with KABUKI_LONG'
+if (missing !== undefined) {
+  t.plan(0, missing)
+  process.exit()
+}
+
+const folder = fs.mkdtempSync(`${tmpdir()}/kabuki-traffic-`)
+const registry = await startRegistry(['busybox'])
+const cluster = await TestCluster.up({ args: ['--runtime', 'runc', '--nodes', '2'], env: { XDG_CACHE_HOME: folder } })
+t.teardown(async () => {
+  await Promise.all([cluster.end(), registry.stop()])
+  fs.rmSync(folder, { recursive: true, force: true })
+})
+
+const serve = 'mkdir /www; hostname >/www/index.html; exec httpd -f -p 8080 -h /www'
+for (const [name, nodeName] of Object.entries({ a: 'worker-1', b: 'worker-2' })) {
+  const overrides = `--overrides=${JSON.stringify({ spec: { nodeName } })}`
+  await cluster.kubectlOk('run', name, '--image', registry.image('busybox'), overrides, '--', 'sh', '-c', serve)
+  await cluster.kubectlOk('expose', 'pod', name, '--port', '8080')
+}
+await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/a', 'pod/b')
+const b: string = (await cluster.get('pod', 'b')).status.podIP
+const [toA, toB] = await Promise.all(['a', 'b'].map(async name => (await cluster.get('service', name)).spec.clusterIP))
+
+/** What the pod `a` gets from there. */
+const answerOf = async (host: string): Promise<string> =>
+  (await cluster.kubectlOk('exec', 'a', '--', 'sh', '-c', `timeout 1 wget -qO- ${host}:8080 2>&1 | grep . || echo silence`)).trim()
+const answers = (host: string, wanted: string) => until(`${host} answers ${wanted}`, async () => (await answerOf(host)).endsWith(wanted))
+
+t.test('a pod reaches another, and itself by its Service', async t => {
+  t.match(b, /^10\.244\.2\./)
+  await Promise.all([answers(b, 'b'), answers(toB, 'b'), answers(toA, 'a')])
+})
+
+t.test('a fault is in force when its command returns, and says what it spares', async t => {
+  await cluster.kabukiOk('chaos', 'cut', 'worker-1', 'worker-2')
+  t.match(await answerOf(b), /No route to host|silence/)
+  t.match(await cluster.kabukiOk('chaos', 'slow', 'worker-1', 'worker-2'), /real containers feel this only through a Service/)
+  await cluster.kabukiOk('chaos', 'heal')
+  await answers(b, 'b')
+})
+
+t.test('a policy drops what a pod sends', async () => {
+  const policy = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'closed' }, spec: { podSelector: {} } }
+  fs.writeFileSync(`${folder}/policy.json`, JSON.stringify(policy))
+  await cluster.kubectlOk('create', '-f', `${folder}/policy.json`)
+  await Promise.all([answers(b, 'silence'), answers(toB, 'silence')])
+  await cluster.kubectlOk('delete', 'networkpolicy', 'closed')
+  await answers(b, 'b')
+})
+
+t.test('an address of a node without power is silent, and one of a killed node refuses', async t => {
+  await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--power', '--stay-down')
+  t.equal(await answerOf('10.244.2.200'), 'silence')
+  await cluster.kabukiOk('chaos', 'resume', 'worker-2')
+  await cluster.kabukiOk('chaos', 'kill', 'worker-2', '--stay-down')
+  await answers(b, 'Connection refused')
+})
