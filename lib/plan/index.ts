@@ -1,5 +1,6 @@
 // plan: the shape of a cluster, and the actors, threads and machines that it comes to. Pure.
 
+export { simulatedGround } from './ground.js'
 export {
   type AddedNode,
   type NodeChanges,
@@ -14,5 +15,5 @@ export {
   zoneLabel
 } from './nodes.js'
 export type { ChildSpec, ClusterPlan, MachinePlan, PlannedArgs } from './plan.js'
-export { clusterSupervisor, dashboard, plan, rootSupervisor, simulatedGround, supervisorSpec } from './plan.js'
+export { clusterSupervisor, dashboard, plan, rootSupervisor, supervisorSpec } from './plan.js'
 export { type ClusterShape, defaultShape } from './shape.js'
