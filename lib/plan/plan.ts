@@ -22,6 +22,7 @@ import { familyOf } from '../runtime/std/index.js'
 import type { ClusterGround } from './ground.js'
 import { addedNode, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker, zoneLabel } from './nodes.js'
 import type { ClusterShape } from './shape.js'
+import { matesOf, shared } from './shared-threads.js'
 
 /** One child of a supervisor. */
 export interface ChildSpec {
@@ -68,34 +69,6 @@ const etcdStorage = (index: number): string => `${control(index)}/etcd-storage`
 /** The plan knows where an actor is, and not its protocol: this address fits any. */
 const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
-
-/** The first nodes are those that people look at and break: what one of them does holds nobody up. */
-const nodesAlone = 8
-/**
- * Of those after them: a thread for each would take 13 MB and 60 ms. Each compiles the same code anew: a pod costs a seventh less where a thousand
- * simulated nodes have four threads than where they have ten.
- */
-const nodesPerThread = { simulated: 250, others: 100 } as const
-
-/** The nodes whose kubelets share a thread with this one's, from 0; undefined: it has its own. */
-function matesOf(
-  { nodes, runtime }: ClusterShape,
-  { hasThreads }: ClusterGround,
-  index: number
-): { readonly first: number; readonly last: number } | undefined {
-  if (index < nodesAlone || index >= nodes || hasThreads !== true) return undefined
-  const count = runtime === 'simulated' ? nodesPerThread.simulated : nodesPerThread.others
-  const first = index - ((index - nodesAlone) % count)
-  return { first, last: Math.min(first + count, nodes) - 1 }
-}
-
-/**
- * Only actors of one name share one, who do not talk to each other: messages within a thread know no cuts. What runs containers shares none: a
- * machine that is paused has to hold still, and its containers' programs are no actors.
- */
-function shared(child: ChildSpec, mates: { readonly first: number; readonly last: number } | undefined): ChildSpec {
-  return mates === undefined ? child : { ...child, thread: `root/${child.actor}-${mates.first + 1}-${mates.last + 1}` }
-}
 
 export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
   const controls = Math.max(storesOf(shape).length, shape.apiservers, shape.controllerManagers, shape.schedulers)

@@ -161,6 +161,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...component, 'lib/runtime/protobuf', ...of('kubernetes', 'yaml scheduler')],
     parts: [
       ...[
+        'runtime-config',
         'runtime',
         'container-view',
         'crash-back-off',

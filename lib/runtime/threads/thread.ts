@@ -32,7 +32,7 @@ import type { PortServices } from './port-services.js'
 import { SpinWait } from './spin-wait.js'
 import type { ThreadOptions } from './thread-options.js'
 import { loadOf, type Scribe, scribeOf } from './trace/scribe.js'
-import { type PauseChange, TurnGuard } from './turn-guard.js'
+import { TurnGuard } from './turn-guard.js'
 
 const livesPerThread = 2 ** 24
 const turnsPerDrain = 20_000 // Before sockets and timers of the thread have their turn.
@@ -43,6 +43,7 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
   readonly clock: ClusterClock
   readonly portMemory: SharedArrayBuffer
   readonly published = new Map<string, unknown>()
+  readonly onPause: PortServices['onPause'] = changed => this.#guard.onPause(changed)
   readonly #faultListeners = new Set<() => void>()
   readonly #options: ThreadOptions
   readonly #control: Int32Array
@@ -256,10 +257,6 @@ export class Thread implements Shell, ThreadControl, PortServices, NetworkEvents
 
   async setPublished(name: string, value: unknown): Promise<void> {
     this.published.set(name, value)
-  }
-
-  onPause(changed: (change: PauseChange) => void): () => void {
-    return this.#guard.onPause(changed)
   }
 
   onFaults(changed: () => void): () => void {

@@ -1,16 +1,17 @@
 // FakeRunc: a runtime with sandboxes and slow pulls, for a kubelet in the simulator. It notes what it is asked.
 
 import type { RuntimeProtocol } from '../../../lib/containers/runtime/index.js'
-import type { ContainerReport, ImageStatus, SandboxReport } from '../../../lib/kubernetes/kubelet/index.js'
+import type { ContainerConfig, ContainerReport, ImageStatus, SandboxReport } from '../../../lib/kubernetes/kubelet/index.js'
 import { type Actor, type AnyActor, refuse, sleep } from '../../../lib/runtime/actor/index.js'
 
 export interface FakeRunc {
   readonly actor: AnyActor
   readonly calls: string[]
+  readonly configs: ContainerConfig[]
   readonly images: Map<string, ImageStatus>
 }
 
-type Protocol = Omit<RuntimeProtocol, 'openVolume' | 'provide' | 'measure' | 'forget' | 'refresh'>
+type Protocol = Omit<RuntimeProtocol, 'openVolume' | 'provide' | 'measure' | 'forget'>
 
 const sizeBytes = 60_000_000
 
@@ -19,6 +20,7 @@ export const imageNamed = (image: string): ImageStatus => ({ image, imageId: `${
 /** An image with `slow` in its name takes a minute; one with `private` needs the password `right`. Init containers exit at once. */
 export function fakeRunc(): FakeRunc {
   const calls: string[] = []
+  const configs: ContainerConfig[] = []
   const images = new Map<string, ImageStatus>()
   const actor: Actor<Protocol, object, { sandboxes: Map<string, SandboxReport>; containers: ContainerReport[] }> = {
     name: 'runc',
@@ -51,14 +53,16 @@ export function fakeRunc(): FakeRunc {
       },
       start(ctx, { containers }, config) {
         calls.push(`start ${config.name}`)
+        configs.push(config)
         const running = { config, phase: 'running', startedAtMs: ctx.clusterMs, notes: [] } as const
         const report: ContainerReport = config.init ? { ...running, phase: 'exited', exit: { atMs: ctx.clusterMs, exitCode: 0 } } : running
         containers.push(report)
         return report
       },
       list: (_ctx, { containers }) => [...containers],
-      remove: () => undefined
+      remove: () => undefined,
+      refresh: () => undefined
     }
   }
-  return { actor: actor as AnyActor, calls, images }
+  return { actor: actor as AnyActor, calls, configs, images }
 }

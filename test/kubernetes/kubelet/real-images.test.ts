@@ -44,6 +44,19 @@ t.test('a pod is deleted during its pull; a kubelet that restarts meanwhile keep
   t.equal(images.size, 0, 'the pull was given up')
 })
 
+t.test('a container gets a ConfigMap as it is after the pull, and a warning of what is not enforced', async t => {
+  const { cluster, calls, configs } = node()
+  const path = '/api/v1/namespaces/default/configmaps'
+  cluster.call('POST', path, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'c', namespace: 'default' }, data: { key: 'old' } })
+  const container = { volumeMounts: [{ name: 'c', mountPath: '/c' }], securityContext: { appArmorProfile: { type: 'RuntimeDefault' } } }
+  cluster.create('web', { ...of('slow', container), volumes: [{ name: 'c', configMap: { name: 'c' } }] })
+  cluster.until('it pulls', () => calls.length === 2)
+  cluster.call('PATCH', `${path}/c`, { data: { key: 'new' } })
+  cluster.until('it is ready', () => cluster.ready('web'))
+  t.strictSame(configs[0]?.volumes[0]?.files, { key: 'new' })
+  t.match(cluster.events('web').join('\n'), /^NotEnforced: appArmorProfile /m)
+})
+
 t.test('the credentials of both types of Secret are tried, if they are for that registry', async t => {
   const { cluster, calls } = node()
   const secret = (name: string, type: string, content: object): void => {

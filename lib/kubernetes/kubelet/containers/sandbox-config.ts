@@ -4,7 +4,7 @@ import type { Pod } from '../../kinds/index.js'
 import { withTwin } from '../../network/index.js'
 import { containersOf } from '../container-view.js'
 import type { NodeFacts } from '../node/status.js'
-import type { PodIdentity, SandboxConfig } from '../runtime.js'
+import type { PodIdentity, RuntimeEvent, SandboxConfig } from '../runtime.js'
 import { hostnameOf, hostsFile } from './hosts-file.js'
 import { resolvConf } from './resolver.js'
 
@@ -34,4 +34,18 @@ export function sandboxConfig(pod: Pod, ip: string, facts: NodeFacts): SandboxCo
     sharesProcesses: spec.shareProcessNamespace === true,
     hasOwnUsers: spec.hostUsers === false
   }
+}
+
+/** A warning of what the pod asks of the kernel and no runtime is told. */
+export function unenforced(pod: Pod): readonly RuntimeEvent[] {
+  const contexts = [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {})
+  const fields = [
+    ...(contexts.some(({ appArmorProfile }) => (appArmorProfile?.type ?? 'Unconfined') !== 'Unconfined') ? ['appArmorProfile'] : []),
+    ...(contexts.some(({ seLinuxOptions }) => Object.keys(seLinuxOptions ?? {}).length > 0) ? ['seLinuxOptions'] : [])
+  ]
+  return fields.map(field => ({
+    type: 'Warning',
+    reason: 'NotEnforced',
+    message: `${field} is not enforced: kabuki sets no profiles or labels`
+  }))
 }

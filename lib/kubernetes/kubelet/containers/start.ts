@@ -8,7 +8,7 @@ import { goDuration } from '../crash-back-off.js'
 import { withAdvice } from '../inputs/missing-input.js'
 import { fetchEnvironment } from '../inputs/pod-inputs.js'
 import { type PodHost, podText, subjectOf } from '../pod-host.js'
-import type { PulledImage, VolumeFiles } from '../runtime.js'
+import type { PulledImage } from '../runtime.js'
 import { hasPath, imageFiles } from '../volumes/image-volume.js'
 import { type ConfigRequest, containerConfig, nameRefusal, rootRefusal, subPathRefusal } from './config.js'
 import { annotateHostPorts } from './host-ports.js'
@@ -19,17 +19,25 @@ export interface StartRequest extends ConfigRequest {
   readonly pullBackOff: PullBackOff | undefined
   /** False once the pod ends or names another image. */
   isWanted(): boolean
+  /** As they are now. */
+  latest(): Pick<ConfigRequest, 'pod' | 'container' | 'volumes'>
 }
 
 export type StartResult = { readonly ok: true; readonly run: ContainerRun } | PullFailure
 
-export function* startContainer(host: PodHost, request: StartRequest): Flow<StartResult> {
-  const images = yield* pullImages(host, request)
+export function* startContainer(host: PodHost, asked: StartRequest): Flow<StartResult> {
+  const images = yield* pullImages(host, asked)
   if (!images.ok) return images
-  const { pulled, volumes } = images
-  const { pod, container, init, podIp } = request
+  const { pulled, ofVolumes } = images
   const { programs, registries } = host.runtime.capabilities
-  if (registries && !request.isWanted()) return givenUp
+  // A pull may take minutes, in which the pod's resources and the files of its volumes can change.
+  if (registries && !asked.isWanted()) return givenUp
+  const request = registries ? { ...asked, ...asked.latest() } : asked
+  const { pod, container, init, podIp } = request
+  const volumes = request.volumes.map(volume => {
+    const imageId = ofVolumes.get(volume.of ?? '')
+    return imageId === undefined ? volume : { ...volume, imageId }
+  })
   const environment = programs ? yield* fetchEnvironment(host, pod, container, podIp) : ({ ok: true, env: {} } as const)
   const refusal = environment.ok
     ? (rootRefusal(pod, container, pulled.user) ??
@@ -60,15 +68,15 @@ function failed({ recorder, ctx }: PodHost, request: StartRequest, reason: strin
 interface Images {
   readonly ok: true
   readonly pulled: PulledImage
-  /** The pod's volumes; those that show a real image name it. */
-  readonly volumes: readonly VolumeFiles[]
+  /** The ids of the real images that volumes show, by the volumes' names. */
+  readonly ofVolumes: ReadonlyMap<string, string>
 }
 
 /** The images of a container: those of volumes that it mounts, then its own. One that is missing keeps back only who mounts it. */
 function* pullImages(host: PodHost, request: StartRequest): Flow<Images | PullFailure> {
   const { pod, container, init, pullBackOff: backOff, isWanted } = request
   const subject = { pod, container, init }
-  let { volumes } = request
+  const ofVolumes = new Map<string, string>()
   for (const { name, subPath = '' } of container.volumeMounts ?? []) {
     const volume = pod.spec.volumes?.find(one => one.name === name)?.image
     if (volume === undefined) continue
@@ -78,14 +86,14 @@ function* pullImages(host: PodHost, request: StartRequest): Flow<Images | PullFa
       if (pulled.waiting !== undefined) host.recorder.event(subjectOf(subject), 'Warning', 'Failed', `Error: ${pulled.waiting.reason}`)
       return pulled
     }
-    if (host.runtime.capabilities.registries) volumes = volumes.map(one => (one.of === name ? { ...one, imageId: pulled.imageId } : one))
+    if (host.runtime.capabilities.registries) ofVolumes.set(name, pulled.imageId)
     else if (subPath !== '' && !hasPath(imageFiles(pulled, pod), subPath)) {
       const message = `ImageVolumeMountFailed: image ${JSON.stringify(image)} has no ${JSON.stringify(subPath)}`
       return failed(host, request, 'CreateContainerError', message)
     }
   }
   const pulled = yield* pullImage(host, { subject, image: container.image ?? '', policy: container.imagePullPolicy, backOff, isWanted })
-  return pulled.ok ? { ok: true, pulled, volumes } : pulled
+  return pulled.ok ? { ok: true, pulled, ofVolumes } : pulled
 }
 
 /** The waiting state of a container that keeps failing, and its event. */

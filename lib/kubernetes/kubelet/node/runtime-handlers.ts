@@ -11,6 +11,7 @@ export const runtimeHandlersAnnotation = 'kabuki.dev/runtime-handlers'
 /** Those that nodes of kind have. */
 export const usualHandlers: readonly string[] = ['runc', 'test-handler']
 
+/** Every node takes it, so that manifests for a cluster with real containers work in any other. */
 const standIn = 'stand-in'
 
 export const handlersOf = (annotations: Node['metadata']['annotations']): readonly string[] => [
@@ -30,7 +31,7 @@ export function* findHandler({ client, facts }: Pick<NodeHost, 'client' | 'facts
   const found = yield* client.get(resources.runtimeClasses, { name })
   if (!found.ok) return { fault: isNotFound(found) ? `runtimeclass.node.k8s.io ${JSON.stringify(name)} not found` : found.error.message }
   const { handler } = found.value
-  if (usualHandlers.includes(handler) || (facts.hasRunc === true && handler === standIn)) return handler
+  if (usualHandlers.includes(handler) || handler === standIn) return handler
   const node = yield* client.get(resources.nodes, { name: facts.name })
   if (!node.ok) return { fault: node.error.message }
   if (handlersOf(node.value.metadata.annotations).includes(handler)) return handler

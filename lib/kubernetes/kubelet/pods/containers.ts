@@ -106,7 +106,7 @@ export class PodContainers {
 
   // Starting -------------------------------------------------------------------------------------------
 
-  *start(container: Container, volumes: readonly VolumeFiles[]): Flow<void> {
+  *start(container: Container, sandbox: { readonly files: readonly VolumeFiles[] }): Flow<void> {
     const record = this.#records.get(container.name) as ContainerRecord
     const view = this.views.get(container.name) ?? newContainerView
     const { run, restartCount } = view
@@ -114,7 +114,8 @@ export class PodContainers {
     this.set(container.name, { busy: 'starting' })
     const { init, pullBackOff } = record
     const isWanted = (): boolean => this.#owner.ending === undefined && record.container.image === container.image
-    const request = { pod: this.#pod, container, init, attempt, podIp: this.#owner.podIp, volumes, pullBackOff, isWanted }
+    const latest = () => ({ pod: this.#pod, container: record.container, volumes: sandbox.files })
+    const request = { ...latest(), container, init, attempt, podIp: this.#owner.podIp, pullBackOff, isWanted, latest }
     const result = yield* startContainer(this.#host, request)
     if (!result.ok) {
       if (result.pullBackOff !== undefined) record.pullBackOff = result.pullBackOff

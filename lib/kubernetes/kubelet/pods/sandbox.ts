@@ -5,10 +5,10 @@
 
 import { type Flow, sleep } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
-import { sandboxConfig } from '../containers/sandbox-config.js'
+import { sandboxConfig, unenforced } from '../containers/sandbox-config.js'
 import { findHandler } from '../node/runtime-handlers.js'
 import { type PodHost, subjectOf } from '../pod-host.js'
-import type { SandboxReport, VolumeFiles } from '../runtime.js'
+import type { ContainerReport, SandboxReport, VolumeFiles } from '../runtime.js'
 import { PodVolumes } from '../volumes/pod-volumes.js'
 import { showsItself } from '../volumes/volumes.js'
 
@@ -45,7 +45,6 @@ export class PodSandbox {
     this.#volumes = host.runtime.capabilities.volumes ? new PodVolumes(host, this) : undefined
     this.#report = host.runtime.sandboxes().find(({ pod }) => pod.uid === owner.uid)
     this.#isMade = this.#report !== undefined
-    this.adopt(this.#report?.pod.ip ?? '')
   }
 
   get pod(): Pod {
@@ -109,8 +108,9 @@ export class PodSandbox {
     this.#isMade = runtime.capabilities.namespaces
     const made = yield* runtime.runSandbox(sandboxConfig(this.pod, ip, facts))
     if (!made.ok) return this.#failed(made.error.detail, runtimeRetryMs)
-    for (const { type, reason, message } of this.#report === undefined ? (made.value.events ?? []) : [])
-      recorder.event(subjectOf({ pod: this.pod }), type, reason, message)
+    const events = [...(made.value.events ?? []), ...(runtime.capabilities.namespaces ? unenforced(this.pod) : [])]
+    if (this.#report === undefined)
+      for (const one of events) recorder.event(subjectOf({ pod: this.pod }), one.type, one.reason, one.message)
     this.#report = made.value
     return undefined
   }
@@ -175,9 +175,10 @@ export class PodSandbox {
     if (this.#volumes !== undefined && showsItself(this.pod)) this.#volumes.changed()
   }
 
-  /** A container of an earlier life of the kubelet has this address. */
-  adopt(ip: string): void {
-    if (ip !== '' && this.#host.addresses.adopt(ip, this.#owner.uid)) this.#ip = ip
+  /** Takes the address that its sandbox or these containers got in an earlier life of the kubelet. */
+  adopt(reports: readonly ContainerReport[]): void {
+    for (const ip of [this.#report?.pod.ip ?? '', ...reports.map(({ config }) => config.pod.ip)])
+      if (ip !== '' && this.#host.addresses.adopt(ip, this.#owner.uid)) this.#ip = ip
   }
 
   /** Containers of an earlier life of the kubelet have its volumes. */

@@ -55,7 +55,8 @@ export class PodWorker {
     this.#writer = new StatusWriter(host, pod, () => this.#status())
     this.#sandbox = new PodSandbox(host, this)
     this.#allocation = new PodAllocation(host, pod, () => this.#resized())
-    for (const { config } of reports) this.#sandbox.adopt(config.pod.ip)
+    // A pod that is over has given its address back, and another may have it now.
+    if (!this.#terminal || reports.some(({ phase }) => phase === 'running')) this.#sandbox.adopt(reports)
     this.containers.adopt(reports)
     if ([...this.containers.views.values()].some(({ run }) => run?.phase === 'running')) this.track(host.ctx.run(this.#sandbox.resume()))
     this.#admitted = this.#terminal || reports.length > 0 || pod.status?.startTime !== undefined || isBeingDeleted(pod)
@@ -251,7 +252,7 @@ export class PodWorker {
     const delayMs = isDelayed && this.#ending !== undefined ? undefined : yield* this.#sandbox.prepare()
     for (const container of containers) {
       if (delayMs !== undefined) this.containers.set(container.name, { retryAtMs: this.#nowMs + delayMs })
-      else if (this.#ending === undefined) yield* this.containers.start(container, this.#sandbox.files)
+      else if (this.#ending === undefined) yield* this.containers.start(container, this.#sandbox)
     }
     this.#starting = undefined
     this.sync()

@@ -5,7 +5,7 @@ import { type Later, type Refusal, refuse } from '../../../../runtime/actor/inde
 import type { PortServices } from '../../../../runtime/threads/index.js'
 import { Network, refusalOf } from '../../../network/index.js'
 import type { SocketAddress } from '../../../sockets/index.js'
-import type { HttpStreamsProtocol } from '../../index.js'
+import type { HttpForward, HttpStreamsProtocol } from '../../streams.js'
 import type { Exchange } from '../exchange.js'
 import type { Conversation } from './conversation.js'
 import { NamespaceDialler } from './namespace-dialler.js'
@@ -75,18 +75,22 @@ export function httpStreams(
       return conversation === undefined ? notThere(id) : later(ctx, conversation.say(stream, bytes))
     },
     conclude: (_ctx, _, { id, status, text }) => conversations.get(id)?.conclude(status, text),
-    forward(ctx, _, { id, address, pod, ports, networkNamespace }) {
-      const exchange = upgradeOf(id)
-      if (exchange === undefined || network === undefined) return notThere(id)
-      const dialler = networkNamespace === undefined ? undefined : new NamespaceDialler(networkNamespace)
-      exchange.request.socket.once('close', () => dialler?.close())
-      const dial = (port: number): Promise<Socket> =>
-        (dialler?.dial(port, dialTimeoutMs) ?? dialPod(network, machine, { address, port })).catch(error => {
-          throw new Error(`failed to connect to localhost:${port}: dial tcp4 127.0.0.1:${port}: ${reasonOf(error)}`)
-        })
-      return later(ctx, forward(exchange, { pod, ports, dial }))
+    forward(ctx, _, to) {
+      const exchange = upgradeOf(to.id)
+      return exchange === undefined || network === undefined ? notThere(to.id) : later(ctx, forwardToPod(exchange, to, network, machine))
     }
   }
+}
+
+function forwardToPod(exchange: UpgradeExchange, to: HttpForward, network: Network, machine: string): Promise<void> {
+  const { address, pod, ports, networkNamespace } = to
+  const dialler = networkNamespace === undefined ? undefined : new NamespaceDialler(networkNamespace)
+  exchange.request.socket.once('close', () => dialler?.close())
+  const dial = (port: number): Promise<Socket> =>
+    (dialler?.dial(port, dialTimeoutMs) ?? dialPod(network, machine, { address, port })).catch(error => {
+      throw new Error(`failed to connect to localhost:${port}: dial tcp4 127.0.0.1:${port}: ${reasonOf(error)}`)
+    })
+  return forward(exchange, { pod, ports, dial })
 }
 
 const dialPod = (network: Network, machine: string, at: SocketAddress): Promise<Socket> =>
