@@ -9,4 +9,4 @@ const passesMax = 20
 const pauseMs = 100
 
 // Containers may write until they have died: it goes on until a pass after the first finds nothing.
-for (let pass = 0; pass < passesMax && existsSync(dataDir) && (yieldDirectories(dataDir) > 0 || pass === 0); pass++) await sleep(pauseMs)
+for (let pass = 0; pass < passesMax && existsSync(dataDir) && (yieldDirectories(dataDir) || pass === 0); pass++) await sleep(pauseMs)

@@ -15,6 +15,7 @@ import {
 } from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import { withAddedImages } from './added-images.js'
+import { type ClusterOptions, definedOf, etcdPortsOf } from './cluster-options.js'
 import { answerControl } from './control/control.js'
 import type { History } from './control/history.js'
 import { ActionLog, pageToken } from './control/page.js'
@@ -30,36 +31,12 @@ import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { clusterPid } from './namespaces/index.js'
 import { apiAddressesOf, openNetwork, routedOf, withServiceRange } from './network.js'
 import type { Objects } from './objects/objects.js'
-import { type BroughtCredentials, credentialsOf } from './pki/credentials.js'
+import { credentialsOf } from './pki/credentials.js'
 import { writeKubeconfig } from './pki/kubeconfig.js'
 import { type ClientName, certifyClient, certifyServer, type Pki } from './pki/pki.js'
 import { Entrance } from './start/entrance.js'
 import { untilReady } from './start/until-ready.js'
-import { nodeChangeLines, readStoredCluster, type StoredCluster, storeAdvice } from './stored-cluster.js'
-
-export interface ClusterOptions extends Partial<ClusterShape> {
-  /** Undefined: a temporary directory that goes with the cluster. */
-  readonly dataDir?: string
-  /** The first port to try for the API; the next free one is taken. */
-  readonly port?: number
-  /** No other port will do. */
-  readonly isPortFixed?: boolean
-  /** Where the API listens; default: 127.0.0.1. */
-  readonly apiHost?: string
-  readonly credentials?: BroughtCredentials
-  /** The first port to try for the page; the next free one is taken. Undefined: there is no page. */
-  readonly pagePort?: number
-  readonly seed?: number
-  readonly timeScale?: number
-  /** It records the requests that it serves, as clusters for tests do. */
-  readonly keepsHistory?: boolean
-  /** What threads load, where it is not the product's own bundle. */
-  readonly rosterUrl?: string
-  readonly workerUrl?: (actor: string) => string
-  readonly onProgress?: (step: string) => void
-  /** Aborted: it stops at once, whatever it is doing. */
-  readonly signal?: AbortSignal
-}
+import { nodeChangeLines, readStoredCluster, type StoredCluster, storeAdvice, withRuntime } from './stored-cluster.js'
 
 /** It was told to stop before it was ready. */
 export class ClusterStopped extends Error {
@@ -218,7 +195,8 @@ export class Cluster {
     if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
     if (ground.addresses.loopback === 'one')
       progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
-    const stored = withServiceRange(readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0), shape)
+    const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
+    const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
     const { facts, knownMembers } = stored
     const addresses = { ...ground.addresses, routed: routedOf(facts, shape) }
     const [{ tls, rootCaPem, signingKeyPem, issuers, pki }, kernel, runc] = await Promise.all([
@@ -395,11 +373,4 @@ async function answerEarly(request: ControlRequest, made: Promise<Cluster>, stop
   if (early === undefined && request.method === 'down') setImmediate(stop)
   if (early === undefined && (request.method === 'down' || request.method === 'ping')) return { pid: clusterPid() }
   return answerControl(await made, request)
-}
-
-const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterShape): readonly number[] =>
-  etcdPort === 0 || etcd !== undefined ? [] : Array.from({ length: stores }, (_, index) => etcdPort + index)
-
-function definedOf(options: ClusterOptions): Partial<ClusterShape> {
-  return Object.fromEntries(Object.entries(options).filter(([name, value]) => name in defaultShape && value !== undefined))
 }

@@ -30,6 +30,8 @@ export interface ClusterFacts {
   readonly isNew?: true
   /** It began with real containers, so by default its Services have no loopback addresses. */
   readonly hasRoutedServices?: boolean | undefined
+  /** It has run with real containers, and cannot do without them. */
+  readonly hasRealVolumes?: true | undefined
   /** Absent: no node was ever added or removed. */
   readonly nodes?: NodeChanges
 }

@@ -111,3 +111,11 @@ function headOf(file: string): Uint8Array {
     fs.closeSync(descriptor)
   }
 }
+
+/** Volumes of real containers have other owners and no index: stand-ins alone would take them for lost. Throws an Error that says what to do. */
+export function withRuntime(stored: StoredCluster, { runtime }: ClusterShape, dataDir: string): StoredCluster {
+  if (runtime === 'runc') return { ...stored, facts: { ...stored.facts, hasRealVolumes: true } }
+  if (stored.facts.hasRealVolumes !== true || stored.facts.isNew === true)
+    return { ...stored, facts: { ...stored.facts, hasRealVolumes: undefined } }
+  throw new Error(`${dataDir} holds a cluster with real containers: start it with --runtime runc, or choose another --data-dir`)
+}

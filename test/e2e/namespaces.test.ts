@@ -97,7 +97,7 @@ t.test('a NodePort that the host has taken moves, and leads back to a server of 
   }
   await cluster.client.apply([service('back', { type: 'NodePort', ports: [{ port: 80, nodePort }] }), slice])
   const moved = await until('an event', async () => {
-    const events = JSON.stringify(await cluster.client.list({ apiVersion: 'v1', kind: 'Event' }))
+    const events = JSON.stringify(await cluster.client.list('v1', 'Event'))
     return new RegExp(`Port ${nodePort} is taken by another program of this host and is served on 127.0.0.1:(\\d+)`).exec(events)?.[1]
   })
   const bytes = randomBytes(8 << 20)

@@ -337,7 +337,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
   'lib/cluster/namespaces': {
-    imports: ['lib/runtime/threads', ...of('io', 'network namespace/node')],
+    imports: ['lib/runtime/threads', ...of('io', 'network namespace/node'), ...of('containers', 'directories runc/cgroups')],
     types: ['lib/io/sockets'],
     node: true
   },

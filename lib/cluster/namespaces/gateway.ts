@@ -28,6 +28,7 @@ ip -batch - <<END
 link add in0 mtu ${mtu} type veth peer name tap0 mtu ${mtu} netns ${cluster}
 address add ${gatewayEnd}/30 dev in0
 link set in0 up
+route add unreachable default metric 4096
 route add prohibit 169.254.0.0/16
 ${hostAddresses()
   .map(address => prohibition('add', address))
@@ -74,6 +75,17 @@ export async function openGateway(cluster: number): Promise<void> {
   }, addressesEveryMs).unref()
 }
 
+/**
+ * Commands of the shell for the cluster's mount namespace. Modules and programs look names up as the host does, and a name server on the host's
+ * loopback, such as systemd's, is not there for them.
+ */
+export function resolverScript(): string {
+  const file = '/etc/resolv.conf'
+  if (!fs.existsSync(file) || !/^nameserver\s+(127\.|::1)/m.test(fs.readFileSync(file, 'latin1'))) return ''
+  const write = `{ echo nameserver ${outside}.3; sed /^nameserver/d ${file}; } >"$copy"`
+  return `copy=$(mktemp) && ${write} && mount --bind "$copy" ${file} || true; rm -f "$copy"`
+}
+
 const prohibition = (verb: 'add' | 'del', address: string): string => `route ${verb} prohibit ${address}\n`
 
 /** Resolves at its first output. Rejects with what it said if that ends before. */
@@ -85,7 +97,11 @@ function started(program: string, args: readonly string[]): Promise<ChildProcess
     said = (said + text).slice(-saidCharactersMax)
   })
   return new Promise((resolve, reject) => {
-    child.stdout.once('data', () => resolve(child)).once('end', () => child.stdin.end())
+    const giveUp = (): void => void child.stdin.end()
+    child.stdout.once('end', giveUp).once('data', () => {
+      child.stdout.off('end', giveUp)
+      resolve(child)
+    })
     child.on('error', reject).on('close', () => reject(new Error(said.trim().replaceAll('\n', '; '))))
   })
 }

@@ -2,9 +2,10 @@
 
 import type { ChildProcess } from 'node:child_process'
 import type { Server } from 'node:net'
+import { delegationPrefix } from '../../containers/runc/cgroups/index.js'
 import { unshare } from '../../io/namespace/node/index.js'
 import { launchEnv, launchOptions } from '../../runtime/threads/index.js'
-import { openGateway } from './gateway.js'
+import { openGateway, resolverScript } from './gateway.js'
 import type { InnerMessage } from './inner.js'
 import { InnerSockets } from './inner-sockets.js'
 import { innerMark } from './mark.js'
@@ -24,11 +25,12 @@ const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /** `args`: the file that Node is to run, and its arguments. `warn` is told what the cluster has to do without. Throws an Error that says what to do. */
 export async function startInner(args: readonly string[], warn: (text: string) => void): Promise<Inner> {
-  await checkRequirements()
+  const [, prefix] = await Promise.all([checkRequirements(), delegationPrefix()])
   const { child, whySingle } = await unshare([process.execPath, ...launchOptions(), ...args], {
     // As a slave it keeps no disk busy that the host has unmounted.
     flags: ['--mount', '--propagation=slave', '--net'],
-    prepare: 'ip link set lo up',
+    prefix,
+    prepare: `ip link set lo up; ${resolverScript()}`,
     stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
     env: { ...launchEnv(process.env), [innerMark]: String(process.pid) },
     detached: true // Ctrl-C comes to it once, from here, and to its children not at all.

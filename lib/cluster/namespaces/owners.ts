@@ -3,42 +3,50 @@
 // To remove a file one needs only its directory. So when a cluster ends, each directory that the user could not empty is given to the user, and
 // a file notes its owner and mode; the next start puts them back. Both run as root of the cluster's user namespace.
 //
-// Pods name these directories: paths are bytes, kept as Latin 1, and none is followed through a link.
+// Pods make these directories: names are bytes, kept as Latin 1, and no link is followed. What lies below `depthMax` stays as it is.
 
 import * as fs from 'node:fs'
 import * as path from 'node:path'
+import { depthMax, Handle, unless } from '../../containers/directories/index.js'
 
-type Note = readonly [relative: string, uid: number, mode: number]
+/** A directory that has to change, or leads to some. */
+interface Note {
+  readonly name: string
+  readonly was?: { readonly uid: number; readonly mode: number }
+  readonly below: readonly Note[]
+}
+
+type Access = NonNullable<Note['was']>
 
 const notesFile = 'owners.jsonl'
 const ownerMay = 0o700
 const modeMask = 0o7777
+/** It is gone, or its owner is nobody of this namespace. */
+const passedOver = ['ENOENT', 'EACCES', 'EPERM', 'EINVAL', 'EROFS']
 
-const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
-
-/** Returns how many it found. They are noted before they change. */
-export function yieldDirectories(dataDir: string): number {
-  const root = fs.realpathSync(dataDir, 'latin1')
-  const notes: Note[] = []
-  const left = ['']
-  for (let relative = left.pop(); relative !== undefined; relative = left.pop())
-    withDirectory(root + relative, (descriptor, opened) => {
-      const { uid, mode } = fs.fstatSync(descriptor)
-      if (relative !== '' && (uid !== 0 || (mode & ownerMay) !== ownerMay)) notes.push([relative, uid, mode & modeMask])
-      for (const entry of fs.readdirSync(opened, { withFileTypes: true, encoding: 'latin1' }))
-        if (entry.isDirectory()) left.push(`${relative}/${entry.name}`)
-    })
-  if (notes.length === 0) return 0
-  fs.appendFileSync(path.join(dataDir, notesFile), `\n${JSON.stringify(notes)}`, { mode: 0o600, flush: true })
-  for (const [relative, , mode] of notes) give(root + relative, 0, mode | ownerMay)
-  return notes.length
+/** Whether it found any. They are noted before they change. */
+export function yieldDirectories(dataDir: string): boolean {
+  const top = Handle.trusted(dataDir)
+  try {
+    const notes = notesBelow(top, depthMax)
+    if (notes.length === 0) return false
+    fs.appendFileSync(path.join(dataDir, notesFile), `\n${JSON.stringify(notes)}`, { mode: 0o600, flush: true })
+    change(top, notes, ({ mode }) => ({ uid: 0, mode: mode | ownerMay }))
+    return true
+  } finally {
+    top.close()
+  }
 }
 
 export function restoreDirectories(dataDir: string): void {
   const file = path.join(dataDir, notesFile)
   if (!fs.existsSync(file)) return
-  const root = fs.realpathSync(dataDir, 'latin1')
-  for (const [relative, uid, mode] of fs.readFileSync(file, 'utf8').split('\n').flatMap(notesIn)) give(root + relative, uid, mode)
+  const top = Handle.trusted(dataDir)
+  try {
+    change(top, fs.readFileSync(file, 'utf8').split('\n').flatMap(notesIn), was => was)
+  } finally {
+    top.close()
+  }
   fs.rmSync(file)
 }
 
@@ -51,22 +59,36 @@ function notesIn(line: string): readonly Note[] {
   }
 }
 
-const give = (directory: string, uid: number, mode: number): void =>
-  withDirectory(directory, descriptor => {
-    fs.fchownSync(descriptor, uid, -1)
-    fs.fchmodSync(descriptor, mode)
-  })
-
-/** Passes over one that is gone, is a link or lies behind one, or belongs to nobody of this namespace. */
-function withDirectory(directory: string, use: (descriptor: number, opened: string) => void): void {
-  let descriptor: number | undefined
-  try {
-    descriptor = fs.openSync(bytesOf(directory), fs.constants.O_DIRECTORY | fs.constants.O_NOFOLLOW)
-    const opened = `/proc/self/fd/${descriptor}`
-    if (fs.readlinkSync(opened, 'latin1') === directory) use(descriptor, opened)
-  } catch {
-    // See above.
-  } finally {
-    if (descriptor !== undefined) fs.closeSync(descriptor)
-  }
+function notesBelow(parent: Handle, levels: number): readonly Note[] {
+  const notes: Note[] = []
+  const entries = levels === 0 ? [] : fs.readdirSync(parent.path, { withFileTypes: true, encoding: 'latin1' })
+  for (const { name } of entries.filter(entry => entry.isDirectory()))
+    withDirectory(parent, name, directory => {
+      const { uid, mode } = directory.stats
+      const below = notesBelow(directory, levels - 1)
+      if (uid !== 0 || (mode & ownerMay) !== ownerMay) notes.push({ name, was: { uid, mode: mode & modeMask }, below })
+      else if (below.length > 0) notes.push({ name, below })
+    })
+  return notes
 }
+
+function change(parent: Handle, notes: readonly Note[], accessOf: (was: Access) => Access): void {
+  for (const { name, was, below } of notes)
+    withDirectory(parent, name, directory => {
+      change(directory, below, accessOf)
+      if (was === undefined) return
+      const { uid, mode } = accessOf(was)
+      fs.chownSync(directory.path, uid, -1)
+      fs.chmodSync(directory.path, mode)
+    })
+}
+
+const withDirectory = (parent: Handle, name: string, use: (directory: Handle) => void): void =>
+  void unless(passedOver, () => {
+    const handle = Handle.at(parent.pathOf(Buffer.from(name, 'latin1')))
+    try {
+      if (handle?.stats.isDirectory() === true) use(handle)
+    } finally {
+      handle?.close()
+    }
+  })

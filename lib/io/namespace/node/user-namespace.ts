@@ -14,6 +14,8 @@ import { findTool, withSystemPath } from './tools.js'
 export interface UnshareOptions {
   /** Flags of `unshare` for more namespaces: `--net`. */
   readonly flags?: readonly string[]
+  /** Words before all of it, of a program that becomes the command after them. */
+  readonly prefix?: readonly string[]
   /** Commands of the shell, run as root before the program. */
   readonly prepare?: string
   readonly stdio: readonly [IOType | number, IOType, IOType] | readonly [IOType, IOType, IOType, 'ipc']
@@ -67,13 +69,14 @@ export async function runInUserNamespace(command: readonly string[]): Promise<st
 type Mapper = (pid: number) => unknown
 
 // Descriptor 4 leads to this process, and stands for standard error, which waits as 5, until the program starts.
-const outside = 'exec 5>&2 2>&4; exec unshare --user "$@"'
+const outside = 'exec 5>&2 2>&4; exec "$@"'
 const inside = (prepare: string): string => `set -e; echo made >&4; read -r _ <&4; ${prepare}
 echo ready >&4; exec "$@" 2>&5 4>&- 5>&-`
 
 async function start(command: readonly string[], options: UnshareOptions, map: Mapper): Promise<ChildProcess> {
-  const { flags = [], prepare = '', stdio, env = process.env, detached = false } = options
-  const child = spawn('/bin/sh', ['-c', outside, 'sh', ...flags, '/bin/sh', '-c', inside(prepare), 'sh', ...command], {
+  const { flags = [], prefix = [], prepare = '', stdio, env = process.env, detached = false } = options
+  const words = [...prefix, 'unshare', '--user', ...flags, '/bin/sh', '-c', inside(prepare), 'sh', ...command]
+  const child = spawn('/bin/sh', ['-c', outside, 'sh', ...words], {
     stdio: [stdio[0], stdio[1], stdio[2], stdio[3] ?? 'ignore', 'pipe'],
     env: withSystemPath(env),
     detached
