@@ -3,6 +3,7 @@
 // Guarantee: at most one process uses it. The claim is the control socket, bound before anything is written: who can connect to
 // it finds that process; a socket nobody answers is left over from one that was killed, and is replaced by one at a time.
 
+import { spawnSync } from 'node:child_process'
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import {
@@ -13,10 +14,13 @@ import {
   removeControlSocket,
   serveControlOf
 } from '../io/control/node/index.js'
+import { hasOwnNetwork } from '../io/network/index.js'
 import type { NodeChanges } from '../plan/index.js'
 import { removeScratch } from '../runtime/threads/index.js'
 import { exclusively } from './claim.js'
 import { kabukiCommand } from './command-line.js'
+
+const removal = { maxRetries: 3, retryDelay: 20 } // Threads and containers that are ending may still write.
 
 export interface ClusterFacts {
   readonly id: string
@@ -149,4 +153,18 @@ export function writeFacts(dataDir: string, facts: ClusterFacts): void {
 /** Where cluster time goes on: as far from the machine's clock as it was, and never before where it had come to. */
 export function resumeClusterMs(facts: ClusterFacts | undefined, realMs: number): number {
   return facts === undefined ? realMs : Math.max(realMs + facts.clockOffsetMs, facts.clusterMs)
+}
+
+/** The disk of a machine that nothing runs on is gone with all that was on it. */
+export const wipeDisk = (dataDir: string, machine: string): void => removeTree(path.join(dataDir, 'disks', machine))
+
+/** Real containers die a moment after their node. Node's `rm` goes by paths, and would follow a link that one puts in a directory's place. */
+export function removeTree(top: string): void {
+  if (!hasOwnNetwork()) return fs.rmSync(top, { recursive: true, force: true, ...removal })
+  for (let tries = 0; ; tries++) {
+    const { status, stderr, error } = spawnSync('rm', ['-rf', '--', top], { encoding: 'utf8' })
+    if (status === 0) return
+    if (tries === removal.maxRetries) throw error ?? new Error(stderr.trim())
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, removal.retryDelay << tries)
+  }
 }

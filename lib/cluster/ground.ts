@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { type ControlRequest, controlSocketPath, isControlFolder } from '../io/control/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
 import { type ClaimedAddresses, claimAddresses } from './addresses.js'
-import { holdDataDir } from './data-dir.js'
+import { holdDataDir, removeTree } from './data-dir.js'
 import { claimFreePort, claimPort } from './free-port.js'
 import { janitorUrl } from './modules.js'
 import { type Janitor, startJanitor } from './namespaces/index.js'
@@ -107,7 +107,6 @@ class TemporaryDirectory {
   remove(): void {
     process.off('exit', this.#atExit)
     const gone = this.kept === undefined ? [''] : fs.readdirSync(this.path).filter(name => name !== this.kept)
-    // Threads that are ending may still write: then it is not empty, and tried again.
-    for (const name of gone) fs.rmSync(path.join(this.path, name), { recursive: true, force: true, maxRetries: 3, retryDelay: 20 })
+    for (const name of gone) removeTree(path.join(this.path, name))
   }
 }

@@ -6,6 +6,7 @@ import type { SupervisorProtocol } from '../../../actors/roster.js'
 import { clusterSupervisor, type MachinePlan, type NodeChanges, supervisorSpec } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Cluster } from '../cluster.js'
+import { wipeDisk } from '../data-dir.js'
 import { imposePods } from '../faults/pod-faults.js'
 
 const tellMs = 10_000
@@ -77,7 +78,7 @@ async function end(cluster: Cluster, machine: string): Promise<void> {
     await Promise.all(left.map(({ address }) => runtime.killActor(address, reason)))
   }
   await endFaults(cluster, machine)
-  runtime.wipe(machine)
+  wipeDisk(runtime.dataDir, machine)
 }
 
 /** Its supervisor is gone, so this starts nothing. A later node of that name begins whole. */

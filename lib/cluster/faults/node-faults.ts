@@ -10,6 +10,7 @@ import type { ChildSpec } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
+import { wipeDisk } from '../data-dir.js'
 import type { Chaos } from './chaos.js'
 
 interface ShutdownHow {
@@ -80,7 +81,7 @@ export class NodeFaults {
     this.#leaving.delete(machine)
     await this.#chaos.kill(machine, { stayDown: true }, id)
     for (const { address } of this.#instanceOf(machine)) await runtime.call(supervisorOf(machine), tellTimeoutMs, 'drop', { address })
-    runtime.wipe(machine)
+    wipeDisk(runtime.dataDir, machine)
     this.#gone.set(machine, id)
     const next =
       forMs === undefined ? `\`kabuki chaos resume ${machine}\` starts a new instance` : `a new instance starts in ${formatDuration(forMs)}`

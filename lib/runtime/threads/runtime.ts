@@ -198,11 +198,6 @@ export class Runtime implements Directory {
     return undone
   }
 
-  /** The disk of a machine that nothing runs on is gone with all that was on it. */
-  wipe(machine: string): void {
-    fs.rmSync(path.join(this.dataDir, 'disks', machine), { recursive: true, force: true })
-  }
-
   /** False: no such thread, or it does not hold still yet. */
   async pauseThread(name: string): Promise<boolean> {
     const handle = this.where.named(name)
