@@ -1,10 +1,11 @@
-// Directories: nothing that is done in a volume follows a link out of it, also while another thread swaps a directory for a link.
+// Volumes: nothing that is done in a volume follows a link out of it, also while another thread swaps a directory for a link.
 
 import { once } from 'node:events'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import { setImmediate } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 import t, { type Test } from 'tap'
 import { giveToGroup, measureDirectory, removeDirectory } from '../../../lib/containers/directories/index.js'
@@ -13,6 +14,8 @@ import { sharedTreeOf } from '../../../lib/containers/filesystem/lent-tree.js'
 import { writeAtomically } from '../../../lib/containers/runc/volumes/atomic-writer.js'
 import { withMappedOwners } from '../../../lib/containers/runc/volumes/owners.js'
 import { provideHostPath, subPathOf } from '../../../lib/containers/runc/volumes/places.js'
+import { runInUserNamespace } from '../../../lib/io/namespace/node/index.js'
+import { whyNoContainers } from '../../e2e/containers/system.js'
 
 const skip = process.platform !== 'linux' && 'NO /proc/self/fd HERE'
 const raceRounds = 300
@@ -131,4 +134,16 @@ t.test('owners that the namespace has no id for', async t => {
   const volume = { name: 'a', files: {}, kept: true, group: 70_000 }
   t.throws(() => withMappedOwners(volume, { kind: 'subordinate', uids: 65_537, gids: 65_537 }), /fsGroup 70000 is beyond .*subgid/)
   t.equal(withMappedOwners(volume, { kind: 'single', uids: 1, gids: 1 }).group, undefined)
+})
+
+t.test("a pod's mounts in the kernel, from their making to their removal", { skip: whyNoContainers() ?? false }, async t => {
+  const fixture = fileURLToPath(new URL('fixture-volumes.js', import.meta.url))
+  const { seen, ...rest } = JSON.parse(await runInUserNamespace([process.execPath, fixture, folders(t).volume]))
+  t.match(seen, /^node tmpfs\ntmpfs [12]\n$/)
+  t.strictSame(rest, {
+    raced: 'failed to prepare subPath for volumeMount "0" of container "main": it could not be mounted, or was replaced meanwhile',
+    mountsLeft: [],
+    kept: 'kept\n',
+    isReclaimed: true
+  })
 })

@@ -1,0 +1,56 @@
+// Mounts the volumes of a pod in a node's namespaces, and prints what the node sees. It is root of a user namespace.
+
+import * as fs from 'node:fs'
+import { NodeNamespaces } from '../../../lib/containers/runc/node/index.js'
+import { NodeVolumes, type VolumesNode } from '../../../lib/containers/runc/volumes/index.js'
+import type { Mount, VolumeFiles } from '../../../lib/kubernetes/kubelet/index.js'
+
+const dataDir = process.argv[2] as string
+const node = await NodeNamespaces.open(`${dataDir}/node`)
+let beforeMount = (): void => undefined
+const watched: VolumesNode = {
+  runFolder: node.runFolder,
+  scratchFolder: node.scratchFolder,
+  fromOutside: inside => node.fromOutside(inside),
+  run(argv) {
+    beforeMount()
+    return node.run(argv)
+  }
+}
+const volumes = new NodeVolumes(watched, { dataDir, machine: 'worker-1' })
+const pod = { uid: 'u' }
+let containers = 0
+
+async function sourcesOf(...wanted: readonly (Partial<VolumeFiles> & Pick<Mount, 'subPath'>)[]): Promise<string[]> {
+  const listed = wanted.map((one, index) => ({ name: 'u/a', of: String(index), files: {}, kept: true, ...one }))
+  const mounts = listed.map(({ name, of, at, subPath = at }) => ({ path: `/${of}`, volume: name, of, ...(subPath && { subPath }) }))
+  const made = await volumes.mountsOf({ id: String(++containers), name: 'main', pod, mounts, volumes: listed }, async () => '')
+  return made.map(({ source }) => source)
+}
+
+const ofNode = { name: 'host', isNode: true, lasts: true, files: { '/etc/hostname': 'node', '/tmp/': '' } }
+const [claim, part, memory, secret, hostname, tmp] = await sourcesOf(
+  { name: 'host/claim', lasts: true },
+  { name: 'host/claim', lasts: true, subPath: 'part' },
+  { name: 'u/memory', filesystem: 'tmpfs', bytesMax: 8192 },
+  { name: 'u/secret', kept: false, files: { key: 'word' } },
+  { ...ofNode, at: '/etc/hostname' },
+  { ...ofNode, at: '/tmp' }
+)
+const seen = await node.script(`echo kept >${part}/file; cat ${hostname}; ls ${tmp}; stat -fc ' %T' ${secret}; stat -fc '%T %b' ${memory}`)
+
+// A container wins the race: it puts a link there between the kubelet's look and the mount.
+fs.mkdirSync(`${dataDir}/outside`)
+beforeMount = () => {
+  fs.rmdirSync(`${claim}/raced`)
+  fs.symlinkSync(`${dataDir}/outside`, `${claim}/raced`)
+}
+const raced = await sourcesOf({ name: 'host/claim', lasts: true, subPath: 'raced' }).catch(error => error.message)
+
+await volumes.removePod(pod.uid)
+const mountsLeft = (await node.run(['cat', '/proc/self/mounts'])).split('\n').filter(line => line.includes('/u/'))
+const kept = fs.readFileSync(`${claim}/part/file`, 'utf8')
+await volumes.forget('host/claim')
+console.log(JSON.stringify({ seen, raced, mountsLeft, kept, isReclaimed: !fs.existsSync(claim as string) }))
+node.close()
+await node.ended
