@@ -18,14 +18,13 @@ import {
   measureDirectory,
   type Resolved,
   removeDirectory,
-  resolve,
   unless,
   type VolumeFolders,
   volumeFolders
 } from '../../directories/index.js'
 import { writeAtomically } from './atomic-writer.js'
 import { withMappedOwners } from './owners.js'
-import { baseOf, provideHostPath, subPathOf } from './places.js'
+import { baseOf, makeMountPoint, provideHostPath, subPathOf } from './places.js'
 
 /** The namespaces of the node. Paths are as its commands see them. */
 export interface VolumesNode {
@@ -92,7 +91,8 @@ export class NodeVolumes {
           throw new Error(`failed to prepare ${what} "${volume.of ?? mount.path}" of container "${container.name}": ${reasonOf(error)}`)
         })
         const access = mount.readOnly !== true ? ['rw'] : mount.isDeeplyReadOnly === true ? ['ro', 'rro'] : ['ro']
-        const made: BindMount = { destination: mount.path, type: 'bind', source, options: ['rbind', 'rprivate', ...access] }
+        const propagation = mount.propagation === 'slave' ? 'rslave' : 'rprivate'
+        const made: BindMount = { destination: mount.path, type: 'bind', source, options: ['rbind', propagation, ...access] }
         const above = mounts.findLast(({ destination }) => mount.path.startsWith(`${destination}/`))
         if (above !== undefined && projected.includes(above)) this.#makeMountPoint(above, made)
         if (!volume.kept) projected.push(made)
@@ -104,7 +104,7 @@ export class NodeVolumes {
 
   /** `own`: a free path for this mount alone. */
   async #sourceOf(pod: PodState, asked: VolumeFiles, mount: Mount, own: string, imageRoot: ImageRoot): Promise<string> {
-    if (mount.propagation === 'shared') throw new Error(`mountPropagation Bidirectional is not supported: real containers cannot mount`)
+    if (mount.propagation === 'shared') throw new Error('mountPropagation Bidirectional is not supported: real containers cannot mount')
     if (asked.isHugePages === true) throw new Error('an emptyDir of huge pages cannot be mounted in a user namespace: use medium Memory')
     const volume = withMappedOwners(asked, this.#ids)
     const subPath = (mount.subPath ?? '').slice(volume.at?.length ?? 0)
@@ -181,11 +181,9 @@ export class NodeVolumes {
     }
   }
 
-  /** runc cannot make one in a read-only volume (upstream's MakeNestedMountpoints). */
   #makeMountPoint(above: BindMount, { destination, source }: BindMount): void {
     const isDirectory = fs.statSync(this.#node.fromOutside(source)).isDirectory()
-    const make = (at: Buffer, isLast: boolean): void => (isLast && !isDirectory ? fs.writeFileSync(at, '') : fs.mkdirSync(at))
-    resolve(this.#node.fromOutside(above.source), destination.slice(above.destination.length), { make })?.handle.close()
+    makeMountPoint(this.#node.fromOutside(above.source), destination.slice(above.destination.length), isDirectory)
   }
 
   async refresh(volumes: readonly VolumeFiles[]): Promise<void> {

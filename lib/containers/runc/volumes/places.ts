@@ -43,6 +43,13 @@ export function subPathOf(top: string, place: Place, subPath: string, mayMake = 
   return found(resolve(top, path.join(...names, subPath), { isRoot: place.isNode === true, within: names, ...make }))
 }
 
+/** What another mount needs at `at` in a read-only volume, where runc cannot make it (upstream's MakeNestedMountpoints). */
+export function makeMountPoint(top: string, at: string, isDirectory: boolean): void {
+  const make = (place: Buffer, isLast: boolean): void =>
+    isLast && !isDirectory ? fs.writeFileSync(place, '') : directoryMaker(0o755)(place, isLast)
+  resolve(top, at, { make })?.handle.close()
+}
+
 function found(resolved: Resolved | undefined): Resolved {
   if (resolved === undefined) throw new Error('no such file or directory')
   return resolved
