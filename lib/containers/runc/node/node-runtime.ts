@@ -73,6 +73,7 @@ export class NodeRuntime {
   }
 
   async runSandbox(config: SandboxConfig): Promise<SandboxReport> {
+    if (this.#sandboxes.get(config.pod.uid)?.isLost === true) await this.stopSandbox(config.pod.uid)
     const earlier = this.#sandboxes.get(config.pod.uid)
     const sandbox = earlier?.isStopped === false ? earlier : new Sandbox(this.parts.node, this.#network, config, earlier?.stop())
     this.#sandboxes.set(config.pod.uid, sandbox)

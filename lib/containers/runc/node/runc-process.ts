@@ -7,6 +7,7 @@ import * as fs from 'node:fs'
 import type { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { findTool } from '../../../io/namespace/node/index.js'
 import type { TerminalSize } from '../index.js'
 import { type NodeNamespaces, type NodeProcess, shellWords } from './node-namespaces.js'
 
@@ -42,6 +43,8 @@ export class RuncProcess {
       const file = node.fromOutside(`${command.folder}/${name}`)
       return fs.existsSync(file) ? fs.readFileSync(file, 'utf8') : ''
     }
+    if (command.terminal !== undefined && findTool('script') === undefined)
+      throw new Error('a terminal needs the program `script`: install bsdutils (Debian, Ubuntu) or util-linux-script (Fedora)')
     const runc = await node.start(argvOf(node, command), command.folder)
     let hasExited = false
     const exited = runc.exited.then(() => (hasExited = true))

@@ -55,6 +55,11 @@ export class Sandbox {
     return this.#stopped !== undefined
   }
 
+  /** Somebody on the host has killed a process that held its namespaces. */
+  get isLost(): boolean {
+    return [this.#holder, this.#pause].some(pid => pid !== undefined && !fs.existsSync(this.#node.fromOutside(`/proc/${pid}/ns/uts`)))
+  }
+
   get report(): SandboxReport {
     const { pod, hostNetwork, hostPid } = this.config
     const hasNetwork = !hostNetwork && this.#holder !== undefined && !this.isStopped
