@@ -33,6 +33,8 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
     void settled.then(outcome => post('settled', { later, outcome }))
     return later
   }
+  const stream = <S extends Sink<unknown>>(ctx: { stream(): S }, body: (runtime: NodeRuntime) => Readable): S =>
+    streams.add(ctx.stream(), opened.then(body))
   return portOf<RuncProtocol & Notices>({
     name: 'runc',
     mailboxMax,
@@ -43,11 +45,7 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
       removeSandbox: (ctx, _, { uid }) => call(ctx, runtime => runtime.removeSandbox(uid)),
       listSandboxes: ctx => call(ctx, runtime => runtime.sandboxes),
 
-      imageStatus: (ctx, _, { image }) =>
-        call(ctx, () => {
-          const found = images.status(image)
-          return found === undefined ? null : statusOf(found)
-        }),
+      imageStatus: (ctx, _, { image }) => call(ctx, () => found(images, image)),
       pullImage: (ctx, _, wanted) => streams.add(ctx.stream(), Promise.resolve(pull(images, wanted))),
       listImages: ctx => call(ctx, () => listed(images)),
 
@@ -58,16 +56,8 @@ export const loadRunc: PortLoader = async () => services => (owner, post) => {
       refresh: (ctx, _, volumes) => call(ctx, ({ parts }) => parts.volumes.refresh(volumes)),
 
       start: (ctx, _, config) => call(ctx, runtime => runtime.start(config)),
-      output: (ctx, _, { id }) =>
-        streams.add(
-          ctx.stream(),
-          opened.then(runtime => runtime.container(id).task.output)
-        ),
-      exec: (ctx, _, command) =>
-        streams.add(
-          ctx.stream(),
-          opened.then(runtime => runtime.exec(command).output)
-        ),
+      output: (ctx, _, { id }) => stream(ctx, runtime => runtime.container(id).task.output),
+      exec: (ctx, _, command) => stream(ctx, runtime => runtime.exec(command).output),
       write: (ctx, _, { id, bytes }) => call(ctx, runtime => runtime.task(id)?.use(process => process.write(bytes))),
       endInput: (ctx, _, { id }) => call(ctx, runtime => runtime.task(id)?.use(process => process.endInput())),
       resizeTerminal: (ctx, _, { id, ...size }) => call(ctx, runtime => runtime.task(id)?.resize(size)),
@@ -112,6 +102,11 @@ const statusOf = ({ name, imageRef, sizeBytes, config }: StoredImage): ImageStat
   sizeBytes,
   user: config.user
 })
+
+function found(images: ImageStore, name: string): ImageStatus | null {
+  const image = images.status(name)
+  return image === undefined ? null : statusOf(image)
+}
 
 const listed = (images: ImageStore) => images.list().map(({ digests, names, sizeBytes }) => ({ names: [...digests, ...names], sizeBytes }))
 
