@@ -6,6 +6,7 @@ export {
   type ConversationRef,
   conclusionOf,
   type Heard,
+  type HttpForward,
   type HttpRelay,
   type HttpStreamsProtocol,
   heardBytesMax,

@@ -5,7 +5,7 @@ import { type Later, type Refusal, refuse } from '../../../../runtime/actor/inde
 import type { PortServices } from '../../../../runtime/threads/index.js'
 import { Network, refusalOf } from '../../../network/index.js'
 import type { SocketAddress } from '../../../sockets/index.js'
-import type { HttpForward, HttpStreamsProtocol } from '../../streams.js'
+import type { HttpForward, HttpStreamsProtocol } from '../../index.js'
 import type { Exchange } from '../exchange.js'
 import type { Conversation } from './conversation.js'
 import { NamespaceDialler } from './namespace-dialler.js'
