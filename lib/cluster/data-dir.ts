@@ -34,7 +34,7 @@ export interface ClusterFacts {
   readonly isNew?: true
   /** It began with real containers, so by default its Services have no loopback addresses. */
   readonly hasRoutedServices?: boolean | undefined
-  /** It has run with real containers, and cannot do without them. */
+  /** Its volumes, if it has any, are those of real containers. */
   readonly hasRealVolumes?: true | undefined
   /** Absent: no node was ever added or removed. */
   readonly nodes?: NodeChanges

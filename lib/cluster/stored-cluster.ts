@@ -112,10 +112,19 @@ function headOf(file: string): Uint8Array {
   }
 }
 
-/** Volumes of real containers have other owners and no index: stand-ins alone would take them for lost. Throws an Error that says what to do. */
+/**
+ * Volumes of real containers have true owners, those of stand-ins an index: neither can use the other's. So a directory changes between the
+ * two only while it has no volume. Throws an Error that says what to do.
+ */
 export function withRuntime(stored: StoredCluster, { runtime }: ClusterShape, dataDir: string): StoredCluster {
-  if (runtime === 'runc') return { ...stored, facts: { ...stored.facts, hasRealVolumes: true } }
-  if (stored.facts.hasRealVolumes !== true || stored.facts.isNew === true)
-    return { ...stored, facts: { ...stored.facts, hasRealVolumes: undefined } }
-  throw new Error(`${dataDir} holds a cluster with real containers: start it with --runtime runc, or choose another --data-dir`)
+  const isReal = runtime === 'runc'
+  if (runtime === 'simulated' || isReal === (stored.facts.hasRealVolumes === true)) return stored
+  const namesIn = (...parts: string[]): readonly string[] => {
+    const folder = path.join(dataDir, 'disks', ...parts)
+    return fs.existsSync(folder) ? fs.readdirSync(folder) : []
+  }
+  if (!namesIn().some(machine => namesIn(machine, 'volumes').length > 0))
+    return { ...stored, facts: { ...stored.facts, hasRealVolumes: isReal || undefined } }
+  const [whose, how] = isReal ? ['stand-ins', 'without'] : ['real containers', 'with']
+  throw new Error(`${dataDir} holds volumes of ${whose}: start it ${how} --runtime runc, or choose another --data-dir`)
 }

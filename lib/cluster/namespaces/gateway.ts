@@ -47,8 +47,11 @@ const wayOut: Readonly<Record<string, (gateway: number) => string>> = {
     `exec slirp4netns --configure --mtu=${mtu} --disable-host-loopback --exit-fd=0 --ready-fd=3 ${gateway} out0 3>&1 >&2`,
   pasta: gateway => `pasta --foreground --quiet --runas ${process.getuid?.()}:${process.getgid?.()} --config-net --ipv4-only --mtu ${mtu} \
 --ns-ifname out0 --address ${outside}.100 --netmask 24 --gateway ${outside}.2 --no-map-gw --dns-forward ${outside}.3 \
---tcp-ports none --udp-ports none --tcp-ns none --udp-ns none --pid /dev/stdout ${gateway} &
-exec >&-; read -r _; kill $!`
+--tcp-ports none --udp-ports none --tcp-ns none --udp-ns none ${gateway} >&2 &
+pasta=$!; exec 3<&0
+{ read -r _ <&3; kill $pasta; } >&- 2>&- &
+until grep -q '^out0.00000000' /proc/${gateway}/net/route; do kill -0 $pasta 2>&- || exit; sleep 0.05; done
+echo ready; wait $pasta`
 }
 
 /** `cluster`: the pid of the inner process. Rejects with what to install or do. */

@@ -48,7 +48,16 @@ export async function startJanitor({ dataDir, isTemporary, folders, program }: J
       reject(new Error(`${dataDir} cannot be locked: wait until its last cluster is gone, or choose another with --data-dir`))
     )
   })
-  if (hasOwners) restoreDirectories(dataDir)
+  const dismiss = (): Promise<void> => {
+    child.stdin.end('\n')
+    return ended
+  }
+  try {
+    if (hasOwners) restoreDirectories(dataDir, idMapping().uids)
+  } catch (error) {
+    await dismiss()
+    throw error
+  }
   return {
     tidy() {
       try {
@@ -57,9 +66,6 @@ export async function startJanitor({ dataDir, isTemporary, folders, program }: J
         // The directory was removed, or its disk is full. Nothing has changed then.
       }
     },
-    dismiss() {
-      child.stdin.end('\n')
-      return ended
-    }
+    dismiss
   }
 }

@@ -3,7 +3,7 @@
 import type { ChildProcess } from 'node:child_process'
 import type { Server } from 'node:net'
 import { delegationPrefix } from '../../containers/runc/cgroups/index.js'
-import { unshare } from '../../io/namespace/node/index.js'
+import { findTool, unshare } from '../../io/namespace/node/index.js'
 import { launchEnv, launchOptions } from '../../runtime/threads/index.js'
 import { openGateway, resolverScript } from './gateway.js'
 import type { InnerMessage } from './inner.js'
@@ -50,6 +50,8 @@ export async function startInner(args: readonly string[], warn: (text: string) =
       `containers have no user but root, since ${whySingle}: images that refuse root, as PostgreSQL does, will fail. ` +
         'Install uidmap, and give this user a range in /etc/subuid and /etc/subgid'
     )
+  if (findTool('script') === undefined)
+    warn('containers get no terminal, as for `kubectl exec -it`: install `script` (util-linux-script on Fedora, bsdutils on Debian)')
   openGateway(child.pid as number).catch((error: Error) => {
     if (child.connected) warn(`pods reach nothing outside the cluster (images are pulled all the same): ${error.message}`)
   })

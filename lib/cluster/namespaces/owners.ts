@@ -38,12 +38,19 @@ export function yieldDirectories(dataDir: string): boolean {
   }
 }
 
-export function restoreDirectories(dataDir: string): void {
+/** `uids`: how many this namespace has. Throws an Error that says what to do if an owner is not among them, and keeps the notes. */
+export function restoreDirectories(dataDir: string, uids: number): void {
   const file = path.join(dataDir, notesFile)
   if (!fs.existsSync(file)) return
+  const notes = fs.readFileSync(file, 'utf8').split('\n').flatMap(notesIn)
+  const isForeign = ({ was, below }: Note): boolean => (was?.uid ?? 0) >= uids || below.some(isForeign)
+  if (notes.some(isForeign))
+    throw new Error(
+      `volumes in ${dataDir} belong to users that containers cannot have now: restore this user's range in /etc/subuid and newuidmap, or choose another --data-dir`
+    )
   const top = Handle.trusted(dataDir)
   try {
-    change(top, fs.readFileSync(file, 'utf8').split('\n').flatMap(notesIn), was => was)
+    change(top, notes, was => was)
   } finally {
     top.close()
   }

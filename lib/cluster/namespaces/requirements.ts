@@ -9,14 +9,16 @@ const packageOf: Readonly<Record<string, string>> = {
   nft: 'nftables',
   unshare: 'util-linux',
   nsenter: 'util-linux',
-  flock: 'util-linux'
+  flock: 'util-linux',
+  setsid: 'util-linux',
+  mount: 'mount'
 }
 
 const managers = [
   { tool: 'apt-get', install: 'apt-get install', names: {} },
-  { tool: 'dnf', install: 'dnf install', names: { iproute2: 'iproute' } },
-  { tool: 'zypper', install: 'zypper install', names: {} },
-  { tool: 'pacman', install: 'pacman -S', names: {} },
+  { tool: 'dnf', install: 'dnf install', names: { iproute2: 'iproute', mount: 'util-linux' } },
+  { tool: 'zypper', install: 'zypper install', names: { mount: 'util-linux' } },
+  { tool: 'pacman', install: 'pacman -S', names: { mount: 'util-linux' } },
   { tool: 'apk', install: 'apk add', names: {} }
 ] as const
 
@@ -40,7 +42,7 @@ export function missingToolsText(platform: string, has: (tool: string) => boolea
   if (missing.length === 0) return undefined
   const manager = managers.find(({ tool }) => has(tool))
   const names: Readonly<Record<string, string>> = manager?.names ?? {}
-  const packages = [...new Set(missing.map(tool => packageOf[tool] as string))].map(name => names[name] ?? name).join(' ')
+  const packages = [...new Set(missing.map(tool => packageOf[tool] as string).map(name => names[name] ?? name))].join(' ')
   const advice = manager === undefined ? `install ${packages}` : `run \`sudo ${manager.install} ${packages}\``
   return `--runtime runc needs ${missing.join(', ')}, which this system lacks: ${advice}`
 }
