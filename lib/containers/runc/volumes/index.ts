@@ -1,3 +1,3 @@
 // runc/volumes: the volumes of real containers, as real files.
 
-export { type BindMount, NodeVolumes, type VolumesNode } from './node-volumes.js'
+export { NodeVolumes, type VolumesNode } from './node-volumes.js'
