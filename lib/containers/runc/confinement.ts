@@ -4,11 +4,15 @@
 // from the host's files. It cannot mount, so the masks of /proc and /sys stay. It cannot make a user namespace, in which it could. It lacks
 // SYS_PTRACE, so it cannot look into runc, which enters a container's pid namespace while it still has files of the host open.
 
-/** With `hostNetwork` it could else change the cluster's firewall, and listen to its loopback. */
+/**
+ * NET_ADMIN would count in every network namespace of the cluster, which netlink reaches through the peer of `eth0`: also in the one that
+ * keeps pods from the host. With `hostNetwork`, NET_RAW would show it the cluster's loopback.
+ */
 export const withheldCapabilities = (hostNetwork: boolean): readonly string[] => [
   'SYS_ADMIN',
   'SYS_PTRACE',
-  ...(hostNetwork ? ['NET_ADMIN', 'NET_RAW'] : [])
+  'NET_ADMIN',
+  ...(hostNetwork ? ['NET_RAW'] : [])
 ]
 
 /** As containerd's. */

@@ -62,7 +62,7 @@ t.test('what is withheld is told', async t => {
   const all = { privileges: privileges('KILL', 'NET_RAW', 'NET_ADMIN', 'SYS_ADMIN', 'SYS_PTRACE') }
   const rows: readonly [Changes, string, string][] = [
     [{}, 'CAP_KILL', ''],
-    [{ config: all }, 'CAP_KILL CAP_NET_RAW CAP_NET_ADMIN', 'PrivilegesWithheld'],
+    [{ config: all }, 'CAP_KILL CAP_NET_RAW', 'PrivilegesWithheld'],
     [{ config: all, sandbox: { hostNetwork: true } }, 'CAP_KILL', 'PrivilegesWithheld'],
     [{ ids: oneId }, 'CAP_KILL', ''],
     [{ ids: oneId, user: user(999, 999) }, '', 'SingleUser']

@@ -174,7 +174,8 @@ export class NodeNamespaces {
   /** Lines of sh for the node's first process to run last, also after SIGKILL of this one. All its other processes have been sent SIGKILL. */
   atEnd(lines: string): void {
     this.#lastScripts.push(lines)
-    const remove = `${shellWords(['umount', '-ncl', this.scratchFolder])}; ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
+    // Parts of claims are mounted in there: `rm` must not run while they are.
+    const remove = `${shellWords(['umount', '-ncl', this.scratchFolder])} && ${shellWords(['rm', '-rf', '--', this.scratchFolder])}`
     const all = ['kill -9 -1 2>/dev/null', ...this.#lastScripts.map(one => `(${one}\n)`), remove].join('\n')
     this.#holder.stdin.write(`${shellWords(['trap', `trap '' PIPE\n${all}`, 'EXIT'])}\n`)
   }
