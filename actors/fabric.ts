@@ -77,7 +77,6 @@ const decideMs = 500 // The port itself waits longer: two nodes can be asked.
 const listenMs = 5_000
 const pageMs = decisionTimeoutMs - 100 // The port waits no longer.
 const pageRetryMs = 20
-const hostAddress = '127.0.0.1'
 const retryMs = 1_000
 const relearnMs = 5_000 // What a kube-proxy told may have been lost on the way.
 const silentMs = 2_000 // One that did not answer is passed over so long, by clients who may use another.
@@ -310,8 +309,8 @@ function* listen(ctx: FabricContext, state: FabricState, listener: ServiceListen
 
 /** By whichever kube-proxy answers first. Of a NodePort, which is at every node, it is told once. */
 function* announce(ctx: FabricContext, state: FabricState, listener: ServiceListener, at: SocketAddress): Flow<void> {
-  const isOfNode = listener.address.startsWith('127.') || nodeOf(state.args.nodes, listener.address) !== undefined
-  if (listener.promised && listener.address !== hostAddress && isOfNode) return
+  const isOfNode = nodeOf(state.args.nodes, listener.address) !== undefined
+  if (listener.promised && isOfNode) return
   for (const { proxy } of nodesInTurn(ctx, state, 0).slice(0, silencesMax)) {
     if ((yield* ask(proxy, decideMs, 'servedAt', { listener, at })).ok) return
   }

@@ -57,6 +57,13 @@ t.teardown(() => cluster.stop())
 const service = (name: string, spec: object) => ({ apiVersion: 'v1', kind: 'Service', metadata: { name }, spec })
 const read = async (object: Parameters<typeof cluster.client.read>[0]): Promise<any> => cluster.client.read(object)
 
+/** The port of 127.0.0.1 that an event names after these words. */
+const servedPort = (words: string): Promise<string> =>
+  until(words, async () => {
+    const events = JSON.stringify(await cluster.client.list('v1', 'Event'))
+    return new RegExp(`${words} is served on 127.0.0.1:(\\d+)`).exec(events)?.[1]
+  })
+
 t.test('the host reaches load balancers and NodePorts, by TCP and UDP', async t => {
   const ports = [
     { name: 'http', port: 8080 },
@@ -96,12 +103,20 @@ t.test('a NodePort that the host has taken moves, and leads back to a server of 
     ports: [{ port: nodePort }]
   }
   await cluster.client.apply([service('back', { type: 'NodePort', ports: [{ port: 80, nodePort }] }), slice])
-  const moved = await until('an event', async () => {
-    const events = JSON.stringify(await cluster.client.list('v1', 'Event'))
-    return new RegExp(`Port ${nodePort} is taken by another program of this host and is served on 127.0.0.1:(\\d+)`).exec(events)?.[1]
-  })
+  const moved = await servedPort(`Port ${nodePort} is taken by another program of this host and`)
   const bytes = randomBytes(8 << 20)
   t.equal(String(await exchange('127.0.0.1', Number(moved), bytes)), `hello ${digestOf(bytes)}`)
+})
+
+t.test('a pod gets neither a low port nor another address of the host', async t => {
+  const ports = [
+    { containerPort: 80, hostPort: 981 },
+    { containerPort: 80, hostPort: 18_981, hostIP: '127.0.0.77' }
+  ]
+  const spec = { runtimeClassName: 'stand-in', containers: [{ name: 'main', image: 'nginx', ports }] }
+  await cluster.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'greedy' }, spec })
+  for (const text of ['Host port 981 cannot be bound on this host and', 'Port 18981 of 127.0.0.77, [^"]*,'])
+    t.match(await (await fetch(`http://127.0.0.1:${await servedPort(text)}`)).text(), /Welcome to nginx/)
 })
 
 t.test('the API server reaches a webhook on the host, and says when nobody listens', async t => {

@@ -1,6 +1,6 @@
 // HostListeners: ports of the host that lead to listeners in the cluster's namespace.
 //
-// Guarantee: a slow reader slows the writer down; a half-close is passed on; when one side breaks, the other is reset.
+// Guarantee: they are on loopback, whatever is asked for. A slow reader slows the writer down; a half-close is passed on; when one side breaks, the other is reset.
 
 import * as dgram from 'node:dgram'
 import { once } from 'node:events'
@@ -35,8 +35,8 @@ export class HostListeners {
     const key = target && `${transport} ${target.address} ${target.port}`
     // Only one listens at a target. So who had it before is gone, even if that news is still on its way.
     if (key !== undefined) this.#byTarget.get(key)?.close()
-    let failure: unknown
-    for (const place of places) {
+    let failure: unknown = new Error('the relay listens on loopback addresses only')
+    for (const place of places.filter(({ address }) => net.isIPv4(address) && address.startsWith('127.'))) {
       try {
         return this.#kept(key, await (transport === 'TCP' ? this.#openTcp(place, target) : this.#openUdp(place, target)))
       } catch (error) {
@@ -72,7 +72,7 @@ export class HostListeners {
   }
 
   async #openUdp({ address, port }: SocketAddress, target: SocketAddress | undefined): Promise<Opened> {
-    const socket = dgram.createSocket(address.includes(':') ? 'udp6' : 'udp4')
+    const socket = dgram.createSocket('udp4')
     await once(socket.bind({ address, port, exclusive: true }), 'listening').catch(error => {
       socket.close()
       throw error

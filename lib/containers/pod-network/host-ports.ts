@@ -1,7 +1,7 @@
 // HostPorts: the ports of a node that lead to its real pods. The owner of the sockets port passes its `connection` on to `endpointsFor`.
 
 import type { Listener, SocketAddress, SocketsOwner, SocketsProtocol } from '../../io/sockets/index.js'
-import { movedText } from '../../io/sockets/index.js'
+import { hostPortText } from '../../io/sockets/index.js'
 import type { RuntimeEvent, SandboxConfig } from '../../kubernetes/kubelet/index.js'
 import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
@@ -41,7 +41,7 @@ export class HostPorts {
         // Of 127.0.0.1 another node may have it.
         if (!answer.ok && (address === node || address === hostIP)) unserved(answer.error.detail)
         if (answer.ok && answer.value.moved && address !== node)
-          events.push({ type: 'Normal', reason: 'PortMoved', message: movedText(`Host port ${hostPort}`, hostPort, true, answer.value) })
+          events.push({ type: 'Normal', reason: 'PortMoved', message: hostPortText(listener, answer.value) })
       }
     }
     return events

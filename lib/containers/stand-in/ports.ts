@@ -5,7 +5,7 @@
 
 import type { GrpcProtocol } from '../../io/grpc/index.js'
 import type { HttpProtocol } from '../../io/http/index.js'
-import { type Listener, movedText, type SocketAddress, type SocketsProtocol, type Transport } from '../../io/sockets/index.js'
+import { hostPortText, type Listener, movedText, type SocketAddress, type SocketsProtocol, type Transport } from '../../io/sockets/index.js'
 import type { ContainerConfig, MovedPort } from '../../kubernetes/kubelet/index.js'
 import { hostPortAddresses, nodeAddressOf } from '../../kubernetes/network/index.js'
 import { ask, type Context, type Flow, type Ref } from '../../runtime/actor/index.js'
@@ -117,7 +117,7 @@ export class ContainerPorts {
       this.#listeners.push(asked)
       this.#behind.set(`${transport} ${hostPort}`, { address: this.#address, port: containerPort })
       if (this.#closed) return this.close()
-      if (listening.value.moved && address !== node) this.notes.push(movedText(`Host port ${hostPort}`, hostPort, true, listening.value))
+      if (listening.value.moved && address !== node) this.notes.push(hostPortText(asked, listening.value))
     }
   }
 

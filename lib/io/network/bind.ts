@@ -56,7 +56,7 @@ const unavailable = ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'EAFNOSUPPORT', 'E
  * Where to try. Only what programs of the host are promised is looked for on an address of its network: a service whose address is by
  * chance that of this host is none of its neighbours'.
  */
-export function placesFor(address: string, port: number, standIn: string, promised: boolean): SocketAddress[] {
+function placesFor(address: string, port: number, standIn: string, promised: boolean): SocketAddress[] {
   const stranded = { address: loopback, port: 0 }
   if (standIn !== address) return [stranded]
   const places = hostPorts(port, promised || address === loopback).map(candidate => ({ address, port: candidate }))

@@ -2,13 +2,14 @@
 //
 // The host reaches what listens on a loopback address, as load balancers and Ingresses do, and what it is promised. There a port moves by the rule
 // of lib/io/sockets/host-port.ts. It has no way to the addresses of nodes, pods and Services.
+//
+// Guarantee: whoever may create pods or Services gets no address of the host but 127.0.0.1 and the cluster's own, and of 127.0.0.1 no port below 1024.
 
 import type { ClientRequestArgs } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { type ConnectionOptions, connect as connectSecurely } from 'node:tls'
-import type { Listener, SocketAddress } from '../sockets/index.js'
-import { type AddressTable, isLoopback } from './address-table.js'
-import { placesFor } from './bind.js'
+import { hostPorts, type Listener, privilegedMax, type SocketAddress } from '../sockets/index.js'
+import { type AddressTable, isLoopback, loopback } from './address-table.js'
 import { dialHost, hasOwnNetwork, listenOnHost } from './host-relay.js'
 import type { Way } from './network.js'
 
@@ -21,14 +22,16 @@ export interface Served extends SocketAddress {
 /** `bound`: where it listens in this namespace. It is closed with the result, and at once if the host has no port for it. */
 export async function serveOnHost(
   addresses: AddressTable,
-  asked: Listener & { readonly promised?: boolean; readonly mayMove?: boolean },
+  asked: Listener & { readonly promised?: boolean },
   bound: Served
 ): Promise<Served> {
-  const { transport, address, port, promised = false, mayMove = true } = asked
+  const { transport, address, port, promised = false } = asked
   const twin = addresses.twinOf(address)
   if (!hasOwnNetwork()) return bound
   if (!isLoopback(twin) && (!promised || addresses.isPlaced(twin))) return { ...bound, address, port, moved: false }
-  const places = mayMove ? placesFor(twin, port, twin, promised) : [{ address: twin, port }]
+  const isLent = twin === loopback || addresses.isPlaced(twin)
+  const ports = hostPorts(port, promised).filter(one => twin !== loopback || one === 0 || one > privilegedMax)
+  const places = isLent ? ports.map(one => ({ address: twin, port: one })) : [{ address: loopback, port: 0 }]
   const there = await listenOnHost({ transport, places, target: { address: bound.address, port: bound.port } }).catch(error => {
     bound.close()
     throw error

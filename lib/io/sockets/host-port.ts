@@ -18,28 +18,32 @@ import { joinHostPort } from '../../runtime/std/index.js'
 import type { SocketAddress } from './protocol.js'
 
 export const movedBy = 50_000
-const privilegedMax = 1023 // As net.ipv4.ip_unprivileged_port_start, unless somebody changed it.
+export const privilegedMax = 1023 // As net.ipv4.ip_unprivileged_port_start, unless somebody changed it.
 const portMax = 65_535
 
 /** What events say of a port that is not where it was asked for. `name`: `Port 8080 of container app`. */
 export function movedText(name: string, port: number, promised: boolean, at: { readonly address: string; readonly port: number }): string {
   const why =
     at.port === port
-      ? 'is at an address that this host does not have'
-      : promised
-        ? 'is taken by another program of this host'
-        : port <= privilegedMax
-          ? 'cannot be bound on this host'
+      ? 'is at an address that the cluster does not have on this host'
+      : port <= privilegedMax
+        ? 'cannot be bound on this host'
+        : promised
+          ? 'is taken by another program of this host'
           : 'is left to programs of this host'
   return `${name} ${why} and is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
 }
 
 /** The same of an address that this host does not have. */
 export const strandedText = (listener: SocketAddress, at: SocketAddress): string =>
-  `Port ${listener.port} of ${listener.address}, an address that this host does not have, is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
+  `Port ${listener.port} of ${listener.address}, an address that the cluster does not have on this host, is served on ${joinHostPort(at.address, at.port)}; the cluster finds it there`
 
 /** The ports to try on the host, in turn; 0 is any free one. `promised`: programs of the host count on it. */
 export function hostPorts(port: number, promised: boolean): readonly number[] {
   const moved = port + movedBy <= portMax ? [port + movedBy, 0] : [0]
   return port > 0 && (promised || port <= privilegedMax) ? [port, ...moved] : port === 0 ? [0] : moved
 }
+
+/** Of a container's `hostPort` that was asked for on that address. */
+export const hostPortText = (asked: SocketAddress, at: SocketAddress): string =>
+  at.address === asked.address ? movedText(`Host port ${asked.port}`, asked.port, true, at) : strandedText(asked, at)

@@ -14,7 +14,7 @@ export {
   type PortSpan
 } from './firewall.js'
 export { endToEnd, fieldValues, type HeaderFields, type SentHeaders } from './header-fields.js'
-export { hostPorts, movedBy, movedText, strandedText } from './host-port.js'
+export { hostPorts, hostPortText, movedBy, movedText, privilegedMax, strandedText } from './host-port.js'
 export type { ListeningProtocol, ServerOptions } from './listening.js'
 export * from './protocol.js'
 export { type SimulatedServer, SimulatedSockets } from './sim.js'
