@@ -240,16 +240,7 @@ export class Cluster {
         caPem: rootCaPem,
         client: pki.admin
       })
-    const runtime = await ClusterRuntime.start({
-      dataDir,
-      rosterUrl: options.rosterUrl ?? rosterUrl,
-      workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
-      busyActors: ['apiserver', 'scheduler', 'dashboard'],
-      clusterMs: resumeClusterMs(facts, Date.now()),
-      scale: options.timeScale ?? 1,
-      isTraced: pagePort !== undefined, // Who else would read it?
-      ...(options.seed === undefined ? {} : { seed: options.seed })
-    })
+    const runtime = await startRuntime(ground, shape, options, facts)
     if (addresses.loopback === 'one') runtime.addresses.confine()
     if (kernel !== undefined) runtime.useKernel(kernel)
     for (const place of made.places) runtime.addresses.place(place)
@@ -365,6 +356,24 @@ export class Cluster {
     await this.#ground.release()
     this.#ended()
   }
+}
+
+function startRuntime(
+  { dataDir, pagePort }: Ground,
+  shape: ClusterShape,
+  options: ClusterOptions,
+  facts: ClusterFacts
+): Promise<ClusterRuntime> {
+  return ClusterRuntime.start({
+    dataDir,
+    rosterUrl: options.rosterUrl ?? rosterUrl,
+    workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
+    busyActors: ['apiserver', 'scheduler', 'dashboard'],
+    clusterMs: resumeClusterMs(facts, Date.now()),
+    scale: options.timeScale ?? 1,
+    isTraced: pagePort !== undefined, // Who else would read it?
+    ...(options.seed === undefined ? {} : { seed: options.seed })
+  })
 }
 
 /** Before there is a cluster, it can be told to stop; all else waits for it. */

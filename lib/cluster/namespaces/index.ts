@@ -4,6 +4,6 @@
 export { joinOuter, tellReady } from './inner.js'
 export { type Janitor, startJanitor } from './janitor.js'
 export { clusterPid, isInner } from './mark.js'
-export { type Inner, startInner } from './outer.js'
+export { startInner } from './outer.js'
 export { yieldDirectories } from './owners.js'
 export { missingToolsText } from './requirements.js'

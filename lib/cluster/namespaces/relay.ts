@@ -1,10 +1,9 @@
-// Relay: the outer process's side of lib/io/network/host-relay.ts. It dials, listens and looks up on the host for the cluster's threads.
+// Relay: the outer process's side of lib/io/network/host-relay.ts. It dials, listens and asks credential helpers on the host for the cluster's threads.
 //
 // Guarantee: whoever does not show the token gets nothing.
 
 import { execFile } from 'node:child_process'
 import { timingSafeEqual } from 'node:crypto'
-import { lookup } from 'node:dns/promises'
 import * as net from 'node:net'
 import { type RelayReply, type RelayRequest, readLine } from '../../io/network/index.js'
 import { HostListeners, join } from './host-listeners.js'
@@ -64,9 +63,7 @@ async function grant(socket: net.Socket, request: RelayRequest, listeners: HostL
     if (socket.destroyed || socket.readableEnded) return end()
     return void reply(socket, { value: place }).on('end', end).on('close', end).resume()
   }
-  if ('run' in request) return reply(socket, { value: await run(request.run) }).destroySoon()
-  const found = await lookup(request.resolve.name, { family: request.resolve.family, all: true })
-  reply(socket, { value: found.map(({ address }) => address) }).destroySoon()
+  reply(socket, { value: await run(request.run) }).destroySoon()
 }
 
 const dial = (socket: net.Socket, { host, port }: { readonly host: string; readonly port: number }): Promise<void> =>

@@ -24,7 +24,6 @@ export interface HostListenRequest {
 export type RelayRequest =
   | { readonly dial: { readonly host: string; readonly port: number } }
   | { readonly listen: HostListenRequest }
-  | { readonly resolve: { readonly name: string; readonly family: 0 | 4 | 6 } }
   | { readonly run: { readonly argv: readonly string[]; readonly input: string } }
 
 export type RelayReply<V> = { readonly value: V } | { readonly code: string; readonly message: string }
@@ -32,6 +31,11 @@ export type RelayReply<V> = { readonly value: V } | { readonly code: string; rea
 export interface HostListener extends SocketAddress {
   /** Resolves when the host has the port back. Open connections go on. */
   close(): Promise<void>
+}
+
+interface Ran {
+  readonly code: number
+  readonly stdout: string
 }
 
 const accessKey = 'kabuki-relay'
@@ -87,16 +91,11 @@ export function listenOnHost(listen: HostListenRequest): Promise<HostListener> {
   })
 }
 
-/** Only with `hasOwnNetwork`: the addresses of a name, as programs of the host find them. Rejects with `ENOTFOUND` or `EAI_AGAIN`. */
-export const lookUpOnHost = (name: string, family: 0 | 4 | 6 = 0): Promise<readonly string[]> => answerTo({ resolve: { name, family } })
-
 /** Only with `hasOwnNetwork`: runs one of Docker's credential helpers, and no other program, as the user on the host. Rejects with `ENOENT`. */
-export const runOnHost = (argv: readonly string[], input: string): Promise<{ readonly code: number; readonly stdout: string }> =>
-  answerTo({ run: { argv, input } })
-
-function answerTo<V>(asked: RelayRequest): Promise<V> {
+export function runOnHost(argv: readonly string[], input: string): Promise<Ran> {
   const socket = new net.Socket()
-  return new Promise<V>((resolve, reject) => request(socket.on('error', reject), asked, resolve)).finally(() => socket.destroy())
+  const ran = new Promise<Ran>((resolve, reject) => request(socket.on('error', reject), { run: { argv, input } }, resolve))
+  return ran.finally(() => socket.destroy())
 }
 
 function request<V>(socket: net.Socket, asked: RelayRequest, granted: (value: V) => void): void {

@@ -5,13 +5,10 @@ export { bind, type TryBind } from './bind.js'
 export { carryDatagram, type Route } from './faulty-traffic.js'
 export { octetFirst, octetLast } from './host-addresses.js'
 export {
-  connectToHost,
   dialHost,
-  type HostListener,
   type HostListenRequest,
   hasOwnNetwork,
   listenOnHost,
-  lookUpOnHost,
   type RelayReply,
   type RelayRequest,
   readLine,

@@ -3,4 +3,4 @@
 export { type IdMapping, idMapping, subordinateRange } from './id-mapping.js'
 export { restrictionText } from './restrictions.js'
 export { findTool, withSystemPath } from './tools.js'
-export { runInUserNamespace, type Unshared, UnshareError, unshare } from './user-namespace.js'
+export { runInUserNamespace, unshare } from './user-namespace.js'
