@@ -47,4 +47,5 @@ function rowsOf(file: string) {
   return rows.map(row => ({ inside: Number(row[1]), outside: Number(row[2]), count: Number(row[3]) })).sort((a, b) => a.inside - b.inside)
 }
 
-const countOf = (rows: ReturnType<typeof rowsOf>): number => rows.reduce((end, { inside, count }) => (inside === end ? end + count : end), 0)
+const countOf = (rows: ReturnType<typeof rowsOf>): number =>
+  rows.reduce((end, { inside, count }) => (inside === end ? end + count : end), 0)
