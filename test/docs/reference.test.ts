@@ -82,6 +82,7 @@ const others = {
   'API groups and their resources': /\/v\d|^(apiextensions|apiregistration|apiserver\.config|authentication|meta|registry)\.k8s\.io/,
   'annotations of audit events': /^(audit|authorization|.*\.admission)\.k8s\.io/,
   'what is known of a user or told to a driver': /^(authentication\.kubernetes|csi\.storage\.k8s)\.io/,
+  'annotations of images': /^(io\.containerd|org\.opencontainers|vnd\.docker)\./,
   finalizers: /-(protection|finalizer)$/,
   taints: /^node(\.cloudprovider)?\.kubernetes\.io\/(?!instance-type)/,
   'types of Secrets': /\/(basic-auth|ssh-auth|dockercfg|dockerconfigjson|tls|token|service-account-token)$/,
