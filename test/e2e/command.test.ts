@@ -39,7 +39,7 @@ t.test('wrong use: what is wrong, and what to do', async t => {
     [['up', '--port', '70000'], /a whole number from 1 to 65535/],
     [['up', '--time-scale', '100'], /above 0 and up to 60/],
     [['up', '--node-grace', '5'], /a duration such as 500ms/],
-    [['up', '--runtime', 'docker'], /Allowed choices are stand-in, simulated/],
+    [['up', '--runtime', 'docker'], /Allowed choices are stand-in, runc, simulated/],
     [['up', '--nodes', ''], /a whole number from 0 to 5000/],
     [['up', '--data-dir', ''], /expected the name of a file or directory/],
     [['store', 'save', ''], /the name of a file/],

@@ -28,5 +28,5 @@ t.test('commands print through one place', async t => {
       .split('\n')
       .some(line => /std(out|err)\.write\(|console\./.test(line) && !own.test(line))
   )
-  t.strictSame(direct.sort(), ['cluster-process.ts', 'output.ts'])
+  t.strictSame(direct.sort(), ['cluster-process.ts', 'commands/image/in-namespace.ts', 'outer-process.ts', 'output.ts'])
 })

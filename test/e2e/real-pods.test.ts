@@ -4,9 +4,9 @@ import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import * as path from 'node:path'
 import t from 'tap'
-import { TestCluster, until } from '../../e2e/cluster.js'
-import { startRegistry } from '../../e2e/containers/registry.js'
-import { whyNoContainers } from '../../e2e/containers/system.js'
+import { TestCluster, until } from './cluster.js'
+import { startRegistry } from './containers/registry.js'
+import { whyNoContainers } from './containers/system.js'
 
 const skip = process.env.KABUKI_LONG === '1' ? whyNoContainers() : 'only with KABUKI_LONG'
 if (skip !== undefined) {
