@@ -1,8 +1,11 @@
 // cluster.settled() and cluster.reset(). Nothing here waits for a condition: what is read after `settled()` has to be there.
 
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import t from 'tap'
 import { startCluster } from '../../lib/index.js'
+import { startRegistry } from './containers/registry.js'
+import { whyNoContainers } from './containers/system.js'
 
 const minuteMs = 60_000
 // Every delay here is longer than `settled()` waits, so none can have passed in real time.
@@ -130,6 +133,21 @@ t.test('on threads of their own, with stand-ins and three stores', { skip }, asy
     [true, true]
   )
   t.hasStrict(await whole.check(), { ok: true })
+})
+
+t.test('a real server that fails its first probe is waited for', { skip: skip || (whyNoContainers() ?? false) }, async t => {
+  const cache = mkdtempSync(`${tmpdir()}/kabuki-settled-`)
+  process.env.XDG_CACHE_HOME = cache
+  const [registry, real] = await Promise.all([startRegistry(['busybox']), startCluster({ runtime: 'runc', nodes: 1 })])
+  t.teardown(async () => {
+    await Promise.all([registry.stop(), real.stop()])
+    rmSync(cache, { recursive: true })
+  })
+  const command = ['sh', '-c', 'sleep 1; exec httpd -f']
+  const server = { name: 'a', image: registry.image('busybox'), command, readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3 } }
+  const pod = await real.client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a' }, spec: { containers: [server] } })
+  await real.settled({ timeoutMs: minuteMs })
+  t.hasStrict((await real.client.read(pod)).status, { containerStatuses: [{ ready: true }] })
 })
 
 t.test('the store forgets the tests before the last', { skip }, async t => {

@@ -40,6 +40,9 @@ const words = {
   error: 'probe errored and resulted in unknown state'
 } as const
 
+/** A real server nearly always fails its first probe. This covers two more at the default period, and is less than `settled()` waits. */
+const startingMsMax = 22_000
+
 export class PodProbes {
   readonly #host: PodHost
   readonly #owner: PodProbesOwner
@@ -99,7 +102,8 @@ export class PodProbes {
   delays(records: Iterable<Probed>, nowMs: number): Delay[] {
     return [...records].flatMap(({ container }) => {
       const probes = this.#probes.get(container.name)
-      const awaited = probes && awaitedProbe(probes)
+      const run = this.#host.runtime.capabilities.namespaces ? this.#owner.view(container.name)?.run : undefined
+      const awaited = probes && awaitedProbe(probes, run && run.startedAtMs + startingMsMax)
       if (awaited === undefined) return []
       const inMs = awaited.dueAtMs - nowMs
       const skip = (): void => {

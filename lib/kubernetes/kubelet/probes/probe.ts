@@ -70,10 +70,11 @@ export function dueProbes(
   return { due, wakeAtMs }
 }
 
-/** The probe that a container waits for on its way to being ready. One that has failed may never pass, so nobody waits for it. */
-export function awaitedProbe(probes: Probes): ProbeState | undefined {
+/** The probe that a container waits for on its way to being ready. One that has failed may never pass: it counts only if it is due by `untilMs`. */
+export function awaitedProbe(probes: Probes, untilMs = 0): ProbeState | undefined {
   const state = healthOf(probes).started ? probes.readiness : probes.startup
-  return state !== undefined && state.verdict !== 'success' && (state.inARow === 0 || state.lastOk) ? state : undefined
+  if (state === undefined || state.verdict === 'success') return undefined
+  return state.inARow === 0 || state.lastOk || state.dueAtMs <= untilMs ? state : undefined
 }
 
 /** The same probes, each due that much earlier. */
