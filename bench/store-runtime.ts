@@ -3,7 +3,8 @@
 import * as fs from 'node:fs'
 import * as os from 'node:os'
 import * as path from 'node:path'
-import { Chaos, ClusterRuntime } from '../lib/cluster/index.js'
+import { ClusterRuntime } from '../lib/cluster/index.js'
+import { Chaos } from '../lib/faults/threads/index.js'
 import { machineOf, type Ref } from '../lib/runtime/actor/index.js'
 import type { LoadProtocol, StoreLoadArgs } from './store-load.js'
 

@@ -2,7 +2,6 @@
 // `startCluster`. Nothing is added here.
 
 export {
-  /** @deprecated */ Chaos,
   /** @deprecated */ type ClaimedAddresses,
   /** @deprecated */ type ClaimedPort,
   /** @deprecated */ type ClusterFacts,
@@ -16,7 +15,6 @@ export {
   /** @deprecated */ ensurePki,
   /** @deprecated */ freePort,
   /** @deprecated */ holdDataDir,
-  /** @deprecated */ type KillOptions,
   /** @deprecated */ nodeAddress,
   /** @deprecated */ type Pki,
   /** @deprecated */ podCidr,
@@ -28,6 +26,7 @@ export {
   /** @deprecated */ writeFacts,
   /** @deprecated */ writeKubeconfig
 } from './cluster/index.js'
+export { /** @deprecated */ Chaos, /** @deprecated */ type KillOptions } from './faults/threads/index.js'
 export {
   /** @deprecated */ type ControlRequest,
   /** @deprecated */ callControl,

@@ -1,7 +1,7 @@
 // Chaos over a runtime that only notes what it is told: what a fault on many nodes costs, whose time ends what, and the links.
 
 import t from 'tap'
-import { Chaos } from '../../lib/cluster/index.js'
+import { Chaos } from '../../lib/faults/threads/index.js'
 import { noFaults } from '../../lib/runtime/threads/index.js'
 import { Whereabouts } from '../../lib/runtime/threads/main/whereabouts.js'
 

@@ -241,6 +241,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/runtime/sim', 'lib/io/simulated', 'lib/kubernetes/client', 'lib/faults'],
     types: ['lib/runtime/trace', ...of('kubernetes', 'apiserver kubelet')]
   },
+  'lib/faults/threads': { imports: [...base, 'lib/runtime/threads', 'lib/faults'], node: true },
 
   'lib/proof/junit': { imports: ['lib/runtime/std'] },
   'lib/proof/probe': { imports: ['lib/runtime/std', 'lib/kubernetes/proxy'], types: ['lib/kubernetes/kinds'] },
@@ -349,6 +350,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'gates names health network network/ingress-router/node'),
       ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
       'lib/faults',
+      'lib/faults/threads',
       'lib/proof/probe',
       'lib/plan'
     ],
@@ -379,7 +381,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
   // What programs import.
   lib: {
-    imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/cluster', 'lib/testing'],
+    imports: ['lib/runtime/threads', 'lib/io/control/node', 'lib/faults/threads', 'lib/cluster', 'lib/testing'],
     types: ['lib/kubernetes/scheduler', 'lib/faults'],
     node: true
   },

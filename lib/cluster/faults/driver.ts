@@ -15,8 +15,9 @@ import {
   type Topology,
   type Wanted
 } from '../../faults/index.js'
+import { runSteps } from '../../faults/threads/index.js'
 import type { Cluster } from '../cluster.js'
-import { ThreadsHost } from './host.js'
+import { ClusterHost } from './host.js'
 
 const lookMs = 20
 /** The kernel's rules can only drop a packet. */
@@ -25,13 +26,13 @@ const spared = "real containers feel this only through a Service's address, not 
 
 export class FaultDriver {
   readonly injector: Injector
-  readonly host: ThreadsHost
+  readonly host: ClusterHost
   readonly #latest = new Map<string, Promise<unknown>>() // By action.
   readonly #hasRealPods: boolean
 
   constructor(cluster: Cluster) {
     this.#hasRealPods = cluster.runtime.kernel !== undefined
-    this.host = new ThreadsHost(cluster, { run, released: () => this.injector.review() })
+    this.host = new ClusterHost(cluster, () => this.injector.review())
     this.injector = new Injector(this.host)
     this.injector.listen(({ type, record }) => {
       if (type === 'began') cluster.actions.add(cluster, record, kindOf(record.fault).mends !== true)
@@ -63,7 +64,7 @@ export class FaultDriver {
   }
 
   list(): Promise<FaultList> {
-    return run(this.injector.list())
+    return runSteps(this.injector.list())
   }
 
   topology(wanted: Wanted): Promise<Topology> {
@@ -74,20 +75,9 @@ export class FaultDriver {
 async function onceLed<T>(steps: () => Steps<T>): Promise<T> {
   for (const untilMs = performance.now() + electionMsMax; ; await sleep(lookMs)) {
     try {
-      return await run(steps())
+      return await runSteps(steps())
     } catch (error) {
       if (!(error instanceof NobodyLeads) || performance.now() > untilMs) throw error
     }
   }
-}
-
-/** All answers of a step are waited for, also after one has failed: what is undone then must not be under way still. */
-async function run<T>(steps: Steps<T>): Promise<T> {
-  let step = steps.next()
-  while (step.done !== true) {
-    const answers = await Promise.allSettled(step.value)
-    const failed = answers.find(answer => answer.status === 'rejected')
-    step = failed === undefined ? steps.next(await Promise.all(step.value)) : steps.throw(failed.reason)
-  }
-  return step.value
 }

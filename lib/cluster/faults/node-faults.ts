@@ -11,7 +11,7 @@ import type { Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
 import { wipeDisk } from '../data-dir.js'
-import type { Chaos } from './chaos.js'
+import type { Chaos } from '../../faults/threads/index.js'
 
 interface ShutdownHow {
   readonly graces: readonly ShutdownGrace[]

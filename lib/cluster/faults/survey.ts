@@ -8,8 +8,7 @@ import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Part } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
-import type { Chaos } from './chaos.js'
-import type { Targets } from './targets.js'
+import type { Chaos, Targets } from '../../faults/threads/index.js'
 
 interface Node {
   readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
@@ -81,7 +80,7 @@ export class Survey {
   async #learnControllers(): Promise<void> {
     const { runtime, plan } = this.#cluster
     const managers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === managerActor))
-    const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#stateOf(address) === 'running')
+    const unknown = managers.filter(({ address }) => !this.#asked.has(address) && this.#chaos.stateOf(address) === 'running')
     const learn = async ({ address: parent, thread }: Omit<Part, 'parent'>): Promise<void> => {
       const answer = await runtime.call(parent as Ref<ControllerManagerProtocol>, askMs, 'controllers')
       if (!answer.ok) return
@@ -96,7 +95,7 @@ export class Survey {
     const all = this.#targets.parts()
     const leaders = new Set(elected.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
     return all.map(({ address, actor, thread, parent }) => {
-      const part = { address, role: actor, thread, state: this.#stateOf(address) }
+      const part = { address, role: actor, thread, state: this.#chaos.stateOf(address) }
       if (actor === 'controller')
         return { ...part, role: address.slice(address.indexOf('/') + 1), manager: parent, leads: leaders.has(parent) }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined
@@ -118,25 +117,18 @@ export class Survey {
     const { facts } = this.#cluster.runtime
     const claims = parts.flatMap(({ address }) => {
       const { role, leader, term = 0 } = facts.of(address) ?? {}
-      const state = this.#stateOf(address)
+      const state = this.#chaos.stateOf(address)
       const isClaimed = (role === 'leader' || leader === true) && state !== 'down'
       return isClaimed ? [{ address, rank: Number(term) * 2 + (state === 'running' ? 1 : 0) }] : []
     })
     return claims.sort((a, b) => b.rank - a.rank)[0]?.address
   }
 
-  #stateOf(address: string): PartInfo['state'] {
-    const { where } = this.#cluster.runtime
-    if (where.threadOf(address) !== undefined)
-      return this.#chaos.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
-    return this.#chaos.isHeld(address) || where.hasStarted(address) ? 'down' : 'not started'
-  }
-
   /** From a watch cache, which needs no quorum; or why not. */
   async #list(resource: string): Promise<unknown[] | string> {
     const { runtime, plan } = this.#cluster
     const servers = plan.machines.flatMap(({ children }) => children.filter(({ actor }) => actor === 'apiserver'))
-    for (const { address } of servers.filter(({ address }) => this.#stateOf(address) === 'running')) {
+    for (const { address } of servers.filter(({ address }) => this.#chaos.stateOf(address) === 'running')) {
       const answer = await runtime.call(address as ApiRef, listMs, 'request', {
         method: 'GET',
         path: `/api/v1/${resource}?resourceVersion=0`

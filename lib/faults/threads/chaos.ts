@@ -1,4 +1,4 @@
-// Chaos: breaks a running cluster on purpose: actors, threads, machines, the links between machines.
+// Chaos: breaks what runs on threads on purpose: actors, threads, machines, the links between machines.
 //
 // Guarantee: what it says was done has been done, and a fault that cannot have its effect on a target is refused. Of two faults on the same
 // part the later one says when it ends.
@@ -10,6 +10,7 @@ import { type Envelope, machineOf } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Part } from '../../runtime/threads/index.js'
 import { mainThread, powerLost } from '../../runtime/threads/index.js'
+import type { PartInfo } from '../index.js'
 import { type Cast, type Target, Targets } from './targets.js'
 
 export interface KillOptions {
@@ -59,6 +60,12 @@ export class Chaos {
   /** Whether that actor is paused alone. Its thread knows whether that is. */
   isPaused(address: string): boolean {
     return this.#pausedActors.has(address)
+  }
+
+  stateOf(address: string): PartInfo['state'] {
+    const { where } = this.#cast.runtime
+    if (where.threadOf(address) !== undefined) return this.isPaused(address) || where.of(address)?.paused === true ? 'paused' : 'running'
+    return this.isHeld(address) || where.hasStarted(address) ? 'down' : 'not started'
   }
 
   /** Whether that fault still keeps something down or paused. */
