@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { find, loadAll } from '../../actors/roster.js'
 import { controllersOf } from '../../lib/kubernetes/controllers/index.js'
-import { Conductor, type Frame, playgroundShape, seedDefault } from '../../lib/page/playground/index.js'
+import { Conductor, type Frame, playgroundShape, playgroundsOf, seedDefault } from '../../lib/page/playground/index.js'
 import { defaultShape, plan, simulatedGround } from '../../lib/plan/index.js'
 
 const framesMax = 400 // The first election and a little more: 6.4 s.
@@ -19,7 +19,7 @@ export async function recordOpening(schemasFile: string): Promise<readonly Frame
   const frames: Frame[] = []
   let paced: { readonly speed?: number } = {}
   const conductor = new Conductor(
-    cast,
+    playgroundsOf(cast),
     { seed: seedDefault, deeds: [] },
     {
       paced: speed => (paced = { speed }),

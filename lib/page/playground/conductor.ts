@@ -3,14 +3,13 @@
 // Guarantee: no more than `untakenMax` batches of bounded length are under way: whoever listens slowly has a slower cluster, and no flood.
 // It knows no clock: who calls `advance` says how much time has passed, and when it has taken long enough.
 
-import type { SimulatedCast } from '../../faults/sim/index.js'
 import type { Pending } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, sentenceOf } from '../actions/index.js'
 import type { Answer } from '../manifests/index.js'
 import type { Cue } from './cue.js'
 import { frameMs, Pacing } from './pacing.js'
-import { type PlannedAction, Playground } from './playground.js'
+import type { PlannedAction, ScriptedWorld, ScriptOptions } from './scripted-world.js'
 
 export interface Audience {
   /** What happened, and what time it is now. */
@@ -54,9 +53,9 @@ const fineSliceUs = 200 // While nothing is to be missed.
 const tellEveryUs = 500_000
 
 export class Conductor {
-  readonly #cast: SimulatedCast
+  readonly #open: (options: ScriptOptions) => ScriptedWorld
   readonly #audience: Audience
-  #playground: Playground
+  #playground: ScriptedWorld
   #pacing: Pacing
   #records: TraceRecord[] = []
   #questions: Question[] = []
@@ -70,8 +69,9 @@ export class Conductor {
   #toldUs = 0
   #speed = -1 // As it was last told.
 
-  constructor(cast: SimulatedCast, piece: Piece, audience: Audience) {
-    this.#cast = cast
+  /** `open` makes what is played, at first and whenever somebody goes back. */
+  constructor(open: (options: ScriptOptions) => ScriptedWorld, piece: Piece, audience: Audience) {
+    this.#open = open
     this.#audience = audience
     this.#goal = piece.at
     this.#pacing = new Pacing(piece.at === undefined)
@@ -195,9 +195,8 @@ export class Conductor {
     this.#records = []
   }
 
-  #newPlayground(seed: number, script: readonly PlannedAction[]): Playground {
-    return new Playground({
-      cast: this.#cast,
+  #newPlayground(seed: number, script: readonly PlannedAction[]): ScriptedWorld {
+    return this.#open({
       seed,
       script,
       record: record => {

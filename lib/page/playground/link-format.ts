@@ -9,7 +9,7 @@
 import { percentDecoded } from '../../runtime/std/index.js'
 import type { Action } from '../actions/index.js'
 import type { Cue } from './cue.js'
-import type { PlannedAction } from './playground.js'
+import type { PlannedAction } from './scripted-world.js'
 import { seedDefault } from './setting.js'
 
 interface Shown {

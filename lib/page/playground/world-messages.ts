@@ -5,7 +5,7 @@ import type { Action } from '../actions/index.js'
 import type { Piece } from './conductor.js'
 import type { Answer } from './index.js'
 import type { SimLink } from './link-format.js'
-import type { PlannedAction } from './playground.js'
+import type { PlannedAction } from './scripted-world.js'
 
 export type ToWorld =
   | { readonly type: 'play'; readonly piece: Piece }

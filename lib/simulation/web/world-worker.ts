@@ -36,13 +36,13 @@ async function begin(piece: Piece): Promise<void> {
     if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
     scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
   }, frameMs)
-  const [actors, { Conductor }] = await Promise.all([loadCast(), import('../../page/playground/index.js')]).finally(() =>
+  const [actors, { Conductor, playgroundsOf }] = await Promise.all([loadCast(), import('../../page/playground/index.js')]).finally(() =>
     clearInterval(showing)
   )
   const cast = { ...actors, machines: machinesOf(playgroundShape) }
   let isKnown = false
   const tell = (message: FromWorld): void => void (isKnown || scope.postMessage(message))
-  conductor = new Conductor(cast, piece, {
+  conductor = new Conductor(playgroundsOf(cast), piece, {
     batch: (records, nowUs) => tell({ type: 'batch', records, nowUs, branch }),
     paced: speed => tell({ type: 'paced', speed }),
     told: text => tell({ type: 'told', text }),

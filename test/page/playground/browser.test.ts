@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
-import { Conductor, type Piece } from '../../../lib/page/playground/index.js'
+import { Conductor, type Piece, playgroundsOf } from '../../../lib/page/playground/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
@@ -51,7 +51,7 @@ function playSources(piece: Piece): readonly TraceRecord[] {
       isThere = true
     }
   }
-  const conductor = new Conductor(cast, piece, audience)
+  const conductor = new Conductor(playgroundsOf(cast), piece, audience)
   while (!isThere) {
     conductor.advance(0, () => false)
     conductor.taken()

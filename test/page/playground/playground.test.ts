@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
-import { Conductor, Playground } from '../../../lib/page/playground/index.js'
+import { Conductor, Playground, playgroundsOf } from '../../../lib/page/playground/index.js'
 import { hasWords, wordsOf } from '../../../lib/runtime/trace/index.js'
 import { cast, web } from './cast.js'
 
@@ -254,7 +254,7 @@ function newShow(piece) {
     },
     answered: (id, answer) => show.answers.set(id, answer)
   }
-  show.conductor = new Conductor(cast, piece, audience)
+  show.conductor = new Conductor(playgroundsOf(cast), piece, audience)
   show.until = (is, turnsMax = 20_000) => {
     for (let turns = 0; turns < turnsMax && !is(); turns++) show.conductor.advance(16, () => false)
     return is()
@@ -344,7 +344,7 @@ t.test('the moment that a link names is reached, also if nothing happens right b
 t.test('a page that takes nothing in has a cluster that waits', async t => {
   const batches = []
   const silent = { batch: records => batches.push(records), paced() {}, told() {}, did() {}, answered() {} }
-  const conductor = new Conductor(cast, { seed: 7, deeds: [], at: { atUs: 20 * second } }, silent)
+  const conductor = new Conductor(playgroundsOf(cast), { seed: 7, deeds: [], at: { atUs: 20 * second } }, silent)
   for (let turns = 0; turns < 100; turns++) conductor.advance(16, () => true)
   t.equal(batches.length, 2)
   const { nowUs } = conductor
