@@ -5,13 +5,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { KubeletProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import type { Conditions } from '../../faults/index.js'
+import type { Chaos } from '../../faults/threads/index.js'
 import type { ShutdownGrace } from '../../kubernetes/kubelet/index.js'
 import type { ChildSpec } from '../../plan/index.js'
 import type { Ref } from '../../runtime/actor/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { Cluster } from '../cluster.js'
 import { wipeDisk } from '../data-dir.js'
-import type { Chaos } from '../../faults/threads/index.js'
 
 interface ShutdownHow {
   readonly graces: readonly ShutdownGrace[]

@@ -3,12 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
 import { type PartInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
+import type { Chaos, Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Part } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
-import type { Chaos, Targets } from '../../faults/threads/index.js'
 
 interface Node {
   readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }

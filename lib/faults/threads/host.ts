@@ -61,7 +61,11 @@ export class ThreadsHost implements FaultHost {
   async perform(act: Act, id: string): Promise<string> {
     switch (act.act) {
       case 'kill':
-        return this.chaos.kill(act.target, { power: act.power, stayDown: act.stayDown, ...(act.forMs !== undefined && { forMs: act.forMs }) }, id)
+        return this.chaos.kill(
+          act.target,
+          { power: act.power, stayDown: act.stayDown, ...(act.forMs !== undefined && { forMs: act.forMs }) },
+          id
+        )
       case 'pause':
         return this.chaos.pause(act.target, undefined, id)
       case 'resume':

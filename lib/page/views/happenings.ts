@@ -13,11 +13,13 @@ import type {
 import type { Chronicle } from '../chronicle/index.js'
 import { hasLeft, saysItLeads } from './leaders.js'
 import { machineOf } from './naming.js'
+import { isOwn, type Remark, remarkOfNote, remarksOfFacts } from './own-actors.js'
 
 export type Happening =
   | ActionRecord
   | VerdictRecord
   | NoteRecord
+  | Remark
   | {
       readonly what: 'network'
       readonly atUs: number
@@ -80,6 +82,7 @@ export function happeningsOf(record: TraceRecord, chronicle: Chronicle): Happeni
     case 'verdict':
       return [record]
     case 'note':
+      if (isOwn(chronicle.actorAt(record.address, record.atUs))) return [remarkOfNote(record)]
       return notes.has(record.event) ? [record] : []
     case 'network': {
       const actors = chronicle.actorsAt(record.atUs)
@@ -103,14 +106,15 @@ function previous<T>(versions: readonly T[], record: T): T | undefined {
 
 function ofActor(record: ActorRecord, before: ActorRecord | undefined): Happening[] {
   const { atUs, address, actor, state, reason, facts } = record
-  if (!components.has(actor)) return []
+  if (!components.has(actor) && !isOwn(record)) return []
   const found: Happening[] = []
-  if (before === undefined) found.push({ what: 'began', atUs, address, reason: '' })
+  if (before === undefined && !isOwn(record)) found.push({ what: 'began', atUs, address, reason: '' })
   const wasDown = before?.state === 'down'
   if (state === 'down' && !wasDown) found.push({ what: 'died', atUs, address, reason })
   if (state !== 'down' && wasDown) found.push({ what: 'rose', atUs, address, reason: '' })
   if (state === 'paused' && before?.state === 'running') found.push({ what: 'paused', atUs, address, reason: '' })
   if (state === 'running' && before?.state === 'paused') found.push({ what: 'resumed', atUs, address, reason: '' })
+  if (isOwn(record)) return [...found, ...remarksOfFacts(record, before)]
   const led = before !== undefined && saysItLeads(before) && before.facts.term === facts.term
   if (saysItLeads(record) && !led) found.push({ what: 'leads', atUs, address, actor, term: Number(facts.term ?? 0) })
   if (actor === 'store' && state === 'running' && facts.leader === '' && (before?.facts.leader ?? '') !== '')

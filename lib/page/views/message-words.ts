@@ -13,9 +13,9 @@ const streamKinds = new Set(['open', 'opened', 'items', 'end', 'credit'])
 const streamTypes = new Set(['begin', 'write', 'end'])
 const lossKinds = new Set(['down', 'lost', 'stop', 'monitor', 'demonitor'])
 
-export function topicOf({ kind, type, text }: MessageRecord): Topic {
+export function topicOf({ kind, type, text, to }: MessageRecord): Topic {
   if (type === 'raft') return /vote|timeoutNow/i.test(text) ? 'vote' : 'log'
-  if (streamKinds.has(kind) || streamTypes.has(type)) return 'watch'
+  if (streamKinds.has(kind) || (streamTypes.has(type) && to.includes(':'))) return 'watch'
   return lossKinds.has(kind) ? 'loss' : 'request'
 }
 

@@ -69,6 +69,8 @@ export class Narrator {
         return this.#say(happening, 'broken', '', `A promise is broken: ${happening.guarantee}`)
       case 'note':
         return this.#note(happening)
+      case 'remark':
+        return this.#remark(happening)
       case 'network':
         return isLast ? this.#network(happening) : undefined
       case 'began':
@@ -97,6 +99,10 @@ export class Narrator {
 
   #say({ atUs }: { readonly atUs: number }, tone: Sentence['tone'], subject: string, text: string, lapsed: Partial<Lapse> = {}): void {
     this.#sentences.say({ atUs, tone, subject, ...lapsed, alike: text, withinUs: nearUs }, subject, () => text)
+  }
+
+  #remark({ atUs, address, text, isLogged }: Of<'remark'>): void {
+    this.#sentences.say({ atUs, tone: isLogged ? 'plain' : 'soft', subject: address }, address, () => text)
   }
 
   // What somebody did ------------------------------------------------------------------------------------

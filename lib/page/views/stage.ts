@@ -7,6 +7,7 @@ import type { Chronicle } from '../chronicle/index.js'
 import { isNodeReady } from './happenings.js'
 import { hasLeft, type Leading, leadersAt } from './leaders.js'
 import { actorIn, byNumber, counted, isOutside, listed, machineOf } from './naming.js'
+import { factsInWords, isOwn } from './own-actors.js'
 
 export interface StageModel {
   /** Machines of the control plane. */
@@ -42,6 +43,8 @@ export interface Part {
   readonly name: string
   readonly state: State
   readonly leading: Leading
+  /** What a user's actor shows of itself. Ours have none here. */
+  readonly facts?: string
 }
 
 export interface Pod {
@@ -69,7 +72,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
   const byMachine = new Map<string, ActorRecord[]>()
   for (const actor of actors) {
     const machine = machineOf(actor.address)
-    if (isOutside(machine) || hasLeft(actor.reason)) continue
+    if (!isOwn(actor) && (isOutside(machine) || hasLeft(actor.reason))) continue
     addTo(byMachine, machine, actor)
   }
   const pods = podsAt(chronicle, us)
@@ -81,7 +84,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
       name,
       state: stateOf(shown.length > 0 ? shown : those),
       parts: shown,
-      helpers: those.filter(({ actor, state }) => !parts.includes(actor) && state !== 'down').length,
+      helpers: those.filter(one => !parts.includes(one.actor) && !isOwn(one) && one.state !== 'down').length,
       troubles: [...(troubles.get(name) ?? []), ...nodeTroubles(node)],
       pods: pods.get(name) ?? [],
       isElsewhere: false
@@ -98,8 +101,12 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
   return { control: machines.filter(machine => !isWorker(machine)), workers: machines.filter(isWorker), waiting: pods.get('') ?? [] }
 }
 
-const partOf = ({ address, actor, state }: ActorRecord, leaders: ReadonlyMap<string, Leading>): Part[] =>
-  parts.includes(actor) ? [{ address, name: actorIn(address), state, leading: leaders.get(address) ?? 'no' }] : []
+function partOf(record: ActorRecord, leaders: ReadonlyMap<string, Leading>): Part[] {
+  const { address, actor, state, facts } = record
+  const part = { address, name: actorIn(address), state, leading: leaders.get(address) ?? 'no' }
+  if (isOwn(record)) return [{ ...part, facts: state === 'down' ? '' : factsInWords(facts) }]
+  return parts.includes(actor) ? [part] : []
+}
 
 function stateOf(shown: readonly { readonly state: State }[]): State {
   const up = shown.filter(({ state }) => state !== 'down')

@@ -13,7 +13,8 @@ import { Banner, ProblemList, useProblems } from './problems.js'
 import { Stage } from './stage.js'
 import { Story } from './story.js'
 import { TimeLine } from './time-line.js'
-import { views } from './views/index.js'
+import { Verdict } from './verdict.js'
+import { viewsOf } from './views/index.js'
 
 export function App({ play, openFile }: { readonly play: Play; readonly openFile: (file: Blob) => Promise<void> }) {
   useEffect(() => () => play.stop(), [play])
@@ -24,11 +25,12 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
   const onPhone = play.view.value === 'stage' ? 'stage' : 'view'
   useEffect(() => document.querySelector('#page')?.setAttribute('data-phone', onPhone), [onPhone])
   const problems = useProblems(play)
+  const views = viewsOf(play.source)
   const view = views.find(({ name }) => name === play.view.value) ?? views[0]
   return (
     <>
       <Header play={play} openFile={openFile} />
-      <Banner problems={problems} />
+      {play.source.isSystem === true ? <Verdict play={play} /> : <Banner problems={problems} />}
       <Stage play={play}>
         <ProblemList problems={problems} />
       </Stage>
@@ -47,7 +49,7 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
         <TimeLine play={play} />
         <Story play={play} />
       </footer>
-      <Help />
+      <Help isSystem={play.source.isSystem === true} />
     </>
   )
 }
@@ -78,6 +80,7 @@ function Side({ play }: { readonly play: Play }) {
 
 /** Arrow keys go from tab to tab, as in every list of tabs. On a phone the stage is the first of them. */
 function Tabs({ play, chosen }: { readonly play: Play; readonly chosen: string | undefined }) {
+  const views = viewsOf(play.source)
   const switchTab = (event: KeyboardEvent): void => {
     const step = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : 0
     const next = views[(views.findIndex(({ name }) => name === chosen) + step + views.length) % views.length]

@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks'
 import type { ActorRecord } from '../../runtime/trace/index.js'
-import { type Choice, choicesFor, type Subject } from '../actions/index.js'
-import { byNumber, isOutside, type Machine, machineOf, stageAt } from '../views/index.js'
+import { type Choice, choicesFor, type Subject, type Victim } from '../actions/index.js'
+import { byNumber, isOutside, isOwn, type Machine, machineOf, stageAt } from '../views/index.js'
 import { MoreFaults } from './more-faults.js'
 import type { Play } from './play.js'
 
@@ -73,8 +73,8 @@ function Button({ play, choice: { title, hint, fault, isHarm } }: { readonly pla
 }
 
 function othersOf({ chronicle, momentUs }: Play, machine: string): string[] {
-  const machines = new Set(chronicle.actorsAt(momentUs.value).map(({ address }) => machineOf(address)))
-  return [...machines].filter(name => name !== machine && !isOutside(name)).sort(byNumber)
+  const actors = chronicle.actorsAt(momentUs.value).filter(one => isOwn(one) || !isOutside(machineOf(one.address)))
+  return [...new Set(actors.map(({ address }) => machineOf(address)))].filter(name => name !== machine).sort(byNumber)
 }
 
 /** A cluster whose time is its own cannot be broken in its past: what can be done follows from how it is now. */
@@ -99,8 +99,13 @@ export const actorSubject = ({ address, actor, state, facts }: ActorRecord): Sub
 export const machineSubject = ({ name, state, parts, troubles }: Machine): Subject => ({
   target: name,
   isMachine: true,
-  victim: parts.some(part => part.name === 'kubelet') ? 'node' : parts.some(part => part.name === 'store') ? 'member' : 'machine',
+  victim: victimOf(parts),
   state,
   leads: parts.some(({ leading }) => leading === 'leads'),
   isHindered: troubles.some(trouble => /^(cut off|slow)/.test(trouble))
 })
+
+function victimOf(parts: Machine['parts']): Victim {
+  const has = (name: string): boolean => parts.some(part => part.name === name && part.facts === undefined)
+  return has('kubelet') ? 'node' : has('store') ? 'member' : 'machine'
+}

@@ -1,6 +1,7 @@
 // File source: a trace that was saved. It is read whole before anything is shown: of a damaged one nothing is.
 
 import { TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
+import { isOwn } from '../views/index.js'
 import type { Source } from './source.js'
 
 const bytesMax = 512 << 20
@@ -25,6 +26,7 @@ export async function openTrace(file: Blob): Promise<Source> {
   return {
     kind: 'file',
     title,
+    isSystem: records.some(record => record.what === 'actor' && isOwn(record)),
     ...(shown && { atUs: shown.toUs, spanUs: shown.toUs - shown.fromUs }),
     start(listener) {
       listener.records(records)

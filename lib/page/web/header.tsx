@@ -40,9 +40,11 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
           <Chooser openFile={openFile} />
         ) : (
           <>
-            <button type="button" title="Objects of your own, as YAML (a)" onClick={() => write(play)}>
-              Apply…
-            </button>
+            {play.source.isSystem !== true && (
+              <button type="button" title="Objects of your own, as YAML (a)" onClick={() => write(play)}>
+                Apply…
+              </button>
+            )}
             <button type="button" title="Ends every fault" onClick={() => play.perform({ action: 'heal', targets: [], all: true })}>
               Heal all
             </button>

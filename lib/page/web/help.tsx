@@ -1,6 +1,6 @@
 // Help: what the colours and signs of the page mean, and its keys.
 
-import { keys } from './keyboard.js'
+import { keysFor } from './keyboard.js'
 
 const signs: readonly (readonly [className: string, sign: string, meaning: string])[] = [
   ['part store leads', 'store', 'leads the others'],
@@ -13,7 +13,12 @@ const signs: readonly (readonly [className: string, sign: string, meaning: strin
   ['pod failed', '', 'a pod that fails']
 ]
 
-export function Help() {
+const systemSigns: typeof signs = [
+  ['part down', 'actor', 'is down'],
+  ['part paused', 'actor ‖', 'stands still']
+]
+
+export function Help({ isSystem }: { readonly isSystem: boolean }) {
   return (
     <dialog id="help" aria-label="Signs and keys">
       <form method="dialog">
@@ -23,7 +28,7 @@ export function Help() {
         </button>
       </form>
       <dl>
-        {signs.map(([className, sign, meaning]) => (
+        {(isSystem ? systemSigns : signs).map(([className, sign, meaning]) => (
           <div key={meaning}>
             <dt>
               <span class={className}>{sign}</span>
@@ -34,7 +39,7 @@ export function Help() {
       </dl>
       <h2>Keys</h2>
       <dl>
-        {keys.map(({ name, does }) => (
+        {keysFor(isSystem).map(({ name, does }) => (
           <div key={name}>
             <dt>
               <kbd>{name}</kbd>

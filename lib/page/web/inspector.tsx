@@ -7,6 +7,7 @@ import {
   actorIn,
   duration,
   fieldsInWords,
+  isOwn,
   type Machine,
   machineOf,
   moment,
@@ -129,7 +130,9 @@ function AboutActor({ play, address }: { readonly play: Play; readonly address: 
 
 /** What it shows of itself; its kind and thread only if its name does not say them. */
 function Facts({ record: { address, actor, thread, facts } }: Pick<Acquaintance, 'record'>) {
-  const shown = { ...(actor === actorIn(address) ? {} : { kind: actor }), ...(thread === address ? {} : { thread }), ...facts }
+  const shown = isOwn({ actor })
+    ? facts
+    : { ...(actor === actorIn(address) ? {} : { kind: actor }), ...(thread === address ? {} : { thread }), ...facts }
   return (
     <dl>
       {Object.entries(shown).map(([name, value]) => (

@@ -10,7 +10,7 @@ import type { Play } from './play.js'
 const place = 'introduction'
 /** A link to a moment is for somebody who wants to see that moment. */
 const isMeant = (play: Play): boolean =>
-  play.source.kind === 'playground' && !/[#&](at|deeds)=/.test(location.hash) && kept(place) === undefined
+  play.source.kind === 'playground' && play.source.isSystem !== true && !/[#&](at|deeds)=/.test(location.hash) && kept(place) === undefined
 
 export function Introduction({ play }: { readonly play: Play }) {
   const [isOpen, setOpen] = useState(() => isMeant(play))

@@ -1,12 +1,14 @@
 // Keyboard: what keys do wherever nobody writes, and nothing closer to the focus wants them.
 
 import type { Play } from './play.js'
-import { views } from './views/index.js'
+import { viewsOf } from './views/index.js'
 
 interface Key {
   /** As the list of keys writes them. */
   readonly name: string
   readonly does: string
+  /** A user's system does without it. */
+  readonly isOfCluster?: true
   readonly is: (event: KeyboardEvent) => boolean
   readonly press: (play: Play, event: KeyboardEvent) => void
 }
@@ -14,7 +16,7 @@ interface Key {
 const key = (name: string) => (event: KeyboardEvent) => event.key === name
 let speedBefore = 1
 
-export const keys: readonly Key[] = [
+const keys: readonly Key[] = [
   {
     name: 'Space',
     does: 'hold time still, and let it go on',
@@ -31,12 +33,14 @@ export const keys: readonly Key[] = [
   {
     name: '1 – 9',
     does: 'one of the views',
-    is: ({ key: digit }) => views[Number(digit) - 1] !== undefined,
-    press: (play, { key: digit }) => play.show(views[Number(digit) - 1]?.name ?? '')
+    isOfCluster: true,
+    is: ({ key: digit }) => /^[1-9]$/.test(digit),
+    press: (play, { key: digit }) => play.show(viewsOf(play.source)[Number(digit) - 1]?.name ?? play.view.value)
   },
   {
     name: 'a',
     does: 'apply objects of your own',
+    isOfCluster: true,
     is: key('a'),
     press: play => {
       if (play.source.perform !== undefined) play.draft.value ??= ''
@@ -59,6 +63,8 @@ export const keys: readonly Key[] = [
   }
 ]
 
+export const keysFor = (isSystem: boolean): readonly Key[] => keys.filter(({ isOfCluster }) => !(isSystem && isOfCluster))
+
 const writes = (target: EventTarget | null): boolean =>
   target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))
 
@@ -69,7 +75,7 @@ export function listenToKeys(play: Play): () => void {
     if (writes(event.target) && event.key !== 'Escape') return
     if (event.key === ' ' && event.target instanceof HTMLButtonElement) return // It presses the button.
     if (document.querySelector('dialog[open]') !== null) return
-    const found = keys.find(({ is }) => is(event))
+    const found = keysFor(play.source.isSystem === true).find(({ is }) => is(event))
     if (found === undefined) return
     event.preventDefault()
     found.press(play, event)

@@ -9,7 +9,7 @@ const shownMax = 6
 export const useProblems = (play: Play) =>
   useCalm(
     () => [play.momentUs.value, play.changes.value],
-    () => problemsAt(play.chronicle, play.momentUs.value)
+    () => (play.source.isSystem === true ? [] : problemsAt(play.chronicle, play.momentUs.value))
   )
 
 type Problems = ReturnType<typeof useProblems>

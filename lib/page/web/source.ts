@@ -5,6 +5,8 @@ import type { Action } from '../actions/index.js'
 
 export interface Source {
   readonly kind: 'playground' | 'live' | 'file'
+  /** It is of a user's own actors: there is no Kubernetes. */
+  readonly isSystem?: boolean
   /** What is shown, in a few words. */
   readonly title: string
   start(listener: SourceListener): void

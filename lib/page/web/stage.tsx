@@ -88,12 +88,12 @@ function Card({ play, machine }: { readonly play: Play; readonly machine: Machin
 const leadingWords = { leads: ', leads', believes: ', believes that it leads', no: '' }
 
 function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
-  const { address, name, state, leading } = part
+  const { address, name, state, leading, facts } = part
   const words = `${leadingWords[leading]}${state === 'running' ? '' : `, ${state}`}`
-  return (
+  const chip = (
     <button
       type="button"
-      class={`part ${name} ${state} ${leading}`}
+      class={`part ${facts === undefined ? name : ''} ${state} ${leading}`}
       title={name + words}
       aria-label={spoken(address) + words}
       aria-pressed={isChosen(play, address)}
@@ -102,6 +102,12 @@ function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
       {name}
       {state === 'paused' && ' ‖'}
     </button>
+  )
+  if (facts === undefined) return chip
+  return (
+    <p class="own">
+      {chip} <span>{facts}</span>
+    </p>
   )
 }
 

@@ -1,10 +1,11 @@
 // views: the tabs of the page, in their order. The first is there with the page, the others come after it.
 
+import type { Source } from '../source.js'
 import { later } from './later.js'
 import { messages } from './messages.js'
 import type { View } from './view.js'
 
-export const views: readonly View[] = [
+const views: readonly View[] = [
   messages,
   later('raft', 'Raft', async () => (await import('./raft.js')).raft),
   later('objects', 'Objects', async () => (await import('./objects.js')).objects),
@@ -12,3 +13,6 @@ export const views: readonly View[] = [
   later('watches', 'Watches', async () => (await import('./watches.js')).watches),
   later('load', 'Load', async () => (await import('./load.js')).load)
 ]
+
+/** The others are of Kubernetes. */
+export const viewsOf = ({ isSystem }: Source): readonly View[] => (isSystem === true ? [messages] : views)

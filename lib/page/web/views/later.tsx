@@ -22,7 +22,7 @@ export function later(name: string, title: string, load: () => Promise<View>): V
       }
     )
   }
-  setTimeout(ask, soonMs)
+  if (document.documentElement.dataset.source !== 'system') setTimeout(ask, soonMs)
   function Later({ play }: { readonly play: Play }) {
     ask()
     const { value: view } = loaded

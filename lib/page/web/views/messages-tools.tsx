@@ -38,7 +38,7 @@ export function MessageTools({ play, wishes, lacking }: Props) {
   return (
     <div class="messages-tools">
       <fieldset class="topics" aria-label="What is shown">
-        {topics.map(topic => (
+        {(play.source.isSystem === true ? [] : topics).map(topic => (
           <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
             {topicNames[topic]}
           </button>

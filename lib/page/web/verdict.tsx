@@ -1,0 +1,28 @@
+// Verdict: what a user's system has broken by the moment looked at. It stands above everything, with the way to its moment.
+
+import { moment, verdictAt } from '../views/index.js'
+import { useCalm } from './calm.js'
+import type { Play } from './play.js'
+
+export function Verdict({ play }: { readonly play: Play }) {
+  const verdict = useCalm(
+    () => [play.momentUs.value, play.changes.value],
+    () => verdictAt(play.chronicle, play.momentUs.value)
+  ).value
+  return (
+    <div class="banner" role="alert">
+      {verdict !== undefined && (
+        <div class="verdict">
+          <p>
+            <button type="button" class="link" title="To that moment" onClick={() => play.lookAt(verdict.atUs)}>
+              {moment(verdict.atUs)}
+            </button>{' '}
+            <b>{verdict.guarantee}</b>
+          </p>
+          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, also by keys */}
+          {verdict.excerpt !== '' && <pre tabIndex={0}>{verdict.excerpt}</pre>}
+        </div>
+      )}
+    </div>
+  )
+}
