@@ -4,7 +4,9 @@ import * as fs from 'node:fs'
 import { createServer, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import * as path from 'node:path'
+import { pipeline, Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
+import { createGzip } from 'node:zlib'
 
 /** Where a file's content is: in another file, or here. */
 type Content = { readonly file: string } | { readonly text: string }
@@ -71,13 +73,14 @@ export async function serveFolder(folder: ReadonlyMap<string, Content>, port: nu
     const name = pathname === '/' ? index : pathname.slice(1)
     const content = folder.get(name)
     if (content === undefined) return refuse(response, 404, 'there is no such file')
-    response.writeHead(200, { ...guards, 'content-type': types[path.extname(name)] ?? 'application/octet-stream' })
-    if (method === 'HEAD') response.end()
-    else if ('text' in content) response.end(content.text)
-    else
-      fs.createReadStream(content.file)
-        .on('error', () => response.destroy())
-        .pipe(response)
+    // As a web server would. A trace may be large, and compressed already.
+    const type = types[path.extname(name)]
+    const isCompressed = type !== undefined && /\bgzip\b/.test(String(headers['accept-encoding']))
+    const encoding = isCompressed ? { 'content-encoding': 'gzip' } : {}
+    response.writeHead(200, { ...guards, ...encoding, 'content-type': type ?? 'application/octet-stream' })
+    if (method === 'HEAD') return response.end()
+    const body = 'text' in content ? Readable.from([content.text]) : fs.createReadStream(content.file)
+    pipeline([body, ...(isCompressed ? [createGzip()] : []), response], () => {}) // What fails ends the response.
   })
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)

@@ -9,6 +9,8 @@ import type { PlannedAction } from './scripted-world.js'
 
 export type ToWorld =
   | { readonly type: 'play'; readonly piece: Piece }
+  /** Somebody has begun to click or type: what a recording stood in for is needed soon. */
+  | { readonly type: 'load' }
   | { readonly type: 'setSpeed'; readonly speed: number }
   | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
   /** What is told from then on belongs to that branch of events. */

@@ -57,6 +57,8 @@ class WorldSource implements Source, Pace {
     this.spanUs = link.spanUs
     const { seed, deeds, at } = link
     this.#send({ type: 'play', piece: at === undefined ? { seed, deeds } : { seed, deeds, at } })
+    for (const press of ['pointerdown', 'keydown', 'click'])
+      addEventListener(press, () => this.#send({ type: 'load' }), { once: true, capture: true })
   }
 
   start(listener: SourceListener): void {

@@ -1,7 +1,7 @@
 // World worker: the thread in which a playground plays, so that the page stays smooth.
 //
-// The actors and the simulator are loaded by `import()`. Meanwhile the usual piece is shown as the build recorded it; the cluster then goes on from the last
-// frame that was shown, so it makes no difference to a run when they come.
+// The usual piece is shown as the build recorded it, and the actors and the simulator are loaded only when somebody clicks. The cluster then goes on
+// from the last frame that was shown, so it makes no difference to a run when they come.
 
 import {
   type Conductor,
@@ -27,17 +27,10 @@ let conductor: Conductor | undefined
 async function begin(piece: Piece): Promise<void> {
   const isUsual = piece.seed === seedDefault && piece.deeds.length === 0 && piece.at === undefined
   const frames = isUsual ? (import.meta as unknown as { readonly opening: readonly Frame[] }).opening : []
-  let shown = 0
-  const showing = setInterval(() => {
-    const frame = frames[shown]
-    // Time stands still from the moment at which somebody wants something, until the cluster is there to do it.
-    if (frame === undefined || early.some(({ type }) => type !== 'taken')) return
-    shown++
-    if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
-    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
-  }, frameMs)
+  const recording = new Recording(frames)
+  if (isUsual) await wanted
   const [actors, { Conductor, playgroundsOf }] = await Promise.all([loadCast(), import('../../page/playground/index.js')]).finally(() =>
-    clearInterval(showing)
+    recording.stop()
   )
   const cast = { ...actors, machines: machinesOf(playgroundShape) }
   let isKnown = false
@@ -50,10 +43,59 @@ async function begin(piece: Piece): Promise<void> {
     answered: (id, answer) => tell({ type: 'answered', id, answer })
   })
   isKnown = true
-  conductor.skip(shown)
+  conductor.skip(recording.shown)
   isKnown = false
+  recording.handOver()
   for (const message of early.splice(0)) take(conductor, message)
   play(conductor, performance.now())
+}
+
+/** Shows its frames one by one. Time stands still at their end, and from the moment at which somebody wants something, until the cluster is there. */
+class Recording {
+  shown = 0
+  readonly #frames: readonly Frame[]
+  readonly #timer = setInterval(() => this.#show(), frameMs)
+  #speed = 0
+  #isHeld = false
+  #told = ''
+
+  constructor(frames: readonly Frame[]) {
+    this.#frames = frames
+  }
+
+  stop(): void {
+    clearInterval(this.#timer)
+  }
+
+  /** The cluster goes on as fast as the recording did, unless somebody has chosen otherwise. */
+  handOver(): void {
+    this.#tell('')
+    if (this.#isHeld && !early.some(({ type }) => type === 'setSpeed')) scope.postMessage({ type: 'paced', speed: this.#speed })
+  }
+
+  #show(): void {
+    if (this.#frames.length === 0) return
+    if (early.some(({ type }) => type !== 'setSpeed')) return this.#tell('Loading the cluster…')
+    if (early.length > 0) return
+    const frame = this.#frames[this.shown]
+    if (frame === undefined) return this.#hold()
+    this.shown++
+    this.#speed = frame.speed ?? this.#speed
+    if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
+    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
+  }
+
+  #hold(): void {
+    if (this.#isHeld || this.#speed === 0) return
+    this.#isHeld = true
+    scope.postMessage({ type: 'paced', speed: 0 })
+    this.#tell('Time stands still until you click or press a key.')
+  }
+
+  #tell(text: string): void {
+    if (text !== this.#told) scope.postMessage({ type: 'told', text })
+    this.#told = text
+  }
 }
 
 function play(own: Conductor, lastMs: number): void {
@@ -82,10 +124,17 @@ function take(own: Conductor, message: ToWorld): void {
   }
 }
 
-const early: ToWorld[] = [] // What came before the cast was there.
+const early: ToWorld[] = [] // What somebody wanted before the cast was there.
+let want = (): void => {}
+const wanted = new Promise<void>(resolve => {
+  want = resolve
+})
 
 scope.onmessage = ({ data }) => {
   if (data.type === 'play') begin(data.piece).catch(fail)
-  else if (conductor === undefined) early.push(data)
-  else take(conductor, data)
+  else if (conductor !== undefined) take(conductor, data)
+  else if (data.type !== 'taken') {
+    if (data.type !== 'load') early.push(data)
+    if (data.type !== 'setSpeed') want()
+  }
 }

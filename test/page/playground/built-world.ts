@@ -37,6 +37,7 @@ export async function playBuilt(piece: Piece, untilUs: number, lateBatches = 0):
       worker.postMessage(type === 'batch' ? { type: 'taken' } : { type: 'play', piece })
       if (batches++ !== lateBatches) return
       if (piece.at === undefined) worker.postMessage({ type: 'setSpeed', speed: 1 })
+      worker.postMessage({ type: 'load' })
       worker.postMessage('arrive')
     })
   })
