@@ -2,7 +2,7 @@
 
 import { Chronicle } from '../../lib/page/chronicle/index.js'
 import { Playground, readLink } from '../../lib/page/playground/index.js'
-import { accountOf, historyOf, moment, Story } from '../../lib/page/views/index.js'
+import { accountOf, historyOf, momentText, Story } from '../../lib/page/views/index.js'
 import { saying } from '../../lib/page/views/message-words.js'
 import { workloads } from '../../lib/proof/chaos/index.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
@@ -33,7 +33,7 @@ export function linesOf(text) {
   if (refusals.length > 0) throw new Error(refusals.join(' '))
   const { nowUs } = playground
   const lines = [...sentencesIn(story), ...messagesIn(chronicle, nowUs), ...objectsIn(chronicle, nowUs)]
-  return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${moment(atUs)}  ${text}`)
+  return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${momentText(atUs)}  ${text}`)
 }
 
 const sentencesIn = story => story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))

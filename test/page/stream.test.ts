@@ -100,7 +100,7 @@ t.test('what stands before a mark is taken whole or not at all', async t => {
     { isAnew: false, mark: 'x.2', records: [{ id: 1 }, { id: 2 }] }
   ])
   t.equal(wholes.length, 2)
-  t.equal(reader.title, 'a test')
+  t.equal(reader.head.title, 'a test')
   t.throws(() => reader.take(`{"what":"nonsense"}\n${markLine('x.3')}`), /line/)
   t.throws(() => new StreamReader().take(`<html>\n${markLine('')}`), /no trace/)
 })

@@ -10,6 +10,7 @@ interface Clocks {
 
 export class TraceClock {
   readonly #clocks: Clocks
+  #first: ClockRecord | undefined
   #last: ClockRecord
   #offsetUs: number
 
@@ -21,9 +22,9 @@ export class TraceClock {
     this.#offsetUs = -nowMs * 1000
   }
 
-  /** When the trace began, by the cluster's clock. */
+  /** When the trace began, by the cluster's clock as it was then: who sets it forward later does not move the beginning. */
   get beganMs(): number {
-    const { clusterMs, atUs, scale } = this.#last
+    const { clusterMs, atUs, scale } = this.#first ?? this.#last
     return Math.round(clusterMs - (atUs / 1000) * scale)
   }
 
@@ -39,7 +40,9 @@ export class TraceClock {
   /** In the order in which they are told. Real time has no steps: the first record says enough of it. */
   learn(records: readonly TraceRecord[]): void {
     const isFirst = this.#last.atUs === 0
-    for (const record of records) if (record.what === 'clock') this.#last = record
+    const clocks = records.filter(record => record.what === 'clock')
+    this.#first ??= clocks[0]
+    this.#last = clocks.at(-1) ?? this.#last
     if (!isFirst || this.#last.atUs === 0) return
     const { nowMs, clusterMs } = this.#clocks
     this.#offsetUs = this.usAt(clusterMs) - nowMs * 1000

@@ -3,7 +3,7 @@
 // A stream is a trace with marks in it. What stands before a mark is taken whole or not at all: whoever was interrupted asks for what comes after the
 // last mark, and has everything once.
 
-import { TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
+import { type TraceHead, TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 
 interface Mark {
   readonly what: 'mark'
@@ -31,8 +31,8 @@ export class StreamReader {
   #rest = ''
   #records: TraceRecord[] = []
 
-  get title(): string | undefined {
-    return this.#trace.head?.title
+  get head(): TraceHead | undefined {
+    return this.#trace.head
   }
 
   /** What is whole by now. Throws a TraceError. */

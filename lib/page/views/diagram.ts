@@ -163,20 +163,21 @@ export function gapsIn(gaps: readonly GapRecord[], { fromUs, toUs }: Span): GapR
 
 // Time --------------------------------------------------------------------------------------------------------
 
-/** A moment as it stands at a tick: with as many digits as tell it from the next. */
-export function tickText(us: number, ticks: readonly number[]): string {
+/** A moment as it stands at a tick: with as many digits as tell it from the next. `originUs`: as for `momentText`. */
+export function tickText(us: number, ticks: readonly number[], originUs?: number): string {
   const [first, second] = ticks
-  if (first === undefined || second === undefined) return String(us / 1_000_000) // It is round.
+  if (first === undefined || second === undefined) return clockText(us, 6, originUs).replace(/\.?0+$/, '') // It is round.
   const step = second - first
-  return clockText(us, Math.max(0, Math.min(6, 6 - Math.floor(Math.log10(Math.max(1, step))))))
+  return clockText(us, Math.max(0, Math.min(6, 6 - Math.floor(Math.log10(Math.max(1, step))))), originUs)
 }
 
-/** Round moments, at most so many. */
-export function ticksIn({ fromUs, toUs }: Span, ticksMax: number): number[] {
+/** Moments that are round as they are written, at most so many. */
+export function ticksIn({ fromUs, toUs }: Span, ticksMax: number, originUs = 0): number[] {
   const least = (toUs - fromUs) / Math.max(1, ticksMax)
   const power = 10 ** Math.floor(Math.log10(Math.max(1, least)))
   const step = [1, 2, 5, 10].map(digit => digit * power).find(size => size >= least) ?? 10 * power
+  const shift = originUs % step
   const ticks: number[] = []
-  for (let us = Math.ceil(fromUs / step) * step; us <= toUs; us += step) ticks.push(us)
+  for (let us = Math.ceil((fromUs + shift) / step) * step - shift; us <= toUs; us += step) ticks.push(us)
   return ticks
 }

@@ -3,21 +3,29 @@
 const second = 1_000_000
 
 const clockUs = 600 * second
+const dayUs = 86_400 * second
 
-/** `4.006 s`, after ten minutes `12:34.006`; as many digits as tell moments apart in a span of that length. */
-export function moment(us: number, spanUs = second): string {
+/**
+ * `4.006 s`, after ten minutes `12:34.006`; as many digits as tell moments apart in a span of that length.
+ * With `originUs`, the local time at moment 0 in microseconds since some midnight, it is the time of day: `14:03:07.250`.
+ */
+export function momentText(us: number, spanUs = second, originUs?: number): string {
   const digits = spanUs < 20_000 ? 6 : spanUs < 20 * second ? 3 : 1
-  return us < clockUs ? `${(us / second).toFixed(digits)} s` : clockText(us, digits)
+  return clockText(us, digits, originUs) + (originUs === undefined && us < clockUs ? ' s' : '')
 }
 
-/** A moment without its unit: `4.006`, after ten minutes `12:34.006`. */
-export function clockText(us: number, digits: number): string {
-  const seconds = Number((us / second).toFixed(digits))
-  if (us < clockUs) return seconds.toFixed(digits)
+/** A moment without its unit: `4.006`, after ten minutes `12:34.006`, or the time of day. */
+export function clockText(us: number, digits: number, originUs?: number): string {
+  const seconds = Number(((originUs === undefined ? us : (us + originUs) % dayUs) / second).toFixed(digits))
+  if (originUs === undefined && us < clockUs) return seconds.toFixed(digits)
   const minutes = Math.floor(seconds / 60)
+  const hours = Math.floor(minutes / 60)
   const rest = (seconds % 60).toFixed(digits).padStart(digits === 0 ? 2 : digits + 3, '0')
-  return minutes < 60 ? `${minutes}:${rest}` : `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')}:${rest}`
+  if (originUs !== undefined) return `${twoDigits(hours % 24)}:${twoDigits(minutes % 60)}:${rest}`
+  return hours === 0 ? `${minutes}:${rest}` : `${hours}:${twoDigits(minutes % 60)}:${rest}`
 }
+
+const twoDigits = (value: number): string => String(value).padStart(2, '0')
 
 /** `6 ms`, `1.2 s`, `450 µs`: how long something took. */
 export function duration(us: number): string {

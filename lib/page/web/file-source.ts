@@ -2,6 +2,7 @@
 
 import { TraceReader, type TraceRecord } from '../../runtime/trace/index.js'
 import { isOwn } from '../views/index.js'
+import { beganMsOf } from './clock.js'
 import type { Source } from './source.js'
 
 const bytesMax = 512 << 20
@@ -27,6 +28,7 @@ export async function openTrace(file: Blob): Promise<Source> {
     kind: 'file',
     title,
     isSystem: records.some(record => record.what === 'actor' && isOwn(record)),
+    beganMs: beganMsOf(reader.head),
     ...(shown && { atUs: shown.toUs, spanUs: shown.toUs - shown.fromUs }),
     start(listener) {
       listener.records(records)

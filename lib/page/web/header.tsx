@@ -1,6 +1,6 @@
 // Header: which cluster this is, the moment looked at, and how fast it moves.
 
-import { moment } from '../views/index.js'
+import { moment } from './clock.js'
 import type { Play } from './play.js'
 import { nextTheme, theme } from './theme.js'
 import { Chooser } from './welcome.js'

@@ -10,13 +10,13 @@ import {
   isOwn,
   type Machine,
   machineOf,
-  moment,
   podsInWords,
   spoken,
   stageAt
 } from '../views/index.js'
 import { actorSubject, Breaking, machineSubject } from './breaking.js'
 import { useCalm } from './calm.js'
+import { moment } from './clock.js'
 import type { Play } from './play.js'
 
 export function Inspector({ play }: { readonly play: Play }) {

@@ -6,6 +6,7 @@
 import { TraceError } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import { StreamReader, type Whole } from '../stream/index.js'
+import { beganMsOf } from './clock.js'
 import type { Source, SourceListener } from './source.js'
 
 const silenceMsMax = 10_000 // The dashboard says something every two seconds.
@@ -24,6 +25,7 @@ class Refused extends Error {}
 export class LiveSource implements Source {
   readonly kind = 'live'
   title = 'a running cluster'
+  beganMs: number | undefined
   #mark = ''
   #hasRecords = false
   #heardMs = performance.now()
@@ -90,7 +92,8 @@ export class LiveSource implements Source {
         for (let at = 0; at < text.length; at += charactersAtOnce) {
           if (at > 0) await pause()
           const wholes = reader.take(text.slice(at, at + charactersAtOnce))
-          this.title = reader.title ?? this.title
+          this.title = reader.head?.title ?? this.title
+          this.beganMs = beganMsOf(reader.head) ?? this.beganMs
           for (const whole of wholes) await this.#take(whole, listener)
         }
       }

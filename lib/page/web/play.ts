@@ -7,6 +7,7 @@ import { computed, type ReadonlySignal, type Signal, signal } from '@preact/sign
 import type { Action } from '../actions/index.js'
 import { Chronicle } from '../chronicle/index.js'
 import { Story, sentenceBeside } from '../views/index.js'
+import { beganMs } from './clock.js'
 import type { Source } from './source.js'
 
 export interface Selection {
@@ -66,6 +67,7 @@ export class Play {
     if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#link(), linkMs)
     this.source.start({
       records: records => {
+        beganMs.value = this.source.beganMs
         this.chronicle.add(records)
         this.story.add(records)
         this.#changed()

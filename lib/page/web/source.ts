@@ -9,6 +9,8 @@ export interface Source {
   readonly isSystem?: boolean
   /** What is shown, in a few words. */
   readonly title: string
+  /** When it began, in milliseconds since 1970: moments are then times of day. Known with its first records. */
+  readonly beganMs?: number | undefined
   start(listener: SourceListener): void
   /** Nobody looks any more: it ends what it keeps running. */
   stop?(): void

@@ -2,8 +2,9 @@
 
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { brief, currentAt, moment, type Sentence } from '../views/index.js'
+import { brief, currentAt, type Sentence } from '../views/index.js'
 import { useCalm } from './calm.js'
+import { moment } from './clock.js'
 import type { Play } from './play.js'
 
 const drawnMax = 200 // Around the current one.

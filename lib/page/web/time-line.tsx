@@ -1,8 +1,9 @@
 // Time line: all that is known, from its beginning to now, with marks for what mattered, and the moment that is looked at.
 
 import { useMemo, useRef, useState } from 'preact/hooks'
-import { brief, duration, marksIn, moment, snapped, type TimeWindow, windowWith } from '../views/index.js'
+import { brief, duration, marksIn, snapped, type TimeWindow, windowWith } from '../views/index.js'
 import { useCalm } from './calm.js'
+import { moment } from './clock.js'
 import type { Play } from './play.js'
 
 const minuteUs = 60_000_000

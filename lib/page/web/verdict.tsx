@@ -1,7 +1,8 @@
 // Verdict: what a user's system has broken by the moment looked at. It stands above everything, with the way to its moment.
 
-import { moment, verdictAt } from '../views/index.js'
+import { verdictAt } from '../views/index.js'
 import { useCalm } from './calm.js'
+import { moment } from './clock.js'
 import type { Play } from './play.js'
 
 export function Verdict({ play }: { readonly play: Play }) {

@@ -13,7 +13,7 @@ import {
   lessonAt,
   listed,
   marksIn,
-  moment,
+  momentText,
   podsInWords,
   sentenceBeside,
   snapped,
@@ -204,7 +204,13 @@ t.test('the first minute goes on with what happens, and with what the visitor do
 
 t.test('words', async t => {
   t.strictSame(
-    [moment(4_006_000), moment(4_006_123, 10_000), moment(63_041_104, 60_000_000), moment(754_006_000), moment(7_384_500_000)],
+    [
+      momentText(4_006_000),
+      momentText(4_006_123, 10_000),
+      momentText(63_041_104, 60_000_000),
+      momentText(754_006_000),
+      momentText(7_384_500_000)
+    ],
     ['4.006 s', '4.006123 s', '63.0 s', '12:34.006', '2:03:04.500']
   )
   t.strictSame([1, 999, 6000, 6400, 41_000, 1_200_000, 90_000_000, 120_000_000].map(duration), [

@@ -1,8 +1,9 @@
 // Load: small charts below each other over one time, with what was done to the cluster. A click goes to that moment.
 
 import { type Signal, useSignal } from '@preact/signals'
-import { amount, type Chart, loadOf, type Mark, moment } from '../../views/index.js'
+import { amount, type Chart, loadOf, type Mark } from '../../views/index.js'
 import { useCalm } from '../calm.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import type { View } from './view.js'
 

@@ -1,7 +1,8 @@
 // Chain panel: what is followed, step by step.
 
 import { useMemo } from 'preact/hooks'
-import { type Answered, type Chain, duration, listed, moment, type Step, stepsOf, waitsOf } from '../../views/index.js'
+import { type Answered, type Chain, duration, listed, type Step, stepsOf, waitsOf } from '../../views/index.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import type { Pointed } from './messages-sight.js'
 

@@ -2,7 +2,8 @@
 
 import type { Signal } from '@preact/signals'
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { type Arrow, type Chain, duration, moment, saying, type Wish } from '../../views/index.js'
+import { type Arrow, type Chain, duration, saying, type Wish } from '../../views/index.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import { colouring } from '../theme.js'
 import type { Drawing } from './messages-drawing.js'

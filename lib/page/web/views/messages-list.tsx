@@ -2,8 +2,9 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { duration, moment, saying, type Wish, wisher } from '../../views/index.js'
+import { duration, saying, type Wish, wisher } from '../../views/index.js'
 import { useCalm } from '../calm.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import { spanOf } from './messages-time.js'
 

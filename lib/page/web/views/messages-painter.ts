@@ -2,6 +2,7 @@
 
 import type { GapRecord } from '../../../runtime/trace/index.js'
 import { type Arrow, type Phase, type Stroke, type Topic, ticksIn, tickText } from '../../views/index.js'
+import { originUsAt } from '../clock.js'
 import { type Colours, endPx, type Ground, headPx, topicColour, xOf } from './messages-ground.js'
 
 export const dotPx = 2.2
@@ -9,7 +10,8 @@ const roundMax = 400 // Of more ends nobody sees that they are round, and square
 const crossPx = 4
 const topicAlpha: Readonly<Record<Topic, number>> = { log: 0.6, loss: 0.55, watch: 0.9, request: 0.9, vote: 1 }
 const marksWhole = 8 // Of more, only the beginning of each is drawn: what was said matters more.
-const tickPx = 92 // So much room for each time.
+const tickPx = 64 // So much room for each time,
+const dayTickPx = 92 // and for each time of day.
 const fadedAlpha = 0.13
 
 export type Pen = CanvasRenderingContext2D | OffscreenCanvasRenderingContext2D
@@ -26,11 +28,13 @@ export function paintTime(pen: Pen, ground: Ground, colours: Colours, marks: rea
   pen.textBaseline = 'middle'
   pen.textAlign = 'center'
   pen.lineWidth = 1
-  const ticks = ticksIn({ ...ground.span, fromUs: Math.max(0, ground.span.fromUs) }, Math.floor(ground.width / tickPx))
+  const originUs = originUsAt(ground.span.toUs)
+  const ticksMax = Math.floor(ground.width / (originUs === undefined ? tickPx : dayTickPx))
+  const ticks = ticksIn({ ...ground.span, fromUs: Math.max(0, ground.span.fromUs) }, ticksMax, originUs)
   for (const us of ticks) {
     const x = Math.round(xOf(ground, us)) + 0.5
     line(pen, colours.line, x, headPx - 4, x, ground.height)
-    const text = tickText(us, ticks)
+    const text = tickText(us, ticks, originUs)
     const half = pen.measureText(text).width / 2
     pen.fillStyle = colours.soft
     if (x - half >= 0 && x + half <= ground.width) pen.fillText(text, x, 9)

@@ -10,13 +10,13 @@ import {
   healthOf,
   historyOf,
   isWhole,
-  moment,
   type Objects,
   statedOf,
   traitsOf,
   troubleOf,
   yamlOf
 } from '../../views/index.js'
+import { moment } from '../clock.js'
 import { MoreFaults } from '../more-faults.js'
 import type { Play } from '../play.js'
 import { followObject } from './messages-tools.js'

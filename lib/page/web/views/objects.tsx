@@ -2,8 +2,9 @@
 
 import { useSignal } from '@preact/signals'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { countsOf, type Grouping, moment, Objects, type Row, rowsOf } from '../../views/index.js'
+import { countsOf, type Grouping, Objects, type Row, rowsOf } from '../../views/index.js'
 import { useCalm } from '../calm.js'
+import { moment } from '../clock.js'
 import { LongList } from '../long-list.js'
 import type { Play } from '../play.js'
 import { useProblems } from '../problems.js'

@@ -1,6 +1,7 @@
 // Campaigns: each election vote by vote: who stood, whom it asked, who said yes or no and why, and when it was decided.
 
-import { type Ballot, type Campaign, counted, duration, moment, type Round } from '../../views/index.js'
+import { type Ballot, type Campaign, counted, duration, type Round } from '../../views/index.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import { memberName } from './raft.js'
 

@@ -10,11 +10,11 @@ import {
   type Member,
   machineOf,
   membersAt,
-  moment,
   type Reign,
   reignsOf
 } from '../../views/index.js'
 import { useCalm } from '../calm.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import { Campaigns } from './raft-campaigns.js'
 import type { View } from './view.js'

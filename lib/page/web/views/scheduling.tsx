@@ -1,16 +1,8 @@
 // Scheduling: a pod's way to its node as a bill: what each plugin says of each node, and what it comes to.
 
-import {
-  type Account,
-  accountOf,
-  brief,
-  type Candidate,
-  lastScheduled,
-  moment,
-  type PluginResult,
-  type PluginRow
-} from '../../views/index.js'
+import { type Account, accountOf, brief, type Candidate, lastScheduled, type PluginResult, type PluginRow } from '../../views/index.js'
 import { useCalm } from '../calm.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import type { View } from './view.js'
 

@@ -1,8 +1,9 @@
 // Watches: for each kind of object who watches it, those that have not heard of everything first.
 
 import { useSignal } from '@preact/signals'
-import { counted, duration, isStuck, isUnserved, moment, type Watched, type Watcher, watchesAt } from '../../views/index.js'
+import { counted, duration, isStuck, isUnserved, type Watched, type Watcher, watchesAt } from '../../views/index.js'
 import { useCalm } from '../calm.js'
+import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import type { View } from './view.js'
 
