@@ -10,7 +10,8 @@ import type { Destination, SentHeaders, Trust } from '../sockets/index.js'
 export interface HttpStreamsProtocol {
   /**
    * Sends the request on to another server, and back what that answers: a body of any length, or an upgrade with all that follows. The owner has
-   * nothing more to do with it. Refused with the system's code if nobody answers there: then it is still the owner's to answer.
+   * nothing more to do with it, and gets `httpClosed` when it is over. Refused with the system's code if nobody answers there: then it is still the
+   * owner's to answer.
    */
   relay(way: HttpRelay): { readonly status: number }
   /** Begins a conversation, once the client has opened its streams. `invalid`: it speaks none of these protocols; it was told so. */

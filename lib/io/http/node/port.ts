@@ -61,7 +61,7 @@ export const http =
       nameOf: (address: string) => addresses?.nameOf(address) ?? address,
       exchangeId: () => ++idLast,
       request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
-      closed: (exchange: Exchange) => (exchange.answered ? undefined : post('gone', exchange))
+      closed: (exchange: Exchange) => (exchanges.has(exchange.id) ? post('gone', exchange) : undefined)
     }
     const port: Actor<HttpProtocol & HttpEvents, undefined, State> = {
       name: 'http',
@@ -102,8 +102,8 @@ export const http =
           state.exchanges.set(exchange.id, exchange)
           ctx.tell(state.owner, 'httpRequest', request)
         },
-        gone(ctx, state, { id }) {
-          if (state.exchanges.delete(id)) ctx.tell(state.owner, 'httpClosed', { id })
+        gone(ctx, state, { id, answered }) {
+          if (state.exchanges.delete(id) && !answered) ctx.tell(state.owner, 'httpClosed', { id })
         },
         ...(streams as Pick<Actor<HttpProtocol, undefined, State>['on'], keyof HttpStreamsProtocol>),
         settled: (ctx, _state, { later, outcome }) => ctx.answer(later, outcome),

@@ -43,7 +43,7 @@ export function httpStreams(
   return {
     relay(ctx, _, way) {
       const exchange = exchanges.get(way.id)
-      if (exchange === undefined || network === undefined) return notThere(way.id)
+      if (exchange === undefined || exchange.closed || network === undefined) return notThere(way.id)
       const work = new Promise(resolve =>
         relay(exchange, way, network, machine, outcome => {
           const refusal = outcome instanceof Error ? refusalOf(outcome) : undefined

@@ -59,6 +59,7 @@ export function relay(
     }
     answered({ status: 101 })
     const client = exchange.take(response.rawHeaders)
+    exchange.answered = false // Its owner hears when it is over, as of any other that is relayed.
     if (head.length > 0) socket.unshift(head)
     join(client, socket)
   })
