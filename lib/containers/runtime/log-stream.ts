@@ -14,6 +14,7 @@ export class LogStream {
   readonly #options: LogOptions
   #next: number
   #bytesLeft: number
+  #isInLine = false
 
   constructor(sink: Sink<Uint8Array>, log: LogBuffer, options: LogOptions, nowMs: number) {
     this.sink = sink
@@ -46,10 +47,11 @@ export class LogStream {
     let text = ''
     const { timestamps, asFile } = this.#options
     for (const { atMs, stream, text: line, whole } of lines) {
-      // Nine digits of a second, as CRI logs have.
-      if (timestamps === true || asFile === true) text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
+      // Nine digits of a second, as CRI logs have. A line that was cut has one time.
+      if ((timestamps === true && !this.#isInLine) || asFile === true) text += `${formatMicroTime(atMs).replace('Z', '000Z')} `
       if (asFile === true) text += `${stream} ${whole ? 'F' : 'P'} `
       text += whole || asFile === true ? `${line}\n` : line
+      this.#isInLine = !whole
     }
     const bytes = encoder.encode(text)
     return bytes.length > this.#bytesLeft ? bytes.slice(0, this.#bytesLeft) : bytes
