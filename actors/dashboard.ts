@@ -10,7 +10,7 @@ import type { SocketAddress } from '../lib/io/sockets/index.js'
 import { tracePort } from '../lib/io/trace/index.js'
 import { StoreClient } from '../lib/kubernetes/apiserver/index.js'
 import { ApiClient, type ApiRef } from '../lib/kubernetes/client/index.js'
-import { bodyBytesMax, PageServer, Witness } from '../lib/page/live/index.js'
+import { type ApiPlace, bodyBytesMax, PageServer, Witness } from '../lib/page/live/index.js'
 import { type Actor, ask, type Context, type Flow, type Later, type Ref, sleep } from '../lib/runtime/actor/index.js'
 import type { ActionRecord } from '../lib/runtime/trace/index.js'
 import type { StoreRef } from '../lib/store/storage/index.js'
@@ -37,6 +37,8 @@ export interface DashboardArgs {
   /** Knows which stores there are by now, where members come and go. */
   readonly supervisor?: string
   readonly apiservers: readonly ApiRef[]
+  /** The API over HTTPS, for logs and terminals. */
+  readonly api?: ApiPlace
 }
 
 interface State {
@@ -86,7 +88,7 @@ export const dashboard: Actor<DashboardProtocol, DashboardArgs, State, 'look'> =
 }
 
 function* listen(ctx: Context<DashboardProtocol, 'look'>, state: State): Flow<void> {
-  const listened = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', { address, port: 0, bodyBytesMax })
+  const listened = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', { address, port: 0, bodyBytesMax, upgrades: true })
   if (!listened.ok) return ctx.stop(`cannot listen: ${listened.error.code} ${listened.error.detail}`)
   state.place = { address, port: listened.value.port }
   for (const later of state.waiting.splice(0)) ctx.answer(later, state.place)

@@ -35,7 +35,8 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
     entryPoints: [
       { in: `${root}lib/page/web/start.js`, out: 'start' },
       { in: `${root}lib/page/web/main.js`, out: 'page' },
-      { in: join(web, 'theme.css'), out: 'page' }
+      { in: join(web, 'theme.css'), out: 'page' },
+      { in: join(web, 'console/console.css'), out: 'console' }
     ],
     outdir
   })

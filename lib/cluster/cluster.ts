@@ -226,7 +226,7 @@ export class Cluster {
       signingKeyPem,
       issuers,
       ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
-      page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir) }
+      page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
     }
     const planOf = (nodeChanges: NodeChanges): ClusterPlan => plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges })
     const made = planOf(facts.nodes ?? noNodeChanges)

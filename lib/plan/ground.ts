@@ -34,8 +34,10 @@ export interface ClusterGround extends AddressGround {
   readonly controlSocket?: string
   /** The actor that keeps the history of requests. Absent: nobody does. */
   readonly history?: string
-  /** Absent: nobody can look at it in a browser. */
-  readonly page?: { readonly port: number; readonly token: string; readonly controlSocket: string } | undefined
+  /** Absent: nobody can look at it in a browser. `client`: what the page shows to the API for logs and terminals. */
+  readonly page?:
+    | { readonly port: number; readonly token: string; readonly controlSocket: string; readonly client?: KeyPair | undefined }
+    | undefined
 }
 
 /** The ground of a simulated cluster, which nobody reaches from outside. */

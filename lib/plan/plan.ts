@@ -285,14 +285,14 @@ function root(shape: ClusterShape, ground: ClusterGround): ChildSpec[] {
   const { page } = ground
   const hasWire = shape.runtime !== 'simulated' && (hasNodes(shape, ground) || shape.apiservers > 1)
   const fabric = hasWire || page !== undefined ? [own('root/fabric', 'fabric', fabricArgs(shape, ground))] : []
-  return page === undefined ? fabric : [...fabric, { ...own(dashboard, 'dashboard', dashboardArgs(shape, page)), onDemand: true }]
+  return page === undefined ? fabric : [...fabric, { ...own(dashboard, 'dashboard', dashboardArgs(shape, ground, page)), onDemand: true }]
 }
 
 /** Who serves the page, and who starts it. */
 export const dashboard = refTo('root/dashboard')
 export const rootSupervisor = refTo('root/root')
 
-function dashboardArgs(shape: ClusterShape, { token, controlSocket }: NonNullable<ClusterGround['page']>) {
+function dashboardArgs(shape: ClusterShape, ground: ClusterGround, { token, controlSocket, client }: NonNullable<ClusterGround['page']>) {
   const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`
   const stores = storesOf(shape)
   return {
@@ -301,7 +301,14 @@ function dashboardArgs(shape: ClusterShape, { token, controlSocket }: NonNullabl
     controlSocket,
     stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(etcdStorage)).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
-    apiservers: apiserversOf(shape)
+    apiservers: apiserversOf(shape),
+    ...(client && {
+      api: {
+        address: apiHost(ground),
+        port: ground.apiPort,
+        trust: { serverName: 'kubernetes.default', caPem: ground.rootCaPem ?? ground.tls.clientCaPem, client }
+      }
+    })
   }
 }
 

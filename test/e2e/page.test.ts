@@ -8,6 +8,7 @@ import { StreamReader } from '../../lib/page/stream/index.js'
 import { TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { openChromium, unlessChromium } from '../page/browser.js'
 import { TestCluster, until } from './cluster.js'
+import { testConsoles } from './page-consoles.js'
 
 const cluster = await TestCluster.up({ args: ['--nodes', '1'] })
 t.teardown(async () => {
@@ -149,6 +150,8 @@ t.test('in a browser the leader is killed by its button, and another is seen to 
     .waitFor()
   t.strictSame(faults, [])
 })
+
+t.test('logs and terminals', t => testConsoles(t, cluster, page))
 
 t.test('a browser that does not read holds nobody up', async t => {
   const idle = get(new URL('stream', page), answer => answer.pause())

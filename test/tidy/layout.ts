@@ -286,7 +286,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   // Runs in browsers, which have promises and clocks, and nothing of Node.
   'lib/page/web': {
     imports: [...of('runtime', 'std trace'), 'lib/faults', 'lib/proof/chaos', ...of('page', 'chronicle actions stream playground views')],
-    packages: ['preact', '@preact/signals', 'msgpackr', 'yaml'],
+    packages: ['preact', '@preact/signals', '@xterm/xterm', '@xterm/addon-fit', 'msgpackr', 'yaml'],
     node: true
   },
 

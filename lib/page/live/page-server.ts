@@ -10,6 +10,7 @@ import { ask, type Context, type Flow, type Running } from '../../runtime/actor/
 import { type Action, isFault, type ObjectAction, readAction, sentenceOf } from '../actions/index.js'
 import { applyText, removeObject } from '../manifests/index.js'
 import { accessOf, headsOf, queryValue, type Reply, sentence } from './access.js'
+import { type ApiPlace, PodStreams } from './pod-streams.js'
 import { Telling } from './telling.js'
 import type { Witness, WitnessContext } from './witness.js'
 
@@ -21,6 +22,8 @@ export interface PageOptions {
   readonly title: string
   /** Where the cluster takes requests. */
   readonly controlSocket: string
+  /** Absent: it has no logs and no terminal. */
+  readonly api?: ApiPlace
 }
 
 /** Of what somebody sends: the text of `apply`, with every character escaped. */
@@ -45,6 +48,7 @@ export class PageServer {
   readonly #options: PageOptions
   readonly #witness: Witness
   readonly #api: ApiClient
+  readonly #podStreams: PodStreams
   readonly #tellings = new Map<number, Running>()
   readonly #tickets = new Map<string, number>() // Until when each is good.
   /** No other life of a page server has it. */
@@ -55,6 +59,7 @@ export class PageServer {
     this.#options = options
     this.#witness = witness
     this.#api = api
+    this.#podStreams = new PodStreams(ctx, options.api)
     this.#name = `${ctx.life}-${Math.floor(ctx.random() * 2 ** 32).toString(36)}`
   }
 
@@ -82,13 +87,18 @@ export class PageServer {
     if (request.method !== method) {
       return this.#reply(request.id, sentence(405, `${request.method} is not for that: it is ${method}`, { allow: method }))
     }
+    if (path !== 'terminal' && request.headers.upgrade?.toLowerCase() === 'websocket') {
+      return this.#reply(request.id, sentence(400, 'only the terminal is a WebSocket'))
+    }
     if (path === 'deed') this.#ctx.run(this.#answer(request.id, this.#perform(request)))
+    else if (path === 'logs' || path === 'terminal') this.#ctx.run(this.#answer(request.id, this.#podStreams.relay(path, query, request)))
     else if (path === 'stream') this.#tell(request.id, { after: queryValue(query, 'after') })
     else if (path === 'trace') this.#save(request.id, queryValue(query, 'for'))
     else this.#ctx.run(this.#answer(request.id, this.#file(path === '' ? 'index.html' : path)))
   }
 
   gone(id: number): void {
+    this.#podStreams.gone(id)
     const telling = this.#tellings.get(id)
     if (telling === undefined) return
     telling.cancel()
@@ -99,8 +109,9 @@ export class PageServer {
     this.#ctx.tell(this.#ctx.port(httpPort), 'respond', { id, ...reply })
   }
 
-  *#answer(id: number, made: Flow<Reply>): Flow<void> {
-    this.#reply(id, yield* made)
+  *#answer(id: number, made: Flow<Reply | undefined>): Flow<void> {
+    const reply = yield* made
+    if (reply !== undefined) this.#reply(id, reply)
   }
 
   *#file(name: string): Flow<Reply> {

@@ -4,6 +4,7 @@ export type { Problem } from '../../kubernetes/health/index.js'
 export { type Acquaintance, acquaint, fieldsInWords } from './acquaintance.js'
 export { Aftermath, type FaultAccount, isSettled } from './aftermath.js'
 export { type Chain, chainOf } from './chain.js'
+export { type Container, containersOf, refusalIn, shellEndIn } from './containers.js'
 export {
   type Arrow,
   arrowsOf,
@@ -29,6 +30,7 @@ export { lessonAt, type Offer, type Progress } from './introduction.js'
 export { type Lane, lanesOf, othersInWords, othersKey } from './lanes.js'
 export { leadersAt } from './leaders.js'
 export { amount, type Chart, loadOf, type Mark } from './load.js'
+export { type LogLine, LogLines, logLinesMax } from './log-lines.js'
 export { type Member, membersAt, type Reign, reignsOf } from './members.js'
 export { saying, type Topic, topicOf, topics } from './message-words.js'
 export { actorIn, brief, byNumber, counted, duration, isOutside, listed, machineOf, momentText, spoken } from './naming.js'

@@ -1,6 +1,7 @@
 // App: what stands where on the page: the stage at the side, one view of several, and below them time with what happened in it.
 
 import { useEffect, useRef } from 'preact/hooks'
+import { Consoles } from './console/consoles.js'
 import { Editor } from './editor.js'
 import { Header } from './header.js'
 import { Help } from './help.js'
@@ -48,6 +49,7 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
       <footer>
         <TimeLine play={play} />
         <Story play={play} />
+        <Consoles play={play} />
       </footer>
       <Help isSystem={play.source.isSystem === true} />
     </>

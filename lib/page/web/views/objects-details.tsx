@@ -17,6 +17,7 @@ import {
   yamlOf
 } from '../../views/index.js'
 import { moment } from '../clock.js'
+import { ConsoleButtons } from '../console/consoles.js'
 import { MoreFaults } from '../more-faults.js'
 import type { Play } from '../play.js'
 import { followObject } from './messages-tools.js'
@@ -137,6 +138,7 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
         )}
         {mayAct && !isGone && <Removal remove={() => void play.perform({ action: 'remove', key: name })} />}
       </div>
+      {object.kind === 'Pod' && !isGone && <ConsoleButtons play={play} name={name} />}
       {object.kind === 'Pod' && !isGone && (
         <MoreFaults play={play} victim="pod" target={`pod/${object.metadata.namespace}/${object.metadata.name}`} />
       )}

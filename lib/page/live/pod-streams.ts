@@ -1,0 +1,81 @@
+// Pod streams: a container's log and a shell in it, for a browser. Both are requests to the API server, as kubectl makes them, which the http port
+// relays: no byte passes the actor, a browser that does not read holds up only its own stream, and one that leaves ends it.
+//
+// Guarantee: a browser chooses the container and nothing else. The path, the command and the credentials are made here.
+
+import { type HttpRelay, type HttpRequest, httpPort } from '../../io/http/index.js'
+import { ask, type Flow } from '../../runtime/actor/index.js'
+import { headsOf, queryValue, type Reply, sentence } from './access.js'
+import type { WitnessContext } from './witness.js'
+
+/** Where the API server listens, and the certificate to show there. */
+export type ApiPlace = Pick<HttpRelay, 'address' | 'port' | 'trust'>
+
+export type PodRoute = 'logs' | 'terminal'
+
+/** Of each route. */
+export const podStreamsMax = 16
+const tailLinesMax = 10_000
+const answerTimeoutMs = 30_000
+const nameForm = /^[a-z0-9][a-z0-9.-]{0,252}$/
+const shell = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh']
+const handshakeFields = ['sec-websocket-key', 'sec-websocket-version', 'sec-websocket-protocol']
+
+export class PodStreams {
+  readonly #ctx: Pick<WitnessContext, 'port'>
+  readonly #api: ApiPlace | undefined
+  /** The ids of the requests that are relayed. */
+  readonly #open = { logs: new Set<number>(), terminal: new Set<number>() }
+
+  constructor(ctx: Pick<WitnessContext, 'port'>, api: ApiPlace | undefined) {
+    this.#ctx = ctx
+    this.#api = api
+  }
+
+  /** Returns the reply if the API server does not give one. */
+  *relay(route: PodRoute, query: string, { id, headers }: HttpRequest): Flow<Reply | undefined> {
+    const path = apiPathOf(route, query)
+    if (typeof path !== 'string') return path
+    if (this.#api === undefined) return sentence(501, 'this page has no certificate for the API server: use kubectl')
+    const open = this.#open[route]
+    if (open.size >= podStreamsMax) {
+      return sentence(429, `${podStreamsMax} ${route === 'logs' ? 'logs' : 'terminals'} of this cluster are open already: close one`)
+    }
+    const handshake = handshakeFields.flatMap(name => (headers[name] === undefined ? [] : [[name, headers[name]]]))
+    open.add(id)
+    const relayed = yield* ask(this.#ctx.port(httpPort), answerTimeoutMs + 1000, 'relay', {
+      ...this.#api,
+      allowsHost: true,
+      isOwn: true,
+      id,
+      scheme: 'https',
+      method: 'GET',
+      path,
+      headers: { ...Object.fromEntries(handshake), 'user-agent': 'kabuki-page' },
+      body: new Uint8Array(0),
+      marks: headsOf('text/plain; charset=utf-8'),
+      timeoutMs: answerTimeoutMs
+    })
+    if (relayed.ok) return undefined
+    open.delete(id)
+    return sentence(502, `the API server does not answer (${relayed.error.code}): \`kabuki status\` says why`)
+  }
+
+  gone(id: number): void {
+    for (const open of Object.values(this.#open)) open.delete(id)
+  }
+}
+
+function apiPathOf(route: PodRoute, query: string): string | Reply {
+  const [namespace, pod, container] = ['namespace', 'pod', 'container'].map(name => queryValue(query, name))
+  if (![namespace, pod, container].every(name => nameForm.test(name ?? ''))) return sentence(400, 'name a namespace, a pod and a container')
+  const base = `/api/v1/namespaces/${namespace}/pods/${pod}`
+  if (route === 'terminal') {
+    const command = shell.map(word => `command=${encodeURIComponent(word)}`).join('&')
+    return `${base}/exec?container=${container}&stdin=true&stdout=true&tty=true&${command}`
+  }
+  const lines = Number(queryValue(query, 'lines') || tailLinesMax)
+  if (!(Number.isInteger(lines) && lines >= 0 && lines <= tailLinesMax)) return sentence(400, `how many lines? up to ${tailLinesMax}`)
+  const run = queryValue(query, 'previous') === 'true' ? 'previous' : 'follow'
+  return `${base}/log?container=${container}&${run}=true&timestamps=true&tailLines=${lines}`
+}

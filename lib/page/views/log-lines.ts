@@ -1,0 +1,82 @@
+// Log lines: the end of a container's log, put together from answers of `pods/log` with timestamps. Each answer begins with lines of the past.
+//
+// Guarantee: a line that two answers have is kept once, and what is kept is bounded: the oldest lines go first.
+
+export interface LogLine {
+  /** Counts up. */
+  readonly id: number
+  /** RFC 3339 with nine digits of a second, so that texts compare as times. Empty: the line is the page's own. */
+  readonly time: string
+  readonly text: string
+}
+
+export const logLinesMax = 2_000
+export const logLineLengthMax = 16 << 10
+export const logLengthMax = 1 << 20
+
+/** Colours and bold type. Every other escape sequence stays, and is shown as text. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for.
+const colours = /\u001b\[[\d;:]*m/g
+
+export class LogLines {
+  #lines: LogLine[] = []
+  #length = 0
+  #idLast = 0
+  /** What came of a line whose end has not. */
+  #rest = ''
+  /** The run of the container that the last line is from, and the one that this answer is from. */
+  #lastRun: string | undefined
+  #run = ''
+  /** While an answer repeats what is known: how many lines of each time are kept. */
+  #known: Map<string, number> | undefined
+
+  get lines(): readonly LogLine[] {
+    return [...this.#lines]
+  }
+
+  /** Another answer begins. */
+  begin(run: string): void {
+    this.#run = run
+    this.#rest = ''
+    this.#known = new Map()
+    for (const { time } of this.#lines) this.#known.set(time, (this.#known.get(time) ?? 0) + 1)
+  }
+
+  take(text: string): void {
+    const parts = (this.#rest + text).split('\n')
+    this.#rest = (parts.pop() as string).slice(0, 2 * logLineLengthMax)
+    for (const part of parts) this.#takeLine(part)
+    let gone = 0
+    while (this.#lines.length - gone > logLinesMax || this.#length > logLengthMax) this.#length -= this.#lines[gone++]?.text.length ?? 0
+    this.#lines.splice(0, gone)
+  }
+
+  /** The answer is whole. A container's last words need no newline. */
+  end(): void {
+    if (this.#rest !== '') this.take('\n')
+  }
+
+  #takeLine(line: string): void {
+    const space = line.indexOf(' ')
+    const time = line.slice(0, Math.max(0, space))
+    if (this.#isKnown(time)) return
+    this.#known = undefined
+    if (this.#lastRun !== undefined && this.#lastRun !== this.#run) this.#push('', 'The container started again.')
+    this.#lastRun = this.#run
+    const text = line.slice(space + 1).replace(/\r$/, '')
+    this.#push(time, (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (cut)` : text).replace(colours, ''))
+  }
+
+  /** Of another run an earlier time proves nothing: its node's clock may have been set back. */
+  #isKnown(time: string): boolean {
+    if (this.#known === undefined) return false
+    const count = this.#known.get(time) ?? 0
+    if (count > 0) this.#known.set(time, count - 1)
+    return count > 0 || (this.#lastRun === this.#run && time < (this.#lines.at(-1)?.time ?? ''))
+  }
+
+  #push(time: string, text: string): void {
+    this.#lines.push({ id: ++this.#idLast, time, text })
+    this.#length += text.length
+  }
+}

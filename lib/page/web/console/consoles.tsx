@@ -1,0 +1,66 @@
+// Consoles: the log of one pod and a terminal in one, below the views, where they stay while one looks at other things. They show the present,
+// whatever moment is looked at. Their code and their style are loaded when one is asked for.
+
+import { signal, useSignal } from '@preact/signals'
+import type { Play } from '../play.js'
+import type { ConsoleKind, Pane } from './pane.js'
+
+const titles: Readonly<Record<ConsoleKind, string>> = { logs: 'Logs', terminal: 'Terminal' }
+const kinds = Object.keys(titles) as ConsoleKind[]
+const whyNone = {
+  playground: 'Containers of the playground run no program, so they have no log and no shell. Those of `kabuki up` have both.',
+  file: 'A trace has no logs, and nothing runs in it. The page of a running cluster has logs and a terminal.'
+}
+
+/** The key of the pod that each shows, and the button that opened it. */
+const opened = signal<Partial<Record<ConsoleKind, { readonly name: string; readonly opener: HTMLElement } | undefined>>>({})
+const loaded = signal<typeof Pane | undefined>(undefined)
+
+const loadStyle = (): Promise<unknown> =>
+  new Promise((onload, onerror) =>
+    document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href: 'console.css', onload, onerror }))
+  )
+
+/** `name`: where the store keeps the pod. */
+export function ConsoleButtons({ play, name }: { readonly play: Play; readonly name: string }) {
+  const refusal = useSignal('')
+  const open = async (kind: ConsoleKind, opener: HTMLElement): Promise<void> => {
+    refusal.value = play.source.kind === 'live' ? '' : whyNone[play.source.kind]
+    if (refusal.value !== '') return
+    try {
+      loaded.value ??= (await Promise.all([import('./pane.js'), loadStyle()]))[0].Pane
+      opened.value = { ...opened.value, [kind]: { name, opener } }
+    } catch {
+      refusal.value = 'That could not be loaded: reload the page.'
+    }
+  }
+  return (
+    <>
+      <div class="actions">
+        {kinds.map(kind => (
+          <button key={kind} type="button" onClick={event => void open(kind, event.currentTarget)}>
+            {titles[kind]}
+          </button>
+        ))}
+      </div>
+      <p class="soft" role="status">
+        {refusal.value}
+      </p>
+    </>
+  )
+}
+
+export function Consoles({ play }: { readonly play: Play }) {
+  const { value: Loaded } = loaded
+  if (Loaded === undefined || play.source.kind !== 'live') return null
+  const panes = kinds.flatMap(kind => {
+    const { [kind]: one } = opened.value
+    if (one === undefined) return []
+    const close = (): void => {
+      opened.value = { ...opened.value, [kind]: undefined }
+      requestAnimationFrame(() => one.opener.focus()) // It may be hidden until the pane is gone.
+    }
+    return [<Loaded key={`${kind} ${one.name}`} play={play} kind={kind} title={titles[kind]} name={one.name} close={close} />]
+  })
+  return panes.length === 0 ? null : <div class="consoles">{panes}</div>
+}

@@ -1,0 +1,90 @@
+// Log follower: reads a container's log from the page's server, and asks again when there may be more: after a restart, or an interruption.
+//
+// A tab that nobody sees lets go of its connection, since browsers have few to one server.
+
+import { signal } from '@preact/signals'
+import { type Container, type LogLine, LogLines, logLinesMax, refusalIn } from '../../views/index.js'
+
+const retryMs = 3_000
+const showMs = 100
+
+export class LogFollower {
+  readonly lines = signal<readonly LogLine[]>([])
+  /** Why the last request brought no log, or not all of it. Undefined: it has no answer yet. */
+  readonly problem = signal<string | undefined>(undefined)
+  readonly #kept = new LogLines()
+  readonly #url: string
+  readonly #isPrevious: boolean
+  #container: Container
+  #isStopped = false
+  #ending = new AbortController()
+  #wake: (() => void) | undefined
+  #showing: ReturnType<typeof setTimeout> | undefined
+
+  constructor(target: Record<string, string>, container: Container, isPrevious: boolean) {
+    this.#url = `logs?${new URLSearchParams({ ...target, lines: String(logLinesMax), previous: String(isPrevious) })}`
+    this.#isPrevious = isPrevious
+    this.#container = container
+    document.addEventListener('visibilitychange', this.#looked)
+    void this.#follow()
+  }
+
+  /** What the pod's status says by now. */
+  update(container: Container): void {
+    if (container.run === this.#container.run && container.state === this.#container.state) return
+    this.#container = container
+    this.#wake?.()
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    document.removeEventListener('visibilitychange', this.#looked)
+    this.#ending.abort()
+    this.#wake?.()
+  }
+
+  readonly #looked = (): void => (document.hidden ? this.#ending.abort() : this.#wake?.())
+
+  async #follow(): Promise<void> {
+    while (!this.#isStopped) {
+      const asked = this.#container
+      const isFinal = !document.hidden && (await this.#read(asked.run))
+      if (asked !== this.#container || this.#isStopped) continue
+      // The log of a container that runs has no end: its kubelet went away, or its status is behind.
+      const isOpen = !isFinal || (asked.isRunning && !this.#isPrevious)
+      await new Promise<void>(resolve => {
+        this.#wake = resolve
+        if (isOpen && !document.hidden) setTimeout(resolve, retryMs)
+      })
+    }
+  }
+
+  /** False: the same request may have a better answer later. */
+  async #read(run: string): Promise<boolean> {
+    this.#ending = new AbortController()
+    const { signal } = this.#ending
+    try {
+      const answer = await fetch(this.#url, { signal })
+      this.problem.value = answer.ok ? '' : `No log: ${refusalIn(await answer.text()) || `the cluster refuses (${answer.status})`}`
+      if (!answer.ok || answer.body === null) return answer.status < 500 && answer.status !== 429
+      this.#kept.begin(run)
+      for await (const text of answer.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
+        this.#kept.take(text)
+        this.#show()
+      }
+      this.#kept.end()
+      this.#show()
+      return true
+    } catch {
+      if (!signal.aborted) this.problem.value = 'The cluster does not answer. The log goes on when it does.'
+      return false
+    }
+  }
+
+  #show(): void {
+    this.#showing ??= setTimeout(() => {
+      this.#showing = undefined
+      this.lines.value = this.#kept.lines
+    }, showMs)
+  }
+}

@@ -1,0 +1,94 @@
+// Logs: the end of a container's log, which follows. Nothing moves under somebody who has scrolled up.
+
+import { useSignal } from '@preact/signals'
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
+import { counted, type LogLine } from '../../views/index.js'
+import { LogFollower } from './log-follower.js'
+import type { ConsoleProps } from './pane.js'
+
+const endPixels = 4 // So near the end is at the end.
+
+export function Logs({ target, container }: ConsoleProps) {
+  const isPrevious = useSignal(false)
+  const follower = useMemo(() => new LogFollower(target, container, isPrevious.value), [isPrevious.value])
+  useEffect(() => () => follower.stop(), [follower])
+  useEffect(() => follower.update(container))
+  const { value: problem } = follower.problem
+  const restarts = container.restarts === 0 ? '' : `, ${counted(container.restarts, 'restart')}`
+  return (
+    <>
+      <Lines lines={follower.lines.value} empty={problem === '' ? 'Nothing was written.' : ''} resetBy={follower} />
+      <div class="console-foot">
+        <p role="status" class={problem ? 'bad' : 'soft'}>
+          {problem || `Container ${container.state}${restarts}.`}
+        </p>
+        {(container.hasPrevious || isPrevious.value) && (
+          <label>
+            <input type="checkbox" checked={isPrevious.value} onChange={event => (isPrevious.value = event.currentTarget.checked)} />{' '}
+            Previous run
+          </label>
+        )}
+      </div>
+    </>
+  )
+}
+
+function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; readonly empty: string; readonly resetBy: object }) {
+  const box = useRef<HTMLDivElement>(null)
+  const isFollowing = useSignal(true)
+  const shown = useRef(lines)
+  const followedTop = useRef(0)
+  // A scroll event comes a frame late, and new lines may come before it.
+  const hasLeft = (): boolean => box.current !== null && box.current.scrollTop < followedTop.current && !isAtEnd(box.current)
+  const follows = isFollowing.value && !hasLeft()
+  // Lines that go from the top would move those that are read.
+  if (follows || lines.length === 0 || lines[0] === shown.current[0]) shown.current = lines
+  const toEnd = (): void => {
+    if (box.current === null) return
+    box.current.scrollTop = box.current.scrollHeight
+    followedTop.current = box.current.scrollTop
+  }
+  const follow = (): void => {
+    followedTop.current = 0
+    isFollowing.value = true
+  }
+  const scrolled = ({ currentTarget }: { readonly currentTarget: HTMLElement }): void => {
+    if (isAtEnd(currentTarget)) followedTop.current = currentTarget.scrollTop
+    isFollowing.value = isAtEnd(currentTarget) || (isFollowing.value && !hasLeft())
+  }
+  useLayoutEffect(() => void (follows && toEnd()))
+  useEffect(follow, [resetBy])
+  useEffect(() => {
+    box.current?.focus()
+    const observer = new ResizeObserver(() => isFollowing.value && toEnd())
+    observer.observe(box.current as HTMLElement)
+    return () => observer.disconnect()
+  }, [])
+  return (
+    <div class="console-body">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keys scroll it. */}
+      <div class="log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} ref={box} onScroll={scrolled}>
+        {shown.current.map(({ id, time, text }) => (
+          <div key={id} class={time === '' ? 'own' : undefined}>
+            {text}
+          </div>
+        ))}
+        {lines.length === 0 && <p class="soft">{empty}</p>}
+      </div>
+      {!follows && (
+        <button
+          type="button"
+          class="to-end"
+          onClick={() => {
+            follow()
+            box.current?.focus()
+          }}
+        >
+          Follow ↓
+        </button>
+      )}
+    </div>
+  )
+}
+
+const isAtEnd = ({ scrollHeight, scrollTop, clientHeight }: HTMLElement): boolean => scrollHeight - scrollTop - clientHeight <= endPixels

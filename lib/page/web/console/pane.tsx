@@ -1,0 +1,74 @@
+// Pane: what a log and a terminal share: the pod as it is now, the choice of its container, and a size. No key in it is one of the page's.
+
+import { useComputed, useSignal } from '@preact/signals'
+import { useRef } from 'preact/hooks'
+import type { TracedObject } from '../../../runtime/trace/index.js'
+import { type Container, containersOf } from '../../views/index.js'
+import type { Play } from '../play.js'
+import { Logs } from './logs.js'
+import { Terminal } from './terminal.js'
+
+export type ConsoleKind = 'logs' | 'terminal'
+
+export interface ConsoleProps {
+  /** As the routes of the page's server name a container. */
+  readonly target: Record<'namespace' | 'pod' | 'container', string>
+  readonly container: Container
+}
+
+interface PaneProps {
+  readonly play: Play
+  readonly kind: ConsoleKind
+  readonly title: string
+  /** Where the store keeps the pod. */
+  readonly name: string
+  readonly close: () => void
+}
+
+export function Pane({ play, kind, title, name, close }: PaneProps) {
+  const { pod, containers } = usePod(play, name)
+  const chosen = useSignal('')
+  const isLarge = useSignal(false)
+  const container = containers.find(one => one.name === chosen.value) ?? containers[0]
+  if (pod === undefined || container === undefined) return null
+  const target = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name, container: container.name }
+  const Body = kind === 'logs' ? Logs : Terminal
+  const press = (event: KeyboardEvent): void => {
+    event.stopPropagation()
+    if (event.key === 'Escape' && kind === 'logs') close()
+  }
+  return (
+    <section class={isLarge.value ? 'console large' : 'console'} aria-label={`${title} of ${target.pod}`} onKeyDown={press}>
+      <div class="console-head">
+        <h2 title={`${target.namespace}/${target.pod}`}>
+          {title} <span class="soft">{target.pod}</span>
+        </h2>
+        <select aria-label="Container" value={container.name} onChange={event => (chosen.value = event.currentTarget.value)}>
+          {containers.map(one => (
+            <option key={one.name} value={one.name}>
+              {one.title}
+            </option>
+          ))}
+        </select>
+        <button type="button" class="quiet size" onClick={() => (isLarge.value = !isLarge.value)}>
+          {isLarge.value ? 'Smaller' : 'Larger'}
+        </button>
+        <button type="button" class="quiet" aria-label="Close" onClick={close}>
+          ✕
+        </button>
+      </div>
+      <Body key={container.name} target={target} container={container} />
+    </section>
+  )
+}
+
+/** As it is now, or as it was when it was deleted. */
+function usePod(play: Play, name: string): { readonly pod: TracedObject | undefined; readonly containers: readonly Container[] } {
+  const versions = (_changes?: number) => play.chronicle.objectVersions(name)
+  const now = useComputed(() => versions(play.changes.value).at(-1)?.object).value
+  const last = useRef<TracedObject | undefined>(undefined)
+  last.current = now ?? last.current ?? versions().findLast(({ object }) => object !== null)?.object ?? undefined
+  const containers = last.current === undefined ? [] : containersOf(last.current)
+  const gone = { isRunning: false, hasPrevious: false, state: 'gone: its pod was deleted' }
+  return { pod: last.current, containers: now ? containers : containers.map(one => ({ ...one, ...gone })) }
+}

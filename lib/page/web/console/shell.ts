@@ -1,0 +1,64 @@
+// Shell: joins a screen to a shell in a container, by the WebSocket protocol of `pods/exec`: each message begins with its channel.
+
+import { refusalIn, shellEndIn } from '../../views/index.js'
+import type { ConsoleProps } from './pane.js'
+import type { Screen } from './screen.js'
+
+const channels = { stdin: 0, stdout: 1, error: 3, resize: 4 } as const
+const protocols = ['v5.channel.k8s.io', 'v4.channel.k8s.io']
+/** Typed or pasted, and not sent yet: a program that reads nothing may ask the terminal questions without end. */
+const unsentBytesMax = 1 << 20
+const encoder = new TextEncoder()
+
+/** `ended` gets a sentence, once. Returns what hangs up. */
+export function openShell(target: ConsoleProps['target'], screen: Screen, ended: (text: string) => void): () => void {
+  const url = new URL(`terminal?${new URLSearchParams(target)}`, location.href)
+  const socket = new WebSocket(url.href.replace(/^http/, 'ws'), protocols)
+  socket.binaryType = 'arraybuffer'
+  const early: Uint8Array<ArrayBuffer>[] = []
+  let isOpened = false
+  let isHungUp = false
+  let last = ''
+  const send = (channel: number, bytes: Uint8Array): void => {
+    const message = new Uint8Array(1 + bytes.length)
+    message.set([channel])
+    message.set(bytes, 1)
+    if (socket.readyState === WebSocket.CONNECTING) early.push(message)
+    else if (socket.bufferedAmount > unsentBytesMax) screen.tell('The program does not read its input, so some was left out.')
+    else if (socket.readyState === WebSocket.OPEN) socket.send(message)
+  }
+  screen.connect({
+    typed: bytes => send(channels.stdin, bytes),
+    resized: (Width, Height) => send(channels.resize, encoder.encode(JSON.stringify({ Width, Height })))
+  })
+  socket.onopen = () => {
+    isOpened = true
+    for (const message of early.splice(0)) socket.send(message)
+  }
+  socket.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => {
+    const message = new Uint8Array(data)
+    if (message[0] === channels.stdout) screen.write(message.subarray(1))
+    else if (message[0] === channels.error) last = new TextDecoder().decode(message.subarray(1))
+  }
+  socket.onclose = async () => {
+    const text = !isOpened && !isHungUp ? await whyRefused(url) : last ? shellEndIn(last, target) : 'The connection to the shell was lost.'
+    if (isHungUp) return
+    screen.connect(undefined)
+    ended(text)
+  }
+  return () => {
+    isHungUp = true
+    socket.close()
+  }
+}
+
+/** Browsers do not tell why a WebSocket was refused. The same request without an upgrade does, and starts nothing. */
+async function whyRefused(url: URL): Promise<string> {
+  try {
+    const answer = await fetch(url)
+    const reason = refusalIn(await answer.text()) || `the cluster refuses (${answer.status})`
+    return `There is no shell: ${reason === 'Upgrade request required' ? 'the kubelet does not answer, or the container has ended' : reason}.`
+  } catch {
+    return 'There is no shell: the cluster does not answer.'
+  }
+}

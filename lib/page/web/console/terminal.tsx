@@ -1,0 +1,63 @@
+// Terminal: a shell in a container, for as long as it is shown. The code of xterm.js is loaded when the first one opens.
+
+import { useSignal } from '@preact/signals'
+import { useEffect, useRef } from 'preact/hooks'
+import type { ConsoleProps } from './pane.js'
+import type { Screen } from './screen.js'
+import { openShell } from './shell.js'
+
+export function Terminal({ target, container }: ConsoleProps) {
+  const box = useRef<HTMLDivElement>(null)
+  const screen = useSignal<Screen | undefined>(undefined)
+  const note = useSignal('')
+  /** Why the shell is over. */
+  const end = useSignal('')
+  const attempts = useSignal(0)
+  const isHeard = useSignal(false)
+  useEffect(() => {
+    const tell = (text: string): void => {
+      note.value = text
+    }
+    const made = import('./screen.js').then(
+      ({ Screen }) => (screen.value = box.current === null ? undefined : new Screen(box.current, tell)),
+      () => void tell('The terminal could not be loaded: reload the page.')
+    )
+    return () => void made.then(one => one?.dispose())
+  }, [])
+  // A shell waits for its container. One that is open finds out by itself that the container has ended.
+  const hasRun = useRef(false)
+  hasRun.current ||= container.isRunning
+  useEffect(() => {
+    if (screen.value === undefined || !hasRun.current) return
+    return openShell(target, screen.value, text => (end.value = text))
+  }, [screen.value, hasRun.current, attempts.value])
+  const again = (): void => {
+    end.value = note.value = ''
+    hasRun.current = false
+    screen.value?.reset()
+    attempts.value++
+  }
+  const hear = (): void => {
+    isHeard.value = !isHeard.value
+    screen.value?.setHeard(isHeard.value)
+  }
+  const stopped = container.isRunning ? '' : `No shell: container ${container.state}.`
+  return (
+    <>
+      <button type="button" class="for-readers" aria-pressed={isHeard.value} onClick={hear}>
+        Screen reader mode
+      </button>
+      <div class="console-body screen" ref={box} />
+      <div class="console-foot">
+        <p role="status" class={end.value || stopped ? '' : 'soft'}>
+          {[end.value, stopped].filter(Boolean).join(' ') || note.value || 'Shift+Tab leaves the terminal. Closing it ends the shell.'}
+        </p>
+        {end.value !== '' && (
+          <button type="button" onClick={again}>
+            New shell
+          </button>
+        )}
+      </div>
+    </>
+  )
+}
