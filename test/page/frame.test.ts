@@ -32,6 +32,14 @@ const records = [
 ]
 const trace = [head, ...records].map(traceLine).join('')
 
+/** In the page: which of those parts overlap. */
+function covered(parts) {
+  const boxes = parts.map(part => document.querySelector(part).getBoundingClientRect())
+  const overlap = (a, b) =>
+    Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1
+  return boxes.flatMap((a, at) => boxes.slice(0, at).flatMap((b, other) => (overlap(a, b) ? [`${parts[at]} ${parts[other]}`] : [])))
+}
+
 t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
   const { page, faults } = await openTrace(t, trace, timeout)
   const moment = () => page.getByLabel('Moment looked at').first().textContent()
@@ -70,13 +78,29 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     await page.getByText('another').waitFor()
   })
 
-  await t.test('names of others are text; nothing is wider than the page', async t => {
+  await t.test('a trace of a cluster has times of day, in the zone of the browser', async t => {
+    const live = trace.replace('"simulator"', '"cluster"').replace('"beganMs":0', `"beganMs":${new Date(2026, 5, 1, 14, 3, 0).getTime()}`)
+    await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from(live) })
+    await page.getByRole('button', { name: /^14:03:04\.006 .*store leads/ }).waitFor()
+    t.equal(await moment(), '14:03:09.000')
+  })
+
+  await t.test('names of others are text; nothing is wider than the page, and no part covers another', async t => {
     await page.getByText('You kill <img src=x onerror=alert(1)>').first().waitFor()
     for (const width of [1280, 800, 390]) {
       await page.setViewportSize({ width, height: 800 })
       t.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${width} pixels`)
     }
     await page.getByRole('navigation', { name: 'Stage' }).waitFor()
+    await page.getByRole('button', { name: /'s store, leads$/ }).click()
+    await page.keyboard.press('?')
+    await page.getByRole('region', { name: 'Signs and keys' }).waitFor()
+    await page.locator('input[type=file]').setInputFiles({ name: 'a.trace', mimeType: '', buffer: Buffer.from('?') })
+    await page.locator('.notice .bad').waitFor()
+    for (const width of [1280, 800, 390]) {
+      await page.setViewportSize({ width, height: 800 })
+      t.strictSame(await page.evaluate(covered, ['#stage', '#view', '#side', '.notice', '.tabs', 'footer']), [], `${width} pixels`)
+    }
     await page.keyboard.press('2') // Whatever asks for a view: a phone shows it in place of the stage.
     await page.getByRole('tabpanel', { name: 'Raft' }).waitFor()
     t.strictSame(faults, [])

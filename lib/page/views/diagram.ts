@@ -4,7 +4,7 @@
 import { firstPlace } from '../../runtime/std/index.js'
 import { type ActorRecord, type GapRecord, hasWords, type MessageRecord, wordsOf } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { type Lane, othersKey, pairOf, type Talk } from './lanes.js'
+import { type Lane, othersKey, type Talk } from './lanes.js'
 import { type Topic, topicOf } from './message-words.js'
 import { clockText, machineOf } from './naming.js'
 import { isClients, isOfPage } from './short-names.js'
@@ -50,17 +50,30 @@ export function nearest({ messages }: Chronicle, wish: Wish, us: number): Messag
 
 const sampleMax = 5_000
 
-/** Who spoke to whom from one place to another; of very many messages as far as a sample tells. That somebody is gone is not said by anybody. */
+/** Who took part from one place to another; of very many messages as far as a sample tells. To be told of a death is no part, unless that is all. */
 export function talkIn(messages: readonly MessageRecord[], first: number, last: number, wants: (message: MessageRecord) => boolean): Talk {
-  const talk = new Map<string, number>()
+  const [talk, losses] = [new Map<string, number>(), new Map<string, number>()]
   const step = Math.floor((last - first) / sampleMax) | 1 // Odd: what repeats itself does not hide.
   for (let at = first; at < last; at += step) {
     const message = messages[at] as MessageRecord
-    if (topicOf(message) === 'loss' || !wants(message)) continue
-    const pair = pairOf(speakerOf(message.from), speakerOf(message.to))
-    talk.set(pair, (talk.get(pair) ?? 0) + step)
+    if (!wants(message)) continue
+    const counts = topicOf(message) === 'loss' ? losses : talk
+    for (const actor of [speakerOf(message.from), speakerOf(message.to)]) counts.set(actor, (counts.get(actor) ?? 0) + step)
   }
-  return talk
+  return talk.size > 0 ? talk : losses
+}
+
+const struckMax = 3
+
+/** Who died or was paused in that time takes part, though it says nothing. Not so all actors of a large machine: the stage shows those. */
+export function struckIn(chronicle: Chronicle, { fromUs, toUs }: Span): string[] {
+  const struck = chronicle
+    .actorsAt(toUs)
+    .filter(({ actor, atUs }) => actor !== 'supervisor' && atUs >= fromUs)
+    .filter(({ address }) =>
+      chronicle.actorStates(address).some(({ state, atUs }) => state !== 'running' && atUs >= fromUs && atUs <= toUs)
+    )
+  return struck.length <= struckMax ? struck.map(({ address }) => address) : []
 }
 
 // Arrows ------------------------------------------------------------------------------------------------------

@@ -18,6 +18,7 @@ export {
   type Stroke,
   speakerOf,
   strokesOf,
+  struckIn,
   talkIn,
   ticksIn,
   tickText,
@@ -27,11 +28,13 @@ export {
 export { differences } from './differences.js'
 export { type Ballot, type Campaign, campaignsIn, type Round } from './election.js'
 export { lessonAt, type Offer, type Progress } from './introduction.js'
-export { type Lane, lanesOf, othersInWords, othersKey } from './lanes.js'
+export { distanceTo, labelsOf, type Segment } from './labels.js'
+export { type Lane, lanesOf, othersInWords, othersKey, type Talk } from './lanes.js'
 export { leadersAt } from './leaders.js'
 export { amount, type Chart, loadOf, type Mark } from './load.js'
 export { type LogLine, LogLines, logLinesMax } from './log-lines.js'
 export { type Member, membersAt, type Reign, reignsOf } from './members.js'
+export { namesOf } from './message-names.js'
 export { saying, type Topic, topicOf, topics } from './message-words.js'
 export { actorIn, brief, byNumber, counted, duration, isOutside, listed, machineOf, momentText, spoken } from './naming.js'
 export { countsOf, type Grouping, type Row, rowsOf } from './object-rows.js'

@@ -1,11 +1,12 @@
 // Lanes: which actors have a line in the diagram, and in which order.
 //
-// Actors of a machine stand together, and whoever talks much with somebody stands near them. Where there is no room for all, the quietest of each
-// machine share a line, and if that is not enough, the quietest lines of all share one. So do those of whom there are more than lines, such as a
-// thousand kubelets, but for who says much more than they: a few of them would stand for nothing. An order that stands is kept: who comes later is fitted in.
+// Guarantee: the order of two lines depends on their names alone, so it is the same at every moment and in every span.
+//
+// Where there is no room for all, the quietest of each machine share a line, and if that is not enough, the quietest lines of all share one. So do
+// those of whom there are more than lines, such as a thousand kubelets, but for who says much more than they: a few of them would stand for nothing.
 
 import { addTo } from '../../runtime/std/index.js'
-import { actorIn, machineOf } from './naming.js'
+import { actorIn, byNumber, isOutside, machineOf } from './naming.js'
 
 export interface Lane {
   /** An actor's address, a machine, or `othersKey`. */
@@ -17,31 +18,35 @@ export interface Lane {
 
 export const othersKey = 'others'
 
-/** How often two actors spoke to each other: `a b`, in the order of the alphabet. */
+/** How many messages each actor sent or was sent. */
 export type Talk = ReadonlyMap<string, number>
 
-export const pairOf = (a: string, b: string): string => (a < b ? `${a} ${b}` : `${b} ${a}`)
-
-/** `kept`: who has a line of its own whatever it says. `before`: the keys of the lines that stand, from the top. */
+/** `kept`: who has a line of its own whatever it says. `before`: the keys of the lines that stand. */
 export function lanesOf(talk: Talk, kept: ReadonlySet<string>, lanesMax: number, before: readonly string[] = []): Lane[] {
-  const spoken = new Map<string, number>([...kept].map(actor => [actor, 0]))
-  for (const [pair, count] of talk) for (const actor of pair.split(' ')) spoken.set(actor, (spoken.get(actor) ?? 0) + count)
-  const stands = new Set(before)
-  const lanes = folded(spoken, kept, lanesMax, stands)
-  const laneOf = new Map(lanes.flatMap(lane => lane.actors.map(actor => [actor, lane.key] as const)))
-  return ordered(lanes, ties(talk, laneOf), before)
+  const spoken = new Map([...[...kept].map(actor => [actor, 0] as const), ...talk])
+  return folded(spoken, kept, lanesMax, new Set(before)).sort(fromTop)
 }
 
-// Folding -----------------------------------------------------------------------------------------------------
+// Order -------------------------------------------------------------------------------------------------------
 
-type Counts = ReadonlyMap<string, number>
+/** As a request goes, so that arrows are short: from clients and nodes to the apiserver, to its store, to the other stores. */
+const fromTop = (a: Lane, b: Lane): number =>
+  machineRank(a.machine) - machineRank(b.machine) || byNumber(a.machine, b.machine) || actorRank(a) - actorRank(b) || byNumber(a.key, b.key)
+
+const machineRank = (machine: string): number => (isOutside(machine) ? 0 : machine === othersKey ? 2 : /^control-\d/.test(machine) ? 3 : 1)
+
+const lastActors = ['apiserver:http', 'apiserver', 'store']
+
+const actorRank = ({ key, machine }: Lane): number => (key === machine ? -2 : lastActors.indexOf(actorIn(key)))
+
+// Folding -----------------------------------------------------------------------------------------------------
 
 const standingWorth = 4 // Who has a line gives way only to somebody who speaks so many times as much.
 
 const loudMin = 8 // Times as much as those of its kind on average.
 
 /** Of whom there are more than lines, without those few that say much more than the others: many of these come and go. */
-function crowdIn(spoken: Counts, kept: ReadonlySet<string>, lanesMax: number): Set<string> {
+function crowdIn(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number): Set<string> {
   const kinds = new Map<string, string[]>()
   for (const actor of spoken.keys()) addTo(kinds, actorIn(actor), actor)
   const said = (actor: string): number => spoken.get(actor) ?? 0
@@ -56,7 +61,7 @@ function crowdIn(spoken: Counts, kept: ReadonlySet<string>, lanesMax: number): S
   return crowd
 }
 
-function folded(spoken: Counts, kept: ReadonlySet<string>, lanesMax: number, stands: ReadonlySet<string>): Lane[] {
+function folded(spoken: Talk, kept: ReadonlySet<string>, lanesMax: number, stands: ReadonlySet<string>): Lane[] {
   const lanes = new Map<string, Lane>()
   const crowd = crowdIn(spoken, kept, lanesMax)
   const room = crowd.size === 0 ? lanesMax : lanesMax - 1
@@ -88,12 +93,6 @@ function folded(spoken: Counts, kept: ReadonlySet<string>, lanesMax: number, sta
   return [...lanes.values()]
 }
 
-function byMachine(lanes: readonly Lane[]): Lane[][] {
-  const blocks = new Map<string, Lane[]>()
-  for (const lane of lanes) addTo(blocks, lane.machine, lane)
-  return [...blocks.values()]
-}
-
 /** Who shares the line of all others: `997 kubelets`. */
 export function othersInWords({ actors }: Lane): string {
   const counts = new Map<string, number>()
@@ -101,80 +100,4 @@ export function othersInWords({ actors }: Lane): string {
   const [name = '', count = 0] = [...counts].sort((a, b) => b[1] - a[1])[0] ?? []
   if (count < actors.length / 2 || count === 1) return 'others'
   return `${count} ${name}s${count === actors.length ? '' : ' and others'}`
-}
-
-// Order -------------------------------------------------------------------------------------------------------
-
-type Ties = ReadonlyMap<string, ReadonlyMap<string, number>>
-
-/** Between lines. Who speaks a hundred times as often is not a hundred times as near. */
-function ties(talk: Talk, laneOf: ReadonlyMap<string, string>): Ties {
-  const all = new Map<string, Map<string, number>>()
-  const add = (a: string, b: string, strength: number): void => {
-    const own = all.get(a) ?? new Map<string, number>()
-    all.set(a, own.set(b, (own.get(b) ?? 0) + strength))
-  }
-  for (const [pair, count] of talk) {
-    const [a, b] = pair.split(' ').map(actor => laneOf.get(actor)) as [string, string]
-    if (a === b) continue
-    add(a, b, Math.sqrt(count))
-    add(b, a, Math.sqrt(count))
-  }
-  return all
-}
-
-/** How far all are from those with whom they talk. */
-function distance(order: readonly Lane[], near: Ties): number {
-  const at = new Map(order.map(({ key }, place) => [key, place]))
-  let sum = 0
-  for (const [key, others] of near)
-    for (const [other, strength] of others) sum += strength * Math.abs((at.get(key) as number) - (at.get(other) as number))
-  return sum
-}
-
-function ordered(lanes: readonly Lane[], near: Ties, before: readonly string[]): Lane[] {
-  const byKey = new Map(lanes.map(lane => [lane.key, lane]))
-  const standing = before.flatMap(key => byKey.get(key) ?? [])
-  const known = new Set(standing)
-  const blocks = byMachine(standing)
-  for (const lane of lanes) {
-    if (known.has(lane)) continue
-    const own = blocks.find(([first]) => first?.machine === lane.machine)
-    if (own !== undefined) own.push(lane)
-    else blocks.push([lane])
-  }
-  // Only what is new looks for its place, unless nothing stands yet.
-  const isFree = (block: readonly Lane[]): boolean => !block.some(lane => known.has(lane))
-  return settle(blocks, near, isFree, lane => !known.has(lane)).flat()
-}
-
-const roundsMax = 4
-const gainMin = 0.99 // Who is no nearer elsewhere stays in the order of names.
-
-/** Each block, and each line within its block, goes where it is nearest to the others, until none wants to move. */
-function settle(blocks: Lane[][], near: Ties, isFree: (block: Lane[]) => boolean, isNew: (lane: Lane) => boolean): Lane[][] {
-  let order = blocks
-  let best = distance(order.flat(), near)
-  const consider = (next: Lane[][]): boolean => {
-    const far = distance(next.flat(), near)
-    if (far >= best * gainMin) return false
-    order = next
-    best = far
-    return true
-  }
-  for (let round = 0, moved = true; moved && round < roundsMax; round++) {
-    moved = false
-    for (const block of [...order].filter(isFree)) for (const next of placed(order, block)) if (consider(next)) moved = true
-    for (const lane of order.flat().filter(isNew)) {
-      const place = order.findIndex(block => block.includes(lane))
-      for (const block of placed(order[place] as Lane[], lane)) if (consider(order.with(place, block))) moved = true
-    }
-  }
-  return order
-}
-
-/** All ways to put one of them elsewhere. */
-function* placed<T>(all: readonly T[], one: T): Generator<T[]> {
-  const rest = all.filter(other => other !== one)
-  for (let place = 0; place <= rest.length; place++) yield rest.toSpliced(place, 0, one)
 }

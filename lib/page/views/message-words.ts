@@ -2,6 +2,7 @@
 
 import { type MessageRecord, type RaftWords, readRaftText } from '../../runtime/trace/index.js'
 import { apiCallOf, keyOfCall } from './api-call.js'
+import { isClients } from './short-names.js'
 
 /** One colour each, everywhere. `loss`: somebody is told that another is gone. */
 export type Topic = 'vote' | 'log' | 'request' | 'watch' | 'loss'
@@ -13,9 +14,14 @@ const streamKinds = new Set(['open', 'opened', 'items', 'end', 'credit'])
 const streamTypes = new Set(['begin', 'write', 'end'])
 const lossKinds = new Set(['down', 'lost', 'stop', 'monitor', 'demonitor'])
 
-export function topicOf({ kind, type, text, to }: MessageRecord): Topic {
-  if (type === 'raft') return /vote|timeoutNow/i.test(text) ? 'vote' : 'log'
-  if (streamKinds.has(kind) || (streamTypes.has(type) && to.includes(':'))) return 'watch'
+/** A user's actors may call a message `raft` or `write` too. */
+export const isRaft = ({ type, text }: MessageRecord): boolean => type === 'raft' && /^$|^\w+ term \d/.test(text)
+export const isResponse = ({ type, to }: MessageRecord): boolean => type === 'respond' && isClients(to)
+
+export function topicOf(message: MessageRecord): Topic {
+  const { kind, type, text, to } = message
+  if (isRaft(message)) return /vote|timeoutNow/i.test(text) ? 'vote' : 'log'
+  if (streamKinds.has(kind) || (streamTypes.has(type) && isClients(to))) return 'watch'
   return lossKinds.has(kind) ? 'loss' : 'request'
 }
 
@@ -24,8 +30,8 @@ export function saying(message: MessageRecord): string {
   const { kind, type, text } = message
   const call = apiCallOf(message)
   if (call !== undefined) return `asks to ${call.verb} ${keyOfCall(call)}${call.part === '' ? '' : `, its ${call.part}`}`
-  if (type === 'raft') return raftSaying(text)
-  if (type === 'respond') return `answers${behind(text)}`
+  if (isRaft(message)) return raftSaying(text)
+  if (isResponse(message)) return `answers${behind(text)}`
   switch (kind) {
     case 'ask':
       return `asks ${askedFor(type, text)}`

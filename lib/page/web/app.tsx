@@ -51,13 +51,12 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
         <Story play={play} />
         <Consoles play={play} />
       </footer>
-      <Help isSystem={play.source.isSystem === true} />
     </>
   )
 }
 
-const isSideOpen = ({ draft, selection }: Play): boolean =>
-  draft.value !== undefined || selection.value?.what === 'machine' || selection.value?.what === 'actor'
+const isSideOpen = ({ draft, selection, isHelpOpen }: Play): boolean =>
+  isHelpOpen.value || draft.value !== undefined || selection.value?.what === 'machine' || selection.value?.what === 'actor'
 
 /** What is chosen has the focus, so that it is read and its buttons are near; who closes it is back where he was. */
 function Side({ play }: { readonly play: Play }) {
@@ -71,9 +70,17 @@ function Side({ play }: { readonly play: Play }) {
     if (activeElement !== document.body) before.current = activeElement
     box.current?.focus({ preventScroll: true })
   }, [chosen])
+  // On a phone the panel takes room from the stage: what is chosen there stays in sight.
+  useEffect(() => {
+    const observer = new ResizeObserver(() => document.querySelector('#stage [aria-pressed="true"]')?.scrollIntoView({ block: 'nearest' }))
+    observer.observe(document.querySelector('#stage') as Element)
+    return () => observer.disconnect()
+  }, [])
+  useEffect(() => box.current?.scrollTo(0, 0), [play.isHelpOpen.value])
   useEffect(() => () => (before.current as HTMLElement | null)?.focus({ preventScroll: true }), [])
   return (
     <aside id="side" aria-label="Details" ref={box} tabIndex={-1}>
+      {play.isHelpOpen.value && <Help play={play} />}
       {play.draft.value !== undefined && <Editor play={play} />}
       <Inspector play={play} />
     </aside>

@@ -58,7 +58,8 @@ export function Header({ play, openFile }: { readonly play: Play; readonly openF
           class="quiet"
           title="Signs and keys (?)"
           aria-label="Signs and keys"
-          onClick={() => document.querySelector<HTMLDialogElement>('#help')?.showModal()}
+          aria-expanded={play.isHelpOpen.value}
+          onClick={() => (play.isHelpOpen.value = !play.isHelpOpen.value)}
         >
           ?
         </button>

@@ -1,6 +1,7 @@
 // Help: what the colours and signs of the page mean, and its keys.
 
 import { keysFor } from './keyboard.js'
+import type { Play } from './play.js'
 
 const signs: readonly (readonly [className: string, sign: string, meaning: string])[] = [
   ['part store leads', 'store', 'leads the others'],
@@ -18,15 +19,17 @@ const systemSigns: typeof signs = [
   ['part paused', 'actor ‖', 'stands still']
 ]
 
-export function Help({ isSystem }: { readonly isSystem: boolean }) {
+/** At the side, so that one sees what it explains. */
+export function Help({ play }: { readonly play: Play }) {
+  const isSystem = play.source.isSystem === true
   return (
-    <dialog id="help" aria-label="Signs and keys">
-      <form method="dialog">
+    <section class="panel help" aria-label="Signs and keys">
+      <header>
         <h2>Signs</h2>
-        <button type="submit" class="quiet" aria-label="Close">
+        <button type="button" class="quiet" aria-label="Close" title="Close (Esc)" onClick={() => (play.isHelpOpen.value = false)}>
           ×
         </button>
-      </form>
+      </header>
       <dl>
         {(isSystem ? systemSigns : signs).map(([className, sign, meaning]) => (
           <div key={meaning}>
@@ -48,6 +51,6 @@ export function Help({ isSystem }: { readonly isSystem: boolean }) {
           </div>
         ))}
       </dl>
-    </dialog>
+    </section>
   )
 }

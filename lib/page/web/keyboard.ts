@@ -51,15 +51,16 @@ const keys: readonly Key[] = [
     does: 'close what stands at the side',
     is: key('Escape'),
     press: play => {
-      if (play.draft.value === undefined) play.selection.value = undefined
-      play.draft.value = undefined
+      if (play.isHelpOpen.value) play.isHelpOpen.value = false
+      else if (play.draft.value !== undefined) play.draft.value = undefined
+      else play.selection.value = undefined
     }
   },
   {
     name: '?',
     does: 'show these keys',
     is: key('?'),
-    press: () => document.querySelector<HTMLDialogElement>('#help')?.showModal()
+    press: play => (play.isHelpOpen.value = !play.isHelpOpen.value)
   }
 ]
 
@@ -74,7 +75,6 @@ export function listenToKeys(play: Play): () => void {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return
     if (writes(event.target) && event.key !== 'Escape') return
     if (event.key === ' ' && event.target instanceof HTMLButtonElement) return // It presses the button.
-    if (document.querySelector('dialog[open]') !== null) return
     const found = keysFor(play.source.isSystem === true).find(({ is }) => is(event))
     if (found === undefined) return
     event.preventDefault()

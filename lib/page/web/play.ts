@@ -42,6 +42,7 @@ export class Play {
   readonly selection: Signal<Selection | undefined> = signal(undefined)
   /** Objects that somebody writes, to be applied; undefined: nobody does. */
   readonly draft: Signal<string | undefined> = signal(undefined)
+  readonly isHelpOpen: Signal<boolean> = signal(false)
   /** `stage`: a phone has room for that alone; others show the first view beside it. */
   readonly view: Signal<string> = signal('stage')
   /** How much faster than ours the moment moves; 0: it stands. */

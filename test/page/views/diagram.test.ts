@@ -1,12 +1,16 @@
 // Diagram: which messages are wanted, what is drawn of them, how actors were, and where the times stand.
 
 import t from 'tap'
+import { Chronicle } from '../../../lib/page/chronicle/index.js'
 import {
   arrowsOf,
   gapsIn,
+  momentText,
   phasesOf,
   placesOf,
   strokesOf,
+  struckIn,
+  talkIn,
   ticksIn,
   tickText,
   topicOf,
@@ -24,6 +28,9 @@ t.test('a message is of one topic', async t => {
     [raft('a/store', 'b/store', 'heartbeat term 1 commit 3 round 1'), 'log'],
     [raft('a/store', 'b/store', ''), 'log'],
     [message('a/x', 'b/y'), 'request'],
+    [message('a/x', 'b/y', { type: 'write' }), 'request'],
+    [message('a/x', 'a/x:http', { type: 'write' }), 'watch'],
+    [message('a/x', 'b/y', { type: 'raft', text: 'vote true' }), 'request'],
     [message('a/x', 'b/y', { kind: 'answer', type: '' }), 'request'],
     [message('a/x', 'b/y', { kind: 'items', type: '' }), 'watch'],
     [message('a/x', 'b/y', { kind: 'down', type: '' }), 'loss']
@@ -46,6 +53,22 @@ t.test('what is wanted: topic, words and who takes part; never what somebody say
   ]
   for (const [wish, isWanted] of cases) t.equal(wisher({ topics: all, text: '', ...wish })(get), isWanted, JSON.stringify(wish))
   t.equal(wisher({ topics: all, text: '' })(message('a/store', 'a/store:disk')), false)
+})
+
+t.test('who takes part: who speaks or hears, and the few that die', async t => {
+  const gone = message('a/x', 'c/z', { kind: 'down', type: '' })
+  const parties = messages => [...talkIn(messages, 0, messages.length, () => true).keys()]
+  t.strictSame(parties([message('a/x', 'b/y:disk'), gone]), ['a/x', 'b/y'])
+  t.strictSame(parties([gone]), ['a/x', 'c/z'])
+  const chronicle = new Chronicle()
+  chronicle.add([
+    store('a/store', 100, {}, 'down'),
+    store('a/store', 200),
+    ...[...'bcde'].map(name => store(`${name}/store`, 500, {}, 'down'))
+  ])
+  t.strictSame(struckIn(chronicle, { fromUs: 50, toUs: 300 }), ['a/store'])
+  t.strictSame(struckIn(chronicle, { fromUs: 150, toUs: 300 }), [])
+  t.strictSame(struckIn(chronicle, { fromUs: 400, toUs: 600 }), [], 'too many')
 })
 
 t.test('arrows go from line to line; who has none of its own belongs to its machine, or to the others', async t => {
@@ -105,4 +128,16 @@ t.test('times are round, few enough, and told apart', async t => {
     ['39:43.0', '39:43.5'],
     'as the moment looked at is written'
   )
+})
+
+t.test('times of day are round on the clock, and begin anew at midnight', async t => {
+  const originUs = Date.UTC(2026, 0, 1, 23, 59, 58, 300) * 1000
+  const ticks = ticksIn({ fromUs: 0, toUs: 3_000_000 }, 3, originUs)
+  t.strictSame(
+    ticks.map(us => tickText(us, ticks, originUs)),
+    ['23:59:59', '00:00:00', '00:00:01']
+  )
+  t.equal(tickText(1_700_000, [1_700_000], originUs), '00:00:00')
+  t.equal(momentText(6_123, 1, originUs), '23:59:58.306123')
+  t.equal(momentText(1_699_900, undefined, originUs), '00:00:00.000')
 })

@@ -1,11 +1,15 @@
-// Lanes: machines stay together, friends stand near, there is never more than there is room for, and what stands keeps its place.
+// Lanes: machines stay together, the order never changes, and there is never more than there is room for.
 
 import t from 'tap'
 import { lanesOf, othersInWords, othersKey } from '../../../lib/page/views/index.js'
-import { pairOf } from '../../../lib/page/views/lanes.js'
 
-const talk = pairs => new Map(Object.entries(pairs).map(([pair, count]) => [pairOf(...pair.split(' ')), count]))
-const keysOf = (pairs, lanesMax = 20, kept = [], before = []) => lanesOf(talk(pairs), new Set(kept), lanesMax, before).map(({ key }) => key)
+function talk(pairs) {
+  const spoken = new Map()
+  for (const [pair, count] of Object.entries(pairs))
+    for (const actor of pair.split(' ')) spoken.set(actor, (spoken.get(actor) ?? 0) + count)
+  return spoken
+}
+const keysOf = (pairs, lanesMax = 20, kept = []) => lanesOf(talk(pairs), new Set(kept), lanesMax).map(({ key }) => key)
 
 const cluster = {
   'c0/store c1/store': 100,
@@ -16,16 +20,28 @@ const cluster = {
   'c0/api c0/scheduler': 9
 }
 
-t.test('each speaker has a line, those of a machine together, and friends beside each other', async t => {
-  const keys = keysOf(cluster)
-  t.equal(keys.length, 7)
-  const places = keys.filter(key => key.startsWith('c0/')).map(key => keys.indexOf(key))
-  t.equal(Math.max(...places) - Math.min(...places), 2, `c0 stands together in ${keys}`)
-  const far = (a, b) => Math.abs(keys.indexOf(a) - keys.indexOf(b))
-  t.ok(
-    far('c0/store', 'c1/store') < far('c0/store', 'w1/kubelet') || far('c0/store', 'c2/store') < far('c0/store', 'w1/kubelet'),
-    keys.join()
-  )
+const order = [
+  'root/you',
+  'a/client',
+  'a/lock',
+  'worker-2/kubelet',
+  'worker-10/kubelet',
+  'control-0/deployment-controller',
+  'control-0/scheduler',
+  'control-0/apiserver',
+  'control-0/store',
+  'control-1/store'
+]
+
+t.test('lines stand as a request goes, whoever speaks how much and whatever stood before', async t => {
+  for (let chosen = 1; chosen < 2 ** order.length; chosen += 37) {
+    const some = order.filter((_, at) => chosen & (1 << at))
+    const spoken = new Map(some.toReversed().map((actor, at) => [actor, 1 + ((at * chosen) % 50)]))
+    t.strictSame(
+      lanesOf(spoken, new Set(), 20, order.toReversed()).map(({ key }) => key),
+      some
+    )
+  }
 })
 
 t.test('where there is no room the quietest of a machine share a line, then the quietest of all', async t => {
@@ -62,16 +78,6 @@ t.test('many that are alike share a line, though there would be room for some of
     ['c0/api', 'c0/scheduler', othersKey],
     'who has its turn now stands for nothing'
   )
-})
-
-t.test('who stands keeps its place, and who comes is fitted in', async t => {
-  const before = ['w2/kubelet', 'c0/api', 'c0/store', 'c1/store']
-  const after = keysOf(cluster, 20, [], before)
-  t.strictSame(
-    after.filter(key => before.includes(key)),
-    before
-  )
-  t.equal(after.length, 7)
 })
 
 t.test('nobody speaks: there are only those that are kept', async t => {

@@ -102,7 +102,7 @@ function StepLine({ play, step, pointed, beganUs, isChosen }: StepProps) {
         <span>
           <b>{actor}</b> {text}
           {untilUs - atUs > 1000 && ids.length > 1 && <span class="soft">, within {duration(untilUs - atUs)}</span>}
-          {heard.length > 0 && <span class="soft heard">told to {listed(heard)}</span>}
+          {heard.length > 0 && <span class="soft told">told to {listed(heard)}</span>}
         </span>
       </button>
     </li>

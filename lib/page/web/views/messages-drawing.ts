@@ -2,9 +2,21 @@
 
 import type { MessageRecord } from '../../../runtime/trace/index.js'
 import type { Chronicle } from '../../chronicle/index.js'
-import { type Arrow, arrowsOf, type Chain, gapsIn, type Places, phasesOf, type Span, type Wish, wisher } from '../../views/index.js'
+import {
+  type Arrow,
+  arrowsOf,
+  type Chain,
+  distanceTo,
+  gapsIn,
+  type Places,
+  phasesOf,
+  type Span,
+  type Wish,
+  wisher
+} from '../../views/index.js'
 import { type Colours, coloursNow, endPx, type Ground, groundOf, headPx, type Size } from './messages-ground.js'
 import { Lineup } from './messages-lineup.js'
+import { paintNames } from './messages-names.js'
 import { dotPx, endsOf, type Mark, type Pen, paintArrows, paintFocus, paintGaps, paintLane, paintTime } from './messages-painter.js'
 import { type Seen, Tiles } from './messages-tiles.js'
 
@@ -21,7 +33,7 @@ export interface Sought {
   readonly chain: Chain | undefined
   /** Actors that have a line of their own whatever they say. */
   readonly kept: readonly string[]
-  readonly isStill: boolean
+  readonly speed: number
 }
 
 export interface View {
@@ -49,6 +61,7 @@ export class Drawing {
   #followed: { readonly chain?: Chain; readonly places?: Places; readonly arrows: readonly Arrow[] } = { arrows: [] }
   #colours: Colours | undefined
   #colouring = ''
+  #isStill = true
 
   constructor(chronicle: Chronicle) {
     this.#chronicle = chronicle
@@ -63,10 +76,11 @@ export class Drawing {
     return this.#colours
   }
 
-  look({ size, span, wish, chain, kept, isStill }: Sought, colours: Colours, nowMs: number): View {
+  look({ size, span, wish, chain, kept, speed }: Sought, colours: Colours, nowMs: number): View {
     this.#wish(wish)
+    this.#isStill = speed === 0
     this.#lineup.arrange(
-      { height: size.height, span, chain, kept, wants: this.#wants, isNarrow: wish.party !== undefined || wish.text !== '', isStill },
+      { height: size.height, span, chain, kept, wants: this.#wants, isNarrow: wish.party !== undefined || wish.text !== '', speed },
       nowMs
     )
     const ground = groundOf(size, span, this.#lineup.lanes)
@@ -121,7 +135,9 @@ export class Drawing {
       this.#seen?.paint(pen, ground)
       pen.globalAlpha = 1
     }
-    if (chain !== undefined) paintArrows(pen, ground, colours, this.chainArrows(chain, ground.span).slice(0, arrowsMax), false)
+    const followed = chain && this.chainArrows(chain, ground.span).slice(0, arrowsMax)
+    if (followed !== undefined) paintArrows(pen, ground, colours, followed, false)
+    paintNames(pen, ground, colours, followed ?? arrows ?? [], this.#isStill)
     if (focus !== undefined) paintFocus(pen, ground, colours, focus)
     pen.restore()
   }
@@ -152,11 +168,7 @@ export function arrowAt(ground: Ground, arrows: readonly Arrow[], x: number, y: 
   let nearest: Arrow | undefined
   let best = reachPx
   for (const arrow of arrows) {
-    const { x1, y1, x2, y2 } = endsOf(ground, arrow)
-    if (y < Math.min(y1, y2) - reachPx || y > Math.max(y1, y2) + reachPx) continue
-    const length = (x2 - x1) ** 2 + (y2 - y1) ** 2
-    const along = length === 0 ? 0 : Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length))
-    const far = Math.hypot(x - x1 - along * (x2 - x1), y - y1 - along * (y2 - y1))
+    const far = distanceTo(endsOf(ground, arrow), x, y)
     if (far >= best) continue
     best = far
     nearest = arrow

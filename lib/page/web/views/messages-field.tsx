@@ -7,7 +7,7 @@ import { moment } from '../clock.js'
 import type { Play } from '../play.js'
 import { colouring } from '../theme.js'
 import type { Drawing } from './messages-drawing.js'
-import { type Ground, type Size, xOf } from './messages-ground.js'
+import type { Ground, Size } from './messages-ground.js'
 import { Hand } from './messages-hand.js'
 import { LaneNames } from './messages-lanes.js'
 import { type Pointed, Sight } from './messages-sight.js'
@@ -37,7 +37,7 @@ export function Field({ play, drawing, wish, chain, seen, pointed }: Props) {
   const size = useSize(canvas)
   const span = spanOf(play)
   const [ground, setGround] = useState<Ground | undefined>(undefined)
-  const { focus, view } = sight
+  const { focus } = sight
   colouring.value // Other colours: another picture.
 
   useLayoutEffect(() => {
@@ -69,7 +69,7 @@ export function Field({ play, drawing, wish, chain, seen, pointed }: Props) {
       </p>
       {ground !== undefined && <LaneNames play={play} ground={ground} />}
       <canvas ref={canvas} />
-      {focus !== undefined && view !== undefined && <Tip ground={view.ground} arrow={focus} offset={canvas.current?.offsetLeft ?? 0} />}
+      {focus !== undefined && <Tip {...focus} />}
     </div>
   )
 }
@@ -87,24 +87,14 @@ function useSize(canvas: { readonly current: HTMLCanvasElement | null }): Size {
   return size
 }
 
-const tipPx = 280
-const tipAwayPx = 10
-
-/** What the message says: beside its end, within the picture. */
-function Tip({ ground, arrow, offset }: { readonly ground: Ground; readonly arrow: Arrow; readonly offset: number }) {
-  const { message, from, to } = arrow
-  const ys = [ground.ys[from] as number, ground.ys[to] as number]
-  const left = Math.max(0, Math.min(ground.width - tipPx, xOf(ground, message.atUs) + tipAwayPx))
-  const isLow = Math.min(...ys) > ground.height / 2
-  const place = isLow ? { bottom: `${ground.height - Math.min(...ys) + tipAwayPx}px` } : { top: `${Math.max(...ys) + tipAwayPx}px` }
+/** What the message says: below the picture, so that it hides no arrow. */
+function Tip({ message }: Arrow) {
   return (
-    <output class="tip" style={{ left: `${offset + left}px`, ...place }}>
-      <b>{message.from}</b> {saying(message)}
+    <output class="tip">
       <span class="soft">
-        {' '}
-        → {message.to}, {message.isLost === true ? 'lost' : `after ${duration(message.atUs - message.sentUs)}`}, at{' '}
-        {moment(message.atUs, 1)}
+        {moment(message.atUs, 1)}, {message.isLost === true ? 'lost' : `after ${duration(message.atUs - message.sentUs)}`}:{' '}
       </span>
+      <b>{message.from}</b> → <b>{message.to}</b> {saying(message)}
     </output>
   )
 }

@@ -3,10 +3,10 @@
 import type { Lane, Span, Topic } from '../../views/index.js'
 
 export const headPx = 22 // The time, above the lines.
-const footPx = 12
+export const footPx = 16 // For what was done.
 const groupPx = 16 // Above each machine, for its name.
 const lanePxMin = 20
-const lanePxMax = 84
+const lanePxMax = 170
 export const endPx = 10 // Behind the moment looked at.
 
 export interface Size {
@@ -32,9 +32,10 @@ const machinesOf = (lanes: readonly Lane[]): number => lanes.filter((_, at) => i
 export const isFirstOfMachine = (lanes: readonly Lane[], at: number): boolean => lanes[at]?.machine !== lanes[at - 1]?.machine
 
 export function groundOf(size: Size, span: Span, lanes: readonly Lane[]): Ground {
-  const room = (size.height - headPx - footPx - machinesOf(lanes) * groupPx) / Math.max(1, lanes.length)
+  // Half a line's least room above the first and below the last; all the rest is between them, where the arrows are.
+  const room = (size.height - headPx - footPx - lanePxMin - machinesOf(lanes) * groupPx) / Math.max(1, lanes.length - 1)
   const lanePx = Math.min(lanePxMax, Math.max(lanePxMin, room))
-  let y = headPx - lanePx / 2
+  let y = headPx + lanePxMin / 2 - lanePx
   const ys = lanes.map((_, at) => {
     y += lanePx + (isFirstOfMachine(lanes, at) ? groupPx : 0)
     return y

@@ -5,13 +5,17 @@ import { actorIn, isClients, type Lane, othersInWords, othersKey } from '../../v
 import type { Play } from '../play.js'
 import { type Ground, isFirstOfMachine } from './messages-ground.js'
 
+const apartPx = 40 // Lines so far apart each name their machine.
+
 export function LaneNames({ play, ground: { lanes, ys } }: { readonly play: Play; readonly ground: Ground }) {
   return (
     <ul class="plain lanes">
       {lanes.map((lane, at) => (
         <li key={lane.key} style={{ top: `${ys[at]}px` }}>
-          {isFirstOfMachine(lanes, at) && lane.key !== othersKey && <span class="lane-machine">{lane.machine}</span>}
-          <LaneName play={play} lane={lane} isFirst={isFirstOfMachine(lanes, at)} />
+          {(isFirstOfMachine(lanes, at) || (ys[at] ?? 0) - (ys[at - 1] ?? 0) >= apartPx) && lane.key !== othersKey && (
+            <span class="lane-machine">{lane.machine}</span>
+          )}
+          <LaneName play={play} lane={lane} />
         </li>
       ))}
     </ul>
@@ -21,10 +25,9 @@ export function LaneNames({ play, ground: { lanes, ys } }: { readonly play: Play
 interface NameProps {
   readonly play: Play
   readonly lane: Lane
-  readonly isFirst: boolean
 }
 
-function LaneName({ play, lane, isFirst }: NameProps) {
+function LaneName({ play, lane }: NameProps) {
   const { key, machine, actors } = lane
   const others = useMemo(() => (key === othersKey ? othersInWords(lane) : ''), [lane])
   if (key === othersKey) return <span class="soft">{others}</span>
@@ -36,7 +39,6 @@ function LaneName({ play, lane, isFirst }: NameProps) {
     <button
       type="button"
       class={`quiet ${look}`}
-      data-machine={isFirst ? `${machine} ` : ''}
       title={look === '' ? key : `${key}, ${look}`}
       aria-label={look === '' ? key : `${key}, ${look}`}
       tabIndex={-1} // Who goes by keys has them on the stage, and is soon past the picture.

@@ -1,14 +1,17 @@
 // Painter: draws messages and the lines between which they go. It is told what is to be seen, and remembers nothing.
 
 import type { GapRecord } from '../../../runtime/trace/index.js'
-import { type Arrow, type Phase, type Stroke, type Topic, ticksIn, tickText } from '../../views/index.js'
+import { type Arrow, type Phase, type Segment, type Stroke, type Topic, ticksIn, tickText } from '../../views/index.js'
 import { originUsAt } from '../clock.js'
 import { type Colours, endPx, type Ground, headPx, topicColour, xOf } from './messages-ground.js'
 
+export const font = '11.5px ui-sans-serif, system-ui, sans-serif'
 export const dotPx = 2.2
-const roundMax = 400 // Of more ends nobody sees that they are round, and squares cost less.
+const headsMax = 400 // Of more arrows the heads would hide each other, and squares cost less.
+const arrowHeadPx = 8
+const lostPx = 18 // So far before its line a lost message ends.
 const crossPx = 4
-const topicAlpha: Readonly<Record<Topic, number>> = { log: 0.6, loss: 0.55, watch: 0.9, request: 0.9, vote: 1 }
+const topicAlpha: Readonly<Record<Topic, number>> = { log: 0.8, loss: 0.55, watch: 0.9, request: 0.9, vote: 1 }
 const marksWhole = 8 // Of more, only the beginning of each is drawn: what was said matters more.
 const tickPx = 64 // So much room for each time,
 const dayTickPx = 92 // and for each time of day.
@@ -24,7 +27,7 @@ export interface Mark {
 
 /** The times, and what was done to the cluster. */
 export function paintTime(pen: Pen, ground: Ground, colours: Colours, marks: readonly Mark[]): void {
-  pen.font = '11.5px ui-sans-serif, system-ui, sans-serif'
+  pen.font = font
   pen.textBaseline = 'middle'
   pen.textAlign = 'center'
   pen.lineWidth = 1
@@ -93,8 +96,8 @@ export function paintGaps(pen: Pen, ground: Ground, colours: Colours, gaps: read
 export function paintLane(pen: Pen, ground: Ground, colours: Colours, y: number, phases: readonly Phase[]): void {
   for (const { fromUs, toUs, look } of phases) {
     const leads = look === 'leads'
-    pen.lineWidth = leads ? 2.5 : 1
-    pen.setLineDash(look === 'down' ? [3, 5] : look === 'paused' ? [1, 3] : [])
+    pen.lineWidth = leads ? 2.5 : look === 'up' ? 1 : 2
+    pen.setLineDash(look === 'down' ? [6, 5] : look === 'paused' ? [2, 3] : [])
     line(pen, leads ? colours.lead : look === 'down' ? colours.bad : colours.soft, xOf(ground, fromUs), y, xOf(ground, toUs), y)
   }
   pen.setLineDash([])
@@ -108,19 +111,13 @@ function line(pen: Pen, colour: string, x1: number, y1: number, x2: number, y2: 
   pen.stroke()
 }
 
-export interface Ends {
-  readonly x1: number
-  readonly y1: number
-  readonly x2: number
-  readonly y2: number
+/** A message that was lost ends shortly before the line of the actor that it was for. */
+export function endsOf(ground: Ground, { message, from, to }: Arrow): Segment {
+  const [x1, y1] = [xOf(ground, message.sentUs), ground.ys[from] as number]
+  const [dx, dy] = [xOf(ground, message.atUs) - x1, (ground.ys[to] as number) - y1]
+  const share = message.isLost === true ? Math.max(0.6, 1 - lostPx / Math.abs(dy)) : 1
+  return { x1, y1, x2: x1 + dx * share, y2: y1 + dy * share }
 }
-
-export const endsOf = (ground: Ground, { message, from, to }: Arrow): Ends => ({
-  x1: xOf(ground, message.sentUs),
-  y1: ground.ys[from] as number,
-  x2: xOf(ground, message.atUs),
-  y2: ground.ys[to] as number
-})
 
 /** Each in the colour of its topic; the log lies below what is rarer. */
 const order: readonly Topic[] = ['log', 'watch', 'request', 'loss', 'vote']
@@ -135,30 +132,32 @@ export function paintArrows(pen: Pen, ground: Ground, colours: Colours, arrows: 
     pen.lineWidth = topic === 'vote' ? 2 : 1.2
     const ways = new Path2D()
     const heads = new Path2D()
-    for (const arrow of own) addArrow(ways, heads, endsOf(ground, arrow), arrow.message.isLost === true, own.length > roundMax)
+    for (const arrow of own) addArrow(ways, heads, endsOf(ground, arrow), arrow.message.isLost === true, own.length > headsMax)
     pen.stroke(ways)
     pen.fill(heads)
   }
   pen.globalAlpha = 1
 }
 
-function addArrow(ways: Path2D, heads: Path2D, { x1, y1, x2, y2 }: Ends, isLost: boolean, isSquare: boolean): void {
+function addArrow(ways: Path2D, heads: Path2D, { x1, y1, x2, y2 }: Segment, isLost: boolean, isSquare: boolean): void {
   ways.moveTo(x1, y1)
-  if (!isLost) {
+  if (isLost) {
     ways.lineTo(x2, y2)
-    if (isSquare) return heads.rect(x2 - dotPx / 2, y2 - dotPx / 2, dotPx, dotPx)
-    heads.moveTo(x2 + dotPx, y2)
-    heads.arc(x2, y2, dotPx, 0, Math.PI * 2)
-    return
+    for (const side of [crossPx, -crossPx]) {
+      ways.moveTo(x2 - crossPx, y2 - side)
+      ways.lineTo(x2 + crossPx, y2 + side)
+    }
+  } else if (isSquare) {
+    ways.lineTo(x2, y2)
+    heads.rect(x2 - dotPx / 2, y2 - dotPx / 2, dotPx, dotPx)
+  } else {
+    const scale = arrowHeadPx / Math.hypot(x2 - x1, y2 - y1)
+    const [dx, dy] = [(x2 - x1) * scale, (y2 - y1) * scale]
+    ways.lineTo(x2 - dx, y2 - dy)
+    heads.moveTo(x2, y2)
+    heads.lineTo(x2 - dx - dy * 0.42, y2 - dy + dx * 0.42)
+    heads.lineTo(x2 - dx + dy * 0.42, y2 - dy - dx * 0.42)
   }
-  // It never came: the way ends in a cross before the other line.
-  const x = x1 + (x2 - x1) * 0.6
-  const y = y1 + (y2 - y1) * 0.6
-  ways.lineTo(x, y)
-  ways.moveTo(x - crossPx, y - crossPx)
-  ways.lineTo(x + crossPx, y + crossPx)
-  ways.moveTo(x - crossPx, y + crossPx)
-  ways.lineTo(x + crossPx, y - crossPx)
 }
 
 /** The one that is pointed at. */

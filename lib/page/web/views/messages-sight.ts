@@ -40,7 +40,7 @@ export class Sight implements Gestures {
     return id === undefined ? undefined : this.arrows.find(({ message }) => message.id === id)
   }
 
-  paint(canvas: HTMLCanvasElement, probe: HTMLElement, sought: Omit<Sought, 'chain' | 'kept' | 'isStill'>): View | undefined {
+  paint(canvas: HTMLCanvasElement, probe: HTMLElement, sought: Omit<Sought, 'chain' | 'kept' | 'speed'>): View | undefined {
     const pen = canvas.getContext('2d')
     const { size } = sought
     if (pen === null || size.width === 0) return undefined
@@ -48,7 +48,7 @@ export class Sight implements Gestures {
     const kept = chosen?.what === 'actor' ? [chosen.name] : []
     const nowMs = performance.now()
     const colours = this.#drawing.colours(probe, colouring.value)
-    this.view = this.#drawing.look({ ...sought, chain: this.chain, kept, isStill: this.#play.speed.value === 0 }, colours, nowMs)
+    this.view = this.#drawing.look({ ...sought, chain: this.chain, kept, speed: this.#play.speed.value }, colours, nowMs)
     this.#width = size.width
     const width = Math.round(size.width * devicePixelRatio)
     const height = Math.round(size.height * devicePixelRatio)

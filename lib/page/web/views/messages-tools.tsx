@@ -14,7 +14,7 @@ export interface Wishes {
 
 const topicNames: Readonly<Record<Topic, string>> = {
   vote: 'votes',
-  log: 'log and heartbeats',
+  log: 'log, heartbeats',
   request: 'requests',
   watch: 'watches',
   loss: 'deaths'

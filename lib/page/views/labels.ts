@@ -1,0 +1,108 @@
+// Labels: where the names of arrows have room, in pixels.
+//
+// Guarantee: a label stands beside its own arrow and within the picture, and touches no arrow and no other label. Where none of an arrow's names
+// has such a place, it has no label. Places depend only on how arrows lie to each other and to the edges, so labels move with them.
+
+export interface Segment {
+  readonly x1: number
+  readonly y1: number
+  readonly x2: number
+  readonly y2: number
+}
+
+/** The text is written along the segment, which runs through its middle. */
+export interface Label extends Segment {
+  /** Which of the arrows it names. */
+  readonly at: number
+  readonly text: string
+}
+
+interface Named extends Segment {
+  /** The best first. */
+  readonly names: readonly string[]
+  /** Its label would rather stand to the right, that of others to the left: so a question is read before its answer. */
+  readonly isAnswer: boolean
+}
+
+interface Room {
+  /** From the top left corner to the bottom right one. */
+  readonly box: Segment
+  /** Of the lanes: level text does not stand on them. */
+  readonly ys: readonly number[]
+  readonly widthOf: (text: string) => number
+}
+
+const halfPx = 6 // Half the height of text.
+const awayPx = 9 // From the middle of a label to its arrow.
+const gapPx = 6.5 // From the near end of a level label to its arrow.
+const freePx = 14 // Behind a level label, so that it is not taken for that of the next arrow.
+const twinPx = 4 // A question and its answer may lie on each other.
+const headPx = 8 // At both ends of an arrow.
+const shares = [0.5, 0.25, 0.75]
+
+/** The first arrows choose first. */
+export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): Label[] {
+  const labels: Label[] = []
+  for (const [at, arrow] of arrows.entries()) {
+    const isFree = ({ place, needs }: Candidate): boolean =>
+      isWithin(place, box) &&
+      (!isLevel(place) || ys.every(y => Math.abs(y - place.y1) > halfPx)) &&
+      arrows.every(other => other === arrow || areApart(needs, other, halfPx + 1)) &&
+      labels.every(other => areApart(place, other, 2 * halfPx))
+    for (const text of arrow.names) {
+      const found = candidatesOf(arrow, widthOf(text)).find(isFree)
+      if (found === undefined) continue
+      labels.push({ ...found.place, at, text })
+      break
+    }
+  }
+  return labels
+}
+
+interface Candidate {
+  readonly place: Segment
+  /** What no other arrow may come near. */
+  readonly needs: Segment
+}
+
+/** Level text is easier to read, so it comes first, unless the arrow is nearly level itself. Time runs to the right: `x2` is not left of `x1`. */
+function candidatesOf({ x1, y1, x2, y2, isAnswer }: Named, width: number): Candidate[] {
+  const [dx, dy] = [x2 - x1, y2 - y1]
+  const length = Math.hypot(dx, dy)
+  const [ux, uy] = [dx / length, dy / length]
+  const level: Candidate[] = []
+  const along: Candidate[] = []
+  for (const share of shares) {
+    const [x, y] = [x1 + dx * share, y1 + dy * share]
+    for (const side of isAnswer ? [1, -1] : [-1, 1]) {
+      const near = x + side * (gapPx + halfPx * Math.abs(dx / dy))
+      const across = (a: number, b: number): Segment => ({ x1: Math.min(a, b), y1: y, x2: Math.max(a, b), y2: y })
+      const far = near + side * width
+      if (Math.abs(dy) > dx / 2) level.push({ place: across(near, far), needs: across(near + side * twinPx, far + side * freePx) })
+      const [cx, cy] = [x + side * uy * awayPx, y - side * ux * awayPx]
+      const place = { x1: cx - (ux * width) / 2, y1: cy - (uy * width) / 2, x2: cx + (ux * width) / 2, y2: cy + (uy * width) / 2 }
+      if (Math.min(share, 1 - share) * length >= width / 2 + headPx) along.push({ place, needs: place })
+    }
+  }
+  return [...level, ...along]
+}
+
+const isLevel = ({ y1, y2 }: Segment): boolean => y1 === y2
+
+const isWithin = ({ x1, y1, x2, y2 }: Segment, box: Segment): boolean =>
+  x1 >= box.x1 && x2 <= box.x2 && Math.min(y1, y2) >= box.y1 && Math.max(y1, y2) <= box.y2
+
+function areApart(a: Segment, b: Segment, px: number): boolean {
+  if (a.x1 - px > b.x2 || b.x1 - px > a.x2) return true
+  if (sideOf(a, b.x1, b.y1) !== sideOf(a, b.x2, b.y2) && sideOf(b, a.x1, a.y1) !== sideOf(b, a.x2, a.y2)) return false // They cross.
+  return Math.min(distanceTo(a, b.x1, b.y1), distanceTo(a, b.x2, b.y2), distanceTo(b, a.x1, a.y1), distanceTo(b, a.x2, a.y2)) >= px
+}
+
+const sideOf = ({ x1, y1, x2, y2 }: Segment, x: number, y: number): boolean => (x2 - x1) * (y - y1) > (y2 - y1) * (x - x1)
+
+/** From that point to the nearest of the segment. */
+export function distanceTo({ x1, y1, x2, y2 }: Segment, x: number, y: number): number {
+  const length = (x2 - x1) ** 2 + (y2 - y1) ** 2
+  const along = length === 0 ? 0 : Math.max(0, Math.min(1, ((x - x1) * (x2 - x1) + (y - y1) * (y2 - y1)) / length))
+  return Math.hypot(x - x1 - along * (x2 - x1), y - y1 - along * (y2 - y1))
+}
