@@ -1,7 +1,7 @@
 // Apart: what the bundle of a thread or a program does without until it is asked for. Then it comes from a file beside, which is there once for all.
 //
 // Those are the host's ports that its actors do not name, for an actor that comes into the thread later; the API server's rules and the stand-ins'
-// images where only a flag needs them; and what injects faults, shows them as objects, and changes nodes.
+// images where only a flag needs them; and what injects faults, shows them as objects, runs the page's experiments and changes nodes.
 
 import { readFileSync } from 'node:fs'
 import type { Plugin } from 'esbuild'
@@ -14,6 +14,7 @@ export const filesApart = {
   images: 'lib/containers/images/index.js',
   faults: 'lib/cluster/faults/driver.js',
   objects: 'lib/cluster/objects/objects.js',
+  experiments: 'lib/cluster/control/experiments.js',
   nodes: 'lib/cluster/control/nodes.js'
 } as const
 
@@ -24,6 +25,7 @@ const importsApart: readonly (readonly [RegExp, keyof typeof filesApart])[] = [
   [/\/containers\/images\/index\.js$/, 'images'],
   [/\/faults\/driver\.js$/, 'faults'],
   [/\/objects\/objects\.js$/, 'objects'],
+  [/^\.\/experiments\.js$/, 'experiments'],
   [/^\.\/nodes\.js$/, 'nodes']
 ]
 

@@ -1,5 +1,5 @@
 // Page: what browsers load, in `dist/resources/page`: the document, its style and its script; `world.js`, in which a cluster plays in the tab;
-// `sim.js`, which does that with the workloads and checkers of `kabuki sim`; and parts that they share or load later. Nothing is from elsewhere.
+// `sim.js`, which does that with the workloads and checkers of `kabuki sim`; `experiment.js`; and parts that they share or load later. Nothing is from elsewhere.
 
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -38,7 +38,8 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
       { in: join(web, 'theme.css'), out: 'page' },
       { in: join(web, 'console/console.css'), out: 'console' }
     ],
-    outdir
+    outdir,
+    define: { 'import.meta.experiments': JSON.stringify(exampleExperiments()) }
   })
   const parts = partsOf(metafile)
   writeFileSync(join(outdir, 'index.html'), withParts(readFileSync(join(web, 'index.html'), 'utf8'), parts))
@@ -50,12 +51,20 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
     ...common,
     entryPoints: [
       { in: `${root}lib/simulation/web/world-worker.js`, out: 'world' },
-      { in: `${root}lib/simulation/web/sim-worker.js`, out: 'sim' }
+      { in: `${root}lib/simulation/web/sim-worker.js`, out: 'sim' },
+      { in: `${root}lib/simulation/web/experiment-worker.js`, out: 'experiment' }
     ],
     outdir,
     define: { 'import.meta.opening': JSON.stringify(await recordOpening(schemas)) }
   })
   return [metafile, workers.metafile]
+}
+
+/** The texts of `examples/chaos` and of its manifests, by the names that they have there. */
+function exampleExperiments(): Record<string, string> {
+  const folder = join(checkout, 'examples/chaos')
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.yaml'))
+  return Object.fromEntries(names.sort().map(name => [name, readFileSync(join(folder, name), 'utf8')]))
 }
 
 /** Of the page's script: what it needs before it runs. */

@@ -17,6 +17,7 @@ import { machineOf } from '../runtime/actor/index.js'
 import { withAddedImages } from './added-images.js'
 import { type ClusterOptions, definedOf, etcdPortsOf } from './cluster-options.js'
 import { answerControl } from './control/control.js'
+import type { Experiments } from './control/experiments.js'
 import type { History } from './control/history.js'
 import { ActionLog, pageToken } from './control/page.js'
 import type { Remembered } from './control/reset.js'
@@ -66,6 +67,8 @@ export class Cluster {
   readonly actions = new ActionLog()
   /** What `reset` goes back to. */
   remembered: Remembered | undefined
+  /** There once the page has started one. */
+  experiments: Experiments | undefined
   readonly startedMs = performance.now()
   readonly #ground: Ground
   readonly #pki: Pki | undefined

@@ -266,7 +266,7 @@ export const layout: Readonly<Record<string, Folder>> = {
 
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
   'lib/page/actions': { imports: ['lib/faults'] },
-  'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'client yaml')] },
+  'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'object client yaml'), 'lib/page/actions'] },
   'lib/page/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
   'lib/page/live': {
     imports: [
@@ -278,14 +278,26 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/page/playground': {
-    imports: [...base, ...of('runtime', 'trace sim'), 'lib/faults', 'lib/faults/sim', ...of('page', 'chronicle actions manifests')]
+    imports: [...base, ...of('runtime', 'trace sim'), 'lib/faults', 'lib/faults/sim', ...of('page', 'chronicle actions manifests')],
+    types: ['lib/proof/experiment']
   },
   'lib/page/views': {
-    imports: ['lib/runtime/std', ...of('runtime', 'std trace'), ...api, ...of('kubernetes', 'health scheduler'), 'lib/page/chronicle']
+    imports: [
+      'lib/runtime/std',
+      ...of('runtime', 'std trace'),
+      ...api,
+      ...of('kubernetes', 'health scheduler'),
+      ...of('page', 'chronicle actions')
+    ]
   },
   // Runs in browsers, which have promises and clocks, and nothing of Node.
   'lib/page/web': {
-    imports: [...of('runtime', 'std trace'), 'lib/faults', 'lib/proof/chaos', ...of('page', 'chronicle actions stream playground views')],
+    imports: [
+      ...of('runtime', 'std trace'),
+      'lib/faults',
+      ...of('proof', 'probe chaos experiment'),
+      ...of('page', 'chronicle actions stream playground views')
+    ],
     packages: ['preact', '@preact/signals', '@xterm/xterm', '@xterm/addon-fit', 'msgpackr', 'yaml'],
     node: true
   },
@@ -311,6 +323,17 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/runtime/trace']
   },
+  'lib/simulation/experiment': {
+    imports: [
+      'lib/runtime/actor',
+      ...of('kubernetes', 'health client'),
+      'lib/faults/sim',
+      ...of('proof', 'probe experiment'),
+      'lib/page/chronicle',
+      'lib/plan'
+    ],
+    types: ['lib/runtime/trace', 'lib/kubernetes/object', 'lib/faults']
+  },
   'lib/simulation/node': {
     imports: [
       ...of('runtime', 'actor threads'),
@@ -319,6 +342,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('proof', 'probe chaos experiment'),
       'lib/page/chronicle',
       'lib/plan',
+      'lib/simulation/experiment',
       'actors'
     ],
     types: ['lib/runtime/trace', 'lib/kubernetes/object', 'lib/faults'],
@@ -329,9 +353,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/runtime/trace',
       'lib/kubernetes/controllers',
-      'lib/proof/chaos',
+      ...of('proof', 'chaos experiment'),
       ...of('page', 'chronicle playground'),
       'lib/plan',
+      'lib/simulation/experiment',
       'actors'
     ],
     packages: ['msgpackr'],
@@ -351,7 +376,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
       'lib/faults',
       'lib/faults/threads',
-      'lib/proof/probe',
+      ...of('proof', 'probe experiment live'),
       'lib/plan'
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],

@@ -12,7 +12,8 @@ import {
   readExperiment,
   refuseCommands,
   refusedReport,
-  reportLines
+  reportLines,
+  seedDefault
 } from '../../../lib/proof/experiment/index.js'
 import { runOnThreads } from '../../../lib/proof/live/index.js'
 import { loadSimulatedExperiment } from '../../../lib/simulation/node/index.js'
@@ -38,7 +39,6 @@ interface Setting {
   onProgress(doing: string): void
 }
 
-const seedDefault = 1
 const exitCodes = { passed: 0, failed: 1, error: 2 } as const
 const reportWidth = 80
 const pagePortFirst = 7400

@@ -15,7 +15,7 @@ const built = fileURLToPath(new URL(`${import.meta.url.includes('/bundle/') ? '.
 /** Of scripts that share code; their names change with it. */
 const part = /^part-\w+\.js$/
 const isOurs = (name: string): boolean =>
-  part.test(name) || ['page.css', 'page.js', 'start.js', 'world.js', 'sim.js', 'schemas.json'].includes(name)
+  part.test(name) || ['page.css', 'page.js', 'start.js', 'world.js', 'sim.js', 'experiment.js', 'schemas.json'].includes(name)
 const index = 'index.html'
 /** A trace that is shown has this name there, whatever it was called. */
 export const traceName = 'saved.trace'

@@ -41,6 +41,10 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return (await cluster.faults()).inject(params)
     case 'faults':
       return (await cluster.faults()).list()
+    case 'experiment':
+    case 'startExperiment':
+    case 'stopExperiment':
+      return answerAboutExperiments(cluster, method, params)
     case 'targets':
       return (await cluster.faults()).topology({ pods: false, ...(params as Partial<Wanted>) })
     case 'objects':
@@ -84,6 +88,16 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
     default:
       return answerAboutMachines(cluster, method, params)
   }
+}
+
+/** The code that runs them is loaded for the first that is started. */
+async function answerAboutExperiments(cluster: Cluster, method: string, params: unknown): Promise<unknown> {
+  if (method === 'startExperiment') {
+    const { Experiments } = await import('./experiments.js')
+    cluster.experiments ??= new Experiments(cluster, (method, params) => answerControl(cluster, { method, params }))
+    cluster.experiments.start(params)
+  } else if (method === 'stopExperiment') cluster.experiments?.stop()
+  return { progress: cluster.experiments?.progress }
 }
 
 /** What is asked about nodes, their images, and the members of the store. */

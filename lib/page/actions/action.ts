@@ -4,7 +4,7 @@
 // The page's route, the list in a link and the record in a trace call an action a deed: those formats were released.
 
 import { type Fault, FaultError, sentenceOf as faultSentence, kindNamed, readFault } from '../../faults/index.js'
-import { type ObjectAction, textLengthMax } from './object-action.js'
+import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'
 
 export type Action = Fault | ObjectAction
 
@@ -12,18 +12,26 @@ const keyLengthMax = 256
 
 type Fields = Readonly<Record<string, unknown>>
 
-export const isFault = (action: Action): action is Fault => action.action !== 'apply' && action.action !== 'remove'
+export const isFault = (action: Action): action is Fault => !isObjectActionName(action.action)
 
-export const isActionName = (name: unknown): boolean => name === 'apply' || name === 'remove' || kindNamed(name) !== undefined
+export const isActionName = (name: unknown): boolean => isObjectActionName(name) || kindNamed(name) !== undefined
 
 /** What came from elsewhere as an action, or why it is none. */
 export function readAction(value: unknown): Action | string {
   if (typeof value !== 'object' || value === null) return 'a deed is an object'
   const fields: Fields = 'deed' in value ? fromDeed(value) : (value as Fields)
-  const { action, text, key } = fields
+  const { action } = fields
   if (!isActionName(action)) return `there is no deed ${JSON.stringify(action)}`
-  if (action === 'remove') return typeof key === 'string' && key !== '' && key.length <= keyLengthMax ? { action, key } : 'remove what?'
-  if (action !== 'apply') return faultIn(fields)
+  return isObjectActionName(action) ? objectActionIn(action, fields) : faultIn(fields)
+}
+
+function objectActionIn(action: ObjectAction['action'], { text, key, replicas }: Fields): ObjectAction | string {
+  if (action !== 'apply') {
+    if (typeof key !== 'string' || key === '' || key.length > keyLengthMax) return `${action} what?`
+    if (action !== 'scale') return { action, key }
+    const isCount = typeof replicas === 'number' && Number.isInteger(replicas) && replicas >= 0 && replicas <= replicasMax
+    return isCount ? { action, key, replicas } : `replicas is a whole number from 0 to ${replicasMax}`
+  }
   if (typeof text !== 'string' || text.trim() === '') return 'apply what?'
   return text.length > textLengthMax ? `that is too much at once: up to ${textLengthMax / 1024} KiB` : { action, text }
 }
@@ -47,5 +55,7 @@ function faultIn(fields: Fields): Fault | string {
 /** What was done, as a sentence to somebody who did it. */
 export function sentenceOf(action: Action): string {
   if (isFault(action)) return faultSentence(action)
-  return action.action === 'apply' ? 'You apply objects' : `You delete ${action.key}`
+  if (action.action === 'apply') return 'You apply objects'
+  if (action.action === 'scale') return `You scale ${action.key} to ${action.replicas}`
+  return `You ${action.action === 'remove' ? 'delete' : 'restart'} ${action.key}`
 }

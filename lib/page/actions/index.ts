@@ -2,5 +2,5 @@
 
 export { type Action, isActionName, isFault, readAction, sentenceOf } from './action.js'
 export { type Choice, choicesFor, type Subject } from './choices.js'
-export { type ObjectAction, textLengthMax } from './object-action.js'
+export { isObjectActionName, type ObjectAction, replicasMax, restartedKinds, scaledKinds, textLengthMax } from './object-action.js'
 export { faultsFor, type Victim } from './offers.js'

@@ -1,9 +1,19 @@
 // Object action: what somebody who looks at a cluster may do to its objects.
 
+/** An object is named by where the store keeps it: `deployments/default/web`. */
 export type ObjectAction =
   /** Objects as YAML or JSON, applied one after the other. */
   | { readonly action: 'apply'; readonly text: string }
-  /** An object, by where the store keeps it: `deployments/default/web`. */
-  | { readonly action: 'remove'; readonly key: string }
+  | { readonly action: 'remove' | 'restart'; readonly key: string }
+  | { readonly action: 'scale'; readonly key: string; readonly replicas: number }
 
 export const textLengthMax = 256 * 1024
+/** The field is an int32. */
+export const replicasMax = 2 ** 31 - 1
+
+export const isObjectActionName = (name: unknown): name is ObjectAction['action'] =>
+  name === 'apply' || name === 'remove' || name === 'restart' || name === 'scale'
+
+/** The built-in kinds that `kubectl scale` and `kubectl rollout restart` take. */
+export const scaledKinds: readonly string[] = ['Deployment', 'StatefulSet', 'ReplicaSet', 'ReplicationController']
+export const restartedKinds: readonly string[] = ['Deployment', 'StatefulSet', 'DaemonSet']

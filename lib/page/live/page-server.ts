@@ -6,9 +6,9 @@ import { type ControlCall, controlPort } from '../../io/control/index.js'
 import { type HttpOwner, type HttpRequest, httpPort } from '../../io/http/index.js'
 import { resourcesPort } from '../../io/resources/index.js'
 import type { ApiClient } from '../../kubernetes/client/index.js'
-import { ask, type Context, type Flow, type Running } from '../../runtime/actor/index.js'
+import { ask, type Context, type Flow, type Outcome, type Running } from '../../runtime/actor/index.js'
 import { type Action, isFault, type ObjectAction, readAction, sentenceOf } from '../actions/index.js'
-import { applyText, removeObject } from '../manifests/index.js'
+import { changeObjects } from '../manifests/index.js'
 import { accessOf, headsOf, queryValue, type Reply, sentence } from './access.js'
 import { type ApiPlace, PodStreams } from './pod-streams.js'
 import { Telling } from './telling.js'
@@ -28,6 +28,7 @@ export interface PageOptions {
 
 /** Of what somebody sends: the text of `apply`, with every character escaped. */
 export const bodyBytesMax = 2 << 20
+const passedBytesMax = 768 << 10 // The control socket takes 1 MiB.
 const tellingsMax = 16
 const ticketsMax = 16
 const ticketMs = 60_000
@@ -40,8 +41,17 @@ const encoder = new TextEncoder()
 const types: Readonly<Record<string, string>> = {
   html: 'text/html; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
-  css: 'text/css; charset=utf-8'
+  css: 'text/css; charset=utf-8',
+  json: 'application/json'
 }
+
+/** What the page may ask of the control socket beside faults to inject. The body is the method's parameters. */
+const controlRoutes: ReadonlyMap<string, { readonly verb: string; readonly method: string }> = new Map([
+  ['faults', { verb: 'GET', method: 'faults' }],
+  ['experiment', { verb: 'GET', method: 'experiment' }],
+  ['experiment/start', { verb: 'POST', method: 'startExperiment' }],
+  ['experiment/stop', { verb: 'POST', method: 'stopExperiment' }]
+])
 
 export class PageServer {
   readonly #ctx: PageContext
@@ -83,7 +93,8 @@ export class PageServer {
       return this.#reply(request.id, sentence(303, 'the page is elsewhere', { location: `/${token}/` }))
     }
     const { path, query } = admission
-    const method = path === 'deed' ? 'POST' : 'GET'
+    const control = controlRoutes.get(path)
+    const method = path === 'deed' ? 'POST' : (control?.verb ?? 'GET')
     if (request.method !== method) {
       return this.#reply(request.id, sentence(405, `${request.method} is not for that: it is ${method}`, { allow: method }))
     }
@@ -92,6 +103,7 @@ export class PageServer {
     }
     if (path === 'deed') this.#ctx.run(this.#answer(request.id, this.#perform(request)))
     else if (path === 'logs' || path === 'terminal') this.#ctx.run(this.#answer(request.id, this.#podStreams.relay(path, query, request)))
+    else if (control !== undefined) this.#ctx.run(this.#answer(request.id, this.#passOn(control.method, request)))
     else if (path === 'stream') this.#tell(request.id, { after: queryValue(query, 'after') })
     else if (path === 'trace') this.#save(request.id, queryValue(query, 'for'))
     else this.#ctx.run(this.#answer(request.id, this.#file(path === '' ? 'index.html' : path)))
@@ -166,25 +178,43 @@ export class PageServer {
   }
 
   *#inject(params: unknown): Flow<Reply> {
-    const call: ControlCall = { socket: this.#options.controlSocket, method: 'chaos', params, timeoutMs: controlTimeoutMs }
-    const answer = yield* ask(this.#ctx.port(controlPort), controlTimeoutMs, 'request', call)
+    const answer = yield* this.#control('chaos', params)
     return answer.ok ? sentence(200, (answer.value as { readonly done: string }).done) : sentence(409, answer.error.detail)
   }
 
+  *#passOn(method: string, { body, fault }: HttpRequest): Flow<Reply> {
+    if (fault === 'too large' || body.length > passedBytesMax)
+      return sentence(413, `that is too much at once: up to ${passedBytesMax >> 10} KiB`)
+    const params = body.length === 0 ? {} : jsonIn(body)
+    if (params === undefined) return sentence(400, 'the body must be JSON')
+    const answer = yield* this.#control(method, params)
+    if (!answer.ok) return sentence(409, answer.error.detail)
+    return { status: 200, headers: headsOf('application/json'), body: encoder.encode(JSON.stringify(answer.value)) }
+  }
+
+  #control(method: string, params: unknown): Flow<Outcome<unknown>> {
+    const call: ControlCall = { socket: this.#options.controlSocket, method, params, timeoutMs: controlTimeoutMs }
+    return ask(this.#ctx.port(controlPort), controlTimeoutMs, 'request', call)
+  }
+
   *#change(action: ObjectAction): Flow<{ readonly ok: boolean; readonly text: string }> {
-    const object = action.action === 'remove' ? yield* this.#witness.named(action.key) : undefined
-    if (action.action === 'remove' && object === undefined) return { ok: false, text: `there is no ${action.key}` }
+    const object = 'key' in action ? yield* this.#witness.named(action.key) : undefined
+    if ('key' in action && object === undefined) return { ok: false, text: `there is no ${action.key}` }
     const atUs = this.#witness.clock.nowUs()
     this.#witness.tell([{ what: 'deed', atUs, deed: action.action, text: sentenceOf(action), targets: [], isHarm: false }])
-    if (object !== undefined) return yield* removeObject(this.#api, object)
-    return yield* applyText(this.#api, action.action === 'apply' ? action.text : '')
+    return yield* changeObjects(this.#api, action, object, this.#ctx.clusterMs)
   }
 }
 
 function actionIn(body: Uint8Array): Action | string {
+  const value = jsonIn(body)
+  return value === undefined ? 'a deed is an object in JSON' : readAction(value)
+}
+
+function jsonIn(body: Uint8Array): unknown {
   try {
-    return readAction(JSON.parse(decoder.decode(body)))
+    return JSON.parse(decoder.decode(body))
   } catch {
-    return 'a deed is an object in JSON'
+    return undefined
   }
 }

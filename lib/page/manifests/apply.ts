@@ -49,7 +49,7 @@ export function* removeObject(api: ApiClient, object: Reference): Flow<Answer> {
   return { ok: false, text: isNotFound(answer) ? `${nameOf(object)} is gone already.` : `${nameOf(object)}: ${answer.error.message}.` }
 }
 
-const nameOf = ({ kind, metadata }: Reference): string => `${kind} ${metadata.name}`
+export const nameOf = ({ kind, metadata }: Reference): string => `${kind} ${metadata.name}`
 
 function listed(names: readonly string[]): string {
   const shown = names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} more` : names.join(', ')
@@ -79,7 +79,7 @@ interface Discovered {
 }
 
 /** As the cluster says: kinds come and go. */
-function* resourceOf(api: ApiClient, { apiVersion, kind }: Reference): Flow<Resource | string> {
+export function* resourceOf(api: ApiClient, { apiVersion, kind }: Reference): Flow<Resource | string> {
   const [version = '', group = ''] = apiVersion.split('/').reverse()
   const unknown = `this cluster has no kind ${kind} in ${apiVersion}`
   const parts = [group, version].filter(part => part !== '').map(encodeURIComponent)

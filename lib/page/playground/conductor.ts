@@ -3,6 +3,7 @@
 // Guarantee: no more than `untakenMax` batches of bounded length are under way: whoever listens slowly has a slower cluster, and no flood.
 // It knows no clock: who calls `advance` says how much time has passed, and when it has taken long enough.
 
+import type { FaultList } from '../../faults/index.js'
 import type { Pending } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, sentenceOf } from '../actions/index.js'
@@ -86,6 +87,10 @@ export class Conductor {
   /** Of the run so far: equal runs have equal ones. */
   get hash(): string {
     return this.#playground.hash
+  }
+
+  get faults(): FaultList {
+    return this.#playground.listFaults?.() ?? { faults: [], ended: [] }
   }
 
   /** The audience has taken a batch in. */

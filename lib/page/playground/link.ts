@@ -19,6 +19,7 @@ export const linkText = (link: PlaygroundLink | SimLink): string | undefined => 
 export const readLink = (text: string): PlaygroundLink | SimLink | string => parseLink(text, spelling)
 
 function wordsOf(action: Action): Words {
+  if (action.action === 'scale') return { words: [action.key, String(action.replicas)], options: [] }
   if (!isFault(action)) return { words: [action.action === 'apply' ? action.text : action.key], options: [] }
   const words = [...action.targets]
   const fields: Record<string, unknown> = { ...action }
@@ -39,7 +40,8 @@ function wordsOf(action: Action): Words {
 function fieldsOf(action: string, { words, options }: Words): object {
   const [first, second, ...rest] = words
   if (action === 'apply') return { action, text: first }
-  if (action === 'remove') return { action, key: first }
+  if (action === 'remove' || action === 'restart') return { action, key: first }
+  if (action === 'scale') return { action, key: first, replicas: /^\d+$/.test(second ?? '') ? Number(second) : undefined }
   const kind = kindNamed(action)
   const flags = Object.values(kind === undefined ? {} : optionsOf(kind)).flatMap(({ type, flag }) => (type === 'flag' ? [flag] : []))
   const read = (flag: string, text = ''): unknown => (flags.includes(flag) && /^(true|false)$/.test(text) ? text === 'true' : text)

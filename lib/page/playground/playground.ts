@@ -1,10 +1,11 @@
 // Playground: a whole cluster under virtual time that somebody plays with, from a seed.
 
+import type { FaultList } from '../../faults/index.js'
 import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
 import type { Pending, World } from '../../runtime/sim/index.js'
 import { type Action, isFault, type ObjectAction, sentenceOf } from '../actions/index.js'
 import { ObjectTeller } from '../chronicle/index.js'
-import { type Answer, applyText, removeObject } from '../manifests/index.js'
+import { type Answer, changeObjects } from '../manifests/index.js'
 import { refusal, ScriptedWorld, type ScriptOptions } from './scripted-world.js'
 
 export interface PlaygroundOptions extends ScriptOptions {
@@ -30,17 +31,19 @@ export class Playground extends ScriptedWorld {
     this.world = this.#cluster.world
   }
 
+  override listFaults(): FaultList {
+    return this.#cluster.list().value ?? { faults: this.#cluster.inForce, ended: [] }
+  }
+
   protected act(action: Action): Pending<Answer> {
     return isFault(action) ? this.#cluster.inject(action) : this.#change(action)
   }
 
   #change(action: ObjectAction): Pending<Answer> {
-    const object = action.action === 'remove' ? this.#objects.referenceOf(action.key) : undefined
-    if (action.action === 'remove' && object === undefined) return refusal(`There is no ${action.key} any more.`)
-    const targets = action.action === 'remove' ? [action.key] : []
+    const object = 'key' in action ? this.#objects.referenceOf(action.key) : undefined
+    if ('key' in action && object === undefined) return refusal(`There is no ${action.key} any more.`)
+    const targets = 'key' in action ? [action.key] : []
     this.#options.record({ what: 'deed', atUs: this.nowUs, deed: action.action, text: sentenceOf(action), targets, isHarm: false })
-    return this.#cluster.ask(api =>
-      object === undefined ? applyText(api, 'text' in action ? action.text : '') : removeObject(api, object)
-    )
+    return this.#cluster.ask(api => changeObjects(api, action, object, this.world.cluster.at(this.nowUs)))
   }
 }

@@ -3,6 +3,7 @@
 // Guarantee: the same seed and the same actions at the same moments give the same records, on every machine. So going back in time is playing
 // again from the beginning: what is in `script` happens by itself when its moment comes.
 
+import type { FaultList } from '../../faults/index.js'
 import type { Pending, World } from '../../runtime/sim/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { type Action, sentenceOf } from '../actions/index.js'
@@ -47,6 +48,9 @@ export abstract class ScriptedWorld {
 
   /** Does it to the world, now. */
   protected abstract act(action: Action): Pending<Answer>
+
+  /** Of a world whose page lists them. Asking changes nothing of the run. */
+  listFaults?(): FaultList
 
   /** For the world's onlooker. */
   protected readonly record = (record: TraceRecord): void => {

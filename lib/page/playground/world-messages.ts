@@ -1,5 +1,7 @@
 // World messages: what the page and the worker in which a cluster plays tell each other.
 
+import type { FaultList } from '../../faults/index.js'
+import type { GivenExperiment, Progress } from '../../proof/experiment/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { Piece } from './conductor.js'
@@ -15,6 +17,7 @@ export type ToWorld =
   | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
   /** What is told from then on belongs to that branch of events. */
   | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }
+  | { readonly type: 'listFaults' }
   /** A batch was taken in. */
   | { readonly type: 'taken' }
 
@@ -24,6 +27,7 @@ export type FromWorld =
   | { readonly type: 'told'; readonly text: string }
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
   | { readonly type: 'answered'; readonly id: number; readonly answer: Answer }
+  | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
   /** It cannot go on. */
   | { readonly type: 'failed'; readonly reason: string }
   /** A run of `kabuki sim` is over. */
@@ -34,6 +38,17 @@ export interface ToSim {
   readonly type: 'sim'
   readonly sim: SimLink['sim']
 }
+
+/** To the worker that runs an experiment in the simulator. */
+export interface ToExperiment {
+  readonly given: GivenExperiment
+  /** Somebody looks at the run itself. */
+  readonly isRecorded: boolean
+}
+
+export type FromExperiment =
+  | { readonly type: 'progress'; readonly progress: Progress; readonly records: readonly TraceRecord[] }
+  | { readonly type: 'failed'; readonly reason: string }
 
 /** What a worker's global scope is to it: the types of browsers know only that of pages. */
 export interface WorkerScope<In, Out> {

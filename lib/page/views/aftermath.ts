@@ -3,6 +3,7 @@
 
 import type { Problem } from '../../kubernetes/health/index.js'
 import type { ActionRecord, MessageRecord, TraceRecord } from '../../runtime/trace/index.js'
+import { isObjectActionName } from '../actions/index.js'
 import { Chronicle } from '../chronicle/index.js'
 import type { Happening } from './happenings.js'
 import { problemsAt } from './problems.js'
@@ -112,8 +113,8 @@ export class Aftermath {
 export const isSettled = ({ wellUs, writeUs, untilUs }: FaultAccount): boolean =>
   wellUs !== undefined && untilUs - wellUs >= (writeUs === undefined ? writesWithinUs : calmUs)
 
-/** Objects that are applied or removed on the page are deeds, too. */
-const isFault = ({ deed }: ActionRecord): boolean => deed !== 'apply' && deed !== 'remove'
+/** Changes to objects on the page are deeds, too. */
+const isFault = ({ deed }: ActionRecord): boolean => !isObjectActionName(deed)
 
 const isChange = (record: TraceRecord): boolean =>
   record.what === 'actor' || record.what === 'network' || (record.what === 'object' && !record.key.startsWith('leases/'))

@@ -30,6 +30,21 @@ export interface Wanted {
   readonly folds: ReadonlyMap<string, boolean>
   /** Words that all must be in what is said of an object. */
   readonly search: string
+  /** The name of one namespace, or one of `scopes`; default: all. */
+  readonly namespace?: string
+}
+
+/** No namespace can have these names. `own` is everything but what is in Kubernetes' own namespaces. */
+export const scopes = { all: '*', own: '+' } as const
+const systemNamespaces = ['kube-system', 'kube-public', 'kube-node-lease']
+
+type Filter = (item: Item) => boolean
+
+/** What has no namespace is left out when one is named. */
+function filterOf(wanted: string = scopes.all): Filter {
+  if (wanted === scopes.all) return () => true
+  if (wanted === scopes.own) return ({ object }) => !systemNamespaces.includes(object.metadata.namespace ?? '')
+  return ({ object }) => object.metadata.namespace === wanted
 }
 
 const openPartsMax = 12 // What has more begins folded.
@@ -37,12 +52,18 @@ const order: Readonly<Record<Level, number>> = { bad: 0, waiting: 1, good: 1, ov
 
 export function rowsOf(objects: Objects, wanted: Wanted): Row[] {
   const words = wanted.search.toLowerCase().split(/\s+/).filter(Boolean)
-  if (words.length > 0) return found(objects, words)
+  const isShown = filterOf(wanted.namespace)
+  if (words.length > 0) return found(objects, words, isShown)
   const tree = new Tree(objects, wanted.folds)
-  if (wanted.grouping === 'workloads') tree.items(objects.workloads(), '', 0)
-  else if (wanted.grouping === 'nodes') tree.parts(objects.nodes(), '', 0)
-  else if (wanted.grouping === 'services') tree.parts(objects.services(), '', 0)
-  else tree.kinds(objects)
+  if (wanted.grouping === 'workloads') tree.items(objects.workloads().filter(isShown), '', 0)
+  else if (wanted.grouping === 'nodes') tree.parts(objects.nodes(isShown), '', 0)
+  else if (wanted.grouping === 'services')
+    tree.parts(
+      objects.services().filter(({ item }) => isShown(item)),
+      '',
+      0
+    )
+  else tree.kinds(objects, isShown)
   return tree.rows
 }
 
@@ -96,9 +117,10 @@ class Tree {
     }
   }
 
-  kinds(objects: Objects): void {
+  kinds(objects: Objects, isShown: Filter): void {
     for (const kind of objects.kinds()) {
-      const items = objects.ofKind(kind)
+      const items = objects.ofKind(kind).filter(isShown)
+      if (items.length === 0) continue
       const isOpen = this.#isOpen(kind, items.length, false)
       const bad = items.filter(({ health }) => health.level === 'bad').length
       const text = bad === 0 ? `${items.length}` : `${items.length}, ${bad} not as asked for`
@@ -151,8 +173,9 @@ function containersOf(item: Item): Omit<Row, 'id' | 'depth'>[] {
   })
 }
 
-function found(objects: Objects, words: readonly string[]): Row[] {
+function found(objects: Objects, words: readonly string[], isShown: Filter): Row[] {
   const matches = objects.items.filter(item => {
+    if (!isShown(item)) return false
     const text = textOf(item)
     return words.every(word => text.includes(word))
   })
@@ -181,8 +204,8 @@ export interface Count {
 }
 
 /** Of what runs, and of what it runs on, how much is not as asked for: a broken Deployment is one, whatever it holds. */
-export const countsOf = (objects: Objects): { readonly workload: Count; readonly node: Count } => ({
-  workload: countOf(objects.workloads()),
+export const countsOf = (objects: Objects, namespace?: string): { readonly workload: Count; readonly node: Count } => ({
+  workload: countOf(objects.workloads().filter(filterOf(namespace))),
   node: countOf(objects.ofKind('Node'))
 })
 

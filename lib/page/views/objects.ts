@@ -112,9 +112,9 @@ export class Objects {
   }
 
   /** Nodes, with the pods on them. */
-  nodes(): readonly Part[] {
+  nodes(isShown: (pod: Item) => boolean): readonly Part[] {
     return this.ofKind('Node').map(item => {
-      const pods = this.podsOn(item.object.metadata.name)
+      const pods = this.podsOn(item.object.metadata.name).filter(isShown)
       const note = pods.length === 0 ? '' : counted(pods.length, 'pod')
       return { item, note, partCount: pods.length, parts: () => pods.map(pod => ({ item: pod, note: '', ...noParts })) }
     })

@@ -27,8 +27,8 @@ export interface Machine {
   readonly name: string
   readonly state: State
   readonly parts: readonly Part[]
-  /** Controllers and the like, which run for one of the parts. */
-  readonly helpers: number
+  /** Controllers and the like, which run for one of the parts. Containers are not among them: their pods stand for them. */
+  readonly helpers: readonly Part[]
   /** What is wrong with it, in a few words each: `cut off`, `NotReady`. */
   readonly troubles: readonly string[]
   readonly pods: readonly Pod[]
@@ -84,7 +84,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
       name,
       state: stateOf(shown.length > 0 ? shown : those),
       parts: shown,
-      helpers: those.filter(one => !parts.includes(one.actor) && !isOwn(one) && one.state !== 'down').length,
+      helpers: helpersOf(those.filter(one => !isOwn(one))),
       troubles: [...(troubles.get(name) ?? []), ...nodeTroubles(node)],
       pods: pods.get(name) ?? [],
       isElsewhere: false
@@ -93,7 +93,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
   for (const node of chronicle.objectsAt(us, 'minions/')) {
     const { name } = node.metadata
     if (byMachine.has(name)) continue
-    const plain = { name, state: 'running', parts: [], helpers: 0, isElsewhere: true } as const
+    const plain = { name, state: 'running', parts: [], helpers: [], isElsewhere: true } as const
     machines.push({ ...plain, troubles: nodeTroubles(node), pods: pods.get(name) ?? [] })
   }
   machines.sort((a, b) => byNumber(a.name, b.name))
@@ -106,6 +106,18 @@ function partOf(record: ActorRecord, leaders: ReadonlyMap<string, Leading>): Par
   const part = { address, name: actorIn(address), state, leading: leaders.get(address) ?? 'no' }
   if (isOwn(record)) return [{ ...part, facts: state === 'down' ? '' : factsInWords(facts) }]
   return parts.includes(actor) ? [part] : []
+}
+
+/** One that has ended with its manager is not missed. One that was killed alone is. */
+function helpersOf(actors: readonly ActorRecord[]): Part[] {
+  const isManaged = actors.some(({ actor, state }) => actor === 'controller-manager' && state !== 'down')
+  return actors
+    .filter(
+      ({ actor, state, reason }) =>
+        !parts.includes(actor) && actor !== 'container' && (state !== 'down' || (isManaged && reason === 'killed'))
+    )
+    .map(({ address, state }): Part => ({ address, name: actorIn(address), state, leading: 'no' }))
+    .sort((a, b) => byNumber(a.name, b.name))
 }
 
 function stateOf(shown: readonly { readonly state: State }[]): State {

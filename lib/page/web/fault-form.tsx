@@ -1,8 +1,9 @@
 // Fault form: every fault of the catalogue that can hit this machine, pod or apiserver, with its options as the command takes them.
 // It is folded until somebody wants it.
 
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, optionsOf } from '../../faults/index.js'
+import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, optionsOf, slotsOf } from '../../faults/index.js'
 import { faultsFor, readAction, type Victim } from '../actions/index.js'
 import type { Play } from './play.js'
 
@@ -35,15 +36,24 @@ export function FaultForm(props: FaultFormProps) {
   )
 }
 
-function Form({ play, victim, target, other, kind }: FaultFormProps & { readonly kind: FaultKind }) {
+interface FormProps extends Omit<FaultFormProps, 'victim'> {
+  readonly kind: FaultKind
+  readonly victim?: Victim
+  /** Present: the targets are typed, these are suggested, and each field says what it is for. */
+  readonly suggest?: () => readonly string[]
+}
+
+export function Form({ play, victim, target, other, kind, suggest }: FormProps) {
+  const isFull = suggest !== undefined
   // One target leaves nothing to draw from, and a pod has no power of its own.
-  const unfit = target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
+  const unfit = isFull ? [] : target === undefined ? ['pick'] : ['pick', 'seed', ...(victim === 'pod' ? ['power'] : [])]
   const options = Object.entries(optionsOf(kind)).flatMap(([field, option]) => (unfit.includes(field) ? [] : [option]))
   const ends = [target, kind.takes === 'link' ? other : undefined].filter(name => name !== undefined)
   const submit = (form: HTMLFormElement): void => {
     const data = new FormData(form)
     const given = options.flatMap(({ flag, type }) => (data.get(flag) ? [[camelCase(flag), type === 'flag' || data.get(flag)]] : []))
-    const action = readAction({ action: kind.name, targets: [...ends, ...data.getAll('word')], ...Object.fromEntries(given) })
+    const words = data.getAll('word').map(word => String(word).trim())
+    const action = readAction({ action: kind.name, targets: [...ends, ...words.filter(Boolean)], ...Object.fromEntries(given) })
     if (typeof action === 'string') play.notice.value = { text: action, isBad: true }
     else void play.perform(action)
   }
@@ -56,40 +66,74 @@ function Form({ play, victim, target, other, kind }: FaultFormProps & { readonly
     >
       <p class="soft">
         {kind.summary}
-        {kind.takes === 'link' && `: ${target} and ${other ?? 'all others'}`}
+        {kind.takes === 'link' && !isFull && `: ${target} and ${other ?? 'all others'}`}
       </p>
+      {isFull && <Targets kind={kind} suggest={suggest} />}
       {kind.word !== undefined && <Choices name="word" label={kind.word.name} choices={kind.word.choices} />}
       {options.map(option => (
-        <Field key={option.flag} option={option} />
+        <Field key={option.flag} option={option} isExplained={isFull} />
       ))}
       <p>
         <button type="submit" class="harm">
           Inject
         </button>{' '}
-        <button type="button" onClick={() => play.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
-          Heal
-        </button>
+        {!isFull && (
+          <button type="button" onClick={() => play.perform({ action: 'heal', targets: target === undefined ? [] : [target] })}>
+            Heal
+          </button>
+        )}
       </p>
     </form>
   )
 }
 
+function Targets({ kind, suggest }: { readonly kind: FaultKind; readonly suggest: () => readonly string[] }) {
+  const [names, setNames] = useState(suggest)
+  const slots = slotsOf(kind).filter(({ choices }) => choices === undefined)
+  return (
+    <>
+      {slots.map(({ name, help, isRequired }) => (
+        <label key={name}>
+          {name}
+          <input name="word" list="targets" autocomplete="off" required={isRequired} onFocus={() => setNames(suggest())} />
+          <span class="soft">{help}</span>
+        </label>
+      ))}
+      <datalist id="targets">
+        {names.map(name => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </>
+  )
+}
+
 const examples: Partial<Record<FaultOption['type'], string>> = { duration: 'such as 10s', share: 'such as 10%' }
 
-function Field({ option }: { readonly option: FaultOption }) {
+function Field({ option, isExplained }: { readonly option: FaultOption; readonly isExplained: boolean }) {
   const { flag, type, help, isRequired } = option
-  if (option.type === 'choice') return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} />
+  const hint = isExplained && <span class="soft">{help}</span>
+  if (option.type === 'choice')
+    return <Choices name={flag} label={flag} choices={[...(option.default ? [] : ['']), ...option.choices]} hint={hint} />
   const usual = defaultOf(option)
   const placeholder = usual === undefined ? examples[type] : formatOption(option, usual)
   return (
-    <label title={help}>
+    <label title={isExplained ? undefined : help}>
       {flag}
       <input name={flag} {...(type === 'flag' ? { type: 'checkbox' } : { placeholder, required: isRequired })} />
+      {hint}
     </label>
   )
 }
 
-function Choices({ name, label, choices }: { readonly name: string; readonly label: string; readonly choices: readonly string[] }) {
+interface ChoicesProps {
+  readonly name: string
+  readonly label: string
+  readonly choices: readonly string[]
+  readonly hint?: ComponentChildren
+}
+
+function Choices({ name, label, choices, hint }: ChoicesProps) {
   return (
     <label>
       {label}
@@ -98,6 +142,7 @@ function Choices({ name, label, choices }: { readonly name: string; readonly lab
           <option key={choice}>{choice}</option>
         ))}
       </select>
+      {hint}
     </label>
   )
 }

@@ -7,7 +7,7 @@ import { TraceError } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import { StreamReader, type Whole } from '../stream/index.js'
 import { beganMsOf } from './clock.js'
-import type { Source, SourceListener } from './source.js'
+import type { FaultsNow, Source, SourceListener } from './source.js'
 
 const silenceMsMax = 10_000 // The dashboard says something every two seconds.
 const hiddenMsMax = 30_000
@@ -24,6 +24,7 @@ class Refused extends Error {}
 
 export class LiveSource implements Source {
   readonly kind = 'live'
+  readonly view = 'objects'
   title = 'a running cluster'
   beganMs: number | undefined
   #mark = ''
@@ -42,13 +43,10 @@ export class LiveSource implements Source {
     this.#ending.abort()
   }
 
-  readonly perform = async (action: Action): Promise<string> => {
-    const answer = await fetch('deed', { method: 'POST', body: JSON.stringify(action) }).catch(() => {
-      throw new Error('The cluster does not answer: whether that was done will show.')
-    })
-    const text = (await answer.text()).trim()
-    if (!answer.ok) throw new Error(text || refusalOf(answer.status))
-    return text
+  readonly perform = (action: Action): Promise<string> => askCluster('deed', action)
+
+  async faults(): Promise<FaultsNow> {
+    return { list: JSON.parse(await askCluster('faults')), nowMs: Date.now() }
   }
 
   async #follow(listener: SourceListener): Promise<void> {
@@ -122,6 +120,16 @@ export class LiveSource implements Source {
     if (this.#isTold !== (text !== '')) listener.told(text)
     this.#isTold = text !== ''
   }
+}
+
+/** The text of the answer. With a body it is a POST. Rejects with a reason. */
+export async function askCluster(route: string, body?: object): Promise<string> {
+  const answer = await fetch(route, body && { method: 'POST', body: JSON.stringify(body) }).catch(() => {
+    throw new Error(body === undefined ? interrupted : 'The cluster does not answer: whether that was done will show.')
+  })
+  const text = (await answer.text()).trim()
+  if (!answer.ok) throw new Error(text || refusalOf(answer.status))
+  return text
 }
 
 const refusalOf = (status: number): string =>

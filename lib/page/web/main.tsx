@@ -24,6 +24,13 @@ function show(source: Source): void {
   const play = new Play(source)
   shown.value = { play, key: playsShown++ }
   play.start()
+  play.successor.subscribe(next => {
+    if (next === undefined) return
+    // The browser's Back leads to what the address names.
+    history.pushState(null, '')
+    addEventListener('popstate', () => location.reload())
+    show(next)
+  })
 }
 
 const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

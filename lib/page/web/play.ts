@@ -50,6 +50,8 @@ export class Play {
   /** What the last action came to, or why nothing more comes. */
   readonly notice: Signal<Notice | undefined> = signal(undefined)
   readonly isOver: Signal<boolean> = signal(false)
+  /** Another source that is to be shown in this one's place. */
+  readonly successor: Signal<Source | undefined> = signal(undefined)
   #isDue = false
   #speedBefore = 1 // As the page last followed what happens.
   #frame = 0

@@ -1,5 +1,6 @@
 // Source: where the page has its records from: a cluster that plays in the tab, one that runs, or a file. The views do not know which.
 
+import type { FaultList } from '../../faults/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 
@@ -16,6 +17,8 @@ export interface Source {
   stop?(): void
   /** Does it now, and answers what came of it in a sentence. Rejects with a reason. Absent: nothing can be done to a file. */
   readonly perform?: (action: Action) => Promise<string>
+  /** The faults as they are now, with the time on their clock. Rejects with a reason. Absent: a file has none in force. */
+  faults?(): Promise<FaultsNow>
   /** Absent: time goes by itself. */
   readonly pace?: Pace
   /** The view that its address names, and how much time the diagrams show there. */
@@ -25,6 +28,11 @@ export interface Source {
   readonly atUs?: number | undefined
   /** What stands behind the `#` of an address that brings this back, at that moment; undefined: none does. */
   linkTo?(us: number, spanUs: number, view: string): string | undefined
+}
+
+export interface FaultsNow {
+  readonly list: FaultList
+  readonly nowMs: number
 }
 
 export interface SourceListener {

@@ -1,7 +1,7 @@
 // Stage: the machines of the cluster and who plays on them, at the moment looked at. A click chooses one.
 
 import type { ComponentChildren } from 'preact'
-import { type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
+import { counted, type Machine, type Part, type Pod, podsInWords, spoken, stageAt } from '../views/index.js'
 import { useCalm } from './calm.js'
 import { Crowd, crowdMin, remarkable } from './crowd.js'
 import type { Play } from './play.js'
@@ -68,18 +68,8 @@ function Card({ play, machine }: { readonly play: Play; readonly machine: Machin
       {parts.map(part => (
         <Chip key={part.address} play={play} part={part} />
       ))}
-      {helpers > 0 && (
-        <button
-          type="button"
-          class="part helpers"
-          aria-label={`${helpers} more on ${name}`}
-          title="Controllers and others that run for these"
-          onClick={() => play.select('machine', name)}
-        >
-          +{helpers}
-        </button>
-      )}
       {said.length > 0 && <span class="troubles">{said.join(', ')}</span>}
+      {helpers.length > 0 && <Helpers play={play} machine={machine} />}
       {pods.length > 0 && <Dots play={play} pods={pods} />}
     </li>
   )
@@ -108,6 +98,28 @@ function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
     <p class="own">
       {chip} <span>{facts}</span>
     </p>
+  )
+}
+
+const suffix = /-controller$/
+
+/** Each by its name, in small type: a manager has some twenty. */
+function Helpers({ play, machine: { name: machine, helpers } }: { readonly play: Play; readonly machine: Machine }) {
+  const controllers = helpers.filter(({ name }) => suffix.test(name))
+  return (
+    <>
+      {helpers.map(part => controllers.includes(part) || <Chip key={part.address} play={play} part={part} />)}
+      {controllers.length > 0 && (
+        <details class="controllers" open>
+          <summary aria-label={`${counted(controllers.length, 'controller')} on ${machine}`}>
+            {counted(controllers.length, 'controller')}
+          </summary>
+          {controllers.map(part => (
+            <Chip key={part.address} play={play} part={{ ...part, name: part.name.replace(suffix, '') }} />
+          ))}
+        </details>
+      )}
+    </>
   )
 }
 

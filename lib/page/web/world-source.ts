@@ -13,7 +13,7 @@ import {
   writeLink
 } from '../playground/index.js'
 import { loadCatalogue, loaded } from './more-faults.js'
-import type { Pace, Source, SourceListener } from './source.js'
+import type { FaultsNow, Pace, Source, SourceListener } from './source.js'
 import type { Started } from './start.js'
 
 const openingPaceMax = 0.01 // So slow is only the opening.
@@ -39,6 +39,7 @@ class WorldSource implements Source, Pace {
   readonly #link: PlaygroundLink
   readonly #worker = worldStarted() ?? workerOf('world.js')
   readonly #answers = new Map<number, (answer: Answer) => void>()
+  readonly #faultsAwaited: ((faults: FaultsNow) => void)[] = []
   #listener: SourceListener | undefined
   #actions: readonly PlannedAction[]
   #isOpening: boolean
@@ -78,6 +79,11 @@ class WorldSource implements Source, Pace {
     return new Promise((resolve, reject) => {
       this.#answers.set(id, ({ ok, text }) => (ok ? resolve(text) : reject(new Error(text))))
     })
+  }
+
+  faults(): Promise<FaultsNow> {
+    this.#send({ type: 'listFaults' })
+    return new Promise(resolve => this.#faultsAwaited.push(resolve))
   }
 
   stop(): void {
@@ -127,6 +133,8 @@ class WorldSource implements Source, Pace {
       case 'answered':
         this.#answers.get(message.id)?.(message.answer)
         return void this.#answers.delete(message.id)
+      case 'faults':
+        return this.#faultsAwaited.shift()?.(message)
       case 'failed':
         this.#worker.terminate()
         return listener.ended(`The cluster stopped: ${message.reason}`)

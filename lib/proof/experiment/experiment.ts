@@ -12,6 +12,8 @@ export interface Experiment {
   readonly seed: number | undefined
   /** Undefined: any cluster will do, also one that runs. */
   readonly cluster: Shape | undefined
+  /** Present if it runs in another cluster all the same (guest.ts). The report says this. */
+  readonly guestNote?: string
   readonly manifests: readonly Manifest[]
   readonly probes: readonly BoundProbe[]
   readonly always: readonly Claim[]

@@ -60,6 +60,11 @@ export class Objects {
     }
   }
 
+  /** As far as it was discovered. */
+  isServed(resource: string): boolean {
+    return this.#served.some(({ words }) => words.includes(resource))
+  }
+
   /** Throws an Obstacle if the cluster has no such resource. */
   *resourceOf({ resource, path }: Pick<ObjectName, 'resource' | 'path'>): Task<Resource> {
     for (const untilMs = this.#host.nowMs() + newKindMs; ; yield* this.discover(true)) {

@@ -8,7 +8,17 @@ import { healthOf } from '../../kubernetes/health/index.js'
 import { formatDuration } from '../../runtime/std/index.js'
 import type { TracedObject } from '../../runtime/trace/index.js'
 import { isHealthy, type Judgement } from './condition.js'
-import { type Experiment, ExperimentError, problemAt, type Step, singlesOf, type Written, withinMsDefault } from './experiment.js'
+import {
+  type Experiment,
+  ExperimentError,
+  type Manifest,
+  problemAt,
+  type Step,
+  singlesOf,
+  type Written,
+  withinMsDefault
+} from './experiment.js'
+import { claimObjects, deleteObjects } from './guest.js'
 import { type ExperimentHost, Obstacle, sleep, type Task, together } from './host.js'
 import { everywhere, Objects, whyOf } from './objects.js'
 import { Observer } from './observer.js'
@@ -23,10 +33,11 @@ export const tickMs = 10
 const catchUpMs = 30_000
 const recovery: Written = { path: '', name: 'the workloads that were healthy are healthy again' }
 
-/** Throws an ExperimentError if the experiment has a command, which the simulator cannot run. */
-export function refuseCommands(experiment: Experiment): void {
+const outOfReach = 'no outside program can reach the simulator: leave out --sim, or use the steps apply, patch, delete and drain'
+
+/** Throws an ExperimentError if the experiment has a command. */
+export function refuseCommands(experiment: Experiment, why = outOfReach): void {
   const step = singlesOf(experiment.steps).find(({ verb }) => verb === 'run')
-  const why = 'no outside program can reach the simulator: leave out --sim, or use the steps apply, patch, delete and drain'
   if (step !== undefined) throw new ExperimentError(problemAt(experiment, `${step.path}.run`, why))
 }
 
@@ -41,6 +52,8 @@ export class ExperimentRun {
   readonly #task: Task<void>
   #beganMs: number | undefined
   #faults: readonly FaultRecord[] | undefined
+  /** The objects that a guest deletes at its end. */
+  #claimed: readonly Manifest[] = []
   #isOver = false
   #isInterrupted = false
 
@@ -61,6 +74,11 @@ export class ExperimentRun {
     this.#task = this.#run(seed)
   }
 
+  /** As they stand, without the bounds of probes. */
+  get checks(): readonly Check[] {
+    return [...this.#checks.values()]
+  }
+
   /** Goes on as far as it can now. Answers whether there is more to do. */
   tick(): boolean {
     return this.#task.next().done !== true
@@ -77,14 +95,14 @@ export class ExperimentRun {
 
   *#run(seed: number): Task<void> {
     const errors = [...(yield* this.#problemsOf(this.#play())), ...(yield* this.#problemsOf(this.#cleanUp(), false))]
-    const { file, question, answer } = this.#experiment
+    const { file, question, answer, guestNote } = this.#experiment
     const { host, probers } = this.#crew
-    const notes = this.#idleRules()
+    const notes = [...this.#idleRules(), ...(guestNote === undefined || this.#beganMs === undefined ? [] : [guestNote])]
     const probes = this.#beganMs === undefined ? [] : probers.map(({ probe, tally }) => ({ name: probe.name, ...tally.report() }))
     const bounds = probers.flatMap(({ probe }, at) =>
       boundChecks(probe, this.#experiment.lineOf(probe.path), errors.length > 0 ? undefined : probes[at])
     )
-    const checks = [...this.#checks.values(), ...bounds]
+    const checks = [...this.checks, ...bounds]
     const result = errors.length > 0 ? 'error' : checks.some(check => check.result === 'failed') ? 'failed' : 'passed'
     this.report = { result, file, question, answer, host: host.name, seed, tookMs: this.#elapsedMs(), checks, probes, notes, errors }
   }
@@ -103,6 +121,7 @@ export class ExperimentRun {
 
   *#play(): Task<void> {
     const { host, observer, performer, probers } = this.#crew
+    if (this.#experiment.guestNote !== undefined) this.#claimed = yield* claimObjects(this.#experiment, this.#crew.objects)
     yield* prepare(this.#experiment, this.#crew)
     const before = yield* this.#workloads()
     if (typeof before === 'string') throw new Obstacle(before)
@@ -189,6 +208,7 @@ export class ExperimentRun {
     this.#faults ??= yield* this.#crew.performer.heal()
     if (this.#beganMs !== undefined && this.#experiment.probes.some(({ call }) => call === 'api/write'))
       yield* this.#crew.objects.delete(probeObject)
+    yield* deleteObjects(this.#claimed, this.#crew)
   }
 
   #idleRules(): string[] {

@@ -5,18 +5,27 @@ import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { failed, ok } from '../../kubernetes/client/index.js'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
-import { type Command, type Experiment, type ExperimentHost, ExperimentRun, type Later, type Report, tickMs } from '../experiment/index.js'
+import {
+  type Check,
+  type Command,
+  type Experiment,
+  type ExperimentHost,
+  ExperimentRun,
+  type Later,
+  type Report,
+  tickMs
+} from '../experiment/index.js'
 import { Connection } from './connection.js'
 import { credentialsOf } from './credentials.js'
 
 export interface LiveExperimentOptions {
   readonly seed: number
-  /** Where commands run. */
-  readonly directory: string
+  /** Where commands run. Absent: none can. */
+  readonly directory?: string
   readonly signal: AbortSignal
   control(method: string, params: object): Promise<unknown>
   advanceClock(byMs: number): Promise<unknown>
-  onProgress(doing: string): void
+  onProgress(doing: string, checks: readonly Check[]): void
 }
 
 /** Of what a command prints, so many characters at the end are kept. */
@@ -29,7 +38,7 @@ export async function runOnThreads(experiment: Experiment, options: LiveExperime
   const run = new ExperimentRun(experiment, hostOf(connections, status.kubeconfig, options), options.seed)
   for (let doing = ''; run.tick(); await sleep(tickMs)) {
     if (options.signal.aborted) run.interrupt()
-    if (run.doing !== doing) options.onProgress(run.doing)
+    if (run.doing !== doing) options.onProgress(run.doing, run.checks)
     doing = run.doing
   }
   for (const connection of connections) connection.close()
@@ -57,7 +66,7 @@ function hostOf(connections: readonly Connection[], kubeconfig: string, options:
     faults: () => ask('faults', {}),
     advanceClock: byMs => later(advanceClock(byMs)),
     probe: probe => ask('probe', probe),
-    run: command => startCommand(command, directory, kubeconfig)
+    ...(directory !== undefined && { run: (command: string) => startCommand(command, directory, kubeconfig) })
   }
 }
 

@@ -119,6 +119,8 @@ function take(own: Conductor, message: ToWorld): void {
     case 'goOnFrom':
       branch = message.branch
       return own.goOnFrom(message.us)
+    case 'listFaults':
+      return scope.postMessage({ type: 'faults', list: own.faults, nowMs: own.nowUs / 1000 })
     case 'taken':
       return own.taken()
   }

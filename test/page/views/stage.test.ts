@@ -75,11 +75,11 @@ t.test('machines, who is on them, and what is wrong', async t => {
   )
   const { control, workers, waiting } = stageAt(chronicle, 10)
   t.strictSame(
-    control.map(({ name, state, helpers, troubles, parts }) => [name, state, helpers, troubles, parts[0].leading]),
+    control.map(({ name, state, helpers, troubles, parts }) => [name, state, helpers.map(one => one.name), troubles, parts[0].leading]),
     [
-      ['control-2', 'running', 1, ['slow to worker-1: 200 ms'], 'leads'],
-      ['control-3', 'paused', 0, [], 'believes'],
-      ['control-10', 'running', 0, ['cut off'], 'no']
+      ['control-2', 'running', ['node-lifecycle-controller'], ['slow to worker-1: 200 ms'], 'leads'],
+      ['control-3', 'paused', [], [], 'believes'],
+      ['control-10', 'running', [], ['cut off'], 'no']
     ],
     'in the order of their numbers; an old leader that does not know of its successor only believes'
   )

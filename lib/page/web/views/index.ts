@@ -11,7 +11,9 @@ const views: readonly View[] = [
   later('objects', 'Objects', async () => (await import('./objects.js')).objects),
   later('scheduling', 'Scheduling', async () => (await import('./scheduling.js')).scheduling),
   later('watches', 'Watches', async () => (await import('./watches.js')).watches),
-  later('load', 'Load', async () => (await import('./load.js')).load)
+  later('load', 'Load', async () => (await import('./load.js')).load),
+  later('faults', 'Faults', async () => (await import('./faults.js')).faults),
+  later('experiments', 'Experiments', async () => (await import('./experiments.js')).experiments)
 ]
 
 /** The others are of Kubernetes. */

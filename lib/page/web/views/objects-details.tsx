@@ -21,6 +21,7 @@ import { ConsoleButtons } from '../console/consoles.js'
 import { MoreFaults } from '../more-faults.js'
 import type { Play } from '../play.js'
 import { followObject } from './messages-tools.js'
+import { WorkloadActions } from './objects-workload.js'
 
 interface DetailsProps {
   readonly play: Play
@@ -110,6 +111,7 @@ function Actions({ play, name, object, isGone }: ActionsProps) {
   const mayAct = play.source.perform !== undefined
   return (
     <>
+      {mayAct && !isGone && <WorkloadActions play={play} name={name} object={object} />}
       <div class="actions">
         <button
           type="button"

@@ -1,10 +1,12 @@
 // Objects: the API's objects at the moment looked at, as a tree; beside it what the chosen one is, and what became of it.
 
-import { useSignal } from '@preact/signals'
+import { signal, useSignal } from '@preact/signals'
+import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { countsOf, type Grouping, Objects, type Row, rowsOf } from '../../views/index.js'
+import { countsOf, type Grouping, Objects, type Row, rowsOf, scopes, type Wanted } from '../../views/index.js'
 import { useCalm } from '../calm.js'
 import { moment } from '../clock.js'
+import { examples } from '../examples.js'
 import { LongList } from '../long-list.js'
 import type { Play } from '../play.js'
 import { useProblems } from '../problems.js'
@@ -21,6 +23,9 @@ const lineHeight = 30
 const tallLineHeight = 48 // Where a line of text has no room beside the name.
 const tallBelowWidth = 480
 const newUs = 1_000_000 // What changed no longer ago than that is marked.
+
+/** It stays chosen while another view is open. */
+const namespace = signal<string>(scopes.own)
 
 /** The objects as they are at the moment looked at, kept up to date at leisure. Ten thousand are put in order only when one has changed. */
 export const useObjects = (play: Play) => {
@@ -45,8 +50,8 @@ function ObjectsView({ play }: { readonly play: Play }) {
   const search = useSignal('')
   const folds = useSignal<ReadonlyMap<string, boolean>>(new Map())
   const { us, objects } = known.value
-  const wanted = { grouping: grouping.value, folds: folds.value, search: search.value }
-  const rows = useMemo(() => rowsOf(objects, wanted), [objects, wanted.grouping, wanted.folds, wanted.search])
+  const wanted = { grouping: grouping.value, folds: folds.value, search: search.value, namespace: namespace.value }
+  const rows = useMemo(() => rowsOf(objects, wanted), [objects, wanted.grouping, wanted.folds, wanted.search, wanted.namespace])
   const chosen = play.selection.value?.what === 'object' ? play.selection.value.name : undefined
   const order = (by: Grouping): void => {
     grouping.value = by
@@ -63,6 +68,7 @@ function ObjectsView({ play }: { readonly play: Play }) {
               </button>
             ))}
           </fieldset>
+          <Namespaces objects={objects} />
           <input
             type="search"
             placeholder="Name, label, reason"
@@ -77,7 +83,7 @@ function ObjectsView({ play }: { readonly play: Play }) {
           rows={rows}
           us={us}
           chosen={chosen}
-          empty={emptyText(play, us, search.value.trim() !== '')}
+          empty={<Empty play={play} us={us} objects={objects} wanted={wanted} />}
           fold={(id, isOpen) => {
             folds.value = new Map(folds.value).set(id, isOpen)
           }}
@@ -88,15 +94,64 @@ function ObjectsView({ play }: { readonly play: Play }) {
   )
 }
 
-function emptyText({ source }: Play, us: number, isSearch: boolean): string {
-  if (isSearch) return 'Nothing has all these words.'
-  const when = `Nothing of this kind is there at ${moment(us)}.`
-  return source.perform === undefined ? when : `${when} Apply a Deployment, and see here what becomes of it.`
+function Namespaces({ objects }: { readonly objects: Objects }) {
+  const { value: chosen } = namespace
+  const names = objects.ofKind('Namespace').map(({ object }) => object.metadata.name)
+  const isNamed = chosen !== scopes.own && chosen !== scopes.all // It may not be there at this moment.
+  return (
+    <select aria-label="Namespace" value={chosen} onChange={event => (namespace.value = event.currentTarget.value)}>
+      <option value={scopes.own}>Your namespaces</option>
+      <option value={scopes.all}>All namespaces</option>
+      {[...new Set(isNamed ? [...names, chosen] : names)].sort().map(name => (
+        <option key={name}>{name}</option>
+      ))}
+    </select>
+  )
+}
+
+interface EmptyProps {
+  readonly play: Play
+  readonly us: number
+  readonly objects: Objects
+  readonly wanted: Wanted
+}
+
+/** Why there is no line, and what to do. */
+function Empty({ play, us, objects, wanted }: EmptyProps) {
+  const isSearch = wanted.search.trim() !== ''
+  const isHidden = rowsOf(objects, { ...wanted, namespace: scopes.all }).length > 0
+  const isNamed = wanted.namespace !== scopes.own && wanted.namespace !== scopes.all
+  const isNow = play.heldUs.value === undefined && play.source.perform !== undefined && !objects.isEmpty
+  const isFirst = isNow && !isSearch && !isNamed && wanted.grouping === 'workloads'
+  const where = isNamed ? ` in ${wanted.namespace}` : ''
+  const text = isSearch
+    ? `Nothing${where} has all these words.`
+    : `Nothing of this kind is there${where}${isNow ? '' : ` at ${moment(us)}`}.`
+  return (
+    <>
+      {isFirst ? <h2>You have not deployed anything yet</h2> : <p class="soft">{text}</p>}
+      {isFirst && (
+        <button type="button" class="main" onClick={() => (play.draft.value = examples[0]?.text)}>
+          Begin with an example…
+        </button>
+      )}
+      {isFirst && play.source.kind === 'live' && (
+        <p class="soft">
+          Or in a terminal: <code>kabuki kubectl create deployment web --image=nginx</code>
+        </p>
+      )}
+      {isHidden && (
+        <button type="button" class="link" onClick={() => (namespace.value = scopes.all)}>
+          Other namespaces have some: show all
+        </button>
+      )}
+    </>
+  )
 }
 
 function sentenceOf(objects: Objects, isWell: boolean): string {
   if (objects.isEmpty) return 'There are no objects yet.'
-  const counts = Object.entries(countsOf(objects))
+  const counts = Object.entries(countsOf(objects, namespace.value))
   const parts = counts.flatMap(([name, { total, bad, waiting }]) => {
     const some = (count: number): string => (total === 1 ? `1 ${name}` : `${count} of ${total} ${name}s`)
     return [bad > 0 ? `${some(bad)} not as asked for` : '', waiting > 0 ? `${some(waiting)} on the way` : '']
@@ -113,7 +168,7 @@ interface TreeProps {
   readonly us: number
   readonly chosen: string | undefined
   /** What stands there when nothing does. */
-  readonly empty: string
+  readonly empty: ComponentChildren
   readonly fold: (id: string, isOpen: boolean) => void
 }
 
@@ -137,7 +192,7 @@ function Tree({ play, rows, us, chosen, empty, fold }: TreeProps) {
   }
   return (
     <div ref={box} class={isTall ? 'objects-tree tall' : 'objects-tree'}>
-      {rows.length === 0 && <p class="soft">{empty}</p>}
+      {rows.length === 0 && <div class="objects-empty">{empty}</div>}
       <LongList
         lines={rows}
         height={isTall ? tallLineHeight : lineHeight}

@@ -1,0 +1,63 @@
+// Experiments: those that the page starts, one at a time. They run here as `kabuki chaos run` runs them, so they go on and heal when the page
+// is closed, or when its server dies.
+
+import { defaultShape } from '../../plan/index.js'
+import { asGuest, type Progress, type Report, readGiven, refusedReport, seedDefault } from '../../proof/experiment/index.js'
+import { runOnThreads } from '../../proof/live/index.js'
+import type { Cluster } from '../cluster.js'
+import { advance } from './advance.js'
+
+type Control = (method: string, params: object) => Promise<unknown>
+
+export class Experiments {
+  readonly #cluster: Cluster
+  readonly #control: Control
+  /** Of the one that runs, or else of the last. */
+  progress: Progress | undefined
+  #stopping = new AbortController()
+
+  constructor(cluster: Cluster, control: Control) {
+    this.#cluster = cluster
+    // The run ends at its next question to a cluster that stops, so it keeps no process alive.
+    this.#control = (method, params) =>
+      cluster.isStopping ? Promise.reject(new Error('the cluster is being stopped')) : control(method, params)
+    void cluster.ended.then(() => this.stop())
+  }
+
+  /** Throws if it is refused. */
+  start(given: unknown): void {
+    const { shape, plan } = this.#cluster
+    if (this.progress !== undefined && this.progress.report === undefined)
+      throw new Error(`${this.progress.file} is still running: wait for its verdict, or stop it`)
+    const read = readGiven(given)
+    if (shape.runtime === 'runc')
+      throw new Error('a cluster with real containers cannot reach its own API from inside: use `kabuki chaos run FILE`, or the simulator')
+    const nodes = plan.machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).length
+    const experiment = asGuest(read, { ...shape, nodes }, defaultShape)
+    const { file, seed = seedDefault } = experiment
+    this.#stopping = new AbortController()
+    this.progress = { file, doing: 'preparing', checks: [] }
+    const { signal } = this.#stopping
+    const control = this.#control
+    const end = (report: Report): void => {
+      this.progress = { file, doing: '', checks: report.checks, report }
+    }
+    runOnThreads(experiment, {
+      ...{ seed, signal, control },
+      advanceClock: byMs =>
+        advance(
+          params => control('clock', params),
+          byMs,
+          () => !signal.aborted
+        ),
+      onProgress: (doing, checks) => {
+        this.progress = { file, doing, checks }
+      }
+    }).then(end, (error: Error) => end(refusedReport({ file, host: 'threads', seed }, error.message)))
+  }
+
+  /** The run heals what it broke, and ends without a verdict. */
+  stop(): void {
+    this.#stopping.abort()
+  }
+}

@@ -1,0 +1,22 @@
+// Polling: what is not among the records is asked for again and again, while a view shows it.
+
+import { useEffect } from 'preact/hooks'
+
+const restMs = 500
+
+/** One question at a time, and none while nobody sees the tab. `ask` must not reject. */
+export function usePolling(ask: (() => Promise<void>) | undefined): void {
+  useEffect(() => {
+    let timer: ReturnType<typeof setTimeout> | undefined
+    let isOver = false
+    const poll = async (): Promise<void> => {
+      if (!document.hidden) await ask?.()
+      if (!isOver) timer = setTimeout(poll, restMs)
+    }
+    if (ask !== undefined) void poll()
+    return () => {
+      isOver = true
+      clearTimeout(timer)
+    }
+  }, [])
+}

@@ -1,0 +1,165 @@
+// Experiment host: a simulated cluster as an experiment uses it.
+//
+// Guarantee: the same experiment and seed give the same run and the same report, with or without a trace.
+
+import type { Fault, FaultList, Injected, Topology, Wanted } from '../../faults/index.js'
+import { type SimulatedCast, SimulatedCluster } from '../../faults/sim/index.js'
+import { type ApiClient, failed, ok, type Result, statusError, type WatchEvent, watchEvents } from '../../kubernetes/client/index.js'
+import { healthOf } from '../../kubernetes/health/index.js'
+import type { ApiObject } from '../../kubernetes/object/index.js'
+import { ObjectTeller } from '../../page/chronicle/index.js'
+import { defaultShape, plan, simulatedGround } from '../../plan/index.js'
+import {
+  type ApiCall,
+  type Experiment,
+  type ExperimentHost,
+  ExperimentRun,
+  type Later,
+  type Report,
+  tickMs
+} from '../../proof/experiment/index.js'
+import { type Probe, type ProbeAnswer, simulatedAnswer } from '../../proof/probe/index.js'
+import { type Flow, machineOf } from '../../runtime/actor/index.js'
+import type { TracedObject, TraceRecord } from '../../runtime/trace/index.js'
+
+export interface PlayOptions {
+  readonly cast: Omit<SimulatedCast, 'machines'>
+  readonly seed: number
+  readonly record?: ((record: TraceRecord) => void) | undefined
+}
+
+const ticksPerYield = 100
+const startMsMax = 60_000
+
+/** Yields the run after each virtual second, so that its caller can show it or interrupt it. */
+export function* playExperiment(experiment: Experiment, options: PlayOptions): Generator<ExperimentRun, Report, void> {
+  const host = new SimulatedHost(experiment, options)
+  const { world } = host.cluster
+  const run = new ExperimentRun(experiment, host, options.seed)
+  while (!host.isReady) {
+    if (world.nowMs > startMsMax) throw new Error(`the simulated cluster is not ready after ${startMsMax / 1000} s`)
+    world.run(world.nowMs + tickMs)
+  }
+  for (let ticks = 1; run.tick(); ticks++) {
+    world.run(world.nowMs + tickMs)
+    if (ticks % ticksPerYield === 0) yield run
+  }
+  return { ...(run.report as Report), hash: world.trace.hash }
+}
+
+class SimulatedHost implements ExperimentHost {
+  readonly name = 'simulator'
+  readonly cluster: SimulatedCluster
+  readonly #nodes: readonly string[]
+  /** As they were last stored, by key. */
+  readonly #objects = new Map<string, TracedObject>()
+  /** The machines that a fault has hit as a whole. Containers are simulated by their kubelet, but outlive a fault that hits it alone. */
+  readonly #hit = new Set<string>()
+  readonly #apiservers: number
+  #requests = 0
+
+  constructor({ cluster: shape }: Experiment, { cast, seed, record }: PlayOptions) {
+    const machines = plan({ ...defaultShape, ...shape, runtime: 'simulated', unknownImages: 'simulate' }, simulatedGround).machines
+    const { message } = new ObjectTeller(told => {
+      if (told.object === null) this.#objects.delete(told.key)
+      else this.#objects.set(told.key, told.object)
+      record?.(told)
+    })
+    this.cluster = new SimulatedCluster({ cast: { ...cast, machines }, seed, onlooker: { record: told => record?.(told), message } })
+    this.#apiservers = shape?.apiservers ?? defaultShape.apiservers
+    this.#nodes = machines.filter(({ children }) => children.some(({ actor }) => actor === 'kubelet')).map(({ name }) => name)
+    this.cluster.injector.listen(({ type, record: { targets } }) => {
+      if (type !== 'began') return
+      for (const target of targets)
+        if (target.endsWith('/kubelet')) this.#hit.delete(machineOf(target))
+        else this.#hit.add(target)
+    })
+  }
+
+  /** As `kabuki up` has it: those who are elected have a leader, and every node takes pods. */
+  get isReady(): boolean {
+    const nodes = this.#stored('minions/').filter(node => healthOf(node).level === 'good' && (node.spec?.taints ?? []).length === 0)
+    if (nodes.length < this.#nodes.length || !this.#objects.has('serviceaccounts/default/default')) return false
+    return this.cluster.parts().some(({ role, leads }) => role === 'scheduler' && leads === true)
+  }
+
+  nowMs(): number {
+    return this.cluster.world.nowMs
+  }
+
+  request({ method, path, body, contentType }: ApiCall, timeoutMs: number): Later<Result<unknown>> {
+    return this.#ask(api => api.call(method, path, body, { timeoutMs, ...(contentType !== undefined && { contentType }) }))
+  }
+
+  watch(path: string, timeoutMs: number, told: (event: WatchEvent<ApiObject>) => void): Later<Result<unknown>> {
+    return this.#ask(api => watchFlow(api, path, timeoutMs, told))
+  }
+
+  topology(wanted: Wanted): Later<Topology> {
+    return this.cluster.topology(wanted)
+  }
+
+  inject(fault: Fault): Later<Injected> {
+    const pending = this.cluster.inject(fault)
+    return {
+      get done() {
+        return pending.done
+      },
+      get value() {
+        return pending.value?.ok === true ? { ...pending.value, done: pending.value.text } : undefined
+      },
+      get error() {
+        return pending.value?.ok === false ? pending.value.text : undefined
+      }
+    }
+  }
+
+  faults(): Later<FaultList> {
+    return this.cluster.list()
+  }
+
+  advanceClock(byMs: number): Later<unknown> {
+    const { world } = this.cluster
+    const advanced = { done: false, value: undefined }
+    world.advanceCluster(byMs)
+    // The world takes a millisecond for each second that it moves the clock.
+    world.at(world.nowMs + Math.ceil(byMs / 1000), () => Object.assign(advanced, { done: true }))
+    return advanced
+  }
+
+  probe(probe: Probe): Later<ProbeAnswer> {
+    const { links } = this.cluster.injector.conditions
+    const runs = (node: string): boolean =>
+      !this.#hit.has(node) || this.cluster.parts().some(({ address, state }) => address === `${node}/kubelet` && state === 'running')
+    const cuts = Object.keys(links).filter(way => links[way]?.cut === true)
+    return { done: true, value: simulatedAnswer(probe, { objects: prefix => this.#stored(prefix), nodes: this.#nodes, runs, cuts }) }
+  }
+
+  /** Begins at each apiserver in turn, as the balancer in front of them does on threads. */
+  #ask<R>(work: (api: ApiClient) => Flow<R>): Later<R> {
+    const skipped = this.#requests++ % this.#apiservers
+    return this.cluster.ask(api => {
+      for (let count = 0; count < skipped; count++) api.failedAt(api.apiserver)
+      return work(api)
+    })
+  }
+
+  #stored(prefix: string): TracedObject[] {
+    return [...this.#objects].filter(([key]) => key.startsWith(prefix)).map(([, object]) => object)
+  }
+}
+
+function* watchFlow(api: ApiClient, path: string, timeoutMs: number, told: (event: WatchEvent<ApiObject>) => void): Flow<Result<unknown>> {
+  const opened = yield* api.watchAt(path, timeoutMs)
+  if (!opened.ok) return opened
+  const { source } = opened.value
+  for (;;) {
+    const batch = yield* source.next(timeoutMs)
+    if (batch.kind === 'end') return ok(undefined)
+    if (batch.kind !== 'items') {
+      source.close()
+      return failed(statusError(0, 'the watch broke'))
+    }
+    for (const piece of batch.items) for (const event of watchEvents(piece)) told(event)
+  }
+}

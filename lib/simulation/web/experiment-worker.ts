@@ -1,0 +1,26 @@
+// Experiment worker: `kabuki chaos run --sim` in a tab: the same run as in a terminal, with the same report and trace hash.
+
+import type { FromExperiment, ToExperiment, WorkerScope } from '../../page/playground/index.js'
+import { readGiven, seedDefault } from '../../proof/experiment/index.js'
+import type { TraceRecord } from '../../runtime/trace/index.js'
+import { playExperiment } from '../experiment/index.js'
+import { loadCast } from './world-cast.js'
+
+const scope = self as unknown as WorkerScope<ToExperiment, FromExperiment>
+
+async function run({ given, isRecorded }: ToExperiment): Promise<void> {
+  const experiment = readGiven(given)
+  const { file, seed = seedDefault } = experiment
+  const records: TraceRecord[] = []
+  const record = isRecorded ? (one: TraceRecord): void => void records.push(one) : undefined
+  for (const play = playExperiment(experiment, { cast: await loadCast(), seed, record }); ; ) {
+    const next = play.next()
+    const { checks } = next.value
+    const progress = next.done === true ? { file, checks, doing: '', report: next.value } : { file, checks, doing: next.value.doing }
+    scope.postMessage({ type: 'progress', progress, records: records.splice(0) })
+    if (next.done === true) return
+  }
+}
+
+scope.onmessage = ({ data }) =>
+  void run(data).catch(error => scope.postMessage({ type: 'failed', reason: error instanceof Error ? error.message : String(error) }))
