@@ -104,7 +104,8 @@ export async function bundle(): Promise<void> {
       )
     )
   ]
-  const metafiles = await Promise.all([main, library(outdir), ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
+  const doors = [library('lib/index.js', 'index', outdir), library('lib/system/door/index.js', 'actors', outdir)]
+  const metafiles = await Promise.all([main, ...doors, ...compiled, bundleLibraries(outdir, checkout, requireBanner), buildPage()])
   containerThread(outdir)
   writeLicenses(metafiles.flat(), checkout, `${outdir}/LICENSES.txt`)
   await warmCaches(outdir)
@@ -114,18 +115,18 @@ export async function bundle(): Promise<void> {
  * What programs import. It is CommonJS, for who calls `require`: jest does unless told otherwise, and cannot load an ES module that way. Who
  * imports it gets the same, so an error is an `ApiError` to both; and nothing that only a server needs is loaded into their process.
  */
-async function library(outdir: string): Promise<Metafile> {
+async function library(door: string, name: string, outdir: string): Promise<Metafile> {
   const { metafile } = await build({
     ...common,
-    entryPoints: [`${root}lib/index.js`],
+    entryPoints: [`${root}${door}`],
     plugins: [...common.plugins, await apart([])],
-    outfile: `${outdir}/index.cjs`,
+    outfile: `${outdir}/${name}.cjs`,
     format: 'cjs',
     define: { 'import.meta.url': '__moduleUrl' },
     banner: { js: urlBanner }
   })
-  const names = Object.keys(createRequire(import.meta.url)(`${outdir}/index.cjs`))
-  writeFileSync(`${outdir}/index.js`, `import kabuki from './index.cjs'\nexport const { ${names.join(', ')} } = kabuki\n`)
+  const names = Object.keys(createRequire(import.meta.url)(`${outdir}/${name}.cjs`))
+  writeFileSync(`${outdir}/${name}.js`, `import kabuki from './${name}.cjs'\nexport const { ${names.join(', ')} } = kabuki\n`)
   return metafile
 }
 

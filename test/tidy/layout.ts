@@ -23,7 +23,7 @@ const of = (district: string, names: string): string[] => names.match(/\S+/g)?.m
 
 /** From the bottom up. The rows of `layout` keep this order, so no import runs upward between districts. */
 export const districts: readonly string[] = [
-  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'proof', 'page', 'plan'].map(name => `lib/${name}`),
+  ...['runtime', 'io', 'store', 'kubernetes', 'containers', 'faults', 'proof', 'system', 'page', 'plan'].map(name => `lib/${name}`),
   'actors',
   ...['simulation', 'cluster', 'testing'].map(name => `lib/${name}`),
   ...['lib', 'bin', 'build', 'examples', 'bench', 'test']
@@ -264,6 +264,13 @@ export const layout: Readonly<Record<string, Folder>> = {
     node: true
   },
 
+  'lib/system/door': { imports: base },
+  'lib/system': {
+    imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/proof/check', 'lib/system/door'],
+    types: ['lib/runtime/sim']
+  },
+  'lib/system/node': { imports: ['lib/runtime/std', 'lib/system'], packages: ['acorn', 'sucrase'], node: true },
+
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
   'lib/page/actions': { imports: ['lib/faults'] },
   'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'object client yaml'), 'lib/page/actions'] },
@@ -437,6 +444,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...api,
       ...of('kubernetes', 'openapi controllers'),
       'lib/faults',
+      'lib/system/door',
       'lib/page/playground',
       'lib/plan',
       'actors',
@@ -502,6 +510,11 @@ export interface Exception {
 }
 
 export const bannedExceptions: readonly Exception[] = [
+  {
+    file: 'lib/system/globals.ts',
+    words: ['Date', 'globalThis', 'console'],
+    reason: 'it makes the stand-ins that a user’s code gets for them'
+  },
   { file: 'actors/roster.ts', words: ['async', 'await', 'Promise'], reason: 'it loads modules with import(), before any actor runs' },
   {
     file: 'lib/kubernetes/object/time-zone.ts',

@@ -11,7 +11,8 @@ export const membersOf = ({ parts }: Topology): readonly PartInfo[] =>
 
 export function diskRefusal({ hit }: Aimed, topology: Topology): string | undefined {
   const keepers = membersOf(topology).map(({ address }) => machineOf(address))
-  const other = hit.machines.find(machine => !keepers.includes(machine))
+  const hasDisk = (machine: string): boolean => topology.machines.some(({ name, hasDisk }) => name === machine && hasDisk === true)
+  const other = hit.machines.find(machine => !keepers.includes(machine) && !hasDisk(machine))
   if (other === undefined) return undefined
   const isNode = topology.machines.some(({ name, isNode }) => name === other && isNode)
   const choices = [

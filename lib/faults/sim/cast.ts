@@ -1,6 +1,8 @@
 // Cast: who plays in a simulated cluster. It is passed in, since this folder imports no actors and reads no files.
 
-import type { AnyActor, Ref } from '../../runtime/actor/index.js'
+import type { AnyActor, Ref, RestartPolicy } from '../../runtime/actor/index.js'
+import type { World } from '../../runtime/sim/index.js'
+import type { Injector } from '../index.js'
 
 export interface SimulatedCast {
   readonly supervisor: AnyActor
@@ -10,12 +12,20 @@ export interface SimulatedCast {
   readonly resources: ReadonlyMap<string, Uint8Array>
   /** Those that `--controllers` asks for: a fault can name one before it has started. */
   readonly controllersOf: (wanted: readonly string[]) => { readonly ok: boolean; readonly selected?: readonly { readonly name: string }[] }
+  /** Of its supervisors. */
+  readonly policy?: Partial<RestartPolicy>
+  /** Why no fault of that action can befall this cast. */
+  readonly refusalOf?: (action: string) => string | undefined
+  /** Is called before anything happens, for whoever judges the run. */
+  readonly watch?: (world: World, injector: Injector) => void
 }
 
 export interface PlannedMachine {
   readonly name: string
   /** Present if a cloud runs it. */
   readonly zone?: string
+  /** Any of its actors may save, and not only a member of the store. */
+  readonly hasDisk?: boolean
   readonly children: readonly PlannedChild[]
 }
 

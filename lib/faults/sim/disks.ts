@@ -9,11 +9,12 @@ interface Member {
   checkRoom(): void
 }
 
-export function setDisks(world: World, client: Client, disks: Conditions['disks']): void {
+/** `hasMember`: whether what is called `store` on that machine is a member, and not an actor of a user. */
+export function setDisks(world: World, client: Client, disks: Conditions['disks'], hasMember: (machine: string) => boolean): void {
   for (const { name, disk } of world.machines.values()) {
     const wasFull = disk.full
     disk.setCondition(disks[name])
-    if (disk.full && !wasFull) client.tell(`${name}/store` as Ref<Member>, 'checkRoom')
+    if (disk.full && !wasFull && hasMember(name)) client.tell(`${name}/store` as Ref<Member>, 'checkRoom')
   }
 }
 

@@ -152,7 +152,7 @@ export class SimulatedHost implements FaultHost {
     setLinks(world, conditions.links)
     world.setClocks(conditions.clocks)
     this.#nodes.exhaust(conditions.exhausted)
-    setDisks(world, this.#options.client, conditions.disks)
+    setDisks(world, this.#options.client, conditions.disks, machine => !this.#machines.some(one => one.name === machine && one.hasDisk))
     this.#setPods(conditions.pods)
     return this.#rules.enforce(conditions.api)
   }

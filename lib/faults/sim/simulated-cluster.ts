@@ -48,18 +48,20 @@ export class SimulatedCluster {
   readonly #client: Client
   readonly #host: SimulatedHost
   readonly #apiOf: (ctx: ClientContext) => ApiClient
+  readonly #cast: SimulatedCast
   readonly #onlooker: Onlooker | undefined
   /** What the fault that is being injected has brought about: the onlooker hears of the fault first. */
   #consequences: TraceRecord[] | undefined
 
   constructor({ cast, seed, onlooker }: SimulatedClusterOptions) {
-    const { machines, supervisor, resources } = cast
+    const { machines, supervisor, resources, policy } = cast
     const record = (told: TraceRecord): void => void (this.#consequences?.push(told) ?? onlooker?.record(told))
     const world = new World({ seed, ports: clusterPorts(resources), handover, onlooker: onlooker && { ...onlooker, record } })
-    for (const { name, children } of machines) world.start(`root/${name}`, supervisor, { children }, 'root/main')
+    for (const { name, children } of machines) world.start(`root/${name}`, supervisor, { children, ...(policy && { policy }) }, 'root/main')
     const children = machines.flatMap(machine => machine.children)
     const apiservers = children.filter(({ actor }) => actor === 'apiserver').map(({ address }) => address as string as ApiRef)
     this.world = world
+    this.#cast = cast
     this.#onlooker = onlooker
     this.#client = world.newClient(somebody)
     this.#apiOf = ctx => new ApiClient(ctx, { apiservers, fieldManager: 'kabuki', timeoutMs: answerTimeoutMs })
@@ -69,6 +71,7 @@ export class SimulatedCluster {
       const isHarm = kindOf(fault).mends !== true
       if (type === 'began') onlooker?.record({ what: 'deed', atUs: world.timeline.nowUs, deed: fault.action, text, targets, isHarm })
     })
+    cast.watch?.(world, this.injector)
   }
 
   /** Runs that work as the administrator, on a machine that no fault befalls. */
@@ -78,6 +81,8 @@ export class SimulatedCluster {
 
   /** Takes what `readFault` takes. It is done at once, unless somebody has to be asked, such as the API for pods. */
   inject(fault: unknown): Pending<FaultOutcome> {
+    const refusal = this.#cast.refusalOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))
+    if (refusal !== undefined) return { done: true, value: { ok: false, text: refusal, error: new FaultError(refusal) } }
     const pending: Pending<FaultOutcome> = { done: false, value: undefined }
     const untilMs = this.world.nowMs + electionMsMax
     const attempt = (): void => {

@@ -9,10 +9,11 @@ const manager = 'controller-manager'
 const elected = ['store', 'scheduler', manager]
 
 export const machinesOf = (machines: readonly PlannedMachine[], isGone: (machine: string) => boolean): MachineInfo[] =>
-  machines.map(({ name, zone, children }) => ({
+  machines.map(({ name, zone, hasDisk, children }) => ({
     name,
     isNode: children.some(({ actor }) => actor === 'kubelet'),
     ...(zone !== undefined && { zone }),
+    ...(hasDisk === true && { hasDisk }),
     ...(isGone(name) && { isGone: true })
   }))
 

@@ -21,6 +21,8 @@ export interface MachineInfo {
   readonly name: string
   readonly isNode: boolean
   readonly zone?: string
+  /** Any of its actors may save, and not only a member of the store. */
+  readonly hasDisk?: boolean
   /** Its instance was terminated. */
   readonly isGone?: boolean
 }

@@ -22,6 +22,7 @@ export {
   type Running,
   type Sink,
   type Source,
+  type Step,
   type Stream,
   type Turn
 } from './contract.js'
@@ -39,7 +40,7 @@ export {
   ownerOf,
   type SpawnEffect
 } from './envelope.js'
-export { ask, credit, delay, doubt, open, passOn, refuse, sleep } from './flow.js'
+export { ask, credit, delay, doubt, isFlow, open, passOn, refuse, sleep } from './flow.js'
 export { type JoinProtocol, Joins } from './joins.js'
 export { detectionMs, drawArrivals, drawDelayMs, isSupervision, type LinkCondition, reorderedTimes } from './link-condition.js'
 export { type ClockCondition, type ClockSettings, clockSettingsOf } from './machine-clock.js'

@@ -116,6 +116,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     const addresses = [...this.expected.keys()]
     for (const address of this.dispatcher?.addresses() ?? []) if (!isPort(address)) addresses.push(address)
     this.#over()
+    for (const address of addresses) this.#world.trace.witness?.ended(address, 'killed')
     return addresses
   }
 
@@ -261,6 +262,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
 
   shown(address: string, facts: Facts): void {
     this.#world.observation?.shown(address, facts)
+    this.#world.trace.witness?.shown(address, facts)
   }
 
   send(envelope: Envelope): boolean {
@@ -304,6 +306,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     if (isPort(address)) return
     this.machine.disk.abandon(address)
     this.#world.ended(address, life, this, reason)
+    this.#world.trace.witness?.ended(address, reason)
     this.#touch()
   }
 

@@ -3,7 +3,7 @@
 // The hash takes in the time and the outside of every envelope handled, the scalars in its body, and every log.
 // It does not take in values nested deeper: a difference there shows in some later envelope, or matters to nobody.
 
-import type { Envelope } from '../actor/index.js'
+import type { Envelope, Facts } from '../actor/index.js'
 
 export interface LogRecord {
   readonly atUs: number
@@ -14,9 +14,16 @@ export interface LogRecord {
 
 export type LogListener = (record: LogRecord) => void
 
+/** Is told what actors show and when they die. Unlike an onlooker it costs nothing for each message. */
+export interface Witness {
+  shown(address: string, facts: Facts): void
+  ended(address: string, reason: string): void
+}
+
 const namesMax = 65536 // Cached hashes of addresses and message names.
 
 export class Trace {
+  witness: Witness | undefined
   readonly #counts = new Map<string, number>()
   readonly #names = new Map<string, number>()
   readonly #listeners: LogListener[] = []

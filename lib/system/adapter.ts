@@ -1,0 +1,185 @@
+// Adapter: a user's actor as one of ours, so that both hosts run it by the one cell and dispatcher.
+//
+// Guarantee: `init` gets what was saved, and messages wait until it has run. Whatever is sent, answered or saved is copied, so an actor may
+// change what it sent or received. A broken rule ends the life, with the whole message as the reason.
+
+import { disk } from '../io/disk/index.js'
+import { type AnyActor, type Flow, isFlow, type Later, Refusal, refuse, type Step, type Turn } from '../runtime/actor/index.js'
+import { type ContextHost, UserContext } from './context.js'
+import { textOf } from './globals.js'
+import { Instance } from './instance.js'
+import { actorNameOf, type LoadedSystem, placedIn, type UserActor } from './loaded-system.js'
+import { plainCopy } from './plain.js'
+import { rules } from './rules.js'
+import type { Report } from './run.js'
+import { Saves } from './saves.js'
+
+type OurContext = Turn<any, string, any>
+
+export interface AdapterOptions {
+  /** Is called within the turn, so what it tells keeps its place after a save. Default: operations are logged. */
+  readonly report?: (ctx: OurContext, report: Report) => void
+  /** Is asked at each turn. What it answers is a deed of the actor, which fails it. */
+  readonly restlessness?: () => string | undefined
+}
+
+/** Who the turns of a flow are ascribed to. */
+interface Occasion {
+  readonly who: string
+  readonly from: string
+}
+
+interface Message {
+  readonly type: string
+  readonly body: unknown
+  readonly from: string
+  readonly isAsked: boolean
+}
+
+const waitingMax = 4096 // As a mailbox.
+const flowsMax = 10_000
+
+export function actorOf(system: LoadedSystem, address: string, options: AdapterOptions = {}): AnyActor {
+  const { on = {}, timers = {} } = system.actors.get(address) as UserActor
+  const each = <Handler>(of: object, handlerOf: (name: string) => Handler): Record<string, Handler> =>
+    Object.fromEntries(Object.keys(of).map(name => [name, handlerOf(name)]))
+  return {
+    name: actorNameOf(address),
+    ports: [disk],
+    init: ctx => new Life(system, ctx, options),
+    on: each(on, type => (_ctx: unknown, life: Life, body: unknown) => life.receive(type, body)),
+    timers: each(timers, name => (_ctx: unknown, life: Life) => life.wake(name))
+  }
+}
+
+function logOperation(ctx: OurContext, { what, address: _, ...fields }: Report): void {
+  if (what !== 'shown') ctx.log(what, fields)
+}
+
+class Life implements ContextHost {
+  readonly system: LoadedSystem
+  readonly ours: OurContext
+  readonly instance: Instance
+  readonly actor: UserActor
+  readonly saves: Saves
+  occasion: Occasion
+  readonly #options: AdapterOptions
+  readonly #ctx: UserContext
+  #state: unknown
+  /** Until `init` has run. */
+  #waiting: (readonly [Message, Later<unknown>])[] | undefined = []
+  #flows = 0
+
+  constructor(system: LoadedSystem, ours: OurContext, options: AdapterOptions) {
+    this.system = system
+    this.ours = ours
+    this.#options = options
+    this.occasion = { who: `${ours.self}, in init,`, from: ours.self }
+    this.instance = new Instance(system.compiled, text => void (this.#waiting === undefined && this.#ctx.log(text)))
+    const { actor, args } = placedIn(this.instance.exported, ours.self)
+    this.actor = actor
+    this.saves = new Saves(ours)
+    this.#ctx = new UserContext(this)
+    ours.run(this.#start(args))
+  }
+
+  *#start(args: unknown): Flow<void> {
+    const found = yield* this.saves.recover()
+    if (typeof found === 'string') return this.ours.stop(`its disk cannot be read: ${found}`)
+    const waiting = this.#waiting ?? []
+    this.#waiting = undefined
+    this.#turn(this.occasion, () => {
+      this.#state = this.actor.init(this.#ctx, this.#copy(args, 'was started'), found.saved)
+      if (isFlow(this.#state)) this.instance.breach('began a flow', 'init returns the state at once: start flows with ctx.run(…)')
+      this.#ctx.started()
+    })
+    for (const [message, later] of waiting) {
+      const answer = this.#handle(message, () => later)
+      if (answer !== later) this.ours.answer(later, answer)
+    }
+  }
+
+  receive(type: string, body: unknown): unknown {
+    const { ours } = this
+    const message = { type, body, from: ours.from, isAsked: Number.isFinite(ours.leftMs) }
+    if (this.#waiting === undefined) return this.#handle(message, () => ours.defer())
+    if (this.#waiting.length >= waitingMax) return refuse('overloaded', `${ours.self} is still starting`)
+    const later = ours.defer()
+    this.#waiting.push([message, later])
+    return later
+  }
+
+  /** Answers its answer, or what `defer` gave. A flow is not tied to its request: ours would be ended when the caller gives up. */
+  #handle({ type, body, from, isAsked }: Message, defer: () => Later<unknown>): unknown {
+    const occasion = { who: `${this.ours.self}, handling ${type} from ${from},`, from }
+    const answerOf = (value: unknown): unknown => (!isAsked ? undefined : value instanceof Refusal ? value : this.#copy(value, 'answered'))
+    return this.#turn(occasion, () => {
+      const result = this.actor.on?.[type]?.(this.#ctx, this.#state, this.#copy(body, 'was called'))
+      if (!isFlow(result)) return answerOf(result)
+      const first = this.#advance(result, undefined)
+      if (first.done === true) return answerOf(first.value)
+      const later = defer()
+      this.ours.run(this.#rest(result, first.value, value => this.ours.answer(later, answerOf(value))))
+      return later
+    })
+  }
+
+  wake(name: string): void {
+    this.#turn({ who: `${this.ours.self}, in timer ${name},`, from: this.ours.self }, () => {
+      const result = this.actor.timers?.[name]?.(this.#ctx, this.#state)
+      if (isFlow(result)) this.run(result)
+    })
+  }
+
+  run(flow: Flow<unknown>): void {
+    const first = this.#advance(flow, undefined)
+    if (first.done !== true) this.ours.run(this.#rest(flow, first.value, () => {}))
+  }
+
+  report(report: Report): void {
+    ;(this.#options.report ?? logOperation)(this.ours, report)
+  }
+
+  #turn<Result>(occasion: Occasion, call: () => Result): Result {
+    this.occasion = occasion
+    this.#ctx.turnBegins()
+    return this.instance.guarded(occasion.who, () => {
+      const deed = this.#options.restlessness?.()
+      return deed === undefined ? call() : this.instance.breach(deed, rules.rests)
+    })
+  }
+
+  /** Of a flow that waits for its first step. */
+  *#rest(flow: Flow<unknown>, first: Step, ended: (value: unknown) => void): Flow<void> {
+    const { occasion } = this
+    if (++this.#flows > flowsMax) this.instance.breach(`has over ${flowsMax} flows that wait`, 'Let flows end before more begin')
+    for (let step: Step | undefined = first; step !== undefined; ) {
+      const input: unknown = yield step
+      step = this.#turn(occasion, (): Step | undefined => {
+        const next = this.#advance(flow, this.#copy(input, 'was answered'))
+        return next.done === true ? void ended(next.value) : next.value
+      })
+    }
+    this.#flows--
+  }
+
+  /** Up to its next step that waits. */
+  #advance(flow: Flow<unknown>, input: unknown): IteratorResult<Step, unknown> {
+    for (let next = flow.next(input); ; ) {
+      if (next.done === true) return next
+      const step: any = next.value
+      if (step?.step === 'invoke') next = flow.next(this.#ctx.invoked(step.operation, step.request))
+      else if (step?.step === 'return') next = flow.next(this.#ctx.returned(step.id, step.outcome))
+      else if (step?.step === 'ask' || step?.step === 'sleep') return { value: this.#ctx.checked(step) }
+      else
+        this.instance.breach(
+          `yielded ${isFlow(step) ? 'a flow' : textOf(step)}`,
+          'Write yield* with its star, before a flow such as ask(…)'
+        )
+    }
+  }
+
+  #copy(value: unknown, deed: string): unknown {
+    return plainCopy(value, deed, this.instance.breach)
+  }
+}

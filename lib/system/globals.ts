@@ -1,0 +1,62 @@
+// Globals: what a user's code finds in place of the host's clock, chance, timers and I/O. To use one breaks a rule; to name it does not.
+//
+// It keeps honest code deterministic. It is no sandbox: code that looks for the real ones finds them.
+
+import { type Breach, rules } from './rules.js'
+
+const clock = ['read the real clock', rules.clock] as const
+const chance = ['used real chance', rules.chance] as const
+const timer = ['used a real timer', rules.timers] as const
+const host = ['reached for the host', rules.host] as const
+const promise = ['used a promise', rules.promises] as const
+
+const all = (names: string, kind: readonly [string, string]) => names.split(' ').map(name => [name, kind] as const)
+
+const forbidden = [
+  ...all('performance Temporal', clock),
+  ...all('crypto', chance),
+  ...all('setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate requestAnimationFrame', timer),
+  ...all('Promise queueMicrotask', promise),
+  ...all('process Buffer fetch WebSocket XMLHttpRequest Worker MessageChannel BroadcastChannel AbortSignal navigator', host),
+  ...all('Atomics SharedArrayBuffer WeakRef FinalizationRegistry', host)
+]
+const globalObjects = ['globalThis', 'global', 'window', 'self']
+
+/** All that the compiler hides from a user's code. */
+export const globalNames: readonly string[] = [...forbidden.map(([name]) => name), ...globalObjects, 'Date', 'Math', 'console']
+
+export function globalsOf(breach: Breach, log: (text: string) => void): object {
+  const standIn = (name: string, [deed, rule]: readonly [string, string]): unknown => {
+    const use = (): never => breach(`${deed} (${name})`, rule)
+    // biome-ignore lint/complexity/useArrowFunction: `new` has to reach the trap
+    return new Proxy(function () {}, { apply: use, construct: use, get: (_, key) => standIn(`${name}.${String(key)}`, [deed, rule]) })
+  }
+  const now = (name: string) => (): never => breach(`${clock[0]} (${name})`, clock[1])
+  const say = (...values: unknown[]): void => log(values.map(textOf).join(' '))
+  const globals: Record<string, unknown> = {
+    Date: new Proxy(Date, {
+      apply: now('Date()'),
+      construct: (target, args, kind) => (args.length === 0 ? now('new Date()')() : Reflect.construct(target, args, kind)),
+      get: (target, key) => (key === 'now' ? now('Date.now') : Reflect.get(target, key))
+    }),
+    Math: Object.create(Math, { random: { value: () => breach(`${chance[0]} (Math.random)`, chance[1]) } }),
+    console: new Proxy({}, { get: () => say })
+  }
+  for (const [name, kind] of forbidden) globals[name] = standIn(name, kind)
+  const globalObject = new Proxy(globals, {
+    get: (_, key) => Reflect.get(key in globals ? globals : globalThis, key),
+    set: (_, key) => breach(`changed the global ${String(key)}`, rules.shared)
+  })
+  for (const name of globalObjects) globals[name] = globalObject
+  return globals
+}
+
+/** Any value in a line, for a log or a message. */
+export function textOf(value: unknown): string {
+  if (typeof value !== 'object' || value === null || value instanceof Error) return String(value)
+  try {
+    return JSON.stringify(value, (_, part) => (part instanceof Map || part instanceof Set ? [...part] : part))
+  } catch {
+    return '[object]' // It holds itself, or a bigint.
+  }
+}

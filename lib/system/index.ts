@@ -1,0 +1,12 @@
+// system: a user's actors, written against `kabuki/actors` (door/), as both hosts run and judge them. Pure.
+
+export { actorOf } from './adapter.js'
+export { type Compiled, compiledName, doorName } from './compiled.js'
+export { globalNames } from './globals.js'
+export { Instance } from './instance.js'
+export { type Failure, Judge, judge, rulesKept, type Verdict } from './judge.js'
+export { actorNameOf, type LoadedSystem, lengthMsMax, loadSystem, restartPolicy } from './loaded-system.js'
+export { secondsOf } from './operations.js'
+export type { Report, Run, RunEvent } from './run.js'
+export { faultNames, faultRefusal, faultsOf, type ScheduleOptions, type Strike, scheduleOf } from './schedule.js'
+export { castOf, simulate } from './simulated.js'

@@ -1,0 +1,146 @@
+// Loaded system: what a user's file says with `defineSystem`, checked, and as hosts need it.
+//
+// Guarantee: nothing is accepted and ignored. What is wrong is one sentence, with the file's name and the way to the field.
+
+import type { FaultName } from '../faults/index.js'
+import type { RestartPolicy } from '../runtime/actor/index.js'
+import type { Compiled } from './compiled.js'
+import type { System } from './door/index.js'
+import { textOf } from './globals.js'
+import { Instance } from './instance.js'
+import { plainCopy } from './plain.js'
+import { faultNames, faultRefusal } from './schedule.js'
+
+/** An `Actor` of the door, without its types. */
+export interface UserActor {
+  readonly init: (ctx: unknown, args: unknown, saved: unknown) => unknown
+  readonly on?: Readonly<Record<string, (ctx: unknown, state: unknown, body: unknown) => unknown>>
+  readonly timers?: Readonly<Record<string, (ctx: unknown, state: unknown) => unknown>>
+}
+
+export interface SystemMachine {
+  readonly name: string
+  readonly hasDisk: true
+  /** For its supervisor. Each life takes its arguments from the file. */
+  readonly children: readonly { readonly address: string; readonly actor: string; readonly args: undefined; readonly thread: string }[]
+}
+
+export interface LoadedSystem {
+  /** Of its file. */
+  readonly name: string
+  readonly compiled: Compiled
+  readonly machines: readonly SystemMachine[]
+  readonly addresses: readonly string[]
+  readonly actors: ReadonlyMap<string, UserActor>
+  readonly faults: readonly FaultName[]
+  readonly forMs: number
+  readonly settleMs: number
+}
+
+/** It never gives up, and is soon done waiting: `eventually` is to judge the system, not its supervisor. */
+export const restartPolicy: Partial<RestartPolicy> = { delayMsMax: 500, restartsMax: 10_000 }
+
+const ownPrefix = 'own:'
+/** What rosters and traces call the actor at that address: a user's `store` must not pass for ours. */
+export const actorNameOf = (address: string): string => ownPrefix + address
+
+const lengthMsDefault = 5_000
+/** Twice this is within what a link can hold. */
+export const lengthMsMax = 600_000
+const machinesMax = 32
+const actorsMax = 256
+const threadName = 'thread'
+const namePattern = /^[a-z][a-z0-9-]{0,39}$/
+
+type Fields = Readonly<Record<string, unknown>>
+class Mistake extends Error {}
+
+export function loadSystem(compiled: Compiled): LoadedSystem {
+  const [{ name }] = compiled.files
+  const { exported } = new Instance(compiled, () => {})
+  try {
+    return { name, compiled, ...read(exported, name) }
+  } catch (error) {
+    throw error instanceof Mistake ? new Error(`${name}: ${error.message}`) : error
+  }
+}
+
+/** Of a system that was loaded before. */
+export function placedIn(exported: unknown, address: string): { readonly actor: UserActor; readonly args: unknown } {
+  const [machine = '', name = ''] = address.split('/')
+  return (exported as System).machines[machine]?.[name] as never
+}
+
+function read(exported: unknown, file: string): Omit<LoadedSystem, 'name' | 'compiled'> {
+  if (isObject(exported) && 'reconcile' in exported) fail(`it is a controller, which joins a cluster: \`kabuki controller add ${file}\``)
+  if (!isObject(exported) || !('machines' in exported))
+    fail('it exports no system: end it with `export default defineSystem({ machines: … })`')
+  const system = only(exported, 'the system', ['machines', 'faults', 'always', 'eventually', 'forMs', 'settleMs'])
+  functions(system.always, 'always')
+  functions(system.eventually, 'eventually')
+  const actors = new Map<string, UserActor>()
+  const machines = named(system.machines, 'machines', 'root').map(([machine, placed]): SystemMachine => {
+    const children = named(placed, `machines.${machine}`, threadName).map(([name, one]) => {
+      const address = `${machine}/${name}`
+      actors.set(address, actorIn(one, address))
+      return { address, actor: actorNameOf(address), args: undefined, thread: `${machine}/${threadName}` }
+    })
+    return { name: machine, hasDisk: true, children }
+  })
+  if (machines.length > machinesMax || actors.size > actorsMax) fail(`a system has at most ${machinesMax} machines and ${actorsMax} actors`)
+  const [forMs, settleMs] = [length(system.forMs, 'forMs'), length(system.settleMs, 'settleMs')]
+  return { machines, actors, addresses: [...actors.keys()], faults: faultsIn(system.faults), forMs, settleMs }
+}
+
+function actorIn(placed: unknown, address: string): UserActor {
+  if (!isObject(placed) || !isObject(placed.actor)) fail(`${address} is no actor with its arguments: write start(actor, args)`)
+  const actor = only(placed.actor, `the actor at ${address}`, ['init', 'on', 'timers'])
+  if (typeof actor.init !== 'function') fail(`the actor at ${address} has no function init, which makes its state`)
+  functions(actor.on, `\`on\` of ${address}`)
+  functions(actor.timers, `\`timers\` of ${address}`)
+  plainCopy(placed.args, `${address} is started`, (deed, rule) => fail(`${deed}. ${rule}.`))
+  return actor as unknown as UserActor
+}
+
+function faultsIn(faults: unknown): readonly FaultName[] {
+  if (faults === undefined) return faultNames
+  if (!Array.isArray(faults)) fail(`faults is a list of names, such as ['kill', 'cut']`)
+  for (const name of faults)
+    if (!faultNames.includes(name)) fail(`faults: ${faultRefusal(textOf(name)) ?? `${name} is no fault, it ends them`}`)
+  return faults
+}
+
+function length(ms: unknown = lengthMsDefault, field: string): number {
+  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= 1 && ms <= lengthMsMax) return ms
+  return fail(`${field} is a whole number of milliseconds from 1 to ${lengthMsMax}, not ${textOf(ms)}`)
+}
+
+function named(all: unknown, field: string, reserved: string): [string, unknown][] {
+  const entries = isObject(all) ? Object.entries(all) : []
+  if (entries.length === 0) fail(`${field} is an object with at least one entry: machines: { a: { store: start(store) } }`)
+  for (const [name] of entries) {
+    if (name === reserved) fail(`${field}: kabuki uses the name ${reserved} itself, so choose another`)
+    if (!namePattern.test(name))
+      fail(`${field}: ${JSON.stringify(name)} is no name. Use up to 40 lower-case letters, digits and dashes, with a letter first`)
+  }
+  return entries
+}
+
+function functions(all: unknown, field: string): void {
+  if (all === undefined) return
+  if (!isObject(all)) fail(`${field} is an object of functions, each under its name`)
+  for (const [name, one] of Object.entries(all)) if (typeof one !== 'function') fail(`${field}: ${JSON.stringify(name)} is no function`)
+}
+
+function only(object: Fields, what: string, fields: readonly string[]): Fields {
+  const other = Object.keys(object).find(key => !fields.includes(key))
+  return other === undefined
+    ? object
+    : fail(`${what} has a field ${JSON.stringify(other)}, which means nothing. There are ${fields.join(', ')}`)
+}
+
+const isObject = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value)
+
+function fail(text: string): never {
+  throw new Mistake(text)
+}

@@ -1,0 +1,82 @@
+// Compile: a user's file, TypeScript or JavaScript, with its relative imports, as the text of one ES module (../compiled.ts).
+//
+// Guarantee: every line keeps its place within its file. What cannot be compiled is one sentence with file and line. Types are not checked.
+
+import { readFileSync, statSync } from 'node:fs'
+import * as path from 'node:path'
+import { savedText } from '../../runtime/std/index.js'
+import { compiledName, doorName, globalNames } from '../index.js'
+import { probesName, SourceError, type Translated, translate } from './translate.js'
+
+const filesMax = 200
+const fileBytesMax = 1 << 20
+const extensions = ['.ts', '.mts', '.cts', '.js', '.mjs', '.cjs']
+const lineEnd = /[\n\u2028\u2029]/
+
+/** Messages name each file from the working directory. */
+export function compile(file: string): string {
+  const first = path.resolve(file)
+  const kind = statSync(first, { throwIfNoEntry: false })
+  if (kind === undefined) throw new Error(`${file} does not exist`)
+  if (!kind.isFile() || !extensions.includes(path.extname(first).toLowerCase()))
+    throw new Error(`${file} is no file of TypeScript or JavaScript: name one that ends in .ts or .js`)
+  const paths = [first]
+  let text = 'export const files = ['
+  for (const source of paths) {
+    const name = path.relative('', source)
+    try {
+      const translated = translate(read(source), path.extname(source).toLowerCase())
+      const imports = importsOf(source, translated, paths)
+      const { code, variables } = translated
+      const head = JSON.stringify({ name, line: text.split(lineEnd).length + 1, imports, variables }).slice(0, -1)
+      const bind = `({ ${globalNames.join(', ')} }, ${probesName}) => function (module, exports, require) {{`
+      text += `${head}, bind: ${bind}\n${code}\n;return () => [${variables.join(', ')}] }}},\n`
+    } catch (error) {
+      throw error instanceof SourceError ? new Error(`${name}${error.line === 0 ? '' : `:${error.line}`}: ${error.message}`) : error
+    }
+  }
+  return `${text}]\n//# sourceURL=${compiledName}\n`
+}
+
+function read(file: string): string {
+  if (statSync(file).size > fileBytesMax) throw new SourceError(0, `it has more than ${fileBytesMax >> 20} MiB`)
+  const bytes = readFileSync(file)
+  try {
+    return savedText(bytes).replace(/\r\n?/g, '\n')
+  } catch (error) {
+    throw new SourceError(0, (error as Error).message)
+  }
+}
+
+/** Adds the files that are new to `paths`. */
+function importsOf(importer: string, { imports }: Translated, paths: string[]): Record<string, number> {
+  const places: Record<string, number> = {}
+  for (const { name, line } of imports) {
+    if (name === doorName) continue
+    if (!/^\.\.?(\/|$)/.test(name))
+      throw new SourceError(
+        line,
+        `${name} cannot be imported. This file also runs in the simulator, so it has only ${doorName} and your own files`
+      )
+    const found = resolved(path.resolve(path.dirname(importer), name))
+    if (found === undefined) throw new SourceError(line, `there is no file ${name} of TypeScript, JavaScript or JSON`)
+    if (!paths.includes(found) && paths.push(found) > filesMax) throw new SourceError(line, `more than ${filesMax} files are imported`)
+    places[name] = paths.indexOf(found)
+  }
+  return places
+}
+
+/** As TypeScript has it, `./a.js` means `a.ts` if that is there. As bundlers have it, the extension may be left out. */
+function resolved(file: string): string | undefined {
+  const written = [...extensions, '.json'].includes(path.extname(file).toLowerCase()) ? [file.replace(/\.([cm]?)js$/, '.$1ts'), file] : []
+  const completed = [file, path.join(file, 'index')].flatMap(stem => extensions.map(extension => stem + extension))
+  return [...written, ...completed].find(isFile)
+}
+
+function isFile(file: string): boolean {
+  try {
+    return statSync(file).isFile()
+  } catch {
+    return false
+  }
+}

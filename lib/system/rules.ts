@@ -1,0 +1,17 @@
+// Rules: what a user's code must keep to, so that one seed gives one run and both hosts agree. Each is worded as what to do instead.
+
+export const rules = {
+  clock: 'An actor knows only its machine’s clock: use ctx.nowMs',
+  chance: 'Chance has to come from the seed: use ctx.random()',
+  timers: 'Time passes only between turns: use ctx.timer(…) or yield* sleep(…)',
+  promises: 'A turn cannot wait for a promise: write a generator function, with yield* ask(…) or yield* sleep(…) in place of await',
+  host: 'An actor has only its arguments, its messages and ctx, so that it runs alike on threads, in the simulator and in a browser',
+  plain: 'Only plain data leaves an actor: null, booleans, finite numbers, strings, and arrays and objects of them',
+  throws: 'An actor must not throw: to decline a request, return refuse(…)',
+  returns: 'A turn has to return: nothing else happens while it runs. To wait, use ctx.timer(…) or yield* sleep(…)',
+  rests: 'Let time pass between rounds, with ctx.timer(…) or yield* sleep(…)',
+  shared: 'Actors share nothing: keep what changes in the state that init makes anew'
+} as const
+
+/** What was done, in the past tense, and the rule against it. */
+export type Breach = (deed: string, rule: string) => never

@@ -1,0 +1,70 @@
+// Saves: what a user's actor keeps on disk. Each save is one record of the actor's journal, and the last whole record counts.
+//
+// A record is its length, its CRC-32C, and JSON. Guarantee: after any crash a life finds the last save that was durable, or a later one.
+
+import { disk } from '../io/disk/index.js'
+import { ask, type Context, type Flow } from '../runtime/actor/index.js'
+import { crc32c, utf8Text } from '../runtime/std/index.js'
+
+const headBytes = 8
+const segmentBytesMax = 256 << 10
+const diskTimeoutMs = 60_000 // Above what a slow disk takes.
+
+export class Saves {
+  readonly #ctx: Context<unknown>
+  #sequence = 1
+  #segmentBytes = 0
+
+  constructor(ctx: Context<unknown>) {
+    this.#ctx = ctx
+  }
+
+  /** To be called first. Answers what was saved last, or why the disk cannot say. */
+  *recover(): Flow<{ readonly saved?: unknown } | string> {
+    const port = this.#ctx.port(disk)
+    const found = yield* ask(port, diskTimeoutMs, 'recover')
+    if (!found.ok) return found.error.detail
+    for (const [at, { sequence }] of found.value.segments.toReversed().entries()) {
+      const read = yield* ask(port, diskTimeoutMs, 'readSegment', { sequence })
+      if (!read.ok) return read.error.detail
+      const { last, length } = recordsIn(read.value ?? new Uint8Array())
+      if (at === 0) {
+        this.#sequence = sequence
+        this.#segmentBytes = length
+        const repaired = yield* ask(port, diskTimeoutMs, 'repair', { sequence, length })
+        if (!repaired.ok) return repaired.error.detail
+      }
+      if (last !== undefined) return JSON.parse(utf8Text(last))
+    }
+    return {}
+  }
+
+  save(saved: unknown): void {
+    const text = new TextEncoder().encode(JSON.stringify({ saved }))
+    const record = new Uint8Array(headBytes + text.length)
+    const head = new DataView(record.buffer)
+    head.setUint32(0, text.length)
+    head.setUint32(4, crc32c(text))
+    record.set(text, headBytes)
+    const isNew = this.#segmentBytes > segmentBytesMax
+    if (isNew) this.#sequence++
+    this.#segmentBytes = record.length + (isNew ? 0 : this.#segmentBytes)
+    this.#ctx.save(record, this.#sequence)
+    if (isNew) this.#ctx.tell(this.#ctx.port(disk), 'release', { before: this.#sequence }) // It leaves once the save is durable.
+  }
+}
+
+/** The last whole record, and where it ends. What follows is torn, or zeros. */
+function recordsIn(bytes: Uint8Array): { readonly last: Uint8Array | undefined; readonly length: number } {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  let last: Uint8Array | undefined
+  let length = 0
+  while (length + headBytes < bytes.length) {
+    const from = length + headBytes
+    const to = from + view.getUint32(length)
+    if (to === from || to > bytes.length || crc32c(bytes, from, to) !== view.getUint32(length + 4)) break
+    last = bytes.subarray(from, to)
+    length = to
+  }
+  return { last, length }
+}

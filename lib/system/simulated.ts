@@ -1,0 +1,91 @@
+// Simulated: a user's system in the simulator: as a cast, which the playground plays too, and as one whole run of a seed.
+//
+// Guarantee: the run depends on the seed and the deeds alone, so a playground that is given both plays the very same run.
+
+import type { SimulatedCast } from '../faults/sim/index.js'
+import { SimulatedCluster } from '../faults/sim/index.js'
+import type { AnyActor } from '../runtime/actor/index.js'
+import type { LogRecord, Onlooker } from '../runtime/sim/index.js'
+import { actorOf } from './adapter.js'
+import { Judge, type Verdict } from './judge.js'
+import { actorNameOf, type LoadedSystem, restartPolicy } from './loaded-system.js'
+import type { RunEvent } from './run.js'
+import { faultRefusal, type ScheduleOptions, type Strike, scheduleOf } from './schedule.js'
+
+/** That of actors/supervisor.ts, which lies above this folder. */
+export type SupervisorOf = (find: (name: string) => AnyActor) => AnyActor
+
+/** Of all actors, in a second of virtual time. A system that never rests would take minutes for each seed. */
+const turnsPerSecondMax = 10_000
+
+/** It is good for one world. */
+export function castOf(system: LoadedSystem, supervisorOf: SupervisorOf, hear: (event: RunEvent) => void): SimulatedCast {
+  let timeline = { nowUs: 0 }
+  let second = 0
+  let turns = 0
+  const restlessness = (): string | undefined => {
+    const now = Math.floor(timeline.nowUs / 1e6)
+    turns = now === second && turns <= turnsPerSecondMax ? turns + 1 : 1
+    second = now
+    return turns > turnsPerSecondMax ? `kept the system from resting: it took over ${turnsPerSecondMax} turns within a second` : undefined
+  }
+  const actors = new Map(system.addresses.map(address => [actorNameOf(address), actorOf(system, address, { restlessness })]))
+  return {
+    supervisor: supervisorOf(name => actors.get(name) as AnyActor),
+    machines: system.machines,
+    policy: restartPolicy,
+    resources: new Map(),
+    controllersOf: () => ({ ok: true }),
+    refusalOf: faultRefusal,
+    watch(world, injector) {
+      timeline = world.timeline
+      world.trace.witness = {
+        shown: (address, facts) => hear({ what: 'shown', atUs: timeline.nowUs, address, facts }),
+        ended: (address, reason) => hear({ what: 'down', atUs: timeline.nowUs, address, reason })
+      }
+      world.onLog(({ atUs, address, event, fields }) => {
+        if (event === 'invoked' || event === 'returned') hear({ what: event, atUs, address, ...fields } as RunEvent)
+      })
+      injector.listen(({ type, record: { fault } }) => {
+        if (type !== 'began' || fault.action === 'resume') return
+        if (fault.action !== 'heal' || fault.all === true)
+          hear({ what: fault.action === 'heal' ? 'healed' : 'struck', atUs: timeline.nowUs })
+      })
+    }
+  }
+}
+
+export interface SimulatedRun {
+  readonly verdict: Verdict
+  /** Those that were done: one is refused if what it is to hit is down already. */
+  readonly strikes: readonly Strike[]
+  readonly endUs: number
+  readonly traceHash: string
+}
+
+export interface SimulateOptions extends ScheduleOptions {
+  readonly onlooker?: Onlooker | undefined
+  readonly logged?: ((record: LogRecord) => void) | undefined
+}
+
+/** It ends at the first broken invariant or rule. */
+export function simulate(system: LoadedSystem, supervisorOf: SupervisorOf, seed: number, options: SimulateOptions = {}): SimulatedRun {
+  const { onlooker, logged } = options
+  const judge = new Judge(system)
+  const cluster = new SimulatedCluster({
+    cast: castOf(system, supervisorOf, event => judge.hear(event)),
+    seed,
+    ...(onlooker && { onlooker })
+  })
+  const { world } = cluster
+  if (logged !== undefined) world.onLog(logged)
+  const failsBy = (untilUs: number): boolean => world.runUntil(() => judge.failure !== undefined, untilUs / 1000)
+  const strikes: Strike[] = []
+  for (const strike of scheduleOf(system, seed, options)) {
+    if (failsBy(strike.atUs)) break
+    if (cluster.inject(strike.deed).value?.ok !== false) strikes.push(strike)
+  }
+  if (judge.failure === undefined) failsBy(world.timeline.nowUs + system.settleMs * 1000)
+  const endUs = world.timeline.nowUs
+  return { verdict: judge.verdict(endUs), strikes, endUs, traceHash: world.trace.hash }
+}
