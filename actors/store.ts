@@ -13,6 +13,7 @@ import {
   checkCorruption,
   checkpointEveryMsDefault,
   corruptionCheckEveryMsDefault,
+  detailsOf,
   endRests,
   enterUnasked,
   guarded,
@@ -104,6 +105,7 @@ interface StoreState {
   revisionToCompact: number
   compactionAsked: number // By excess of history.
   isLeaving: boolean
+  hintMs: number // When the timer `hint` fires; Infinity: it is not set.
   readonly placing: Placing
   readonly placer: Placer | undefined
   readonly heard: Set<string> // Who spoke to this member while it recovers.
@@ -148,6 +150,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
       revisionToCompact: 0,
       compactionAsked: 0,
       isLeaving: false,
+      hintMs: Number.POSITIVE_INFINITY,
       placing: { placed: undefined, placedMs: 0 },
       placer: placerOf(args),
       heard: new Set()
@@ -176,6 +179,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
       }
       if (messages[0]?.type === 'heartbeat') showIndexes(ctx, replica) // Who hears its leader is seldom woken by its timer.
     },
+    timeOut: (ctx, { replica }) => void (replica !== undefined && raftNow(ctx, replica).campaign()),
     ...roomHandlers,
     currentTerm(_ctx, { replica, isLost }) {
       if (replica !== undefined) return { term: replica.raft.term }
@@ -207,7 +211,9 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
       placeAgain(ctx, replica, state.placing, state.placer)
     },
     again: () => undefined, // Its turn is followed by `settled`.
-    hint(ctx, { replica }) {
+    hint(ctx, state) {
+      const { replica } = state
+      state.hintMs = Number.POSITIVE_INFINITY
       if (replica !== undefined && replica.raft.leader === null) raftNow(ctx, replica).campaign()
     },
     news: (ctx, { replica }) => void (replica !== undefined && sendNews(ctx, replica)),
@@ -225,13 +231,19 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
   sink(_ctx, { replica }, sink, event) {
     if (replica !== undefined && !standingSinkChanged(replica, sink, event)) sinkChanged(replica, sink, event)
   },
-  down(ctx, { args, replica, unmonitored }, actor) {
+  details: ({ replica, hintMs }) => detailsOf(replica, hintMs),
+  down(ctx, state, actor) {
+    const { args, replica, unmonitored } = state
     unmonitored.add(actor)
     if (replica === undefined) return
     const led = replica.raft.leader === actor
     raftNow(ctx, replica).peerDown(actor)
     if (!led) return
-    const campaignSoon = (): void => ctx.timer('hint', 'real', ctx.random() * hintJitterMsMax)
+    const campaignSoon = (): void => {
+      const delayMs = ctx.random() * hintJitterMsMax
+      state.hintMs = ctx.nowMs + delayMs
+      ctx.timer('hint', 'real', delayMs)
+    }
     if (args.leaseReads === true) ctx.run(askWhetherItLeads(replica, actor, campaignSoon))
     else campaignSoon()
   },

@@ -79,6 +79,11 @@ export class SimulatedCluster {
     return this.#client.run(ctx => work(this.#apiOf(ctx)))
   }
 
+  /** That actor has the message at this moment. */
+  hand(to: string, type: string): void {
+    this.#client.hand(to, type)
+  }
+
   /** Takes what `readFault` takes. It is done at once, unless somebody has to be asked, such as the API for pods. */
   inject(fault: unknown): Pending<FaultOutcome> {
     const refusal = this.#cast.refusalOf?.(String((fault as { readonly action?: unknown } | undefined)?.action))

@@ -8,6 +8,7 @@ import type {
   ActionRecord,
   ActorRecord,
   ClockRecord,
+  DetailRecord,
   GapRecord,
   LoadRecord,
   MessageRecord,
@@ -24,6 +25,8 @@ import { after, Versions } from './versions.js'
 export const messagesMax = 400_000
 export const eventsMax = 50_000
 export const statesMax = 200_000
+/** Older details are forgotten by themselves: views do without them. */
+const detailsMax = 100_000
 const forgottenShare = 0.25 // At a time.
 /** Longer under way are few: those to somebody who is paused, or far away. They are found apart, so that nobody looks through all others for them. */
 const flightUsMax = 200_000
@@ -46,6 +49,8 @@ export class Chronicle {
   readonly gaps: GapRecord[] = []
   readonly #byId = new Map<number, MessageRecord>()
   readonly #actors = new Versions<ActorRecord>()
+  readonly #details = new Versions<DetailRecord>()
+  #detailsSinceUs = 0
   readonly #objects = new Versions<ObjectRecord>()
   readonly #network = new Versions<NetworkRecord>()
   readonly #clock = new Versions<ClockRecord>()
@@ -63,6 +68,7 @@ export class Chronicle {
       this.#forgetMessages((this.messages[Math.ceil(messagesMax * forgottenShare)] as MessageRecord).atUs)
     if (this.events.length > eventsMax) this.#forget((this.events[Math.ceil(eventsMax * forgottenShare)] as EventRecord).atUs)
     if (sum(this.#versions, ({ size }) => size) > this.#statesMax) this.#forgetStates()
+    if (this.#details.size > detailsMax) this.#forgetDetails()
   }
 
   /** It is that time by now, though nothing may have happened. */
@@ -81,6 +87,8 @@ export class Chronicle {
     this.events.length = after(this.events, us)
     this.gaps.length = after(this.gaps, us)
     for (const versions of this.#versions) versions.truncate(us)
+    this.#details.truncate(us)
+    this.#detailsSinceUs = Math.min(this.#detailsSinceUs, us)
     this.untilUs = Math.min(this.untilUs, us)
     this.sinceUs = Math.max(0, Math.min(this.sinceUs, us))
     this.changes++
@@ -131,6 +139,16 @@ export class Chronicle {
   /** As it was from its first record to its last. */
   actorStates(address: string): readonly ActorRecord[] {
     return this.#actors.of(address)
+  }
+
+  /** Undefined: the source tells none, or they are forgotten. */
+  detailAt(address: string, us: number): DetailRecord | undefined {
+    return us < this.#detailsSinceUs ? undefined : this.#details.at(address, us)
+  }
+
+  detailsBetween(address: string, fromUs: number, toUs: number): DetailRecord[] {
+    const details = this.#details.of(address)
+    return details.slice(after(details, fromUs - 1), after(details, toUs))
   }
 
   /** Those whose key begins so: `pods/`, `pods/default/`. */
@@ -185,6 +203,8 @@ export class Chronicle {
         return
       case 'actor':
         return this.#actors.set(record.address, record)
+      case 'detail':
+        return this.#details.set(record.address, record)
       case 'object':
         return this.#objects.set(record.key, record)
       case 'network':
@@ -204,6 +224,11 @@ export class Chronicle {
   #forgetStates(): void {
     this.#forget(Math.ceil(this.sinceUs + (this.untilUs - this.sinceUs) * forgottenShare))
     this.#statesMax = Math.max(statesMax, 2 * sum(this.#versions, ({ things }) => things))
+  }
+
+  #forgetDetails(): void {
+    this.#detailsSinceUs += Math.ceil((this.untilUs - this.#detailsSinceUs) * forgottenShare)
+    this.#details.forget(this.#detailsSinceUs, () => false)
   }
 
   #forgetMessages(us: number): void {

@@ -3,7 +3,7 @@
 // It is worked out when asked, and costs a turn nothing. Actors that are paused do nothing, so they do not count.
 
 import type { Cell } from './cell.js'
-import type { Delay } from './contract.js'
+import type { Delay, Details } from './contract.js'
 import { isPort } from './envelope.js'
 import type { Member } from './member.js'
 import type { Clocks, Wait } from './waits.js'
@@ -63,6 +63,14 @@ export class Activities {
       if (member.held) continue
       const skips = member.cell.delays().flatMap(({ inMs, skip }) => (skip !== undefined && inMs <= withinMs ? [skip] : []))
       for (const skip of skips) this.#turn(member, cell => cell.perform(skip))
+    }
+  }
+
+  /** Tells the details of each actor that has some. `onHostMs` converts a time of that actor's real clock to the host's. */
+  details(tell: (address: string, details: Details, onHostMs: (ms: number) => number) => void): void {
+    for (const { cell } of this.#members.values()) {
+      const { details } = cell
+      if (details !== undefined) tell(cell.address, details, ms => this.#host.nowMs() + cell.waits.onHostMs(ms - cell.clocks.nowMs()))
     }
   }
 

@@ -7,7 +7,7 @@
 import type { Random } from '../std/index.js'
 import { Asks } from './asks.js'
 import { cellContext } from './context.js'
-import type { Clock, Delay, Failure, Flow, Later, Sink } from './contract.js'
+import type { Clock, Delay, Details, Failure, Flow, Later, Sink } from './contract.js'
 import { Refusal } from './contract.js'
 import { Draft } from './draft.js'
 import type { AnyActor, Effect, Envelope, Facts } from './envelope.js'
@@ -67,6 +67,10 @@ export class Cell implements SinkOwner, Consumer, FlowOwner {
   /** Those of its flows, and those that its actor names. */
   delays(): Delay[] {
     return [...this.waits.delays(), ...(this.actor.delays?.(this.#ctx, this.#state) ?? [])]
+  }
+
+  get details(): Details | undefined {
+    return this.actor.details?.(this.#state)
   }
 
   /** Whether it waits for others, or others for it. */

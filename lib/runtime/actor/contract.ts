@@ -178,6 +178,13 @@ export interface Delay {
   readonly skip?: (() => void) | undefined
 }
 
+/** What an actor knows beyond what it shows. It changes too often to be shown to nobody. */
+export interface Details {
+  readonly facts: Readonly<Record<string, string | number | boolean>>
+  /** The timeout that it waits for: when it ends on its real clock, and how long it is in all. */
+  readonly timeout?: { readonly dueMs: number; readonly lengthMs: number } | undefined
+}
+
 /** The whole of an actor: what it accepts, what starts it, what it remembers, what wakes it. */
 export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly name: string
@@ -194,6 +201,8 @@ export interface Actor<P extends Protocol<P>, A, S, T extends string = never> {
   readonly settled?: (ctx: Context<P, T>, state: S) => void
   /** Its delays, beside those of its flows. It is asked between turns, and must change nothing. */
   readonly delays?: (ctx: Context<P, T>, state: S) => readonly Delay[]
+  /** Asked between turns, in the simulator, for an onlooker who wants them. It must change nothing. */
+  readonly details?: (state: S) => Details
   /** Called when the actor is asked to stop; it may still tell and save. */
   readonly stopping?: (ctx: Context<P, T>, state: S, reason: string) => void
   /** A throw is answered `internal`, counted and logged, and the actor lives. It must keep its state consistent before it can throw. */

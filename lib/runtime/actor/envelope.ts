@@ -2,7 +2,7 @@
 //
 // Every envelope has the same shape, so packing and dispatching one never meets a new hidden class.
 
-import type { Delay, Failure } from './contract.js'
+import type { Delay, Details, Failure } from './contract.js'
 
 /**
  * - `tell`, `ask`, `open`: user messages; `life` and `id` say whom to answer.
@@ -75,6 +75,7 @@ export interface AnyActor {
   readonly sink?: (ctx: any, state: any, sink: any, event: 'credit' | 'closed') => void
   readonly settled?: (ctx: any, state: any) => void
   readonly delays?: (ctx: any, state: any) => readonly Delay[]
+  readonly details?: (state: any) => Details
   readonly stopping?: (ctx: any, state: any, reason: string) => void
   readonly guarded?: true
   readonly mailboxMax?: number

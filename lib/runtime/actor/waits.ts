@@ -99,7 +99,7 @@ export class Waits {
   /** Waits `delayMs` from now; Infinity: for as long as it takes. */
   arm(kind: WaitKind, clock: Clock, delayMs: number, run: Run | undefined, id = 0, to = '', name = '', window = 0): Wait {
     const nowMs = clock === 'real' ? this.#clocks.nowMs() : this.#clocks.clusterMs()
-    const atMs = nowMs + this.#onHostMs(Math.max(0, delayMs))
+    const atMs = nowMs + this.onHostMs(Math.max(0, delayMs))
     const order = ++this.#orderLast
     // A timer that sets itself again keeps time. Who asked somebody goes on even if the answer does not come.
     const sinceMs = kind === 'ask' || kind === 'open' ? this.#sinceMs : this.#sinceMs + delayMs
@@ -111,7 +111,7 @@ export class Waits {
 
   armServe(request: Envelope): Wait {
     const order = ++this.#orderLast
-    const atMs = this.#clocks.nowMs() + this.#onHostMs(request.count)
+    const atMs = this.#clocks.nowMs() + this.onHostMs(request.count)
     const wait: Wait = {
       kind: 'serve',
       order,
@@ -194,7 +194,8 @@ export class Waits {
     for (const wait of this.#due.cluster.members) wait.atMs -= byMs
   }
 
-  #onHostMs(delayMs: number): number {
+  /** How long that takes on the host's clock. */
+  onHostMs(delayMs: number): number {
     return this.#rate === 1 ? delayMs : delayMs / this.#rate + roundingMs
   }
 }

@@ -1,6 +1,6 @@
 // Client: how a test speaks to the actors of a world: an actor that runs the flows it is handed.
 //
-// Guarantee: its messages travel as every actor's do; on machine `root` no fault befalls it or them.
+// Guarantee: its messages travel as every actor's do, except by `hand`; on machine `root` no fault befalls it or them.
 
 import type { Answer } from '../actor/index.js'
 import { type Actor, type AskName, ask, type Body, type Context, type Flow, type Outcome, type Ref } from '../actor/index.js'
@@ -51,9 +51,13 @@ export class Client {
 
   /** Has a turn of the client do it. */
   perform(work: (ctx: ClientContext) => void): void {
-    const { address } = this
-    const envelope = { kind: 'tell', from: address, to: address, life: 0, id: 0, type: 'perform', body: work, count: 0, stamp: 0 } as const
-    this.#world.place(address)?.arrived(new Event(undefined, envelope, undefined))
+    this.hand(this.address, 'perform', work)
+  }
+
+  /** Puts a message into that actor's mailbox at this moment, past the network. */
+  hand(to: string, type: string, body?: unknown): void {
+    const envelope = { kind: 'tell', from: this.address, to, life: 0, id: 0, type, body, count: 0, stamp: 0 } as const
+    this.#world.place(to)?.arrived(new Event(undefined, envelope, undefined))
   }
 
   tell<Q, K extends AskName<Q>>(to: Ref<Q>, type: K, ...body: Body<Q, K>): void {

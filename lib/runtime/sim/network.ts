@@ -3,6 +3,7 @@
 import { detectionMs, downNotice, type Envelope, isSupervision, reorderedTimes } from '../actor/index.js'
 import { integerBelow, type Random } from '../std/index.js'
 import { isUserMessage, Lane, type Link, linkMax } from './link.js'
+import type { Onlooker } from './onlooker.js'
 import type { SimThread } from './thread.js'
 import { Event, type Timeline } from './timeline.js'
 import type { Trace } from './trace.js'
@@ -25,6 +26,7 @@ export interface Surroundings {
   lives(address: string): boolean
   /** Nobody will ever handle that message. */
   readonly lost: ((envelope: Envelope) => void) | undefined
+  readonly leaves?: Onlooker['leaves']
 }
 
 export class Network {
@@ -136,7 +138,18 @@ export class Network {
 
   #arrive(link: Link, envelope: Envelope, atUs: number, inOrder: boolean): void {
     link.inFlight++
-    this.#timeline.plan(new Event(link, envelope, undefined), inOrder ? this.#inOrder(link, atUs) : atUs)
+    const arrival = this.#timeline.plan(new Event(link, envelope, undefined), inOrder ? this.#inOrder(link, atUs) : atUs)
+    this.#around.leaves?.(envelope, this.#drop.bind(this, link, envelope, arrival))
+  }
+
+  /** It is known to be lost when it would have arrived. */
+  #drop(link: Link, envelope: Envelope, arrival: Event): boolean {
+    if (arrival.heapIndex < 0) return false
+    this.#timeline.remove(arrival)
+    link.inFlight--
+    this.#trace.add('network: lost')
+    this.#timeline.call(arrival.atUs, () => this.#around.lost?.(envelope))
+    return true
   }
 
   #inOrder(link: Link, atUs: number): number {

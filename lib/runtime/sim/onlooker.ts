@@ -4,12 +4,17 @@ import type { Envelope, Facts, Occasion, Tracer } from '../actor/index.js'
 import { type ActorRecord, digest, type MessageRecord, type NetworkRecord, streamOf, type TraceRecord } from '../trace/index.js'
 import type { WorldChange } from './change.js'
 import { changeSentence, isHarmful } from './change-sentence.js'
+import type { SimThread } from './thread.js'
 import type { World } from './world.js'
 
 export interface Onlooker {
   record(record: TraceRecord): void
   /** Beside its record: what a message holds, which is not to be changed. */
   message?(record: MessageRecord, envelope: Envelope): void
+  /** It is told the `details` of actors after each turn that changes them. */
+  readonly wantsDetails?: boolean
+  /** A message leaves for another thread. Calling `drop` loses it, and so does change the run; false: it has arrived. */
+  readonly leaves?: ((envelope: Envelope, drop: () => boolean) => void) | undefined
 }
 
 interface Flight {
@@ -28,6 +33,7 @@ export class Observation {
   readonly #causes = new Map<string, number>() // The message that each actor handled last.
   readonly #spawned = new Map<string, number>() // The same, of the parents of those that are about to start.
   readonly #actors = new Map<string, ActorRecord>()
+  readonly #details = new Map<string, string>() // As they were told last.
   readonly #world: World
   #network = ''
   #idLast = 0
@@ -109,6 +115,21 @@ export class Observation {
   ended(address: string, reason: string): void {
     this.#change(address, { state: 'down', reason })
     this.#causes.delete(address)
+    this.#details.delete(address)
+  }
+
+  /** Between two turns of that thread. */
+  look(thread: SimThread): void {
+    if (this.#onlooker.wantsDetails !== true) return
+    thread.dispatcher?.activities.details((address, details, onHostMs) => {
+      const text = JSON.stringify(details)
+      if (text === this.#details.get(address)) return
+      this.#details.set(address, text)
+      const { facts, timeout } = details
+      const usOf = (ms: number): number => thread.machine.real.when(onHostMs(ms))
+      const span = timeout && { timeout: { sinceUs: usOf(timeout.dueMs - timeout.lengthMs), untilUs: usOf(timeout.dueMs) } }
+      this.#onlooker.record({ what: 'detail', atUs: thread.departUs(), address, facts, ...span })
+    })
   }
 
   clock(): void {

@@ -174,6 +174,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
     if (dispatcher.dueMs('cluster') <= this.clusterMs()) dispatcher.wake('cluster', this.clusterMs())
     dispatcher.drain(turnsPerBatch)
     const settled = dispatcher.settle(turnsPerBatch)
+    this.#world.observation?.look(this)
     this.#busyUntilUs = timeline.nowUs + Math.max(1, this.#spentUs)
     if (dispatcher.size === 0 && this.expected.size === 0 && this.#inbox.isEmpty) return this.#over()
     if (settled) this.#arm(dispatcher)
@@ -334,6 +335,7 @@ export class SimThread implements Shell, ChainMember<SimThread> {
 
   trace(envelope: Envelope): void {
     const world = this.#world
+    world.observation?.look(this)
     this.#spentUs += world.turnUs()
     if (world.freezes) freeze(envelope.body)
     world.trace.handled(world.timeline.nowUs, envelope)

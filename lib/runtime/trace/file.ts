@@ -16,7 +16,7 @@ export class TraceError extends Error {}
 
 type Form = 'number' | 'time' | 'string' | 'boolean' | 'state' | 'object' | 'texts' | 'scalars' | 'numbers' | 'object or null'
 
-const forms: Readonly<Record<TraceRecord['what'], Readonly<Record<string, Form>>>> = {
+const forms: Readonly<Record<Exclude<TraceRecord['what'], 'detail'>, Readonly<Record<string, Form>>>> = {
   message: {
     sentUs: 'time',
     id: 'number',

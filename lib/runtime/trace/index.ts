@@ -10,6 +10,7 @@ export type {
   ActionRecord,
   ActorRecord,
   ClockRecord,
+  DetailRecord,
   GapRecord,
   LoadRecord,
   MessageRecord,

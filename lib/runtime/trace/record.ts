@@ -7,6 +7,7 @@
 export type TraceRecord =
   | MessageRecord
   | ActorRecord
+  | DetailRecord
   | NoteRecord
   | ObjectRecord
   | NetworkRecord
@@ -64,6 +65,16 @@ export interface ActorRecord {
   readonly reason: string
   /** What it shows of itself: role, term and the like. */
   readonly facts: Readonly<Record<string, string | number | boolean>>
+}
+
+/** What an actor knows from now on beyond what it shows. Only a simulated world tells it, and only to an onlooker who asks: no file has it. */
+export interface DetailRecord {
+  readonly what: 'detail'
+  readonly atUs: number
+  readonly address: string
+  readonly facts: Readonly<Record<string, string | number | boolean>>
+  /** The timeout that it waits for. */
+  readonly timeout?: { readonly sinceUs: number; readonly untilUs: number }
 }
 
 /** What an actor wrote to its log. */

@@ -19,7 +19,7 @@ async function run({ workload, seed, options }: SimLink['sim']): Promise<void> {
   if (unknown.length > 0) throw new Error(`No such fault of workload ${workload}: ${unknown.join(', ')}.`)
   if (options.forMs !== undefined && options.forMs < forMsMin) throw new Error(`A run of ${workload} takes at least ${forMsMin} ms.`)
   const teller = new Teller(options.forMs ?? forMs)
-  const onlooker = { record: teller.record, message: new ObjectTeller(teller.record).message }
+  const onlooker = { record: teller.record, message: new ObjectTeller(teller.record).message, wantsDetails: true }
   const answer = perform(await castsOf(workload), seed, { workload, options }, { onlooker })
   const atUs = Math.round(answer.virtualMs * 1000)
   for (const { guarantee, excerpt } of answer.violations) teller.record({ what: 'verdict', atUs, guarantee, excerpt })

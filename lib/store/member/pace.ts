@@ -49,6 +49,11 @@ export class Pace {
     this.#sinceMs += this.#tickMs
   }
 
+  /** When so many more ticks have been counted. */
+  msAfter(ticks: number): number {
+    return this.#sinceMs + ticks * this.#tickMs
+  }
+
   /** Time in which Raft stands still. */
   skip(nowMs: number): void {
     this.#wakesMs = Number.POSITIVE_INFINITY

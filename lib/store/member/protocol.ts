@@ -14,6 +14,8 @@ import type { StoreStanding, StoreStatus } from './status.js'
 
 export interface StoreMemberProtocol extends StoreProtocol {
   raft(batch: { readonly messages: readonly Message[] }): void
+  /** Its election timeout ends now. The playground says so; a leader or a learner has none, and does nothing. */
+  timeOut(): void
   /** The snapshot that this member was to give could not be kept, or not be had: it may be named again. */
   snapshotFailed(): void
   /** The snapshot file at that index has a bad checksum: this member is to write another. */

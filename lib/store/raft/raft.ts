@@ -41,6 +41,7 @@ import type { RaftConfig } from './config.js'
 import { Core, type ReadState, type Recovered, type Role } from './core.js'
 import { campaign, hintElection, mayCampaign, ownVoteSaved, quietElectionTicks, release, tickElection } from './election.js'
 import { forwardReads, hasToForward } from './follower.js'
+import { type Insight, insightOf } from './insight.js'
 import { addRead, flush, hasToFlush, ownLogSaved, quietLeaderTicks, tickLeader } from './leader.js'
 import { type ChangeMisfit, type Membership, membersOf, type ProposedChange } from './membership.js'
 import type { Decided, Entry, HardState, Message, Snapshot, SnapshotMeta } from './message.js'
@@ -342,6 +343,11 @@ export class Raft {
   entries(from: number, bytesMax: number): readonly Entry[] {
     const { log } = this.#core
     return log.page(Math.max(from, log.base.index + 1), bytesMax)
+  }
+
+  /** For an onlooker: with the terms of at most so many of the last entries. */
+  insight(entriesMax: number): Insight {
+    return insightOf(this.#core, entriesMax)
   }
 
   status(): RaftStatus {

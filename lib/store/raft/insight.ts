@@ -1,0 +1,33 @@
+// Insight: what an onlooker needs to follow an election: the votes, the timeout, and the terms at the end of the log. Taking it changes nothing.
+
+import type { Core, Role } from './core.js'
+
+export interface Insight {
+  readonly role: Role
+  readonly vote: string | null
+  /** Who said yes to the campaign that it is in. */
+  readonly supporters: readonly string[]
+  readonly lastIndex: number
+  readonly commit: number
+  /** Of the last entries, the oldest first. */
+  readonly terms: readonly number[]
+  /** How long its election timeout is, and in how many ticks it campaigns. Undefined: it leads, or has no vote. */
+  readonly timeout: { readonly ticks: number; readonly leftTicks: number } | undefined
+}
+
+export function insightOf(core: Core, entriesMax: number): Insight {
+  const { role, vote, log, timeoutTicks: ticks, electionElapsed, hintTicks } = core
+  const terms: number[] = []
+  for (let index = Math.max(1, log.base.index, log.lastIndex - entriesMax + 1); index <= log.lastIndex; index++)
+    terms.push(log.termAt(index) as number)
+  const leftTicks = Math.max(1, Math.min(ticks - electionElapsed, hintTicks >= 0 ? hintTicks + 1 : ticks))
+  return {
+    role,
+    vote,
+    supporters: [...core.votes].flatMap(([voter, isGranted]) => (isGranted ? [voter] : [])),
+    lastIndex: log.lastIndex,
+    commit: log.commit,
+    terms,
+    timeout: role === 'leader' || !core.isVoter ? undefined : { ticks, leftTicks }
+  }
+}
