@@ -1,12 +1,14 @@
-// Opening: the first seconds of the playground, recorded. A cluster is 0.7 MB of code: a browser shows these frames while that is on its way.
+// Opening: the playground up to the first stop of its tour, recorded. A cluster is 0.7 MB of code: a browser shows these frames while that is on its way.
 
 import { readFileSync } from 'node:fs'
 import { find, loadAll } from '../../actors/roster.js'
 import { controllersOf } from '../../lib/kubernetes/controllers/index.js'
 import { Conductor, type Frame, playgroundShape, playgroundsOf, seedDefault } from '../../lib/page/playground/index.js'
+import { firstStopUs } from '../../lib/page/views/index.js'
 import { defaultShape, plan, simulatedGround } from '../../lib/plan/index.js'
 
-const framesMax = 400 // The first election and a little more: 6.4 s.
+/** The tour's first stop, and so much more that every message under way then is known. */
+const untilUs = firstStopUs + 10_000
 
 export async function recordOpening(schemasFile: string): Promise<readonly Frame[]> {
   await loadAll()
@@ -29,7 +31,7 @@ export async function recordOpening(schemasFile: string): Promise<readonly Frame
       answered() {}
     }
   )
-  while (frames.length < framesMax) {
+  while (conductor.nowUs < untilUs) {
     paced = {}
     conductor.skip(1)
   }

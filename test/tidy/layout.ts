@@ -445,7 +445,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'openapi controllers'),
       'lib/faults',
       'lib/system/door',
-      'lib/page/playground',
+      ...of('page', 'playground views'),
       'lib/plan',
       'actors',
       'lib/cluster',

@@ -5,16 +5,17 @@
 
 import { type Fault, FaultError, sentenceOf as faultSentence, kindNamed, readFault } from '../../faults/index.js'
 import { isObjectActionName, type ObjectAction, replicasMax, textLengthMax } from './object-action.js'
+import { isRaftAction, isRaftActionName, type RaftAction, raftSentence, readRaftAction } from './raft-action.js'
 
-export type Action = Fault | ObjectAction
+export type Action = Fault | ObjectAction | RaftAction
 
 const keyLengthMax = 256
 
 type Fields = Readonly<Record<string, unknown>>
 
-export const isFault = (action: Action): action is Fault => !isObjectActionName(action.action)
+export const isFault = (action: Action): action is Fault => !isObjectActionName(action.action) && !isRaftAction(action)
 
-export const isActionName = (name: unknown): boolean => isObjectActionName(name) || kindNamed(name) !== undefined
+export const isActionName = (name: unknown): boolean => isObjectActionName(name) || isRaftActionName(name) || kindNamed(name) !== undefined
 
 /** What came from elsewhere as an action, or why it is none. */
 export function readAction(value: unknown): Action | string {
@@ -22,6 +23,7 @@ export function readAction(value: unknown): Action | string {
   const fields: Fields = 'deed' in value ? fromDeed(value) : (value as Fields)
   const { action } = fields
   if (!isActionName(action)) return `there is no deed ${JSON.stringify(action)}`
+  if (isRaftActionName(action)) return readRaftAction(action, fields)
   return isObjectActionName(action) ? objectActionIn(action, fields) : faultIn(fields)
 }
 
@@ -55,6 +57,7 @@ function faultIn(fields: Fields): Fault | string {
 /** What was done, as a sentence to somebody who did it. */
 export function sentenceOf(action: Action): string {
   if (isFault(action)) return faultSentence(action)
+  if (isRaftAction(action)) return raftSentence(action)
   if (action.action === 'apply') return 'You apply objects'
   if (action.action === 'scale') return `You scale ${action.key} to ${action.replicas}`
   return `You ${action.action === 'remove' ? 'delete' : 'restart'} ${action.key}`

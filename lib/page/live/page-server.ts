@@ -7,7 +7,7 @@ import { type HttpOwner, type HttpRequest, httpPort } from '../../io/http/index.
 import { resourcesPort } from '../../io/resources/index.js'
 import type { ApiClient } from '../../kubernetes/client/index.js'
 import { ask, type Context, type Flow, type Outcome, type Running } from '../../runtime/actor/index.js'
-import { type Action, isFault, type ObjectAction, readAction, sentenceOf } from '../actions/index.js'
+import { type Action, isFault, isRaftAction, type ObjectAction, readAction, sentenceOf } from '../actions/index.js'
 import { changeObjects } from '../manifests/index.js'
 import { accessOf, headsOf, queryValue, type Reply, sentence } from './access.js'
 import { type ApiPlace, PodStreams } from './pod-streams.js'
@@ -172,6 +172,7 @@ export class PageServer {
     if (fault === 'too large') return sentence(413, `that is too much at once: up to ${bodyBytesMax >> 20} MiB`)
     const action = actionIn(body)
     if (typeof action === 'string') return sentence(400, action)
+    if (isRaftAction(action)) return sentence(400, `only a cluster under virtual time can do ${action.action}: open \`kabuki playground\``)
     if (isFault(action)) return yield* this.#inject(action)
     const { ok, text } = yield* this.#change(action)
     return sentence(ok ? 200 : 422, text)

@@ -67,6 +67,10 @@ export class Conductor {
   #goal: Cue | undefined
   /** What was told already: up to there nothing is told again. */
   #knownUs = -1
+  /** It plays up to there at once, though time stands still. */
+  #aheadUs = 0
+  /** Of the newest record. A turn takes time, so that may be a little later than now. */
+  #recordedUs = 0
   #toldUs = 0
   #speed = -1 // As it was last told.
 
@@ -104,9 +108,17 @@ export class Conductor {
     this.#dueUs = this.nowUs
   }
 
+  /** Plays up to there as fast as it can, and stands still: for an audience that looks at a moment a little behind. */
+  playUntil(us: number): void {
+    this.setSpeed(0)
+    this.#aheadUs = Math.floor(us)
+  }
+
   /** Plays it again up to there; what was done later did not happen. */
   goOnFrom(us: number): void {
-    if (us >= this.nowUs) return
+    this.#aheadUs = 0
+    if (us >= Math.max(this.nowUs, this.#recordedUs)) return
+    this.#recordedUs = 0
     const deeds = this.#playground.deeds.filter(({ atUs }) => atUs <= us)
     for (const { id } of this.#questions) this.#audience.answered(id, { ok: false, text: 'That did not happen: it goes on from before.' })
     this.#questions = []
@@ -135,13 +147,15 @@ export class Conductor {
   advance(passedMs: number, isLate: () => boolean): void {
     if (this.#untaken >= untakenMax) return
     const isCatchingUp = this.#goal !== undefined
+    const isAhead = this.#aheadUs > this.nowUs
     if (this.#goal !== undefined) this.#catchUp(this.#goal, isLate)
+    else if (isAhead) this.#playAhead(isLate)
     else this.#play(passedMs, isLate)
     this.#questions = this.#questions.filter(({ id, pending }) => {
       if (pending.done) this.#audience.answered(id, inPageWords(pending.value as Answer))
       return !pending.done
     })
-    this.#tell(isCatchingUp)
+    this.#tell(isCatchingUp, isAhead)
   }
 
   /** Plays so many frames at once, the same on every machine: the build records them, and a browser that has shown those goes on from there. */
@@ -172,6 +186,12 @@ export class Conductor {
     for (const { id, deed: action } of this.#wishes.splice(0)) this.perform(id, action)
   }
 
+  #playAhead(isLate: () => boolean): void {
+    do this.#playground.run(Math.min(this.#aheadUs, this.nowUs + sliceUs))
+    while (this.nowUs < this.#aheadUs && this.#records.length < batchMax && !isLate())
+    this.#dueUs = this.nowUs
+  }
+
   // Time that cannot be made up for is dropped: the cluster is slower then than it was asked to be.
   #play(passedMs: number, isLate: () => boolean): void {
     const { speed } = this.#pacing
@@ -187,14 +207,14 @@ export class Conductor {
     }
   }
 
-  #tell(isCatchingUp: boolean): void {
+  #tell(isCatchingUp: boolean, isAhead: boolean): void {
     const { speed } = this.#pacing
     if (speed !== this.#speed && Number.isFinite(speed) && !isCatchingUp) {
       this.#speed = speed
       this.#audience.paced(speed)
     }
     // The moment it was to reach is told, though nothing may have happened right before it.
-    if (this.#records.length === 0 && (isCatchingUp ? this.#goal !== undefined : speed === 0)) return
+    if (this.#records.length === 0 && (isCatchingUp ? this.#goal !== undefined : speed === 0 && !isAhead)) return
     this.#untaken++
     this.#audience.batch(this.#records, this.nowUs)
     this.#records = []
@@ -206,6 +226,7 @@ export class Conductor {
       script,
       record: record => {
         this.#pacing.heard(record)
+        this.#recordedUs = Math.max(this.#recordedUs, record.atUs)
         if (record.atUs > this.#knownUs) this.#records.push(record)
       },
       refused: (what, reason) => this.#audience.told(`${what}: ${inPageWords({ ok: false, text: reason }).text}`)

@@ -4,7 +4,7 @@
 // The first links had their own words for a few options, and they stay: `kill:A:power:down`, `slow:A:200:B`, and `heal` for everything.
 
 import { camelCase, formatOption, kindNamed, kindOf, optionsOf } from '../../faults/index.js'
-import { type Action, isActionName, isFault, readAction } from '../actions/index.js'
+import { type Action, isActionName, isFault, isRaftAction, readAction } from '../actions/index.js'
 import { type PlaygroundLink, parseLink, type SimLink, type Spelling, type Words, writeLink } from './link-format.js'
 
 export const spelling: Spelling = {
@@ -20,6 +20,7 @@ export const readLink = (text: string): PlaygroundLink | SimLink | string => par
 
 function wordsOf(action: Action): Words {
   if (action.action === 'scale') return { words: [action.key, String(action.replicas)], options: [] }
+  if (isRaftAction(action)) return { words: action.targets, options: 'message' in action ? [['message', String(action.message)]] : [] }
   if (!isFault(action)) return { words: [action.action === 'apply' ? action.text : action.key], options: [] }
   const words = [...action.targets]
   const fields: Record<string, unknown> = { ...action }

@@ -14,6 +14,7 @@ export type ToWorld =
   /** Somebody has begun to click or type: what a recording stood in for is needed soon. */
   | { readonly type: 'load' }
   | { readonly type: 'setSpeed'; readonly speed: number }
+  | { readonly type: 'playUntil'; readonly us: number }
   | { readonly type: 'perform'; readonly id: number; readonly deed: Action }
   /** What is told from then on belongs to that branch of events. */
   | { readonly type: 'goOnFrom'; readonly us: number; readonly branch: number }

@@ -53,6 +53,8 @@ export interface SourceListener {
 export interface Pace {
   /** How much faster than ours its time goes: 0.05 is slow motion, 0 holds it. */
   setSpeed(speed: number): void
+  /** Plays up to there at once, tells it, and holds time still. It never goes back. */
+  playUntil(us: number): void
   /** Goes on from that moment, in which everything is as it was; what was done later is forgotten. */
   goOnFrom(us: number): void
 }

@@ -95,6 +95,10 @@ class WorldSource implements Source, Pace {
     this.#send({ type: 'setSpeed', speed })
   }
 
+  playUntil(us: number): void {
+    this.#send({ type: 'playUntil', us })
+  }
+
   goOnFrom(us: number): void {
     this.#send({ type: 'goOnFrom', us, branch: ++this.#branch })
     this.#listener?.rewound(us)

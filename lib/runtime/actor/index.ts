@@ -11,6 +11,7 @@ export {
   type Clock,
   type Context,
   type Delay,
+  type Details,
   type Failure,
   type Flow,
   type Later,

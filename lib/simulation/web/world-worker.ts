@@ -70,12 +70,13 @@ class Recording {
   /** The cluster goes on as fast as the recording did, unless somebody has chosen otherwise. */
   handOver(): void {
     this.#tell('')
-    if (this.#isHeld && !early.some(({ type }) => type === 'setSpeed')) scope.postMessage({ type: 'paced', speed: this.#speed })
+    if (this.#isHeld && !early.some(isOfPace)) scope.postMessage({ type: 'paced', speed: this.#speed })
   }
 
   #show(): void {
     if (this.#frames.length === 0) return
-    if (early.some(({ type }) => type !== 'setSpeed')) return this.#tell('Loading the cluster…')
+    if (!early.every(isOfPace)) return this.#tell('Loading the cluster…')
+    for (const message of early) if (message.type === 'playUntil') this.#showUntil(message.us)
     if (early.length > 0) return
     const frame = this.#frames[this.shown]
     if (frame === undefined) return this.#hold()
@@ -83,6 +84,15 @@ class Recording {
     this.#speed = frame.speed ?? this.#speed
     if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
     scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
+  }
+
+  #showUntil(us: number): void {
+    const from = this.shown
+    while (this.shown < this.#frames.length && (this.#frames[this.shown - 1]?.nowUs ?? 0) < us) this.shown++
+    const frames = this.#frames.slice(from, this.shown)
+    const last = frames.at(-1)
+    if (last !== undefined)
+      scope.postMessage({ type: 'batch', records: frames.flatMap(({ records }) => records), nowUs: last.nowUs, branch })
   }
 
   #hold(): void {
@@ -114,6 +124,8 @@ function take(own: Conductor, message: ToWorld): void {
   switch (message.type) {
     case 'setSpeed':
       return own.setSpeed(message.speed)
+    case 'playUntil':
+      return own.playUntil(message.us)
     case 'perform':
       return own.perform(message.id, message.deed)
     case 'goOnFrom':
@@ -126,7 +138,10 @@ function take(own: Conductor, message: ToWorld): void {
   }
 }
 
-const early: ToWorld[] = [] // What somebody wanted before the cast was there.
+/** The recording is enough for it. */
+const isOfPace = ({ type }: ToWorld): boolean => type === 'setSpeed' || type === 'playUntil'
+
+let early: ToWorld[] = [] // What somebody wanted before the cast was there.
 let want = (): void => {}
 const wanted = new Promise<void>(resolve => {
   want = resolve
@@ -136,7 +151,9 @@ scope.onmessage = ({ data }) => {
   if (data.type === 'play') begin(data.piece).catch(fail)
   else if (conductor !== undefined) take(conductor, data)
   else if (data.type !== 'taken') {
+    if (isOfPace(data))
+      early = early.filter(({ type }) => type !== data.type) // Only the last one counts.
+    else want()
     if (data.type !== 'load') early.push(data)
-    if (data.type !== 'setSpeed') want()
   }
 }

@@ -1,0 +1,36 @@
+// Raft action: what only the playground can do to the store, since only there time stands still while a message is under way.
+
+export type RaftAction =
+  /** Loses one message from the first member to the second: that of this number, or else the first that is under way. */
+  | { readonly action: 'drop'; readonly targets: readonly string[]; readonly message?: number }
+  /** The election timeouts of these members end now, all at the same moment. */
+  | { readonly action: 'timeout'; readonly targets: readonly string[] }
+
+const targetsMax = 9
+const targetLengthMax = 256
+
+export const isRaftActionName = (name: unknown): name is RaftAction['action'] => name === 'drop' || name === 'timeout'
+
+export const isRaftAction = (action: { readonly action: string }): action is RaftAction => isRaftActionName(action.action)
+
+const isTarget = (name: unknown): name is string => typeof name === 'string' && name !== '' && name.length <= targetLengthMax
+
+/** The action, or why it is none. A machine's name stands for its store. */
+export function readRaftAction(action: RaftAction['action'], fields: Readonly<Record<string, unknown>>): RaftAction | string {
+  const { targets: names, message } = fields
+  const known = action === 'drop' ? ['action', 'targets', 'message'] : ['action', 'targets']
+  const unknown = Object.keys(fields).find(name => !known.includes(name))
+  if (unknown !== undefined) return `${action} has no option ${unknown.slice(0, 40)}`
+  const given = Array.isArray(names) && names.every(isTarget) ? names : []
+  const targets = [...new Set(given.map(name => (name.includes('/') ? name : `${name}/store`)))]
+  if (action === 'timeout')
+    return targets.length > 0 && targets.length <= targetsMax
+      ? { action, targets }
+      : `timeout takes 1 to ${targetsMax} members of the store`
+  if (targets.length !== 2) return 'drop takes two members of the store: the sender and the receiver'
+  if (message === undefined) return { action, targets }
+  return /^[1-9]\d{0,14}$/.test(String(message)) ? { action, targets, message: Number(message) } : 'drop takes the number of a message'
+}
+
+export const raftSentence = ({ action, targets }: RaftAction): string =>
+  action === 'drop' ? `You drop a message from ${targets.join(' to ')}` : `You make ${targets.join(' and ')} time out`

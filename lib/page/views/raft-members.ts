@@ -1,0 +1,118 @@
+// Raft members: what each member of the store knows at a moment. The simulator tells it after every turn (lib/store/member/details.ts).
+// Of a running cluster or a file it is worked out from what members showed and said, and what cannot be is undefined.
+
+import { type ActorRecord, type DetailRecord, type MessageRecord, type RaftWords, readRaftText } from '../../runtime/trace/index.js'
+import type { Chronicle } from '../chronicle/index.js'
+import { hasLeft } from './leaders.js'
+import { type Member, membersAt } from './members.js'
+import { actorIn, byNumber, listed, machineOf } from './naming.js'
+
+export interface RaftMember {
+  readonly address: string
+  readonly state: ActorRecord['state']
+  /** A `preCandidate` asks whether the others would vote for it, and is still in the old term. */
+  readonly role: 'leader' | 'candidate' | 'preCandidate' | 'follower' | 'learner' | 'recovering'
+  readonly term: number
+  /** Empty: it knows of none. */
+  readonly leader: string
+  /** Whom it voted for in its term. Empty: nobody. Undefined: not known. */
+  readonly vote: string | undefined
+  /** Who said yes to the campaign that it is in, itself too. */
+  readonly votes: readonly string[]
+  readonly logIndex: number
+  readonly commitIndex: number
+  /** Absent: the source does not tell them. */
+  readonly details?: {
+    /** Of its last entries, up to `logIndex`. */
+    readonly terms: readonly number[]
+    /** It heard its leader so lately that it answers no candidate. */
+    readonly isBound: boolean
+    readonly timeout: DetailRecord['timeout']
+  }
+}
+
+/** One question or answer of an election. */
+export interface Vote extends RaftWords {
+  readonly message: MessageRecord
+}
+
+const votesMax = 200 // Of the last elections.
+
+/** `control-2`, since of each machine one store is a member. */
+export const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
+
+export const memberNames = (addresses: readonly string[]): string => listed(addresses.map(memberName))
+
+export const storesAt = (chronicle: Chronicle, us: number): ActorRecord[] =>
+  chronicle.actorsAt(us).filter(({ actor, reason }) => actor === 'store' && !hasLeft(reason))
+
+export function raftMembersAt(chronicle: Chronicle, us: number): RaftMember[] {
+  const stores = storesAt(chronicle, us)
+  const told = stores.flatMap(store => {
+    const detail = chronicle.detailAt(store.address, us)
+    return detail === undefined ? [] : [toldOf(store, detail)]
+  })
+  const votes = told.length === stores.length ? undefined : votesBy(chronicle, us)
+  const all = votes === undefined ? told : membersAt(chronicle, us).map(member => inferred(member, votes, us))
+  return all.sort((a, b) => byNumber(memberName(a.address), memberName(b.address)))
+}
+
+export const raftMemberAt = (chronicle: Chronicle, address: string, us: number): RaftMember | undefined =>
+  raftMembersAt(chronicle, us).find(member => member.address === address)
+
+const parsed = new WeakMap<MessageRecord, readonly Vote[]>() // They are asked for with every picture.
+
+/** The last that were sent by then, in the order of their arrival. */
+export function votesBy(chronicle: Chronicle, us: number): Vote[] {
+  return chronicle.votesBefore(us, votesMax).flatMap(message => {
+    const votes = parsed.get(message) ?? readRaftText(message.text).flatMap(said => (/vote/i.test(said.type) ? [{ ...said, message }] : []))
+    parsed.set(message, votes)
+    return votes
+  })
+}
+
+export const isQuestion = ({ type }: RaftWords): boolean => type === 'preVote' || type === 'vote'
+
+/** The answers with a yes that had reached the candidate by then. */
+export const supportersOf = (votes: readonly Vote[], { type, term, message }: Vote, us: number): string[] =>
+  votes
+    .filter(answer => answer.type === `${type}Response` && answer.term === term && answer.fields.granted === true)
+    .filter(({ message: { to, sentUs, atUs, isLost } }) => to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true)
+    .map(answer => answer.message.from)
+
+/** As many candidates as there are members that run, in one term: each has voted for itself, and nobody is left to decide. */
+export function isSplit(members: readonly RaftMember[]): boolean {
+  const voters = members.filter(({ state, role }) => state === 'running' && role !== 'learner')
+  return voters.length > 1 && voters.every(({ role, term }) => role === 'candidate' && term === voters[0]?.term)
+}
+
+function toldOf({ address, state }: ActorRecord, { facts, timeout }: DetailRecord): RaftMember {
+  const { role, term = 0, leader = '', vote = '', votes = '', logIndex = 0, commitIndex = 0, terms = '', isBound } = facts
+  const words = (text: unknown): string[] => String(text).split(' ').filter(Boolean)
+  return {
+    address,
+    state,
+    role: role as RaftMember['role'],
+    term: Number(term),
+    leader: String(leader),
+    vote: String(vote),
+    // Raft counts a candidate's own vote once it is on disk; it has been cast before.
+    votes: role === 'candidate' ? [...new Set([address, ...words(votes)])] : words(votes),
+    logIndex: Number(logIndex),
+    commitIndex: Number(commitIndex),
+    details: { terms: words(terms).map(Number), isBound: isBound === true, timeout }
+  }
+}
+
+function inferred({ appliedIndex: _applied, ...member }: Member, votes: readonly Vote[], us: number): RaftMember {
+  const { address, role, term } = member
+  const own = votes.filter(({ message }) => message.from === address)
+  const cast = own.findLast(said => said.term === term && (said.type === 'vote' || (said.type === 'voteResponse' && said.fields.granted)))
+  const asked = role === 'candidate' ? own.findLast(isQuestion) : undefined
+  return {
+    ...member,
+    role: asked?.type === 'preVote' ? 'preCandidate' : role,
+    vote: role === 'leader' || cast?.type === 'vote' ? address : cast?.message.to,
+    votes: asked === undefined ? [] : [address, ...supportersOf(votes, asked, us)]
+  }
+}
