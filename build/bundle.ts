@@ -72,6 +72,7 @@ export async function bundle(): Promise<void> {
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
       { in: `${root}lib/simulation/node/store-seed.js`, out: 'store-seed' },
+      { in: `${root}lib/simulation/node/system-seed.js`, out: 'system-seed' },
       { in: `${root}lib/simulation/node/cluster-seed.js`, out: 'cluster-seed' }
     ],
     outdir,

@@ -303,6 +303,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('runtime', 'std trace'),
       'lib/faults',
       ...of('proof', 'probe chaos experiment'),
+      'lib/system',
       ...of('page', 'chronicle actions stream playground views')
     ],
     packages: ['preact', '@preact/signals', '@xterm/xterm', '@xterm/addon-fit', 'msgpackr', 'yaml'],
@@ -427,6 +428,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('containers', 'images registry image-store image-store/node'),
       'lib/faults',
       ...of('proof', 'probe check chaos experiment explore search live'),
+      'lib/system',
+      'lib/system/node',
       ...of('page', 'chronicle stream playground views'),
       'lib/plan',
       'lib/simulation/node',

@@ -15,8 +15,9 @@ const strikes = (text: string): readonly number[] => (text === 'none' ? [] : tex
 
 export const define = (command: Command): void =>
   void command
+    .argument('[file]', 'a system of your own actors, in place of a workload: docs/actors.md')
     .option('--seed <n>', 'the seed, or the first of them', count(0, 2 ** 32 - 1), 1)
-    .option('--seeds <n>', 'run that many seeds, side by side', count(1, 1_000_000))
+    .option('--seeds <n>', 'run that many seeds, side by side; default: 1, or of a file without --seed 1000', count(1, 1_000_000))
     .option('--workload <name>', `what runs: ${workloadNames.join(', ')}`, workload, 'kubernetes' as const)
     .option('--faults <names>', 'all: what the seed draws; none; or kinds, with commas between', 'all')
     .option('--for <duration>', 'how much virtual time a run takes; default: the workload’s', duration())
@@ -31,4 +32,8 @@ export const define = (command: Command): void =>
     .option('--trace <file>', 'write all that happens in the run of one seed to that file, for the page to open; .gz: compressed', filePath)
     .option('--record <file>', 'append what came of it to that file of Markdown', filePath)
     .addOption(output())
-    .action((options: SimOptions) => sim(options))
+    .action(async (file: string | undefined, options: SimOptions) => {
+      if (file === undefined) return sim(options)
+      const { simSystem } = await import('./system.js')
+      return simSystem(file, options, name => command.getOptionValueSource(name) === 'cli')
+    })

@@ -3,7 +3,15 @@
 import { accessSync, constants } from 'node:fs'
 import { cpus } from 'node:os'
 import * as path from 'node:path'
-import { commandOf, isFailing, isWorkload, type RunOptions, type WorkloadName, workloads } from '../../../lib/proof/chaos/index.js'
+import {
+  commandOf,
+  isFailing,
+  isWorkload,
+  type Judged,
+  type RunOptions,
+  type WorkloadName,
+  workloads
+} from '../../../lib/proof/chaos/index.js'
 import {
   type Done,
   type Failing,
@@ -62,7 +70,7 @@ const shares: Readonly<Record<WorkloadName, number>> = {
   auth: 0.05,
   kubernetes: 0.2
 }
-const shrunkMax = 3 // Of failing seeds; the others are much the same.
+export const shrunkMax = 3 // Of failing seeds; the others are much the same.
 const moduleOf = (workload: WorkloadName): string => seedsUrlOf(workloads[workload].cast)
 
 export async function sim(options: SimOptions): Promise<void> {
@@ -89,7 +97,6 @@ export async function sim(options: SimOptions): Promise<void> {
   }
 }
 
-/** The first Ctrl-C ends it with what there is by then; the second ends the process. */
 function searched(lots: readonly Lot[], inPool: () => SeedPool, progress: Progress, trace: TraceFile | undefined): Promise<Found> {
   const first = lots[0] as Lot
   if (lots.length === 1 && first.seeds.length === 1 && first.twice === 0) {
@@ -99,16 +106,22 @@ function searched(lots: readonly Lot[], inPool: () => SeedPool, progress: Progre
     const here = new Here(tell, trace?.onlooker)
     return search(here, moduleOf, lots, () => {})
   }
+  const { tell, isStopped } = followed(progress)
+  return search(inPool(), moduleOf, lots, tell, isStopped)
+}
+
+/** Of many seeds. The first Ctrl-C ends the search with what there is by then; the second ends the process. */
+export function followed(progress: Progress): { readonly tell: (done: Done) => void; readonly isStopped: () => boolean } {
   const startedMs = performance.now()
   let stopped = false
   process.once('SIGINT', () => {
     stopped = true
   })
-  const told = ({ done, count, failing }: Done): void => {
+  const tell = ({ done, count, failing }: Done): void => {
     const leftMs = ((performance.now() - startedMs) / done) * (count - done)
     progress.tell(`${done} of ${count} seeds, ${failing === 0 ? 'none' : failing} failing, ${formatDuration(leftMs)} left`)
   }
-  return search(inPool(), moduleOf, lots, told, () => stopped)
+  return { tell, isStopped: () => stopped }
 }
 
 /** All that happens is kept of one run, in the thread that runs it. */
@@ -181,7 +194,7 @@ async function tellAll(inPool: () => SeedPool, options: SimOptions, { lots }: Fo
   return told
 }
 
-function jsonOf(found: Found, told: readonly Told[]): string {
+export function jsonOf(found: Found<string, Judged>, told: readonly Told<string, Judged>[]): string {
   const { lots, virtualMs, processorMs, tookMs } = found
   const workloadsFound = lots.map(({ lot, results, crashed, rare }) => ({
     workload: lot.workload,
@@ -190,6 +203,12 @@ function jsonOf(found: Found, told: readonly Told[]): string {
     crashed,
     results
   }))
-  const shrunkCases = told.map(({ original, shrunk: { case: small, runs, isDone }, files }) => ({ original, small, runs, isDone, files }))
+  const shrunkCases = told.map(({ original, shrunk: { case: small, runs, isDone }, ...rest }) => ({
+    original,
+    small,
+    runs,
+    isDone,
+    ...rest
+  }))
   return `${JSON.stringify({ ok: isSound(found), virtualMs, processorMs, tookMs, workloads: workloadsFound, shrunk: shrunkCases }, null, 2)}\n`
 }

@@ -2,7 +2,7 @@
 
 import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
-import { type Case, commandOf, isFailing, type SeedAnswer, workloads } from '../../../lib/proof/chaos/index.js'
+import { type Case, commandOf, isFailing, type SeedAnswer, type WorkloadName, workloads } from '../../../lib/proof/chaos/index.js'
 import { brokenOf, type Found, isSound, type LotFound, rareText, type Shrunk, shareOf } from '../../../lib/proof/search/index.js'
 import { formatDuration, listed } from '../../../lib/runtime/std/index.js'
 import { table } from '../../format/table.js'
@@ -13,9 +13,9 @@ const tableSeedsMin = 20 // Of fewer, shares say little.
 const width = 80
 
 /** A failing seed made smaller, and the files that tell of it. */
-export interface Told {
-  readonly original: Case
-  readonly shrunk: Shrunk
+export interface Told<Name extends string = WorkloadName, Answer = SeedAnswer> {
+  readonly original: Case<Name>
+  readonly shrunk: Shrunk<Name, Answer>
   readonly files: readonly string[]
 }
 
@@ -45,7 +45,7 @@ function verdict(found: Found, count: number): string[] {
   return [`Failed: ${failing} of ${seedsText(count)} broke a promise, ${under}.`]
 }
 
-const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
+export const seedsText = (count: number): string => `${count} seed${count === 1 ? '' : 's'}`
 
 /** What failed, made smaller; else seeds that have not run yet. */
 function nextOf({ lots }: Found, told: readonly Told[]): string {

@@ -3,18 +3,21 @@
 import type { RunOptions } from './run.js'
 import type { WorkloadName } from './workloads.js'
 
-export interface Case {
-  readonly workload: WorkloadName
+export interface Case<Name extends string = WorkloadName> {
+  /** Or the file of a user's system. */
+  readonly workload: Name
   readonly seed: number
   readonly options: RunOptions
 }
 
 /** One line. What is not said is the seed's, or the workload's. */
-export function commandOf({ workload, seed, options }: Case): string {
+export const commandOf = (one: Case): string => `kabuki sim --workload ${one.workload} ${flagsOf(one)}`
+
+export function flagsOf({ seed, options }: Case<string>): string {
   const { forMs, faults, strikes, clients, watchers, operations } = options
   const list = (of: readonly unknown[]): string => (of.length === 0 ? 'none' : of.join(','))
   return [
-    `kabuki sim --workload ${workload} --seed ${seed}`,
+    `--seed ${seed}`,
     ...(forMs === undefined ? [] : [`--for ${forMs % 1000 === 0 ? `${forMs / 1000}s` : `${forMs}ms`}`]),
     ...(faults === undefined ? [] : [`--faults ${list(faults)}`]),
     ...(strikes === undefined ? [] : [`--strikes ${list(strikes)}`]),

@@ -1,6 +1,6 @@
 // chaos: workloads as values: what to run in the simulator, what to break, and the verdict; and how to make a failing run smaller.
 
-export { type Case, commandOf } from './case.js'
+export { type Case, commandOf, flagsOf } from './case.js'
 export type { ClusterCast } from './cluster/cast.js'
 export { type ClusterState, missingOf } from './cluster/convergence.js'
 export type { ClusterRunPlan } from './cluster/plan.js'
@@ -8,7 +8,7 @@ export { tierLabel, tiers } from './cluster/user-objects.js'
 export { UserScript } from './cluster/user-script.js'
 export { WatchScript } from './cluster/watch-script.js'
 export { type Casts, perform, type SeedAnswer, type SeedOrder } from './order.js'
-export { isFailing, type RunListener, type RunOptions, type RunResult } from './run.js'
-export { type Shrinkage, shrink, type Trial } from './shrink.js'
+export { isFailing, type Judged, type RunListener, type RunOptions, type RunResult } from './run.js'
+export { type Shrinkage, type ShrinkLimits, shrink, type Trial } from './shrink.js'
 export type { StoreMix, StorePlan } from './store/plan.js'
 export { isWorkload, type WorkloadName, workloads } from './workloads.js'

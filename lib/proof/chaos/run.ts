@@ -79,7 +79,10 @@ export interface StoreCast extends Handover {
   readonly store: AnyActor
 }
 
-export const isFailing = ({ violations, unknown }: RunResult): boolean => violations.length > 0 || unknown !== undefined
+/** What a search needs to know of any run. */
+export type Judged = Pick<RunResult, 'seed' | 'violations' | 'unknown' | 'virtualMs' | 'traceHash'>
+
+export const isFailing = ({ violations, unknown }: Judged): boolean => violations.length > 0 || unknown !== undefined
 
 export function kindsOf(strikes: readonly Injection[]): Record<string, number> {
   const counts: Record<string, number> = {}

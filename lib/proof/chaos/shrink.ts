@@ -6,6 +6,7 @@
 
 import type { Case } from './case.js'
 import type { RunOptions } from './run.js'
+import type { WorkloadName } from './workloads.js'
 
 /** What became of a case. */
 export interface Trial {
@@ -17,13 +18,13 @@ export interface Trial {
   readonly operations: number
 }
 
-export interface Shrinkage {
-  readonly case: Case
+export interface Shrinkage<Name extends string = WorkloadName> {
+  readonly case: Case<Name>
   readonly trial: Trial
 }
 
 /** Cases to try, each smaller than the best so far and the smallest first. Answered with trials, in the same order. */
-export type Shrinking = Generator<readonly Case[], Shrinkage, readonly Trial[]>
+export type Shrinking<Name extends string> = Generator<readonly Case<Name>[], Shrinkage<Name>, readonly Trial[]>
 
 export interface ShrinkLimits {
   readonly forMs: number
@@ -33,19 +34,19 @@ export interface ShrinkLimits {
 const roundMs = 100
 const all = Number.POSITIVE_INFINITY
 
-export function* shrink(start: Case, trial: Trial, { forMs, forMsMin }: ShrinkLimits): Shrinking {
-  let best: Shrinkage = { case: start, trial }
+export function* shrink<Name extends string>(start: Case<Name>, trial: Trial, { forMs, forMsMin }: ShrinkLimits): Shrinking<Name> {
+  let best: Shrinkage<Name> = { case: start, trial }
   /** Tries smaller cases, and takes the first that fails. Gives its place, or -1. */
-  function* take(options: readonly RunOptions[]): Taking {
+  function* take(options: readonly RunOptions[]): Taking<Name> {
     const cases = options.map(own => ({ ...best.case, options: { ...best.case.options, ...own } }))
     if (cases.length === 0) return -1
     const trials = yield cases
     const at = trials.findIndex(({ fails }) => fails)
-    if (at >= 0) best = { case: cases[at] as Case, trial: trials[at] as Trial }
+    if (at >= 0) best = { case: cases[at] as Case<Name>, trial: trials[at] as Trial }
     return at
   }
   let any = false
-  function* shorter(shares: readonly number[]): Taking {
+  function* shorter(shares: readonly number[]): Taking<Name> {
     const lengths = parts(best.case.options.forMs ?? forMs, forMsMin, shares)
     return yield* take(lengths.map(ms => ({ forMs: ms })))
   }
@@ -70,14 +71,14 @@ export function* shrink(start: Case, trial: Trial, { forMs, forMsMin }: ShrinkLi
   return best
 }
 
-type Taking = Generator<readonly Case[], number, readonly Trial[]>
+type Taking<Name extends string> = Generator<readonly Case<Name>[], number, readonly Trial[]>
 
 /** Delta debugging: leaves out ever smaller parts. After each that could go, a shorter run is tried: it has fewer strikes, too. */
-function* fewerStrikes(
-  take: (options: readonly RunOptions[]) => Taking,
+function* fewerStrikes<Name extends string>(
+  take: (options: readonly RunOptions[]) => Taking<Name>,
   left: () => readonly number[],
-  shorter: () => Taking
-): Generator<readonly Case[], boolean, readonly Trial[]> {
+  shorter: () => Taking<Name>
+): Generator<readonly Case<Name>[], boolean, readonly Trial[]> {
   if (left().length === 0) return false
   if ((yield* take([{ strikes: [] }])) >= 0) return true
   let shrunk = false

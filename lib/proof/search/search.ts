@@ -1,7 +1,7 @@
 // Search: many seeds of workloads, side by side; what they broke, what they exercised, and what it cost.
 
 import type { SeedFailure, SeedTask } from '../../runtime/threads/seed-pool.js'
-import { isFailing, type RunOptions, type SeedAnswer, type SeedOrder, type WorkloadName, workloads } from '../chaos/index.js'
+import { isFailing, type Judged, type RunOptions, type SeedAnswer, type WorkloadName, workloads } from '../chaos/index.js'
 
 /** A pool of threads, or this one. */
 export interface SeedRunner {
@@ -9,8 +9,8 @@ export interface SeedRunner {
 }
 
 /** Seeds of one workload. */
-export interface Lot {
-  readonly workload: WorkloadName
+export interface Lot<Name extends string = WorkloadName> {
+  readonly workload: Name
   readonly seeds: readonly number[]
   /** So many of the first seeds run a second time, in whatever thread: both runs must be the same. */
   readonly twice: number
@@ -22,17 +22,17 @@ export interface Crash {
   readonly error: string
 }
 
-export interface LotFound {
-  readonly lot: Lot
+export interface LotFound<Name extends string = WorkloadName, Answer extends Judged = SeedAnswer> {
+  readonly lot: Lot<Name>
   /** In the order of their seeds. */
-  readonly results: readonly SeedAnswer[]
+  readonly results: readonly Answer[]
   readonly crashed: readonly Crash[]
   /** What it should have exercised and hardly did. */
   readonly rare: readonly string[]
 }
 
-export interface Found {
-  readonly lots: readonly LotFound[]
+export interface Found<Name extends string = WorkloadName, Answer extends Judged = SeedAnswer> {
+  readonly lots: readonly LotFound<Name, Answer>[]
   readonly virtualMs: number
   /** Of all threads together. */
   readonly processorMs: number
@@ -43,6 +43,7 @@ export interface Done {
   readonly done: number
   readonly count: number
   readonly failing: number
+  readonly last: Judged
 }
 
 const shareMin = 0.1
@@ -50,17 +51,23 @@ const eventSeedsMin = 20 // Of fewer a tenth says nothing.
 const faultSeedsMin = 100 // Each is off in half of the runs anyway.
 const sameGuarantee = 'the same seed gives the same run'
 
+/** Of our workloads, which also say what they are to exercise. */
+export async function search(...asked: Parameters<typeof searchAny<WorkloadName, SeedAnswer>>): Promise<Found> {
+  const found = await searchAny<WorkloadName, SeedAnswer>(...asked)
+  return { ...found, lots: found.lots.map(one => ({ ...one, rare: rareOf(one.lot, one.results) })) }
+}
+
 /** Once it is stopped it takes no more seeds, and tells of those it has. */
-export async function search(
+export async function searchAny<Name extends string, Answer extends Judged>(
   runner: SeedRunner,
-  moduleOf: (workload: WorkloadName) => string,
-  lots: readonly Lot[],
+  moduleOf: (workload: Name) => string,
+  lots: readonly Lot<Name>[],
   tell: (done: Done) => void,
   isStopped: () => boolean = () => false
-): Promise<Found> {
+): Promise<Found<Name, Answer>> {
   const startedMs = performance.now()
   const started = process.cpuUsage()
-  const answers = lots.map((): SeedAnswer[] => [])
+  const answers = lots.map((): Answer[] => [])
   const crashed = lots.map((): Crash[] => [])
   const tasks = interleaved(lots, moduleOf)
   function* wanted(): Generator<LotTask> {
@@ -71,10 +78,10 @@ export async function search(
   }
   let done = 0
   let failing = 0
-  const failures = await runner.runAll<SeedAnswer>(wanted(), (answer, task) => {
+  const failures = await runner.runAll<Answer>(wanted(), (answer, task) => {
     answers[(task as LotTask).lot]?.push(answer)
     if (isFailing(answer)) failing++
-    tell({ done: ++done, count: tasks.length, failing })
+    tell({ done: ++done, count: tasks.length, failing, last: answer })
   })
   for (const { task, error } of failures) crashed[(task as LotTask).lot]?.push({ seed: task.seed, error })
   const { user, system } = process.cpuUsage(started)
@@ -87,10 +94,10 @@ export async function search(
   }
 }
 
-type LotTask = SeedTask & { readonly lot: number; readonly order: SeedOrder }
+type LotTask = SeedTask & { readonly lot: number }
 
 /** Each workload by turns, by its share: so what is left takes about as long as what is done. */
-function interleaved(lots: readonly Lot[], moduleOf: (workload: WorkloadName) => string): LotTask[] {
+function interleaved<Name extends string>(lots: readonly Lot<Name>[], moduleOf: (workload: Name) => string): LotTask[] {
   const all = lots.flatMap(({ workload, seeds, twice, options }, lot) => {
     const own = [...seeds, ...seeds.slice(0, twice)]
     const module = moduleOf(workload)
@@ -99,9 +106,13 @@ function interleaved(lots: readonly Lot[], moduleOf: (workload: WorkloadName) =>
   return all.sort((a, b) => a.place - b.place).map(({ task }) => task)
 }
 
-function judged(lot: Lot, answers: readonly SeedAnswer[], crashed: readonly Crash[]): LotFound {
-  const bySeed = new Map<number, SeedAnswer>()
-  const results: SeedAnswer[] = []
+function judged<Name extends string, Answer extends Judged>(
+  lot: Lot<Name>,
+  answers: readonly Answer[],
+  crashed: readonly Crash[]
+): LotFound<Name, Answer> {
+  const bySeed = new Map<number, Answer>()
+  const results: Answer[] = []
   for (const answer of [...answers].sort((a, b) => a.seed - b.seed)) {
     const first = bySeed.get(answer.seed)
     if (first === undefined) {
@@ -112,10 +123,10 @@ function judged(lot: Lot, answers: readonly SeedAnswer[], crashed: readonly Cras
       results[results.indexOf(first)] = { ...first, violations: [...first.violations, violation] }
     }
   }
-  return { lot, results, crashed: [...crashed].sort((a, b) => a.seed - b.seed), rare: rareOf(lot, results) }
+  return { lot, results, crashed: [...crashed].sort((a, b) => a.seed - b.seed), rare: [] }
 }
 
-export const isSound = ({ lots }: Found): boolean =>
+export const isSound = ({ lots }: Found<string, Judged>): boolean =>
   lots.every(({ results, crashed, rare }) => crashed.length === 0 && rare.length === 0 && !results.some(isFailing))
 
 // What was exercised ---------------------------------------------------------------------------------

@@ -3,5 +3,11 @@
 const isBundle = import.meta.url.includes('/bundle/')
 
 export const seedsUrlOf = (cast: 'cluster' | 'store'): string => new URL(`./${cast}-seed.js`, import.meta.url).href
+/** Of a user's system: its compiled text, with the function that runs its seeds. */
+export function systemSeedsUrlOf(compiled: string): string {
+  const seeds = JSON.stringify(new URL('./system-seed.js', import.meta.url).href)
+  const text = `${compiled}import { seedsOf } from ${seeds}\nexport const runSeed = seedsOf({ files })\n`
+  return `data:text/javascript;base64,${Buffer.from(text).toString('base64')}`
+}
 export const seedPoolUrl = new URL(isBundle ? './seed-pool.js' : '../../runtime/threads/seed-pool.js', import.meta.url).href
 export const schemasUrl = new URL(isBundle ? '../resources/schemas.json' : '../../../resources/schemas.json', import.meta.url)

@@ -1,0 +1,103 @@
+// System summary: what a search of a user's system found, as text.
+
+import { shellWord } from '../../../lib/cluster/index.js'
+import { linkText } from '../../../lib/page/playground/index.js'
+import { type Case, flagsOf, isFailing } from '../../../lib/proof/chaos/index.js'
+import { type Found, isSound, type LotFound } from '../../../lib/proof/search/index.js'
+import { formatDuration } from '../../../lib/runtime/std/index.js'
+import type { SystemAnswer } from '../../../lib/simulation/node/index.js'
+import { rulesKept } from '../../../lib/system/index.js'
+import { failureLines, type Logged, storyLines } from '../../format/system-failure.js'
+import { asStarted } from '../../output.js'
+import { seedsText, type Told } from './summary.js'
+
+export type SystemFound = Found<string, SystemAnswer>
+export type SystemTold = Told<string, SystemAnswer> & Pick<SystemAnswer, 'failure' | 'strikes'> & Commands
+
+interface Commands {
+  readonly repeat: string
+  /** Undefined: it has too many faults for a link. */
+  readonly playground: string | undefined
+}
+
+/** Of what actors logged: before a failure among many seeds, and of a seed that runs alone. */
+const logsShownMax = { many: 8, alone: 200 }
+
+/** The page opens at the moment of the failure, if there is one. */
+export function commandsOf(one: Case<string>, answer?: SystemAnswer): Commands {
+  const file = shellWord(one.workload)
+  const deeds = answer?.strikes.map(({ atUs, deed }) => ({ atUs, deed })) ?? []
+  const link = linkText({ seed: one.seed, deeds, ...(answer?.failure && { at: { atUs: answer.failure.atUs }, view: 'messages' }) })
+  return { repeat: `kabuki sim ${file} ${flagsOf(one)}`, playground: link && `kabuki playground ${file} ${shellWord(`#${link}`)}` }
+}
+
+/** `alone`: the one seed that was asked for, if nothing broke in it. */
+export function systemSummary(found: SystemFound, told: readonly SystemTold[], alone: SystemAnswer | undefined): string {
+  const one = found.lots[0] as LotFound<string, SystemAnswer>
+  const { lot, results, crashed } = one
+  const count = results.length + crashed.length
+  const sum = (of: (result: SystemAnswer) => number): number => results.reduce((all, result) => all + of(result), 0)
+  const [faults, operations] = [sum(({ strikes }) => strikes.filter(({ number }) => number > 0).length), sum(one => one.operations)]
+  const did = `${counted(faults, 'fault')}${operations === 0 ? '' : `, ${counted(operations, 'operation')}`}`
+  const lines = [
+    `${lot.workload}: ${seedsText(count)}, ${did}, ${formatDuration(found.virtualMs)} of virtual time in ${formatDuration(found.tookMs)}`
+  ]
+  const logsMax = lot.seeds.length === 1 ? logsShownMax.alone : logsShownMax.many
+  for (const each of told) lines.push('', ...toldLines(each, one, logsMax))
+  if (alone !== undefined) {
+    const commands = commandsOf({ ...lot, seed: alone.seed }, alone)
+    lines.push('', ...storyLines(alone.strikes, logsOf(alone, logsMax)), ...commandLines(commands).slice(1))
+  }
+  lines.push(...otherLines(one), '', verdictOf(found, one))
+  return `${lines.join('\n')}\n`
+}
+
+function toldLines(told: SystemTold, { results }: LotFound<string, SystemAnswer>, logsMax: number): string[] {
+  const { original, shrunk, failure, strikes } = told
+  if (failure === undefined)
+    return [`Seed ${original.seed} failed, and passed when it ran again: something in it does not come from the seed.`]
+  const alike = results.filter(result => result.failure?.guarantee === failure.guarantee).length
+  const who = alike > 1 && failure.guarantee !== rulesKept ? `${alike} seeds fail so. Seed ${original.seed}` : `Seed ${original.seed} fails`
+  const isSmaller = JSON.stringify(shrunk.case) !== JSON.stringify(original)
+  const how = isSmaller ? `, made smaller in ${counted(shrunk.runs, 'run')}${shrunk.isDone ? '' : ' (--shrink allows more)'}` : ''
+  return [`${who}${how}:`, ...failureLines(failure, strikes, logsOf(shrunk.answer, logsMax)), ...commandLines(told)]
+}
+
+function logsOf({ logs = [], failure }: SystemAnswer, most: number): Logged[] {
+  const before = logs.filter(({ atUs }) => failure === undefined || atUs <= failure.atUs)
+  const lines = before.slice(-most).map(({ atUs, address, fields }) => ({ atUs, text: `${address}: ${fields.text}` }))
+  const left = before.length - lines.length
+  return left === 0 ? lines : [{ atUs: before[left - 1]?.atUs ?? 0, text: `(${counted(left, 'line')} logged up to here)` }, ...lines]
+}
+
+const commandLines = ({ repeat, playground }: Commands): string[] => [
+  `repeat it:     ${started(repeat)}`,
+  `see it happen: ${playground === undefined ? 'it has too many faults for a link: add --trace FILE, and open that' : started(playground)}`
+]
+
+/** The first of the seeds that were undecided, differed when they ran again, or did not end. */
+function otherLines({ lot, results, crashed }: LotFound<string, SystemAnswer>): string[] {
+  const repeat = (seed: number): string => `repeat it:     ${started(commandsOf({ ...lot, seed }).repeat)}`
+  const unknown = results.filter(result => result.unknown !== undefined)
+  const differing = results.find(({ violations, failure }) => violations.length > (failure === undefined ? 0 : 1))
+  const [first] = unknown
+  const [crash] = crashed
+  return [
+    ...(first === undefined ? [] : ['', `Undecided in ${seedsText(unknown.length)}: ${first.unknown}.`]),
+    ...(first === undefined || unknown.length === results.length ? [] : [repeat(first.seed)]),
+    ...(differing === undefined
+      ? []
+      : ['', `Seed ${differing.seed} gave two different runs: something in it does not come from the seed.`]),
+    ...(crash === undefined ? [] : ['', `Seed ${crash.seed} has no verdict: ${crash.error.split('\n')[0]}`, repeat(crash.seed)])
+  ]
+}
+
+function verdictOf(found: SystemFound, { lot, results, crashed }: LotFound<string, SystemAnswer>): string {
+  const count = results.length + crashed.length
+  const stopped = count < lot.seeds.length ? ` The search stopped there, of ${lot.seeds.length}.` : ''
+  if (isSound(found)) return `No promise was broken in ${seedsText(count)}.${stopped}`
+  return `Failed: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
+}
+
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+const started = (command: string): string => asStarted(` ${command}`).trim()

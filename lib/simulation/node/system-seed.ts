@@ -1,0 +1,37 @@
+// System seed: one run of a user's system, for a pool of threads. The module that calls this is made of the user's file (modules.ts).
+
+import { supervisorOf } from '../../../actors/supervisor.js'
+import type { Judged, RunListener, RunOptions } from '../../proof/chaos/index.js'
+import type { LogRecord } from '../../runtime/sim/index.js'
+import { type Compiled, type Failure, loadSystem, type Strike, simulate } from '../../system/index.js'
+
+export interface SystemAnswer extends Judged {
+  /** The one violation, if there is one, with its moment. */
+  readonly failure: Failure | undefined
+  readonly strikes: readonly Strike[]
+  readonly operations: number
+  /** The last that actors logged, if the history is asked for. */
+  readonly logs?: readonly LogRecord[]
+}
+
+interface Order {
+  readonly options: RunOptions
+  readonly history?: boolean
+}
+
+const logsMax = 100_000
+
+export function seedsOf(compiled: Compiled): (seed: number, order: Order, listener?: RunListener) => SystemAnswer {
+  const system = loadSystem(compiled)
+  return (seed, { options, history }, listener) => {
+    const logs: LogRecord[] = []
+    const logged = (record: LogRecord): void => {
+      if (record.event === 'log' && logs.push(record) > logsMax) logs.splice(0, logsMax / 2)
+    }
+    const run = simulate(system, supervisorOf, seed, { ...options, onlooker: listener?.onlooker, logged: history ? logged : undefined })
+    const { failure, unknown, operations } = run.verdict
+    const violations = failure === undefined ? [] : [{ guarantee: failure.guarantee, excerpt: failure.excerpt }]
+    const { strikes, traceHash } = run
+    return { seed, violations, unknown, failure, strikes, operations, virtualMs: run.endUs / 1000, traceHash, ...(history && { logs }) }
+  }
+}
