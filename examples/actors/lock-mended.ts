@@ -1,0 +1,21 @@
+// lock.ts with fencing: the counter remembers the highest token that it has seen, and refuses lower ones. All else is the same.
+
+import { type Actor, defineSystem, refuse, start } from 'kabuki/actors'
+import system, { type Counter, counter } from './lock.js'
+
+const fenced: Actor<Counter, void, { value: number; writes: number; token: number }> = {
+  init: () => ({ value: 0, writes: 0, token: 0 }),
+  on: {
+    read(ctx, state, body) {
+      if (body.token < state.token) return refuse('stale token')
+      state.token = body.token // From now on no earlier holder can change what this one has read.
+      return counter.on.read(ctx, state, body)
+    },
+    write(ctx, state, body) {
+      if (body.token < state.token) return refuse('stale token')
+      return counter.on.write(ctx, state, body)
+    }
+  }
+}
+
+export default defineSystem({ ...system, machines: { ...system.machines, storage: { counter: start(fenced) } } })

@@ -1,0 +1,95 @@
+// A lock with leases and no fencing. Two workers add to a counter, each only when it has got the lock. Yet an addition gets lost.
+//
+//   kabuki run lock.ts    passes
+//   kabuki sim lock.ts    finds the bug; lock-mended.ts mends it
+
+import { type Actor, type Address, ask, type Context, defineSystem, type Flow, refuse, sleep, start } from 'kabuki/actors'
+
+const leaseMs = 300
+const workMs = 100
+const timeoutMs = 200
+
+// The lock is given for a while only, so that a dead worker does not keep it for ever. Each grant has the next number: its token.
+
+interface Lock {
+  acquire(): number
+  release(body: { token: number }): void
+}
+
+const lock: Actor<Lock, void, { token: number; untilMs: number }> = {
+  init: ctx => ({ token: 0, untilMs: ctx.nowMs }),
+  on: {
+    acquire(ctx, state) {
+      if (ctx.nowMs < state.untilMs) return refuse('taken')
+      state.untilMs = ctx.nowMs + leaseMs
+      return ++state.token
+    },
+    release(ctx, state, { token }) {
+      if (token === state.token) state.untilMs = ctx.nowMs
+    }
+  }
+}
+
+// The counter serves whoever asks. That is the bug: it never looks at the token.
+
+export interface Counter {
+  read(body: { token: number }): number
+  write(body: { token: number; value: number }): void
+}
+
+export const counter: Actor<Counter, void, { value: number; writes: number }> = {
+  init: () => ({ value: 0, writes: 0 }),
+  on: {
+    read: (_ctx, state) => state.value,
+    write(ctx, state, { value }) {
+      state.value = value
+      state.writes++
+      ctx.show({ value, writes: state.writes })
+    }
+  }
+}
+
+// A worker takes the lock, reads, works for a moment, writes, and gives the lock back.
+
+const lockAt: Address<Lock> = 'service/lock'
+const counterAt: Address<Counter> = 'storage/counter'
+
+const worker: Actor = {
+  init: ctx => ctx.timer('round', 0),
+  on: {},
+  timers: {
+    *round(ctx) {
+      ctx.show({ wrote: yield* addOne(ctx) })
+      ctx.timer('round', 50 + ctx.random() * 100)
+    }
+  }
+}
+
+function* addOne(ctx: Context): Flow<boolean> {
+  const granted = yield* ask(lockAt, timeoutMs, 'acquire')
+  if (!granted.ok) return false
+  const token = granted.value
+  const read = yield* ask(counterAt, timeoutMs, 'read', { token })
+  if (!read.ok) return false
+  yield* sleep(workMs)
+  const written = yield* ask(counterAt, timeoutMs, 'write', { token, value: read.value + 1 })
+  ctx.tell(lockAt, 'release', { token })
+  return written.ok
+}
+
+export default defineSystem({
+  machines: {
+    service: { lock: start(lock) },
+    storage: { counter: start(counter) },
+    ann: { worker: start(worker) },
+    bob: { worker: start(worker) }
+  },
+  faults: ['pause', 'cut', 'lose'],
+  always: {
+    'every write adds one': facts => facts[counterAt]?.value === facts[counterAt]?.writes
+  },
+  eventually: {
+    'ann writes': facts => facts['ann/worker']?.wrote === true,
+    'bob writes': facts => facts['bob/worker']?.wrote === true
+  }
+})
