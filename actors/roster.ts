@@ -9,6 +9,7 @@ export type { ControllerManagerProtocol } from './controller-manager.js'
 export type { DashboardProtocol } from './dashboard.js'
 export type { KubeProxyProtocol } from './kube-proxy.js'
 export type { KubeletProtocol } from './kubelet.js'
+export type { ReconcilerProtocol } from './reconciler.js'
 export type { SupervisorProtocol } from './supervisor.js'
 
 const sources = {
@@ -40,11 +41,17 @@ export const actorNames: readonly string[] = Object.keys(sources)
 
 /** `judge:URL`: made of a module of the user's. */
 const judgePrefix = 'judge:'
+/** `reconciler:URL`: made of a user's controller, as it was compiled. */
+const reconcilerPrefix = 'reconciler:'
 
 export async function load(name: string): Promise<AnyActor> {
   if (name.startsWith(judgePrefix)) {
     const plugin: unknown = ((await import(name.slice(judgePrefix.length))) as { default?: unknown }).default
     return (await import('./plugin-host.js')).pluginHostOf(plugin as Parameters<typeof pluginHostOf>[0])
+  }
+  if (name.startsWith(reconcilerPrefix)) {
+    const compiled = await import(name.slice(reconcilerPrefix.length))
+    return (await import('./reconciler.js')).reconcilerOf(compiled)
   }
   const source = sources[name as keyof typeof sources]
   if (source === undefined) throw new Error(`no actor is called ${name}; there are ${actorNames.join(', ')}`)

@@ -76,6 +76,9 @@ if (isCalled('node')) (await import('./commands/node/definition.js')).define(nod
 const image = program.command('image').description('the images that pods can run: load, list and remove them')
 if (isCalled('image')) (await import('./commands/image/definition.js')).define(image)
 
+const controller = program.command('controller').description('let a controller that you wrote join a running cluster, or remove it')
+if (isCalled('controller')) (await import('./commands/controller/definition.js')).define(controller)
+
 program
   .command('demo')
   .description('start a temporary cluster and show what it does, step by step')

@@ -11,7 +11,7 @@ export interface ApiAnswer<T> {
   readonly body: Partial<T> & { readonly message?: string }
 }
 
-type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE'
+type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 
 const attemptMs = 5_000
 

@@ -14,6 +14,7 @@ import {
   supervisorSpec
 } from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
+import { readAddedControllers } from './added-controllers.js'
 import { withAddedImages } from './added-images.js'
 import { type ClusterOptions, definedOf, etcdPortsOf } from './cluster-options.js'
 import { answerControl } from './control/control.js'
@@ -231,7 +232,8 @@ export class Cluster {
       ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
       page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
     }
-    const planOf = (nodeChanges: NodeChanges): ClusterPlan => plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges })
+    const planOf = (nodeChanges: NodeChanges): ClusterPlan =>
+      plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
     const made = planOf(facts.nodes ?? noNodeChanges)
     for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
     makeDriverFolders(made, shape.kubeletRoot)

@@ -1,6 +1,7 @@
 // Ground: what the process that runs a cluster provides to its plan.
 
 import type { AddressGround } from '../kubernetes/network/index.js'
+import type { AddedController } from './controllers.js'
 import type { NodeChanges } from './nodes.js'
 
 export interface ClusterGround extends AddressGround {
@@ -9,6 +10,8 @@ export interface ClusterGround extends AddressGround {
   readonly knownMembers?: readonly string[]
   /** The nodes that were added to its shape, or removed from it. */
   readonly nodeChanges?: NodeChanges
+  /** The controllers of users that were added to it. */
+  readonly controllers?: readonly AddedController[]
   /** Under the runtime runc: its version, and the machine's architecture (as Go names it) and kernel. */
   readonly runc?: { readonly version: string; readonly architecture: string; readonly kernelVersion: string }
   readonly manyLoopbacks: boolean

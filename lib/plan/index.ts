@@ -1,5 +1,6 @@
 // plan: the shape of a cluster, and the actors, threads and machines that it comes to. Pure.
 
+export { type AddedController, controllerMachine } from './controllers.js'
 export { simulatedGround } from './ground.js'
 export {
   type AddedNode,

@@ -19,6 +19,7 @@ import {
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
+import { type AddedController, controllerMachine } from './controllers.js'
 import type { ClusterGround } from './ground.js'
 import { addedNode, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker, zoneLabel } from './nodes.js'
 import type { ClusterShape } from './shape.js'
@@ -80,7 +81,8 @@ export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
         zone: addedNode(ground, index)?.labels[zoneLabel] ?? (shape.zones[index % shape.zones.length] as string)
       }),
       children: workerMachine(shape, ground, index)
-    }))
+    })),
+    ...(ground.controllers ?? []).map(controller => controllerPlan(controller, apiserversOf(shape)))
   ]
   return { machines: [...machines, { name: 'root', children: root(shape, ground) }], places: placesOf(shape, ground) }
 }
@@ -278,6 +280,12 @@ function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number
     names: { address: own, port: 53 },
     mode: shape.proxyMode
   }
+}
+
+/** On a machine of its own, it can be cut off alone. */
+function controllerPlan({ name, url, watched }: AddedController, apiservers: readonly Ref<never>[]): MachinePlan {
+  const machine = controllerMachine(name)
+  return { name: machine, children: [own(`${machine}/reconciler`, `reconciler:${url}`, { apiservers, watched })] }
 }
 
 /** What is on no machine that can fail: the wire, and the page that shows it all. */

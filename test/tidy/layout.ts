@@ -269,6 +269,10 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [...base, 'lib/io/disk', 'lib/faults', 'lib/faults/sim', 'lib/proof/check', 'lib/system/door'],
     types: ['lib/runtime/sim']
   },
+  'lib/system/controller': {
+    imports: [...base, ...of('kubernetes', 'object client'), 'lib/system'],
+    types: ['lib/kubernetes/controllers', 'lib/system/door']
+  },
   'lib/system/node': { imports: ['lib/runtime/std', 'lib/system'], packages: ['acorn', 'sucrase'], node: true },
 
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
@@ -315,7 +319,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: [
       'lib/io/sockets',
       'lib/store/etcd-storage',
-      ...of('kubernetes', 'apiserver scheduler controllers proxy'),
+      ...of('kubernetes', 'client apiserver scheduler controllers proxy'),
       'lib/containers/images'
     ]
   },
@@ -326,10 +330,11 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('store', 'storage raft member etcd etcd-storage'),
       ...of('kubernetes', 'apiserver controllers scheduler kubelet proxy'),
       ...of('containers', 'runtime pod-network runc shell program module images stand-in simulated'),
+      'lib/system/controller',
       'lib/page/live',
       'lib/plan'
     ],
-    types: ['lib/runtime/trace']
+    types: ['lib/system', 'lib/runtime/trace']
   },
   'lib/simulation/experiment': {
     imports: [
@@ -387,9 +392,9 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('proof', 'probe experiment live'),
       'lib/plan'
     ],
-    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'actors'],
+    types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'lib/system/door', 'actors'],
     parts:
-      'command-line modules claim addresses free-port data-dir added-images stored-cluster ground pki start api faults control objects backup'.split(
+      'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki start api faults control objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.
@@ -431,6 +436,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/system',
       'lib/system/node',
       ...of('page', 'chronicle stream playground views'),
+      'lib/system',
+      ...of('system', 'node controller'),
       'lib/plan',
       'lib/simulation/node',
       'lib/cluster/namespaces',

@@ -8,6 +8,7 @@ import { scaleMax } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
 import { clusterPid } from '../namespaces/index.js'
 import type { ClientName } from '../pki/pki.js'
+import type { NewController } from './controllers.js'
 import type { HistoryOptions, Whose } from './history.js'
 import type { NamedProgram } from './images.js'
 import type { NodeOptions } from './nodes.js'
@@ -100,7 +101,7 @@ async function answerAboutExperiments(cluster: Cluster, method: string, params: 
   return { progress: cluster.experiments?.progress }
 }
 
-/** What is asked about nodes, their images, and the members of the store. */
+/** What is asked about nodes, their images, users' controllers, and the members of the store. */
 function answerAboutMachines(cluster: Cluster, method: string, params: unknown): unknown {
   switch (method) {
     case 'members':
@@ -117,6 +118,10 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./images.js')).removeProgram(cluster, params as { readonly name: string }))
     case 'programs':
       return cluster.inTurn(async () => (await import('./images.js')).listPrograms(cluster))
+    case 'addController':
+      return cluster.inTurn(async () => (await import('./controllers.js')).addController(cluster, params as NewController))
+    case 'removeController':
+      return cluster.inTurn(async () => (await import('./controllers.js')).removeController(cluster, params as { readonly name: string }))
     case 'freshSnapshot':
       return freshSnapshot(cluster)
     case 'snapshotPart':

@@ -23,7 +23,7 @@ export async function changeMachines(cluster: Cluster, nodes: NodeChanges): Prom
   const isNode = ({ children }: MachinePlan): boolean => children.some(({ actor }) => actor === 'kubelet')
   const differing = (these: typeof before, those: typeof before): MachinePlan[] =>
     [...these.values()].filter(machine => !isDeepStrictEqual(machine, those.get(machine.name)))
-  for (const { name } of differing(before, after).filter(isNode)) await end(cluster, name)
+  for (const { name } of differing(before, after).filter(isNode)) await endMachine(cluster, name, 'its node was removed')
   cluster.plan = plan // Not earlier: to end the faults on a machine, it must be known.
   const changed = differing(after, before)
   for (const machine of changed) if (!isNode(machine)) await revise(cluster, before.get(machine.name) as MachinePlan, machine)
@@ -67,9 +67,8 @@ async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
 }
 
 /** Its actors are killed: one that is paused or has no power would never stop by itself. */
-async function end(cluster: Cluster, machine: string): Promise<void> {
+export async function endMachine(cluster: Cluster, machine: string, reason: string): Promise<void> {
   const { runtime } = cluster
-  const reason = 'its node was removed'
   await runtime.call(ofCluster, tellMs, 'drop', { address: `root/${machine}` })
   for (const untilMs = performance.now() + endMsMax; performance.now() < untilMs; await sleep(lookMs)) {
     await Promise.all(runtime.where.threadsOf(machine).map(thread => runtime.killThread(thread, reason)))

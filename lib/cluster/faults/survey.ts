@@ -95,7 +95,7 @@ export class Survey {
     const all = this.#targets.parts()
     const leaders = new Set(elected.map(actor => this.#leaderOf(all.filter(part => part.actor === actor))))
     return all.map(({ address, actor, thread, parent }) => {
-      const part = { address, role: actor, thread, state: this.#chaos.stateOf(address) }
+      const part = { address, role: actor.split(':')[0] as string, thread, state: this.#chaos.stateOf(address) }
       if (actor === 'controller')
         return { ...part, role: address.slice(address.indexOf('/') + 1), manager: parent, leads: leaders.has(parent) }
       const standing = actor === 'store' ? facts.of(address)?.role : undefined

@@ -112,12 +112,18 @@ export class ControllerScope {
   /** Which resource a reference means: an owner's, or that of what is to be scaled. */
   readonly kinds: KindMap
 
-  constructor(ctx: ControllerContext, apiservers: readonly ApiRef[], options: ControllerOptions, answer: (later: Later<void>) => void) {
+  constructor(
+    ctx: ControllerContext,
+    apiservers: readonly ApiRef[],
+    options: ControllerOptions,
+    answer: (later: Later<void>) => void,
+    fieldManager = 'kube-controller-manager'
+  ) {
     this.ctx = ctx
     this.options = options
     this.joins = new Joins(ctx, answer)
     this.#writes = new OwnWrites(ctx)
-    this.client = new ApiClient(ctx, { apiservers, fieldManager: 'kube-controller-manager', writes: this.#writes })
+    this.client = new ApiClient(ctx, { apiservers, fieldManager, writes: this.#writes })
     this.kinds = new KindMap(this.client)
   }
 

@@ -87,6 +87,7 @@ export const controllersOf = (wanted: readonly string[]): Selection => select(co
 
 export const controllerNamed = (name: string): ControllerDefinition | undefined => controllers.find(one => one.name === name)
 
-export { type ControllerDefinition, ControllerScope } from './controller.js'
+export { type ControllerDefinition, ControllerScope, type Reconciled } from './controller.js'
 export { LazyStart } from './lazy-start.js'
 export { type ControllerOptions, controllerDefaults } from './options.js'
+export { type ScopeState, scopeHandlers, scopeStateOf } from './scope-handlers.js'

@@ -6,6 +6,7 @@ import { Refusal as Declined } from '../../runtime/actor/index.js'
 import type { Actor, Address, Answer, Body, Flow, Outcome, Refusal, System } from './contract.js'
 
 export type { Actor, Address, Context, Facts, Flow, Outcome, Refusal, System } from './contract.js'
+export { type Client, type Controller, defineController, type KubernetesObject } from './controller.js'
 
 /** The default export of a file that `kabuki sim`, `kabuki run` and `kabuki playground` take. */
 export const defineSystem = (system: System): System => system

@@ -51,6 +51,8 @@ function userAnew(address: string): User {
       return { name: `system:node:${machine}`, groups: [nodesGroup, authenticated] }
     case 'kube-proxy':
       return component('system:kube-proxy')
+    case 'reconciler': // A user's controller, which has a machine of its own.
+      return component(`kabuki:${machine}`)
   }
   // Many nodes in one thread: `worker-1/kubelet-7` is the kubelet of the node of that name.
   const { node } = /^kubelet-(?<node>.+)$/.exec(actor)?.groups ?? {}

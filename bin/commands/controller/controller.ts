@@ -1,0 +1,36 @@
+// `kabuki controller add` and `remove`. The file is compiled and checked here; the cluster gets its code, and never reads the file.
+
+import type { ControllerChanged, NewController } from '../../../lib/cluster/index.js'
+import { checkedController } from '../../../lib/system/controller/index.js'
+import { Instance } from '../../../lib/system/index.js'
+import { compile, importCompiled } from '../../../lib/system/node/index.js'
+import { type CommandOptions, call, print } from '../call.js'
+
+const timeoutMs = 120_000
+/** A request on the control socket takes 1 MiB. */
+const requestBytesMax = 1_000_000
+
+export async function add(file: string, options: CommandOptions): Promise<void> {
+  const module = compile(file)
+  const { exported } = new Instance(await importCompiled(module), () => undefined)
+  const asked: NewController = { ...declaredIn(file, exported), module }
+  if (Buffer.byteLength(JSON.stringify(asked)) > requestBytesMax)
+    throw new Error(`${file} comes to more than ${requestBytesMax / 1e6} MB with its imports: keep large data in objects of the cluster`)
+  await change('addController', asked, options)
+}
+
+export const remove = (name: string, options: CommandOptions): Promise<void> => change('removeController', { name }, options)
+
+function declaredIn(file: string, exported: unknown): Omit<NewController, 'module'> {
+  try {
+    const { reconcile: _, ...declared } = checkedController(exported)
+    return declared
+  } catch (error) {
+    throw new Error(`${file}: ${(error as Error).message}`)
+  }
+}
+
+async function change(method: string, params: object, options: CommandOptions): Promise<void> {
+  const changed = await call<ControllerChanged>(options, method, params, timeoutMs)
+  print(options, changed, changed.done)
+}

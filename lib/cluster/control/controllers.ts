@@ -1,0 +1,120 @@
+// Controllers: `kabuki controller add` and `remove`. Only the control socket leads here, never the API or the page.
+//
+// A user's controller asks the API as the user `kabuki:controller-NAME`. Its rights are a ClusterRole and a binding of that name.
+// Guarantee: a controller that is refused has changed nothing, and one of its name goes on as it was.
+
+import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ReconcilerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
+import type { Resource } from '../../kubernetes/client/index.js'
+import { clusterSupervisor, controllerMachine, type MachinePlan, supervisorSpec } from '../../plan/index.js'
+import type { Ref } from '../../runtime/actor/index.js'
+import type { Controller } from '../../system/door/index.js'
+import { readAddedControllers, removeAddedController, writeAddedController } from '../added-controllers.js'
+import { type ApiAnswer, askApi } from '../api.js'
+import type { Cluster } from '../cluster.js'
+import { endMachine } from './machines.js'
+
+export interface NewController extends Omit<Controller, 'reconcile'> {
+  /** Its file, compiled. */
+  readonly module: string
+}
+
+export interface ControllerChanged {
+  readonly name: string
+  readonly done: string
+}
+
+interface Served {
+  readonly resources: readonly { readonly name: string; readonly kind: string; readonly namespaced: boolean; readonly verbs: string[] }[]
+}
+
+/** Each has a thread of its own. */
+const controllersMax = 16
+const namePattern = /^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$/
+const rbac = 'rbac.authorization.k8s.io'
+const askMs = 10_000
+const lookMs = 20
+const syncMsMax = 30_000
+
+const userOf = (name: string): string => `kabuki:${controllerMachine(name)}`
+const namesIn = ({ dataDir }: Cluster): string[] => readAddedControllers(dataDir).map(({ name }) => name)
+
+export async function addController(cluster: Cluster, asked: NewController): Promise<ControllerChanged> {
+  const { name, owns = [], rules = [], module } = asked
+  if (!namePattern.test(name) || name === 'manager')
+    throw new Error(`${JSON.stringify(name)} is no name for a controller: take up to 40 of a-z, 0-9 and -, and not "manager"`)
+  const names = namesIn(cluster)
+  const isReplaced = names.includes(name)
+  if (!isReplaced && names.length >= controllersMax)
+    throw new Error(`a cluster takes ${controllersMax} controllers at most: \`kabuki controller remove NAME\` removes one`)
+  const watched = await Promise.all([asked.for, ...owns].map(kind => resourceOf(cluster, kind)))
+  const reads = watched.map(({ group, plural }) => ({ apiGroups: [group], resources: [plural], verbs: ['get', 'list', 'watch'] }))
+  await grant(cluster, userOf(name), [...reads, ...rules])
+
+  const machine = controllerMachine(name)
+  if (isReplaced) await endMachine(cluster, machine, 'it was replaced')
+  writeAddedController(cluster.dataDir, { name, watched }, module)
+  cluster.plan = cluster.replan(cluster.nodeChanges)
+  await begin(cluster, cluster.plan.machines.find(planned => planned.name === machine) as MachinePlan)
+  const log = path.join(cluster.dataDir, 'logs', machine, 'reconciler.log')
+  return { name, done: `${isReplaced ? 'replaced' : 'added'} ${name}: it runs on ${machine}, as the user ${userOf(name)}\nits log: ${log}` }
+}
+
+export async function removeController(cluster: Cluster, { name }: { readonly name: string }): Promise<ControllerChanged> {
+  const names = namesIn(cluster)
+  if (!names.includes(name))
+    throw new Error(`no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`)
+  await endMachine(cluster, controllerMachine(name), 'it was removed from the cluster')
+  removeAddedController(cluster.dataDir, name)
+  cluster.plan = cluster.replan(cluster.nodeChanges)
+  const left = `${name} was removed, but its rights are left for \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
+  for (const plural of ['clusterrolebindings', 'clusterroles']) {
+    const deleted = await askApi(cluster, 'DELETE', `/apis/${rbac}/v1/${plural}/${userOf(name)}`)
+    if (deleted.status !== 404) answered(deleted, left)
+  }
+  return { name, done: `removed ${name}; the objects that it made stay` }
+}
+
+async function resourceOf(cluster: Cluster, { apiVersion, kind }: Controller['for']): Promise<Resource> {
+  const [, group = '', version] = /^(?:([\w.-]+)\/)?(\w+)$/.exec(apiVersion) ?? []
+  if (version === undefined) throw new Error(`${JSON.stringify(apiVersion)} is no apiVersion, such as v1 or apps/v1`)
+  const served = await askApi<Served>(cluster, 'GET', `/${group === '' ? 'api' : 'apis'}/${apiVersion}`)
+  const { resources = [] } = served.status === 404 ? {} : answered(served, 'no controller was added')
+  const found = resources.find(one => one.kind === kind && one.verbs.includes('watch'))
+  if (found === undefined)
+    throw new Error(`the API has no kind ${kind} in ${apiVersion} to watch: see \`kubectl api-resources\`, or apply its definition first`)
+  return { group, version, kind, plural: found.name, namespaced: found.namespaced }
+}
+
+/** The API judges the rules. Both kinds are created by an update. */
+async function grant(cluster: Cluster, name: string, rules: readonly object[]): Promise<void> {
+  const put = async (kind: string, fields: object): Promise<unknown> => {
+    const object = { apiVersion: `${rbac}/v1`, kind, metadata: { name }, ...fields }
+    return answered(await askApi(cluster, 'PUT', `/apis/${rbac}/v1/${kind.toLowerCase()}s/${name}`, object), 'no controller was added')
+  }
+  await put('ClusterRole', { rules })
+  await put('ClusterRoleBinding', {
+    roleRef: { apiGroup: rbac, kind: 'ClusterRole', name },
+    subjects: [{ apiGroup: rbac, kind: 'User', name }]
+  })
+}
+
+/** Resolves when it has listed all that it watches. */
+async function begin(cluster: Cluster, machine: MachinePlan): Promise<void> {
+  const { runtime } = cluster
+  const address = machine.children[0]?.address as Ref<ReconcilerProtocol>
+  await runtime.call(clusterSupervisor as Ref<SupervisorProtocol>, askMs, 'add', supervisorSpec(machine))
+  for (const untilMs = performance.now() + syncMsMax; !cluster.isStopping && performance.now() < untilMs; await sleep(lookMs)) {
+    const synced = await runtime.call(address, askMs, 'synced')
+    if (synced.ok && synced.value) return
+  }
+  throw new Error(
+    `${machine.name} was added, but has not listed its kinds after ${syncMsMax / 1000} s: \`kabuki status\` says what is wrong`
+  )
+}
+
+function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
+  if (status >= 200 && status < 300) return body
+  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; `kabuki status` says what is wrong' : ''}`)
+}

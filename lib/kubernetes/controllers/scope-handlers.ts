@@ -1,0 +1,41 @@
+// ScopeHandlers: the part of an actor that drives a `ControllerScope`. It wakes the scope after each batch of messages, and when work is due.
+
+import type { Actor, Clock, Context, JoinProtocol } from '../../runtime/actor/index.js'
+import type { ControllerScope } from './controller.js'
+
+export interface ScopeState {
+  readonly scope: ControllerScope
+  readonly armedMs: Record<Clock, number>
+}
+
+export const scopeStateOf = (scope: ControllerScope): ScopeState => ({
+  scope,
+  armedMs: { real: Number.POSITIVE_INFINITY, cluster: Number.POSITIVE_INFINITY }
+})
+
+export const scopeHandlers: Omit<Actor<JoinProtocol, never, ScopeState, Clock>, 'name' | 'init'> = {
+  on: { join: (ctx, { scope }, id) => scope.joins.join(id, () => ctx.defer()) },
+  // A timer only wakes the actor: what is due is taken up in `settled`.
+  timers: {
+    real(_, { armedMs }) {
+      armedMs.real = Number.POSITIVE_INFINITY
+    },
+    cluster(_, { armedMs }) {
+      armedMs.cluster = Number.POSITIVE_INFINITY
+    }
+  },
+  delays: (_, { scope }) => scope.delays(),
+  settled(ctx, state) {
+    state.scope.settled()
+    arm(ctx, state, 'real')
+    arm(ctx, state, 'cluster')
+  }
+}
+
+function arm(ctx: Context<JoinProtocol, Clock>, { scope, armedMs }: ScopeState, clock: Clock): void {
+  const dueMs = scope.dueMs(clock)
+  if (dueMs === armedMs[clock]) return
+  armedMs[clock] = dueMs
+  if (dueMs === Number.POSITIVE_INFINITY) ctx.cancel(clock)
+  else ctx.timer(clock, clock, dueMs - (clock === 'real' ? ctx.nowMs : ctx.clusterMs))
+}
