@@ -1,13 +1,13 @@
 // Lessons: every command in docs/lessons runs, every link plays, and what a page says one will see is what one sees.
 //
-// Runs shift all the time: a page may have other times, revisions and names made by chance than a run has now (`sighting.ts`). `KABUKI_RECORD=1`
-// writes into the pages what runs show now, also where the prose repeats it; nobody has to mend anything by hand.
+// Guarantee: every figure of a page is that of its run, or of the code, or is named as none of these (`page.ts`). A run shifts whenever an actor
+// says more or less, and then this test fails. `KABUKI_RECORD=1` writes into the pages what runs show now, also where the prose repeats it; read
+// the difference, since the prose may have drawn a conclusion. `KABUKI_SHOW=04` prints all that the links of that lesson show.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { duration } from '../../lib/page/views/index.js'
-import { readPage, sourceUs, unfounded } from './page.js'
+import { figureOf, readPage, unfounded } from './page.js'
 import { recorded } from './record.js'
 import { linesOf } from './run.js'
 import { hashToken, sight } from './sighting.js'
@@ -16,6 +16,7 @@ import { typeBlocks } from './terminal.js'
 const folder = 'docs/lessons'
 const views = 'lib/page/web/views'
 const records = process.env.KABUKI_RECORD === '1'
+const nothing = /(?!)/g
 const isLong = process.env.KABUKI_LONG !== undefined
 const names = readdirSync(folder).sort()
 const pages = names
@@ -25,9 +26,9 @@ const lessons = pages.filter(({ name }) => name !== 'README.md')
 
 t.test('a rule that finds nothing wrong may look away', t => {
   const page = readPage(
-    "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms."
+    "```sh\nkabuki playground '#seed=7'\n```\n```text\n1.500 s  control-1 dies, 6 ms later\n```\nIn 6 ms control-1 and control-2 …, in 7 ms, term 1, two seconds later."
   )
-  t.strictSame(unfounded(page), ['control-2', '7 ms'])
+  t.strictSame(unfounded(page), ['control-2', '7 ms', '1', 'two seconds'])
   t.end()
 })
 
@@ -70,9 +71,9 @@ t.test('a record needs nobody: what runs show otherwise is carried into the pros
   t.end()
 })
 
-t.test('there are twelve, each with an experiment and a question, and the list names them all', t => {
+t.test('each has an experiment and a question, and the list names them all', t => {
   const list = pages.find(({ name }) => name === 'README.md').text
-  t.equal(lessons.length, 12)
+  t.equal(list.match(/^\d+\. \[/gm).length, lessons.length)
   for (const { name, text, blocks } of lessons) {
     const [, title] = /^# (.+)\n/.exec(text)
     t.ok(list.includes(`[${title}](${name})`), `the list has "${title}"`)
@@ -86,11 +87,15 @@ t.test('there are twelve, each with an experiment and a question, and the list n
   t.end()
 })
 
-t.test('times that no run shows are those of the code', t => {
+t.test('figures that no run shows are those of the code', t => {
   for (const { name, blocks, sources } of pages) {
     const shown = blocks.flatMap(block => block.shown.flatMap(({ lines }) => lines)).join('\n')
     for (const source of sources) {
-      t.equal(duration(sourceUs(source, path => readFileSync(path, 'utf8')) ?? 0), source.time, `${name}: ${source.time}`)
+      t.equal(
+        figureOf(source, path => readFileSync(path, 'utf8')),
+        source.time,
+        `${name}: ${source.time}`
+      )
       for (const moment of [source.until, source.since])
         t.ok(moment === undefined || moment.endsWith('.000') || shown.includes(`${moment} s`), `${name} shows ${moment} s`)
     }
@@ -115,16 +120,20 @@ t.test('links play, and show what the pages say', t => {
     for (const { link, line, shown, never } of blocks) {
       if (link === undefined) continue
       const lines = linesOf(link)
+      if (name.startsWith(process.env.KABUKI_SHOW)) t.comment(`${name}:${line}\n${lines.join('\n')}`)
       for (const text of never) t.match(sight([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: nobody sees "${text}"`)
+      const before = []
       for (const block of shown) {
-        const { missing, found } = sight(block.lines, lines, { known: `${link} control-0` })
+        const { missing, found } = sight(block.lines, lines, { known: `${link} control-0`, before })
         if (found === undefined) t.fail(`${name}:${line}: nobody sees "${missing}"`)
         else renewals.push({ block, found })
+        before.push(...(found ?? []))
       }
     }
     const now = recorded(text, renewals)
     if (records) writeFileSync(join(folder, name), now)
-    t.strictSame(unfounded(readPage(now)), [], `${name}: times and machines of the prose stand in what one sees`)
+    else t.equal(text, now, `${name}: its figures are those of its runs; KABUKI_RECORD=1 writes them anew`)
+    t.strictSame(unfounded(readPage(now)), [], `${name}: figures of the prose stand in what one sees`)
   }
   t.end()
 })
@@ -135,5 +144,5 @@ t.test('commands run in their order, on one cluster, and say what the pages say'
   const [start, ...end] = pages.find(({ name }) => name === 'README.md').blocks.filter(({ link }) => link === undefined)
   const own = lessons.flatMap(({ name, blocks }) => blocks.filter(({ link }) => link === undefined).map(block => ({ ...block, name })))
   const blocks = [start, ...own.filter(block => isLong || !block.isLong), ...end]
-  await typeBlocks(t, blocks)
+  await typeBlocks(t, blocks, records ? hashToken : nothing)
 })

@@ -1,8 +1,7 @@
 // Record: a page as runs are now. Its blocks say what was seen; what they say otherwise than before is carried into the prose around them, and
 // times that the prose reckons from two moments are reckoned anew. Commands and links stay as they are.
 
-import { duration } from '../../lib/page/views/index.js'
-import { readPage, sourceUs } from './page.js'
+import { figureOf, readPage } from './page.js'
 import { hashToken, token } from './sighting.js'
 
 /** `renewals`: of each block that was played its place, and its lines as `sight` found them. */
@@ -35,7 +34,7 @@ const reckoning = /<!-- (.+?): ([\d.]+) s - ([\d.]+) s -->/g
 /** Each such time stands in the paragraph before its comment. */
 function reckoned(text) {
   for (const { 0: comment, 1: time, 2: until, 3: since, index } of [...text.matchAll(reckoning)].reverse()) {
-    const now = duration(sourceUs({ until, since }))
+    const now = figureOf({ until, since })
     const from = Math.max(0, text.lastIndexOf('\n\n', index))
     const paragraph = text.slice(from, index).replaceAll(time, now)
     text = text.slice(0, from) + paragraph + comment.replace(time, now) + text.slice(index + comment.length)

@@ -41,9 +41,10 @@ const triesMax = 20_000
 
 /**
  * For each line of the page the line that says it, in their order; `missing`: the first for which there is none. `known` names machines that are
- * the same in every run: those of a link. Who does what may also fall otherwise: then a machine is any.
+ * the same in every run: those of a link. Who does what may also fall otherwise: then a machine is any. `before` is what was found of
+ * the same run for other lines: what has a name there has it here too.
  */
-export function sight(wanted, lines, { free = token, known = '' } = {}) {
+export function sight(wanted, lines, { free = token, known = '', before = [] } = {}) {
   const shapes = wanted.map(text => shapeOf(text, free))
   const candidates = shapes.map(({ pattern }) =>
     lines.flatMap((line, at) => {
@@ -51,10 +52,11 @@ export function sight(wanted, lines, { free = token, known = '' } = {}) {
       return found === undefined ? [] : [{ at, line, found, seconds: secondsOf(line) }]
     })
   )
-  const fixed = new Map((known.match(new RegExp(machine, 'g')) ?? []).map(name => [name, name]))
+  const renamed = before.flatMap(({ tokens, found, anyones }) => tokens.flatMap((name, at) => (anyones[at] ? [[name, found[at]]] : [])))
+  const fixed = new Map([...renamed, ...(known.match(new RegExp(machine, 'g')) ?? []).map(name => [name, name])])
   const strict = search(wanted, { shapes, candidates }, fixed)
   if (strict.found !== undefined) return strict
-  return search(wanted, { shapes: shapes.map(shape => ({ ...shape, names: shape.anyones })), candidates }, new Map())
+  return search(wanted, { shapes: shapes.map(shape => ({ ...shape, names: shape.anyones })), candidates }, new Map(renamed))
 }
 
 function search(wanted, { shapes, candidates }, fixed) {

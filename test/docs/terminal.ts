@@ -1,9 +1,9 @@
 // Terminal: types the commands of a page into one shell, in their order, and compares what they print with what the page shows.
 
 import { spawn } from 'node:child_process'
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, dirname, join } from 'node:path'
+import { delimiter, dirname, join, resolve } from 'node:path'
 import { kubectlPath } from '../../build/kubectl-layer.js'
 import { command, kubectlEnv, portStart } from '../e2e/cluster.js'
 import { hashToken, sight } from './sighting.js'
@@ -12,20 +12,21 @@ const mark = '\x1e'
 const flaw = '\x1f'
 const shellMsMax = 500_000
 
-export async function typeBlocks(t, blocks) {
+/** `free`: what may be otherwise than on the page. */
+export async function typeBlocks(t, blocks, free = hashToken) {
   const outputs = (await shell(t, blocks.map(({ lines }) => `printf '\\n${mark}\\n'\n${lines.join('\n')}`).join('\n'))).split(`\n${mark}\n`)
   t.equal(outputs.length, blocks.length + 1, 'each had its turn')
-  for (const [at, { name = 'README.md', line, shown }] of blocks.entries()) {
+  for (const [at, { name = 'README.md', line, shown, fails }] of blocks.entries()) {
     const lines = (outputs[at + 1] ?? '').split('\n')
     const wanted = shown.flatMap(text => text.lines)
-    const mayFail = wanted.some(text => /^(Error|error|Unable)/.test(text))
+    const mayFail = fails || wanted.some(text => /^(Error|error|Unable)/.test(text))
     if (!mayFail)
       t.strictSame(
         lines.filter(text => text.startsWith(flaw)),
         [],
         `${name}:${line}: no command fails`
       )
-    const { missing } = sight(wanted, lines, { free: hashToken })
+    const { missing } = sight(wanted, lines, { free })
     if (missing !== undefined) t.fail(`${name}:${line}: nobody reads "${missing}"`, { lines })
   }
 }
@@ -36,6 +37,7 @@ async function shell(t, script) {
   const kabuki = join(directory, 'kabuki')
   const ports = `--port ${portStart} --page-port ${portStart + 5}`
   writeFileSync(kabuki, `#!/bin/sh\n[ "$1" = up ] && set -- "$@" ${ports}\nexec '${process.execPath}' '${command}' "$@"\n`)
+  symlinkSync(resolve('examples'), join(directory, 'examples'))
   chmodSync(kabuki, 0o755)
   const { NODE_OPTIONS: _, ...env } = process.env
   const PATH = [directory, dirname(kubectlPath()), env.PATH].join(delimiter)
@@ -48,10 +50,10 @@ async function shell(t, script) {
     child.stdout.setEncoding('utf8').on('data', chunk => {
       output += chunk
     })
-    return new Promise(resolve =>
+    return new Promise(done =>
       child.on('close', () => {
         clearTimeout(timer)
-        resolve(output)
+        done(output)
       })
     )
   }
