@@ -4,8 +4,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { gzipSync } from 'node:zlib'
-import { type Browser, chromium } from 'playwright-core'
+import { type Browser, chromium, type Request } from 'playwright-core'
 import { median } from './measure.js'
 import type { Figure, Mark } from './scenario.js'
 
@@ -20,10 +19,11 @@ interface Opening {
 }
 
 const openings = 7
+const idleMs = 15_000 // Longer than the recording plays.
 const kabuki = fileURLToPath(new URL('../bundle/kabuki.js', import.meta.url))
 
 export const openingMarks: readonly Mark[] = [
-  { figure: 'playground, compressed', at: 'most', value: 300 },
+  { figure: 'playground, compressed', at: 'most', value: 350 },
   { figure: 'playground, interactive', at: 'most', value: 1_000 }
 ]
 
@@ -43,7 +43,7 @@ export async function pageOpening(): Promise<Figure[]> {
       for (let opening = 0; opening < openings; opening++) all.push(await opened(browser, address))
       const of = (what: keyof Opening): number => median(all.map(times => times[what]))
       return [
-        { name: 'playground, compressed', unit: 'kB', value: (await bytesOf(address)) / 1000 },
+        { name: 'playground, compressed', unit: 'kB', value: (await bytesOf(browser, address)) / 1000 },
         {
           name: 'playground, interactive',
           unit: 'ms',
@@ -69,14 +69,16 @@ async function opened(browser: Browser, address: string): Promise<Opening> {
   return times
 }
 
-/** Compressed: the document with all that it names, and what shows the first election. The actors come meanwhile. */
-async function bytesOf(address: string): Promise<number> {
-  const load = async (name: string): Promise<string> => (await fetch(address + name)).text()
-  const named = (text: string, form: RegExp): string[] => [...text.matchAll(form)].map(([, name = '']) => name)
-  const [document, world] = [await load(''), await load('world.js')]
-  const files = [...named(document, /(?:src|href)="([\w-]+\.\w+)"/g), ...named(world, /(?:from|import)"\.\/(part-\w+\.js)"/g)]
-  const texts = [document, world, ...(await Promise.all(files.map(load)))]
-  return texts.reduce((sum, text) => sum + gzipSync(text).length, 0)
+/** All that a browser fetches while nobody clicks, workers and headers included, as it is sent: compressed. */
+async function bytesOf(browser: Browser, address: string): Promise<number> {
+  const page = await browser.newPage()
+  const requests: Request[] = []
+  page.on('requestfinished', request => requests.push(request))
+  await page.goto(address)
+  await page.waitForTimeout(idleMs)
+  const sizes = await Promise.all(requests.map(request => request.sizes()))
+  await page.close()
+  return sizes.reduce((sum, { responseHeadersSize, responseBodySize }) => sum + responseHeadersSize + responseBodySize, 0)
 }
 
 /** In the page, before anything of its own. */

@@ -1,8 +1,7 @@
 // The playground in a real browser: it plays what Node plays, a person breaks it, and a link brings back the same picture.
 
 import { readFileSync } from 'node:fs'
-import type { AddressInfo } from 'node:net'
-import { gzipSync } from 'node:zlib'
+import type { AddressInfo, Socket } from 'node:net'
 import t, { type Test } from 'tap'
 import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
 import { Conductor, type Piece, playgroundsOf } from '../../../lib/page/playground/index.js'
@@ -14,6 +13,7 @@ import { playBuilt } from './built-world.js'
 import { cast, web } from './cast.js'
 
 const timeout = 120_000
+const idleMs = 3_500 // By then the page has asked for what it loads unasked: `later.tsx`.
 
 const textOf = (name: string): string => {
   const content = pageFolder().get(name)
@@ -21,23 +21,10 @@ const textOf = (name: string): string => {
   return 'text' in content ? content.text : readFileSync(content.file, 'utf8')
 }
 
-t.test('little is loaded until a cluster plays', async t => {
-  /** With all that a script needs before it runs. */
-  const reached = (name: string, found: Set<string>): Set<string> => {
-    if (found.has(name)) return found
-    found.add(name)
-    const needed = (textOf(name).match(/(?:from|import)"\.\/part-\w+\.js"/g) ?? []).join()
-    for (const [other] of needed.matchAll(/part-\w+\.js/g)) reached(other, found)
-    return found
-  }
-  const kilobytes = (names: ReadonlySet<string>): number =>
-    Math.round([...names].reduce((sum, name) => sum + gzipSync(textOf(name)).length, 0) / 1000)
-  const page = reached('page.js', new Set(['index.html', 'page.css', 'start.js']))
-  for (const name of page) if (name.startsWith('part-')) t.match(textOf('index.html'), name, 'the document names each part')
-  const all = reached('world.js', new Set(page)) // The actors come while the recorded election is shown.
-  t.comment(`compressed: ${kilobytes(page)} kB for the page, ${kilobytes(all)} kB with the cluster`)
-  t.ok(kilobytes(page) <= 80)
-  t.ok(kilobytes(all) <= 200)
+t.test('the document names each part that its script needs, so that they come side by side', async t => {
+  const parts = textOf('page.js').match(/(?<=(?:from|import)"\.\/)part-\w+\.js/g) ?? []
+  t.ok(parts.length > 0)
+  for (const name of parts) t.match(textOf('index.html'), name)
 })
 
 /** All that the sources tell until the moment of the piece is there. */
@@ -99,13 +86,23 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     return { page, faults }
   }
 
-  await t.test('it begins by itself', async t => {
-    const beganMs = performance.now()
+  await t.test('it begins by itself, and loads under 350 kB before the first click, which brings the cluster', async t => {
+    const fetched: string[] = []
+    const sockets = new Set<Socket>()
+    server.on('request', ({ url = '', socket }) => {
+      fetched.push(url)
+      sockets.add(socket)
+    })
     const { page, faults } = await open(t, '')
-    await page.getByRole('tab').first().waitFor()
-    const shownMs = performance.now() - beganMs
     await page.getByText('store', { exact: true }).first().waitFor()
-    t.comment(`the page is there after ${Math.round(shownMs)} ms, its cluster after ${Math.round(performance.now() - beganMs)} ms`)
+    await page.waitForTimeout(idleMs)
+    await page.waitForLoadState('networkidle')
+    const bytes = [...sockets].reduce((sum, { bytesWritten }) => sum + bytesWritten, 0) // With headers, and what workers fetch.
+    t.ok(bytes < 350_000, `${Math.round(bytes / 1000)} kB in ${fetched.length} requests`)
+    t.notOk(fetched.includes('/schemas.json'), 'the cluster is not among them')
+    await page.getByRole('button', { name: 'Heal all' }).click()
+    await page.waitForFunction(() => location.hash.includes('deeds='))
+    t.ok(fetched.includes('/schemas.json'))
     t.strictSame(faults, [])
   })
 
