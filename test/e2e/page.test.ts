@@ -9,6 +9,7 @@ import { TraceReader, type TraceRecord } from '../../lib/runtime/trace/index.js'
 import { openChromium, unlessChromium } from '../page/browser.js'
 import { TestCluster, until } from './cluster.js'
 import { testConsoles } from './page-consoles.js'
+import { testDashboard } from './page-dashboard.js'
 
 const cluster = await TestCluster.up({ args: ['--nodes', '1'] })
 t.teardown(async () => {
@@ -123,6 +124,7 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
   await tab.getByText(/^\d{2,} watches/).waitFor() // Also of those that began before anybody looked.
   await show('Load')
   await tab.getByText('Memory').first().waitFor()
+  await testDashboard(t, cluster, tab)
 })
 
 t.test('in a browser the leader is killed by its button, and another is seen to lead', unlessChromium, async t => {

@@ -63,3 +63,10 @@ t.test('the route takes a fault, and the form that it was released with', async 
   t.strictSame(readAction({ deed: 'remove', key: 'pods/default/a' }), { action: 'remove', key: 'pods/default/a' })
   t.match(readAction({ ...cut, colour: 'red' }), /cut has no option colour/)
 })
+
+t.test('to scale takes a count, and to restart a key', async t => {
+  const scale = { action: 'scale', key: 'deployments/default/web' }
+  t.strictSame(readAction({ ...scale, replicas: 0 }), { ...scale, replicas: 0 })
+  for (const replicas of [undefined, -1, 1.5, '3', 2 ** 31]) t.match(readAction({ ...scale, replicas }), /^replicas is a whole number/)
+  t.equal(readAction({ action: 'restart' }), 'restart what?')
+})

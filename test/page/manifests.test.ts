@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { ApiClient } from '../../lib/kubernetes/client/index.js'
-import { applyText, removeObject } from '../../lib/page/manifests/index.js'
+import { applyText, changeObjects, removeObject } from '../../lib/page/manifests/index.js'
 import { TestCluster } from '../kubernetes/apiserver/fixture-cluster.js'
 
 const cluster = await TestCluster.start()
@@ -51,4 +51,35 @@ t.test('what is wrong is said, with what was done before it', async t => {
     [good.repeat(1001), /up to 1000/]
   ] as const
   for (const [text, says] of rows) t.match(await apply(text), { ok: false, text: says }, text.slice(0, 60))
+})
+
+t.test('each kind is scaled and restarted as kubectl allows it', async t => {
+  const template = { metadata: { labels: { app: 'a' } }, spec: { containers: [{ name: 'a', image: 'nginx' }] } }
+  const workload = (kind: string, name: string, more = {}) => ({
+    ...{ apiVersion: 'apps/v1', kind, metadata: { name, namespace: 'default' } },
+    spec: { selector: { matchLabels: { app: 'a' } }, template, ...more }
+  })
+  const change = (object: any, action: object) =>
+    performed(client => changeObjects(client, { key: 'it', ...action } as never, object, 1_500))
+  const rows = [
+    [workload('Deployment', 'a'), /is scaled to 3/, /is restarted/],
+    [workload('Deployment', 'paused', { paused: true }), /is scaled to 3/, /is paused and cannot/],
+    [workload('StatefulSet', 'a'), /is scaled to 3/, /is restarted/],
+    [workload('DaemonSet', 'a'), /cannot be scaled/, /is restarted/],
+    [workload('ReplicaSet', 'a'), /is scaled to 3/, /cannot be restarted/]
+  ] as const
+  for (const [object, scaledText, restartedText] of rows) {
+    await apply(JSON.stringify(object))
+    const scaled = await change(object, { action: 'scale', replicas: 3 })
+    const restarted = await change(object, { action: 'restart' })
+    t.match([scaled.text, restarted.text], [scaledText, restartedText], object.kind)
+    const { spec } = (await cluster.get(`/apis/apps/v1/namespaces/default/${object.kind.toLowerCase()}s/${object.metadata.name}`)).body
+    t.equal(spec.replicas, scaled.ok ? 3 : undefined)
+    t.strictSame(
+      spec.template.metadata.annotations,
+      restarted.ok ? { 'kubectl.kubernetes.io/restartedAt': '1970-01-01T00:00:01Z' } : undefined
+    )
+  }
+  t.match(await change(rows[0][0], { action: 'restart' }), { ok: false, text: /within this second/ })
+  t.match(await change(workload('Deployment', 'gone'), { action: 'scale', replicas: 1 }), { ok: false, text: /not found/ })
 })

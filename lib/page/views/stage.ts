@@ -27,8 +27,8 @@ export interface Machine {
   readonly name: string
   readonly state: State
   readonly parts: readonly Part[]
-  /** Controllers and the like, which run for one of the parts. Containers are not among them: their pods stand for them. */
-  readonly helpers: readonly Part[]
+  /** Also whoever else runs for one of the parts. */
+  readonly controllers: readonly Part[]
   /** What is wrong with it, in a few words each: `cut off`, `NotReady`. */
   readonly troubles: readonly string[]
   readonly pods: readonly Pod[]
@@ -52,7 +52,7 @@ export interface Pod {
   readonly state: 'ready' | 'starting' | 'ending' | 'failed'
 }
 
-/** In this order; who else runs there is a helper. */
+/** In this order; who else runs there stands among the controllers. */
 const parts = [
   'store',
   'etcd-storage',
@@ -84,7 +84,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
       name,
       state: stateOf(shown.length > 0 ? shown : those),
       parts: shown,
-      helpers: helpersOf(those.filter(one => !isOwn(one))),
+      controllers: controllersOf(those),
       troubles: [...(troubles.get(name) ?? []), ...nodeTroubles(node)],
       pods: pods.get(name) ?? [],
       isElsewhere: false
@@ -93,7 +93,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
   for (const node of chronicle.objectsAt(us, 'minions/')) {
     const { name } = node.metadata
     if (byMachine.has(name)) continue
-    const plain = { name, state: 'running', parts: [], helpers: [], isElsewhere: true } as const
+    const plain = { name, state: 'running', parts: [], controllers: [], isElsewhere: true } as const
     machines.push({ ...plain, troubles: nodeTroubles(node), pods: pods.get(name) ?? [] })
   }
   machines.sort((a, b) => byNumber(a.name, b.name))
@@ -108,17 +108,19 @@ function partOf(record: ActorRecord, leaders: ReadonlyMap<string, Leading>): Par
   return parts.includes(actor) ? [part] : []
 }
 
-/** One that has ended with its manager is not missed. One that was killed alone is. */
-function helpersOf(actors: readonly ActorRecord[]): Part[] {
-  const isManaged = actors.some(({ actor, state }) => actor === 'controller-manager' && state !== 'down')
-  return actors
-    .filter(
-      ({ actor, state, reason }) =>
-        !parts.includes(actor) && actor !== 'container' && (state !== 'down' || (isManaged && reason === 'killed'))
-    )
-    .map(({ address, state }): Part => ({ address, name: actorIn(address), state, leading: 'no' }))
+/** Those that run, and those that their manager misses: these may never have started. */
+function controllersOf(actors: readonly ActorRecord[]): Part[] {
+  const up = actors.filter(({ state }) => state !== 'down')
+  const missed = up.flatMap(({ actor, facts }) => (actor === 'controller-manager' && facts.down ? String(facts.down).split(' ') : []))
+  const states = new Map<string, State>(missed.map(address => [address, 'down']))
+  for (const record of up) if (isController(record)) states.set(record.address, record.state)
+  return [...states]
+    .map(([address, state]): Part => ({ address, name: actorIn(address), state, leading: 'no' }))
     .sort((a, b) => byNumber(a.name, b.name))
 }
+
+/** Containers are left out: their pods stand for them. */
+const isController = (record: ActorRecord): boolean => !parts.includes(record.actor) && record.actor !== 'container' && !isOwn(record)
 
 function stateOf(shown: readonly { readonly state: State }[]): State {
   const up = shown.filter(({ state }) => state !== 'down')

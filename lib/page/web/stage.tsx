@@ -52,7 +52,7 @@ function explain(play: Play, [pod]: readonly Pod[]): void {
 const isChosen = (play: Play, name: string): boolean => play.selection.value?.name === name
 
 function Card({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
-  const { name, state, parts, helpers, troubles, pods } = machine
+  const { name, state, parts, controllers, troubles, pods } = machine
   const said = [...(state === 'running' ? [] : [state]), ...troubles]
   return (
     <li class={`machine ${state}${troubles.length > 0 ? ' troubled' : ''}${isChosen(play, name) ? ' chosen' : ''}`}>
@@ -69,7 +69,7 @@ function Card({ play, machine }: { readonly play: Play; readonly machine: Machin
         <Chip key={part.address} play={play} part={part} />
       ))}
       {said.length > 0 && <span class="troubles">{said.join(', ')}</span>}
-      {helpers.length > 0 && <Helpers play={play} machine={machine} />}
+      {controllers.length > 0 && <Controllers play={play} parts={controllers} />}
       {pods.length > 0 && <Dots play={play} pods={pods} />}
     </li>
   )
@@ -101,27 +101,15 @@ function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
   )
 }
 
-const suffix = /-controller$/
-
-/** Each by its name, in small type: a manager has some twenty. */
-function Helpers({ play, machine: { name: machine, helpers } }: { readonly play: Play; readonly machine: Machine }) {
-  const controllers = helpers.filter(({ name }) => suffix.test(name))
-  return (
-    <>
-      {helpers.map(part => controllers.includes(part) || <Chip key={part.address} play={play} part={part} />)}
-      {controllers.length > 0 && (
-        <details class="controllers" open>
-          <summary aria-label={`${counted(controllers.length, 'controller')} on ${machine}`}>
-            {counted(controllers.length, 'controller')}
-          </summary>
-          {controllers.map(part => (
-            <Chip key={part.address} play={play} part={{ ...part, name: part.name.replace(suffix, '') }} />
-          ))}
-        </details>
-      )}
-    </>
-  )
-}
+/** Each by its name, in small type: a manager has some thirty. */
+const Controllers = ({ play, parts }: { readonly play: Play; readonly parts: readonly Part[] }) => (
+  <details class="controllers" open>
+    <summary>{counted(parts.length, 'controller')}</summary>
+    {parts.map(part => (
+      <Chip key={part.address} play={play} part={{ ...part, name: part.name.replace(/-controller$/, '') }} />
+    ))}
+  </details>
+)
 
 /** A square for each pod; who hears the page hears how many. */
 function Dots({ play, pods, max = dotsMax }: { readonly play: Play; readonly pods: readonly Pod[]; readonly max?: number }) {

@@ -2,7 +2,6 @@
 //
 // Guarantee: it replaces no object that is there, and the objects that it applied are deleted at its end. A clock that it moved stays moved.
 
-import { formatDuration } from '../../runtime/std/index.js'
 import type { Judgement, ObjectName } from './condition.js'
 import { type Experiment, ExperimentError, type Manifest, problemAt, type Shape, singlesOf } from './experiment.js'
 import { Obstacle, type Task } from './host.js'
@@ -22,19 +21,20 @@ export function asGuest(experiment: Experiment, actual: Required<Shape>, usual: 
     field === 'nodes' ? actual.nodes < (cluster.nodes ?? 0) : String(cluster[field] ?? '') !== ''
   const needed = differing.filter(isNeeded)
   if (needed.length > 0) {
-    const why = `it needs \`kabuki up ${flagsOf(wanted, needed)}\`, and this cluster has ${flagsOf(actual, needed)}`
+    const why = `it needs \`kabuki up ${flagsOf(wanted, needed).join(' ')}\`, and this cluster has ${flagsOf(actual, needed).join(', ')}`
     throw new ExperimentError(problemAt(experiment, 'cluster', `${why}: start such a cluster, or run it in the simulator`))
   }
-  const difference = differing.length === 0 ? '' : ` This cluster differs from the one that it asks for: ${flagsOf(actual, differing)}.`
+  const difference =
+    differing.length === 0 ? '' : ` This cluster differs from the one that it asks for: ${flagsOf(actual, differing).join(', ')}.`
   return { ...experiment, guestNote: `It ran here instead of in a cluster of its own.${difference}` }
 }
 
-function flagsOf(shape: Required<Shape>, named: readonly (keyof Shape)[]): string {
+function flagsOf(shape: Required<Shape>, named: readonly (keyof Shape)[]): string[] {
   const flagOf = (field: keyof Shape): string => {
-    if (field === 'nodeGraceMs') return `--node-grace ${formatDuration(shape[field])}`
+    if (field === 'nodeGraceMs') return `--node-grace ${shape[field] / 1000}s`
     return String(shape[field]) === '' ? `no ${field}` : `--${field.replace(/[A-Z]/, '-$&').toLowerCase()} ${shape[field]}`
   }
-  return named.map(flagOf).join(' ')
+  return named.map(flagOf)
 }
 
 /** Answers the objects that it will make. Throws an Obstacle if one of them is there. */

@@ -5,8 +5,10 @@ import type { AddressInfo, Socket } from 'node:net'
 import t, { type Test } from 'tap'
 import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
 import { Conductor, type Piece, playgroundsOf } from '../../../lib/page/playground/index.js'
+import { readGiven } from '../../../lib/proof/experiment/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
 import { runSeed as runCluster } from '../../../lib/simulation/node/cluster-seed.js'
+import { runInSimulator } from '../../../lib/simulation/node/experiment-host.js'
 import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 import { openChromium, unlessChromium } from '../browser.js'
 import { playBuilt } from './built-world.js'
@@ -157,6 +159,54 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     await page.locator('.more-faults [name=for]').fill('10s')
     await page.getByRole('button', { name: 'Inject' }).click()
     await page.waitForFunction(() => location.hash.includes('deeds=100:lose:worker-1:share=10%25:for=10s'))
+    t.strictSame(faults, [])
+  })
+
+  const onlyLong = { skip: process.env.KABUKI_LONG === undefined && 'only with KABUKI_LONG', timeout: 2 * timeout }
+
+  await t.test('a workload is scaled and restarted, a fault is listed and ended, and the link does it again', onlyLong, async t => {
+    const { page, faults } = await open(t, '#seed=7&at=2000&view=objects')
+    const press = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click()
+    await press('Begin with an example…')
+    await press('Apply')
+    await press('real')
+    await page.getByRole('treeitem').filter({ hasText: 'Deployment web' }).click()
+    await page.keyboard.press('Escape')
+    await page.getByRole('spinbutton', { name: 'Replicas' }).fill('2')
+    await press('Scale')
+    await press('Restart')
+    await page.getByText('scaled to none').waitFor()
+    await page.getByRole('tab', { name: 'Faults' }).click()
+    await page.getByLabel('Which fault').selectOption('terminate')
+    await page.locator('[name=word]').fill('worker-1')
+    await press('Inject')
+    await page.locator('.notice .bad').waitFor() // No cloud runs these nodes.
+    await page.getByLabel('Which fault').selectOption('pause')
+    await page.locator('[name=word]').fill('worker-1')
+    await press('Inject')
+    await press(/^End pause-/)
+    await page.getByText('No fault and no rule is in force.').waitFor()
+    await page.waitForFunction(() => /:scale:deployments\/default\/web:2,.+:restart:.+:pause:worker-1,.+:heal:pause-\d/.test(location.hash))
+    await press('pause')
+    const other = await open(t, new URL(page.url()).hash.replace('view=faults', 'view=objects'))
+    await other.page.getByText('scaled to none').waitFor()
+    await other.page.getByRole('treeitem').filter({ hasText: 'Deployment web' }).getByText('2 ready').waitFor()
+    t.strictSame([...faults, ...other.faults], [])
+  })
+
+  await t.test('an experiment has the verdict and the hash that it has in Node', onlyLong, async t => {
+    const { page, faults } = await open(t, '#seed=7&at=100&view=experiments')
+    const file = 'paused-leader.yaml'
+    await page.getByLabel('Which experiment').selectOption(file)
+    t.ok(await page.getByRole('button', { name: 'Run in this cluster' }).isDisabled())
+    await page.getByRole('button', { name: 'Run in the simulator' }).click()
+    await page.getByText(/^Passed after/).waitFor()
+    const { hash } = await runInSimulator(readGiven({ file, text: readFileSync(`examples/chaos/${file}`, 'utf8') }), { seed: 1 })
+    await page.getByText(`trace ${hash}`).waitFor()
+    await page.getByRole('button', { name: 'Look at this run' }).click()
+    await page.getByText('Back leaves this run').waitFor()
+    await page.goBack()
+    await page.getByText('A cluster in this tab').waitFor()
     t.strictSame(faults, [])
   })
 

@@ -7,6 +7,16 @@ const at = (atUs, deed) => ({ atUs, deed })
 const nasty = 'a: "b, c:d&e=f" # 100 %\n- ~ + \u{1f600} <script>\r\n\t|>'
 
 const links = [
+  {
+    text: 'seed=7&deeds=1:scale:deployments/shop/web:0,2:restart:daemonsets/default/agent',
+    link: {
+      seed: 7,
+      deeds: [
+        at(1000, { action: 'scale', key: 'deployments/shop/web', replicas: 0 }),
+        at(2000, { action: 'restart', key: 'daemonsets/default/agent' })
+      ]
+    }
+  },
   { text: 'seed=7', link: { seed: 7, deeds: [] } },
   { text: 'seed=0&at=25.187&span=8&view=messages', link: { seed: 0, deeds: [], at: { atUs: 25_187 }, spanUs: 8_000, view: 'messages' } },
   {

@@ -1,7 +1,7 @@
 // Objects: what is not as asked for, and which lines of the tree are seen.
 
 import t from 'tap'
-import { countsOf, healthOf, Objects, type Row, rowsOf } from '../../../lib/page/views/index.js'
+import { countsOf, healthOf, Objects, type Row, rowsOf, scopes } from '../../../lib/page/views/index.js'
 import type { TracedObject } from '../../../lib/runtime/trace/index.js'
 import { object, second, stored } from './records.js'
 
@@ -129,4 +129,26 @@ t.test('owners in a circle are no harm', t => {
   t.strictSame(rowsOf(objectsOf(circle, b), wanted), [])
   t.equal(rowsOf(objectsOf(circle, b), { ...wanted, grouping: 'kinds' }).length, 1)
   t.end()
+})
+
+t.test('a namespace narrows every order and the search', async t => {
+  const podIn = (namespace: string) => object('Pod', `in-${namespace}`, { metadata: { namespace }, spec: { nodeName: 'w1' } })
+  const objects = objectsOf(node, podIn('default'), podIn('kube-system'), podIn('shop'))
+  const table = [
+    [scopes.own, ['in-default', 'in-shop']],
+    [scopes.all, ['in-default', 'in-kube-system', 'in-shop']],
+    ['kube-system', ['in-kube-system']],
+    ['empty', []]
+  ] as const
+  for (const [namespace, names] of table) {
+    for (const more of [{}, { grouping: 'nodes' }, { grouping: 'kinds', folds: new Map([['Pod', true]]) }, { search: 'in-' }] as const) {
+      const pods = rowsOf(objects, { ...wanted, ...more, namespace }).filter(({ kind }) => kind === 'Pod')
+      t.strictSame(
+        pods.map(({ name }) => name),
+        names,
+        `${namespace} ${JSON.stringify(more)}`
+      )
+    }
+    t.equal(countsOf(objects, namespace).workload.total, names.length)
+  }
 })

@@ -75,7 +75,13 @@ t.test('machines, who is on them, and what is wrong', async t => {
   )
   const { control, workers, waiting } = stageAt(chronicle, 10)
   t.strictSame(
-    control.map(({ name, state, helpers, troubles, parts }) => [name, state, helpers.map(one => one.name), troubles, parts[0].leading]),
+    control.map(({ name, state, controllers, troubles, parts }) => [
+      name,
+      state,
+      controllers.map(one => one.name),
+      troubles,
+      parts[0].leading
+    ]),
     [
       ['control-2', 'running', ['node-lifecycle-controller'], ['slow to worker-1: 200 ms'], 'leads'],
       ['control-3', 'paused', [], [], 'believes'],
@@ -233,5 +239,24 @@ t.test('words', async t => {
   t.strictSame(
     [spoken('control-0/store'), spoken('control-0'), counted(1, 'pod'), counted(0, 'pod')],
     ["control-0's store", 'control-0', '1 pod', '0 pods']
+  )
+})
+
+t.test('each controller has its name; one that is down stands there while its manager misses it', async t => {
+  const own = (name: string, kind: string, state = 'running', facts = {}) => ({
+    ...actor(1, `control-0/${name}`, facts),
+    actor: kind,
+    state
+  })
+  const chronicle = chronicleOf(
+    own('controller-manager', 'controller-manager', 'running', { down: 'control-0/job-controller' }),
+    own('garbage-collector', 'controller', 'paused'),
+    own('deployment-controller', 'controller'),
+    own('ttl-controller', 'controller', 'down'),
+    own('web-1.nginx', 'container')
+  )
+  t.strictSame(
+    stageAt(chronicle, 10).control[0]?.controllers.map(({ name, state }) => `${name} ${state}`),
+    ['deployment-controller running', 'garbage-collector paused', 'job-controller down']
   )
 })

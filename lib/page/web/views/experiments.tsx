@@ -124,7 +124,7 @@ function Run({ title, progress: { file, doing, checks, report }, stop, children 
       <h2>
         {title} <span class="soft">{file}</span>
       </h2>
-      <div class="verdict">
+      <div class="outcome">
         <p role="status" class={report?.result}>
           {isOver ? verdictOf(report) : `Running: ${doing}`}
         </p>

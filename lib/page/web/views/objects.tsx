@@ -151,14 +151,14 @@ function Empty({ play, us, objects, wanted }: EmptyProps) {
 
 function sentenceOf(objects: Objects, isWell: boolean): string {
   if (objects.isEmpty) return 'There are no objects yet.'
-  const counts = Object.entries(countsOf(objects, namespace.value))
-  const parts = counts.flatMap(([name, { total, bad, waiting }]) => {
+  const { workload, node } = countsOf(objects, namespace.value)
+  const parts = Object.entries({ workload, node }).flatMap(([name, { total, bad, waiting }]) => {
     const some = (count: number): string => (total === 1 ? `1 ${name}` : `${count} of ${total} ${name}s`)
     return [bad > 0 ? `${some(bad)} not as asked for` : '', waiting > 0 ? `${some(waiting)} on the way` : '']
   })
   const told = parts.filter(part => part !== '').join(', ')
   if (told !== '') return `${told}.`
-  if (counts.every(([, { total }]) => total === 0)) return 'Nothing runs yet.'
+  if (workload.total === 0) return 'No workload is here.'
   return isWell ? 'Everything is as asked for.' : 'No workload or node reports a problem.'
 }
 

@@ -1,0 +1,82 @@
+// The page as a dashboard, in a browser: what its buttons do is judged by kubectl.
+
+import type { Page } from 'playwright-core'
+import type { Test } from 'tap'
+import { type TestCluster, until } from './cluster.js'
+
+const guest = (name: string): string => `cluster: { nodes: 1 }
+manifests: { apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }
+steps:
+  - fault: { action: api, verb: delete, resource: secrets, fail: 500, id: of-the-guest }
+  - wait: { get: configmap/go-on }
+  - expect: { get: configmap/${name} }
+`
+
+/** The cluster has a Deployment `web` of two pods. */
+export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): Promise<void> {
+  const show = (name: string) => tab.getByRole('tab', { name, exact: true }).click()
+  const press = (name: string | RegExp) => tab.getByRole('button', { name, exact: true }).click()
+  const line = (text: string) => tab.getByRole('treeitem').filter({ hasText: text })
+  const names = async (resource: string): Promise<string[]> => (await cluster.get(resource)).items.map((one: any) => one.metadata.name)
+
+  await t.test('it opens on what was deployed, which is scaled and restarted', async t => {
+    await cluster.kubectlOk('create', 'deployment', 'machinery', '--image=nginx', '--replicas=0', '-n', 'kube-system')
+    await tab.reload()
+    await line('Deployment web').waitFor()
+    await tab.getByRole('button', { name: "control-0's deployment-controller" }).waitFor()
+    await tab.getByLabel('Namespace').selectOption('kube-system')
+    await line('Deployment machinery').waitFor()
+    t.equal(await line('Deployment web').count(), 0)
+    await tab.getByLabel('Namespace').selectOption('Your namespaces')
+    await line('Deployment web').click()
+    t.equal(await line('machinery').count(), 0)
+    await tab.getByRole('spinbutton', { name: 'Replicas' }).fill('1')
+    await press('Scale')
+    await tab.getByText('Deployment web is scaled to 1.').waitFor()
+    await press('Restart')
+    await tab.getByText('Deployment web is restarted.').waitFor()
+    await cluster.kubectlOk('rollout', 'status', 'deployment', 'web')
+    t.strictSame((await cluster.get('replicasets')).items.map((one: any) => one.spec.replicas).sort(), [0, 1])
+  })
+
+  await t.test('a rule is injected, seen with its hits, released and ended', async t => {
+    await show('Faults')
+    await tab.getByLabel('Which fault').selectOption('api')
+    await tab.locator('[name=name]').fill('held')
+    await tab.locator('[name=hold]').selectOption('before')
+    await press('Inject')
+    await tab.getByText('never fired').waitFor()
+    const creating = cluster.kubectlOk('create', 'configmap', 'held')
+    await tab.getByText('fired once, holds 1 request').waitFor()
+    t.notOk((await names('configmaps')).includes('held'))
+    await press(/^Release api-/)
+    await creating
+    await press(/^End api-/)
+    await tab.getByText('No fault and no rule is in force.').waitFor()
+  })
+
+  await t.test('an experiment runs to its verdict, and leaves nothing', async t => {
+    await show('Experiments')
+    const run = async (text: string): Promise<void> => {
+      await tab.getByLabel('Experiment as YAML').fill(text)
+      await press('Run in this cluster')
+    }
+    const left = async () => [...(await names('faults')), ...(await names('configmaps')).filter(name => name === 'visitor')]
+    await run('steps: [{ run: date }]')
+    await tab.getByText('the page runs no programs').waitFor()
+    await run(guest('held'))
+    await tab.getByText('ConfigMap held is there already').waitFor()
+    await run(guest('visitor'))
+    await tab.getByText('Running: wait for configmap/go-on').waitFor()
+    t.strictSame(await left(), ['of-the-guest', 'visitor'])
+    await press('Run in this cluster')
+    await tab.getByText('is still running').waitFor()
+    await press('Stop')
+    await tab.getByText('interrupted before the verdict').waitFor()
+    await until('it has cleaned up', async () => (await left()).length === 0)
+    await cluster.kubectlOk('create', 'configmap', 'go-on')
+    await run(guest('visitor'))
+    await tab.getByText(/^Passed after/).waitFor()
+    t.strictSame(await left(), [])
+  })
+}
