@@ -116,6 +116,7 @@ async function testLog(t: Test, tab: Page, inPod: InPod): Promise<void> {
     String.raw`<img src=x onerror=alert(1)> \u001b]0;owned\u0007 \u001b]8;;http://127.0.0.1:1/\u0007link\u001b]8;;\u0007 \u001b]52;c;b3duZWQ=\u0007 blue`,
     'later'
   ])
+  t.ok(await log.evaluate(element => element.scrollHeight <= element.clientHeight), 'both are in sight')
 }
 
 async function testTerminal(t: Test, tab: Page): Promise<void> {

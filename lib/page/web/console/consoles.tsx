@@ -30,6 +30,7 @@ export function ConsoleButtons({ play, name }: { readonly play: Play; readonly n
     try {
       loaded.value ??= (await Promise.all([import('./pane.js'), loadStyle()]))[0].Pane
       opened.value = { ...opened.value, [kind]: { name, opener } }
+      document.querySelector<HTMLElement>(kind === 'logs' ? '.console-log' : '.console textarea')?.focus() // It may be open already.
     } catch {
       refusal.value = 'That could not be loaded: reload the page.'
     }

@@ -10,7 +10,7 @@ const showMs = 100
 
 export class LogFollower {
   readonly lines = signal<readonly LogLine[]>([])
-  /** Why the last request brought no log, or not all of it. Undefined: it has no answer yet. */
+  /** Why the last request brought no log, or not all of it. Empty: it brought one. Undefined: nothing is known of the log. */
   readonly problem = signal<string | undefined>(undefined)
   readonly #kept = new LogLines()
   readonly #url: string
@@ -65,7 +65,7 @@ export class LogFollower {
     const { signal } = this.#ending
     try {
       const answer = await fetch(this.#url, { signal })
-      this.problem.value = answer.ok ? '' : `No log: ${refusalIn(await answer.text()) || `the cluster refuses (${answer.status})`}`
+      this.problem.value = answer.ok ? '' : await this.#problemOf(answer)
       if (!answer.ok || answer.body === null) return answer.status < 500 && answer.status !== 429
       this.#kept.begin(run)
       for await (const text of answer.body.pipeThrough(new TextDecoderStream()) as unknown as AsyncIterable<string>) {
@@ -79,6 +79,12 @@ export class LogFollower {
       if (!signal.aborted) this.problem.value = 'The cluster does not answer. The log goes on when it does.'
       return false
     }
+  }
+
+  async #problemOf(answer: Response): Promise<string | undefined> {
+    const reason = refusalIn(await answer.text()) || `the cluster refuses (${answer.status})`
+    if (answer.status === 404) return undefined // The pod is gone, or not at its node yet: its status says which.
+    return `${this.lines.value.length === 0 ? 'There is no log' : 'The log does not go on'}: ${reason}.`
   }
 
   #show(): void {

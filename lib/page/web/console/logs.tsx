@@ -67,9 +67,9 @@ function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; 
   return (
     <div class="console-body">
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: keys scroll it. */}
-      <div class="log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} ref={box} onScroll={scrolled}>
+      <div class="console-log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} ref={box} onScroll={scrolled}>
         {shown.current.map(({ id, time, text }) => (
-          <div key={id} class={time === '' ? 'own' : undefined}>
+          <div key={id} class={time === '' ? 'console-note' : undefined}>
             {text}
           </div>
         ))}
@@ -78,7 +78,7 @@ function Lines({ lines, empty, resetBy }: { readonly lines: readonly LogLine[]; 
       {!follows && (
         <button
           type="button"
-          class="to-end"
+          class="console-to-end"
           onClick={() => {
             follow()
             box.current?.focus()

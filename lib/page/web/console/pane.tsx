@@ -38,7 +38,7 @@ export function Pane({ play, kind, title, name, close }: PaneProps) {
     if (event.key === 'Escape' && kind === 'logs') close()
   }
   return (
-    <section class={isLarge.value ? 'console large' : 'console'} aria-label={`${title} of ${target.pod}`} onKeyDown={press}>
+    <section class={isLarge.value ? 'console console-large' : 'console'} aria-label={`${title} of ${target.pod}`} onKeyDown={press}>
       <div class="console-head">
         <h2 title={`${target.namespace}/${target.pod}`}>
           {title} <span class="soft">{target.pod}</span>
@@ -50,7 +50,7 @@ export function Pane({ play, kind, title, name, close }: PaneProps) {
             </option>
           ))}
         </select>
-        <button type="button" class="quiet size" onClick={() => (isLarge.value = !isLarge.value)}>
+        <button type="button" class="quiet console-size" onClick={() => (isLarge.value = !isLarge.value)}>
           {isLarge.value ? 'Smaller' : 'Larger'}
         </button>
         <button type="button" class="quiet" aria-label="Close" onClick={close}>

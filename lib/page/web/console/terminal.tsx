@@ -44,10 +44,10 @@ export function Terminal({ target, container }: ConsoleProps) {
   const stopped = container.isRunning ? '' : `No shell: container ${container.state}.`
   return (
     <>
-      <button type="button" class="for-readers" aria-pressed={isHeard.value} onClick={hear}>
+      <button type="button" class="console-for-readers" aria-pressed={isHeard.value} onClick={hear}>
         Screen reader mode
       </button>
-      <div class="console-body screen" ref={box} />
+      <div class="console-body console-screen" ref={box} />
       <div class="console-foot">
         <p role="status" class={end.value || stopped ? '' : 'soft'}>
           {[end.value, stopped].filter(Boolean).join(' ') || note.value || 'Shift+Tab leaves the terminal. Closing it ends the shell.'}
