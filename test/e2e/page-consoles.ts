@@ -1,9 +1,11 @@
 // Logs and terminals on the page of a running cluster: who may have them, and what a browser makes of them. page.test.ts lends its cluster.
 
+import { once } from 'node:events'
 import { get, type IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Locator, Page } from 'playwright-core'
 import type { Test } from 'tap'
+import { WebSocket } from 'ws'
 import { openChromium, unlessChromium } from '../page/browser.js'
 import { type TestCluster, until } from './cluster.js'
 
@@ -26,6 +28,7 @@ export async function testConsoles(t: Test, cluster: TestCluster, page: string):
   await cluster.kubectlOk('wait', '--for=condition=Ready', 'pod/talker')
   await t.test('they need the token and the origin of the page', t => testRefusals(t, page))
   await t.test('sessions are bounded, and one that ends makes room', onlyLong, t => testBounds(t, page))
+  await t.test('a terminal that is not read holds up nobody', onlyLong, t => testUnread(t, cluster, page))
   await t.test('in a browser', unlessChromium, async t => {
     const browser = await openChromium()
     t.teardown(() => browser.close())
@@ -102,6 +105,22 @@ async function testBounds(t: Test, page: string): Promise<void> {
   }
 }
 
+async function testUnread(t: Test, cluster: TestCluster, page: string): Promise<void> {
+  const socket = await until('room for a terminal', async () => {
+    const made = new WebSocket(new URL(`terminal?${target}`, page), 'v5.channel.k8s.io')
+    return once(made, 'open').then(
+      () => made,
+      () => undefined
+    )
+  })
+  t.teardown(() => socket.terminate())
+  socket.pause()
+  socket.send(Buffer.from('\0yes unread\n'))
+  await until('it writes', async () => (await cluster.kubectlOk('exec', 'talker', '--', 'ps')).includes('yes unread'))
+  t.equal((await open(t, new URL(`logs?${target}`, page))).status, 200)
+  t.equal((await open(t, new URL(`terminal?${target}`, page), handshake)).status, 101)
+}
+
 type InPod = (script: string) => Promise<string>
 
 const say = (inPod: InPod, command: string) => inPod(`${command} > /tmp/next; mv /tmp/next /tmp/say`)
@@ -157,6 +176,11 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   t.ok(await tab.getByRole('region', { name: 'Pod talker' }).isVisible(), "the page's keys did nothing")
   await tab.keyboard.press('Shift+Tab')
   t.equal(await tab.locator(':focus').textContent(), 'Screen reader mode', 'the keyboard can leave')
+  await tab.keyboard.press('Enter')
+  await pane
+    .getByRole('listitem')
+    .filter({ hasText: /code\s130/ })
+    .waitFor()
   await tab.keyboard.press('Tab')
   await tab.keyboard.type('exit 7\n')
   await pane.getByText('The shell exited with code 7.').waitFor()

@@ -50,6 +50,8 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
     for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key)
     const details = page.getByRole('region', { name: 'Pod web-1' })
     await details.getByText(`ErrImagePull: ${evil}`).waitFor()
+    await details.getByRole('button', { name: 'Terminal' }).click()
+    await details.getByText('A trace has no logs, and nothing runs in it.').waitFor()
     await details.getByRole('button', { name: 'Deployment web' }).click()
     t.match(await page.getByRole('region', { name: 'Deployment web' }).textContent(), /3\.000 sspec\.replicas 2 3/)
     t.equal(await page.getByRole('button', { name: 'Delete' }).count(), 0, 'nothing can be done to a file')

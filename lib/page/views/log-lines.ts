@@ -1,6 +1,6 @@
 // Log lines: the end of a container's log, put together from answers of `pods/log` with timestamps. Each answer begins with lines of the past.
 //
-// Guarantee: a line that two answers have is kept once, and what is kept is bounded: the oldest lines go first.
+// Guarantee: a line that two answers have is kept once, a note stands between answers that share none, and what is kept is bounded: the oldest lines go first.
 
 export interface LogLine {
   /** Counts up. */
@@ -24,9 +24,13 @@ export class LogLines {
   #idLast = 0
   /** What came of a line whose end has not. */
   #rest = ''
-  /** The run of the container that the last line is from, and the one that this answer is from. */
-  #lastRun: string | undefined
+  /** The run of the container that the pod's status named when this answer began, and when the one of the last line did. It may be behind. */
   #run = ''
+  #lastRun = ''
+  /** The last line was the last of its answer: so its container had ended, or its kubelet. */
+  #hasEnded = false
+  /** No line of this answer was seen yet. */
+  #isFirst = true
   /** While an answer repeats what is known: how many lines of each time are kept. */
   #known: Map<string, number> | undefined
 
@@ -38,6 +42,7 @@ export class LogLines {
   begin(run: string): void {
     this.#run = run
     this.#rest = ''
+    this.#isFirst = true
     this.#known = new Map()
     for (const { time } of this.#lines) this.#known.set(time, (this.#known.get(time) ?? 0) + 1)
   }
@@ -54,15 +59,21 @@ export class LogLines {
   /** The answer is whole. A container's last words need no newline. */
   end(): void {
     if (this.#rest !== '') this.take('\n')
+    this.#hasEnded = true
   }
 
   #takeLine(line: string): void {
     const space = line.indexOf(' ')
     const time = line.slice(0, Math.max(0, space))
-    if (this.#isKnown(time)) return
+    const isKnown = this.#isKnown(time)
+    if (this.#isFirst && !isKnown && this.#lines.length > 0) {
+      this.#push('', this.#hasEnded || this.#lastRun !== this.#run ? 'The container started again.' : 'Some lines are missing.')
+    }
+    this.#isFirst = false
+    if (isKnown) return
     this.#known = undefined
-    if (this.#lastRun !== undefined && this.#lastRun !== this.#run) this.#push('', 'The container started again.')
     this.#lastRun = this.#run
+    this.#hasEnded = false
     const text = line.slice(space + 1).replace(/\r$/, '')
     this.#push(time, (text.length > logLineLengthMax ? `${text.slice(0, logLineLengthMax)}… (cut)` : text).replace(colours, ''))
   }

@@ -46,6 +46,17 @@ t.test('the lines of a log', async t => {
   t.strictSame(linesOf(['a', '5 x\n4 y\n']), ['x', 'y'], 'a clock that is set back')
   t.strictSame(linesOf(['a', '5 x\n'], ['b', '1 x\n']), ['x', again, 'x'], 'also before a restart')
   t.strictSame(linesOf(['a', '1 x\n'], ['b', '1 x\n'], ['c', '2 y\n']), ['x', again, 'y'], 'a status that was behind')
+  t.strictSame(linesOf(['a', '1 x\n'], ['a', '2 y\n'], ['b', '2 y\n3 z\n']), ['x', again, 'y', 'z'], 'and does not know of the restart')
+  const log = new LogLines()
+  for (const text of ['1 x\n2 unfinish', '9 y\n']) {
+    log.begin('a')
+    log.take(text)
+  }
+  t.strictSame(
+    log.lines.map(({ text }) => text),
+    ['x', 'Some lines are missing.', 'y'],
+    'after a long interruption'
+  )
 })
 
 t.test('a log is bounded', async t => {

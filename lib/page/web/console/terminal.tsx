@@ -41,7 +41,7 @@ export function Terminal({ target, container }: ConsoleProps) {
     isHeard.value = !isHeard.value
     screen.value?.setHeard(isHeard.value)
   }
-  const stopped = container.isRunning ? '' : `No shell: container ${container.state}.`
+  const stopped = container.isRunning ? '' : `Container ${container.state}.${hasRun.current ? '' : ' A shell opens when it runs.'}`
   return (
     <>
       <button type="button" class="console-for-readers" aria-pressed={isHeard.value} onClick={hear}>
@@ -50,7 +50,7 @@ export function Terminal({ target, container }: ConsoleProps) {
       <div class="console-body console-screen" ref={box} />
       <div class="console-foot">
         <p role="status" class={end.value || stopped ? '' : 'soft'}>
-          {[end.value, stopped].filter(Boolean).join(' ') || note.value || 'Shift+Tab leaves the terminal. Closing it ends the shell.'}
+          {[end.value, stopped].filter(Boolean).join(' ') || `Shift+Tab leaves the terminal. ${note.value || 'Closing it ends the shell.'}`}
         </p>
         {end.value !== '' && (
           <button type="button" onClick={again}>
