@@ -104,19 +104,31 @@ const sim = program.command('sim').description('run workloads in the simulator, 
 if (isCalled('sim')) (await import('./commands/sim/definition.js')).define(sim)
 
 program
+  .command('run')
+  .description('run your own actors on real threads, and judge them as `kabuki sim` does')
+  .argument('<file>', 'TypeScript or JavaScript that exports a system of kabuki/actors', filePath)
+  .option('--for <duration>', 'how long it runs before everything is healed; default: the system’s forMs', duration(10 * 60_000, 1))
+  .option('--faults <names>', 'all: what the seed draws; none; or kinds, with commas between; default: none, and all with --seed')
+  .option('--seed <n>', 'draws the faults, as in `kabuki sim`; default: 1', count(0, 2 ** 32 - 1))
+  .option('--trace <file>', 'write what happens to that file, for the page to open; .gz: compressed', filePath)
+  .addOption(output())
+  .action(async (file, options) => (await import('./commands/run.js')).run(file, options))
+
+program
   .command('playground')
-  .description('a whole cluster in a browser tab, under virtual time: slow motion, back and forth, from a seed')
+  .description('a whole cluster, or your own actors, in a browser tab, under virtual time: slow motion, back and forth, from a seed')
   .argument(
     '[shown]',
-    'a link to a run, of which what begins with # is enough; or a trace that `trace save` or `sim --trace` wrote',
+    'a link to a run, of which what begins with # is enough; a trace that `trace save` or `--trace` wrote; or a .ts or .js file that exports a system of kabuki/actors',
     filePath
   )
-  .option('--seed <n>', 'the seed of the cluster', count(0, 2 ** 32 - 1))
+  .argument('[link]', 'after such a file: a link to one of its runs, as `kabuki sim` prints it')
+  .option('--seed <n>', 'the seed of the run', count(0, 2 ** 32 - 1))
   .option('--out <directory>', 'write it as a folder for any web server instead', filePath)
   .option('--port <port>', 'where it is served, to this machine alone; the next free one if it is taken', count(1, 65535), 7500)
   .option('--no-open', 'only say where it is')
   .addOption(output())
-  .action(async (shown, options) => (await import('./commands/playground/playground.js')).playground(shown, options))
+  .action(async (shown, link, options) => (await import('./commands/playground/playground.js')).playground(shown, link, options))
 
 program
   .command('envtest')
@@ -160,7 +172,7 @@ time
   .addOption(output())
   .action(async (factor, options) => (await import('./commands/clock.js')).clock({ scale: factor }, options))
 
-const needNoCluster = ['sim', 'check', 'playground']
+const needNoCluster = ['sim', 'check', 'playground', 'run']
 program.hook('preSubcommand', (_, command) => {
   if (!needNoCluster.includes(command.name())) refuseWindows(process.platform)
 })

@@ -69,6 +69,8 @@ export async function bundle(): Promise<void> {
       // A thread of programs whose roster is their own.
       { in: `${root}lib/cluster/worker-main.js`, out: 'worker-main' },
       ...['cluster', 'outer', 'janitor'].map(name => ({ in: `${root}bin/${name}-process.js`, out: `${name}-process` })),
+      // A machine of `kabuki run`.
+      { in: `${root}lib/system/threads/system-worker.js`, out: 'system-worker' },
       // What a pool of threads runs for `kabuki sim`.
       { in: `${root}lib/runtime/threads/seed-pool.js`, out: 'seed-pool' },
       { in: `${root}lib/simulation/node/store-seed.js`, out: 'store-seed' },
@@ -76,7 +78,7 @@ export async function bundle(): Promise<void> {
       { in: `${root}lib/simulation/node/cluster-seed.js`, out: 'cluster-seed' }
     ],
     outdir,
-    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults)\/.*\.js$/)], // A command loads only what it calls.
+    plugins: [...common.plugins, compiledUp, doorsFor(/\/dist\/(bin|lib\/faults|lib\/system\/threads)\/.*\.js$/)], // A command loads only what it calls.
     splitting: true,
     format: 'esm',
     banner: { js: requireBanner }

@@ -10,15 +10,16 @@ export interface Logged {
 
 const strikesShownMax = 40
 
-export function failureLines({ atUs, guarantee, excerpt }: Failure, strikes: readonly Strike[], logs: readonly Logged[] = []): string[] {
-  const before = strikes.filter(strike => strike.atUs <= atUs)
+export function failureLines(failure: Failure, strikes: readonly Strike[], logs: readonly Logged[] = []): string[] {
+  const before = strikes.filter(strike => strike.atUs <= failure.atUs)
   const isStruck = before.some(({ deed }) => deed.action !== 'heal')
-  return [
-    ...storyLines(isStruck ? before : [], logs),
-    `broken at ${secondsOf(atUs)}${isStruck ? '' : ', without any fault'}: ${guarantee}`,
-    ...excerpt.split('\n').map(line => `    ${line}`)
-  ]
+  return [...storyLines(isStruck ? before : [], logs), ...brokenLines(failure, isStruck)]
 }
+
+export const brokenLines = ({ atUs, guarantee, excerpt }: Failure, isStruck: boolean): string[] => [
+  `broken at ${secondsOf(atUs)}${isStruck ? '' : ', without any fault'}: ${guarantee}`,
+  ...excerpt.split('\n').map(line => `    ${line}`)
+]
 
 /** Faults, in the words of `kabuki chaos`, and what actors logged, in the order of time. */
 export function storyLines(strikes: readonly Strike[], logs: readonly Logged[]): string[] {

@@ -1,5 +1,6 @@
 // Page: what browsers load, in `dist/resources/page`: the document, its style and its script; `world.js`, in which a cluster plays in the tab;
-// `sim.js`, which does that with the workloads and checkers of `kabuki sim`; `experiment.js`; and parts that they share or load later. Nothing is from elsewhere.
+// `sim.js`, which does that with the workloads and checkers of `kabuki sim`; `experiment.js`; `system.js`, for a user's own actors; and parts
+// that they share or load later. Nothing is from elsewhere.
 
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -57,7 +58,14 @@ export async function buildPage(outdir = `${root}resources/page`): Promise<reado
     outdir,
     define: { 'import.meta.opening': JSON.stringify(await recordOpening(schemas)) }
   })
-  return [metafile, workers.metafile]
+  // In one piece: what it shared with the others would hold much of a cluster.
+  const system = await build({
+    ...common,
+    splitting: false,
+    entryPoints: [{ in: `${root}lib/simulation/web/system-worker.js`, out: 'system' }],
+    outdir
+  })
+  return [metafile, workers.metafile, system.metafile]
 }
 
 /** The texts of `examples/chaos` and of its manifests, by the names that they have there. */

@@ -20,7 +20,7 @@ export type { MembersParams, Replaced, ReplaceParams } from './control/store-mem
 export { type ClusterFacts, claimDataDir, holdDataDir, readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
 export { type ClaimedPort, canListen, claimFreePort, claimPort, freePort } from './free-port.js'
 export { ClusterRuntime, type RosterModule, runClusterWorker } from './host.js'
-export { outerUrl, processUrl } from './modules.js'
+export { outerUrl, processUrl, rosterUrl } from './modules.js'
 export { readKubeconfig, writeKubeconfig } from './pki/kubeconfig.js'
 export { certifyServer, ensurePki, type Pki } from './pki/pki.js'
 export { refuseWindows } from './platform.js'

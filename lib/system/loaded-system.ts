@@ -35,6 +35,7 @@ export interface LoadedSystem {
   readonly faults: readonly FaultName[]
   readonly forMs: number
   readonly settleMs: number
+  readonly hasEventually: boolean
 }
 
 /** It never gives up, and is soon done waiting: `eventually` is to judge the system, not its supervisor. */
@@ -89,7 +90,8 @@ function read(exported: unknown, file: string): Omit<LoadedSystem, 'name' | 'com
   })
   if (machines.length > machinesMax || actors.size > actorsMax) fail(`a system has at most ${machinesMax} machines and ${actorsMax} actors`)
   const [forMs, settleMs] = [length(system.forMs, 'forMs'), length(system.settleMs, 'settleMs')]
-  return { machines, actors, addresses: [...actors.keys()], faults: faultsIn(system.faults), forMs, settleMs }
+  const hasEventually = Object.keys(system.eventually ?? {}).length > 0
+  return { hasEventually, machines, actors, addresses: [...actors.keys()], faults: faultsIn(system.faults), forMs, settleMs }
 }
 
 function actorIn(placed: unknown, address: string): UserActor {

@@ -274,6 +274,11 @@ export const layout: Readonly<Record<string, Folder>> = {
     types: ['lib/kubernetes/controllers', 'lib/system/door']
   },
   'lib/system/node': { imports: ['lib/runtime/std', 'lib/system'], packages: ['acorn', 'sucrase'], node: true },
+  'lib/system/threads': {
+    imports: [...base, 'lib/runtime/threads', 'lib/io/disk/node', 'lib/faults', 'lib/faults/threads', 'lib/system', 'lib/system/node'],
+    types: ['lib/runtime/trace'],
+    node: true
+  },
 
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
   'lib/page/actions': { imports: ['lib/faults'] },
@@ -289,7 +294,14 @@ export const layout: Readonly<Record<string, Folder>> = {
     ]
   },
   'lib/page/playground': {
-    imports: [...base, ...of('runtime', 'trace sim'), 'lib/faults', 'lib/faults/sim', ...of('page', 'chronicle actions manifests')],
+    imports: [
+      ...base,
+      ...of('runtime', 'trace sim'),
+      'lib/faults',
+      'lib/faults/sim',
+      'lib/system',
+      ...of('page', 'chronicle actions manifests')
+    ],
     types: ['lib/proof/experiment']
   },
   'lib/page/views': {
@@ -367,6 +379,7 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/runtime/trace',
       'lib/kubernetes/controllers',
       ...of('proof', 'chaos experiment'),
+      'lib/system',
       ...of('page', 'chronicle playground'),
       'lib/plan',
       'lib/simulation/experiment',
@@ -434,10 +447,8 @@ export const layout: Readonly<Record<string, Folder>> = {
       'lib/faults',
       ...of('proof', 'probe check chaos experiment explore search live'),
       'lib/system',
-      'lib/system/node',
+      ...of('system', 'node controller threads'),
       ...of('page', 'chronicle stream playground views'),
-      'lib/system',
-      ...of('system', 'node controller'),
       'lib/plan',
       'lib/simulation/node',
       'lib/cluster/namespaces',
@@ -471,7 +482,10 @@ export const layout: Readonly<Record<string, Folder>> = {
 
 /** Folders that have no `index.ts`, or a second door beside it: what others may import of them. Tests may open any door. */
 export const otherDoors: Readonly<Record<string, { readonly files: readonly string[]; readonly reason: string }>> = {
-  actors: { files: ['roster'], reason: 'actors are loaded by name through the roster' },
+  actors: {
+    files: ['roster', 'supervisor'],
+    reason: 'actors are loaded by name through the roster; a user’s system needs only the supervisor'
+  },
   'lib/testing': { files: ['index', 'explore/index'], reason: 'only who explores loads what explores' },
   'lib/runtime/threads': {
     files: ['index', 'seed-pool', 'links/codec'],

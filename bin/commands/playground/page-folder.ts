@@ -7,15 +7,19 @@ import * as path from 'node:path'
 import { pipeline, Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { createGzip } from 'node:zlib'
+import { compiledName } from '../../../lib/system/index.js'
 
 /** Where a file's content is: in another file, or here. */
-type Content = { readonly file: string } | { readonly text: string }
+export type Content = { readonly file: string } | { readonly text: string }
 
 const built = fileURLToPath(new URL(`${import.meta.url.includes('/bundle/') ? '..' : '../../..'}/resources/page/`, import.meta.url))
 /** Of scripts that share code; their names change with it. */
 const part = /^part-\w+\.js$/
-const isOurs = (name: string): boolean =>
-  part.test(name) || ['page.css', 'page.js', 'start.js', 'world.js', 'sim.js', 'experiment.js', 'schemas.json'].includes(name)
+const partsUsed = /(?<="\.\/)part-\w+\.js(?=")/g
+const ofPage = ['page.css', 'page.js', 'start.js']
+/** By what the page plays. */
+const ofWorkers = { playground: ['world.js', 'sim.js', 'experiment.js', 'schemas.json'], system: ['system.js'] }
+const isOurs = (name: string): boolean => part.test(name) || [...ofPage, ...Object.values(ofWorkers).flat(), compiledName].includes(name)
 const index = 'index.html'
 /** A trace that is shown has this name there, whatever it was called. */
 export const traceName = 'saved.trace'
@@ -36,12 +40,24 @@ const guards: Readonly<Record<string, string>> = {
   'x-content-type-options': 'nosniff'
 }
 
-export function pageFolder(trace?: string): ReadonlyMap<string, Content> {
+/** `title`: of what it plays, if the page cannot know it. */
+export function builtPage(source: keyof typeof ofWorkers, title?: string): Map<string, Content> {
   const document = path.join(built, index)
   if (!fs.existsSync(document)) throw new Error(`${document} is missing: \`npm run build\` makes it`)
-  const text = fs.readFileSync(document, 'utf8').replace(/data-source="\w+"/, 'data-source="playground"')
+  const titled = title === undefined ? '' : ` data-title="${title.replace(/[&"<>]/g, sign => `&#${sign.charCodeAt(0)};`)}"`
+  const text = fs.readFileSync(document, 'utf8').replace(/data-source="\w+"/, () => `data-source="${source}"${titled}`)
   const folder = new Map<string, Content>([[index, { text }]])
-  for (const name of fs.readdirSync(built).filter(isOurs)) folder.set(name, { file: path.join(built, name) })
+  const names = new Set([...ofPage, ...ofWorkers[source]])
+  for (const name of names) {
+    const file = path.join(built, name)
+    folder.set(name, { file })
+    if (name.endsWith('.js')) for (const [used] of fs.readFileSync(file, 'latin1').matchAll(partsUsed)) names.add(used)
+  }
+  return folder
+}
+
+export function pageFolder(trace?: string): ReadonlyMap<string, Content> {
+  const folder = builtPage('playground')
   if (trace === undefined) return folder
   fs.accessSync(trace, fs.constants.R_OK)
   if (!fs.statSync(trace).isFile()) throw new Error(`${trace} is no file`)
@@ -54,7 +70,7 @@ export function writeFolder(folder: ReadonlyMap<string, Content>, directory: str
   const there = fs.readdirSync(directory)
   const other = there.find(name => !isOurs(name) && name !== index && name !== traceName)
   if (other !== undefined) throw new Error(`${directory} holds ${other}, which is not of the playground: name a new directory`)
-  for (const name of there.filter(name => part.test(name))) fs.rmSync(path.join(directory, name))
+  for (const name of there.filter(isOurs)) fs.rmSync(path.join(directory, name))
   for (const [name, content] of folder) {
     const target = path.join(directory, name)
     if ('text' in content) fs.writeFileSync(target, content.text)

@@ -1,4 +1,4 @@
-// kabuki playground: a whole cluster in a browser tab, or the run of a simulator, or a trace that was saved: served here, or written as a folder.
+// kabuki playground: a whole cluster or a user's system in a browser tab, or the run of a simulator, or a trace that was saved: served here, or written as a folder.
 
 import * as path from 'node:path'
 import { freePort } from '../../../lib/cluster/index.js'
@@ -16,12 +16,16 @@ export interface PlaygroundOptions {
   readonly output: 'text' | 'json'
 }
 
-/** `shown`: a trace, or a link. */
-export async function playground(shown: string | undefined, options: PlaygroundOptions): Promise<void> {
-  const link = shown === undefined ? undefined : linkIn(shown)
-  const trace = link === undefined ? shown : undefined
+/** `shown`: a trace, a link, or the file of a system. Only the last takes a link after it. */
+export async function playground(shown: string | undefined, second: string | undefined, options: PlaygroundOptions): Promise<void> {
+  const system = shown !== undefined && linkIn(shown) === undefined && /\.[cm]?[jt]s$/.test(shown) ? shown : undefined
+  const named = system === undefined ? shown : second
+  const link = named === undefined ? undefined : linkIn(named)
+  if (second !== undefined && (system === undefined || link === undefined))
+    throw new Error(`only a link follows, and only the .ts or .js file of a system: kabuki playground system.ts '#seed=7'`)
+  const trace = link === undefined ? named : undefined
   const place = placeOf(trace, link, options.seed)
-  const folder = pageFolder(trace)
+  const folder = system === undefined ? pageFolder(trace) : await (await import('./system-page.js')).systemPage(system, link)
   const tell = (data: object, text: string): void => write(options.output === 'json' ? `${JSON.stringify(data, null, 2)}\n` : `${text}\n`)
   if (options.out !== undefined) {
     writeFolder(folder, options.out)

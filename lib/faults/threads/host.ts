@@ -38,7 +38,7 @@ export class ThreadsHost implements FaultHost {
   async topology(_wanted: Wanted): Promise<Topology> {
     const { chaos } = this
     return {
-      machines: chaos.targets.machines().map(name => ({ name, isNode: false })),
+      machines: chaos.targets.machines().map(name => ({ name, isNode: false, hasDisk: true })),
       parts: chaos.targets.parts().map(({ address, actor, thread }) => ({ address, role: actor, thread, state: chaos.stateOf(address) })),
       pods: []
     }

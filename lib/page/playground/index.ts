@@ -1,11 +1,12 @@
 // playground: a whole cluster under virtual time that somebody plays with; a run of it as a link.
 
 export type { Answer } from '../manifests/index.js'
-export { Conductor, type Frame, type Piece } from './conductor.js'
+export { type Audience, Conductor, type Frame, type Piece } from './conductor.js'
 export { linkText, readLink, spelling } from './link.js'
 export { type PlaygroundLink, parseLink, type SimLink, type Spelling, writeLink } from './link-format.js'
 export { frameMs } from './pacing.js'
 export { Playground, playgroundsOf } from './playground.js'
 export type { PlannedAction } from './scripted-world.js'
 export { playgroundShape, seedDefault } from './setting.js'
+export { SystemPlayground } from './system-playground.js'
 export type { FromExperiment, FromWorld, ToExperiment, ToSim, ToWorld, WorkerScope } from './world-messages.js'

@@ -29,6 +29,8 @@ export type FromWorld =
   | { readonly type: 'did'; readonly deeds: readonly PlannedAction[] }
   | { readonly type: 'answered'; readonly id: number; readonly answer: Answer }
   | { readonly type: 'faults'; readonly list: FaultList; readonly nowMs: number }
+  /** Each second, from a worker that runs a user's code. */
+  | { readonly type: 'alive' }
   /** It cannot go on. */
   | { readonly type: 'failed'; readonly reason: string }
   /** A run of `kabuki sim` is over. */

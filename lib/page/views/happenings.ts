@@ -13,7 +13,7 @@ import type {
 import type { Chronicle } from '../chronicle/index.js'
 import { hasLeft, saysItLeads } from './leaders.js'
 import { machineOf } from './naming.js'
-import { isOwn, type Remark, remarkOfNote, remarksOfFacts } from './own-actors.js'
+import { isOwn, type Remark, remarksOfFacts, remarksOfNote } from './own-actors.js'
 
 export type Happening =
   | ActionRecord
@@ -82,7 +82,7 @@ export function happeningsOf(record: TraceRecord, chronicle: Chronicle): Happeni
     case 'verdict':
       return [record]
     case 'note':
-      if (isOwn(chronicle.actorAt(record.address, record.atUs))) return [remarkOfNote(record)]
+      if (isOwn(chronicle.actorAt(record.address, record.atUs))) return remarksOfNote(record)
       return notes.has(record.event) ? [record] : []
     case 'network': {
       const actors = chronicle.actorsAt(record.atUs)

@@ -2,7 +2,6 @@
 
 import type { ActorRecord, NoteRecord, VerdictRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { fieldsInWords } from './acquaintance.js'
 import { spoken } from './naming.js'
 
 /** What a user's actor logged, or what it shows from now on. */
@@ -17,10 +16,9 @@ export interface Remark {
 /** By its kind, so that a user's `store` is not taken for ours. */
 export const isOwn = (record: { readonly actor: string } | undefined): boolean => record?.actor.startsWith('own:') === true
 
-export function remarkOfNote({ atUs, address, event, fields }: NoteRecord): Remark {
-  const details = fieldsInWords(fields)
-  return { what: 'remark', atUs, address, text: `${spoken(address)}: ${event}${details === '' ? '' : ` (${details})`}`, isLogged: true }
-}
+/** Its other notes are the runtime's: operations for the checker, and the reason of a death. */
+export const remarksOfNote = ({ atUs, address, event, fields }: NoteRecord): Remark[] =>
+  event === 'log' ? [{ what: 'remark', atUs, address, text: `${spoken(address)}: ${fields.text}`, isLogged: true }] : []
 
 /** Numbers mostly count, and change too often to be told. The stage has them. */
 export function remarksOfFacts({ atUs, address, facts }: ActorRecord, before: ActorRecord | undefined): Remark[] {

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { ActorRecord } from '../../runtime/trace/index.js'
-import { type Choice, choicesFor, type Subject, type Victim } from '../actions/index.js'
+import { type Choice, choicesFor, type Subject } from '../actions/index.js'
 import { byNumber, isOutside, isOwn, type Machine, machineOf, stageAt } from '../views/index.js'
 import { MoreFaults } from './more-faults.js'
 import type { Play } from './play.js'
@@ -99,13 +99,8 @@ export const actorSubject = ({ address, actor, state, facts }: ActorRecord): Sub
 export const machineSubject = ({ name, state, parts, troubles }: Machine): Subject => ({
   target: name,
   isMachine: true,
-  victim: victimOf(parts),
+  victim: parts.some(part => part.name === 'kubelet') ? 'node' : parts.some(part => part.name === 'store') ? 'member' : 'machine',
   state,
   leads: parts.some(({ leading }) => leading === 'leads'),
   isHindered: troubles.some(trouble => /^(cut off|slow)/.test(trouble))
 })
-
-function victimOf(parts: Machine['parts']): Victim {
-  const has = (name: string): boolean => parts.some(part => part.name === name && part.facts === undefined)
-  return has('kubelet') ? 'node' : has('store') ? 'member' : 'machine'
-}

@@ -3,7 +3,8 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, optionsOf, slotsOf } from '../../faults/index.js'
+import { camelCase, defaultOf, type FaultKind, type FaultOption, formatOption, kindOf, optionsOf, slotsOf } from '../../faults/index.js'
+import { faultNames } from '../../system/index.js'
 import { faultsFor, readAction, type Victim } from '../actions/index.js'
 import type { Play } from './play.js'
 
@@ -16,8 +17,15 @@ export interface FaultFormProps {
   readonly other?: string | undefined
 }
 
+/** The catalogue speaks of a cluster. */
+const systemFaults = faultNames.map((action): FaultKind => {
+  const { options, summary, ...kind } = kindOf({ action })
+  const own = Object.entries(options).filter(([field]) => field !== 'container')
+  return { ...kind, options: Object.fromEntries(own), summary: summary.replace(' or kubelet', '').replace('store member', 'machine') }
+})
+
 export function FaultForm(props: FaultFormProps) {
-  const kinds = faultsFor(props.victim)
+  const kinds = props.play.source.isSystem === true ? systemFaults : faultsFor(props.victim)
   const [name, setName] = useState('')
   const kind = kinds.find(one => one.name === name) ?? kinds[0]
   if (kind === undefined || props.play.source.perform === undefined) return null

@@ -24,10 +24,12 @@ export async function openTrace(file: Blob): Promise<Source> {
   }
   for (const record of reader.end()) records.push(record)
   const { title = '', shown } = reader.head ?? {}
+  const isSystem = records.some(record => record.what === 'actor' && isOwn(record))
   return {
     kind: 'file',
     title,
-    isSystem: records.some(record => record.what === 'actor' && isOwn(record)),
+    isSystem,
+    atUs: isSystem ? records.find(({ what }) => what === 'verdict')?.atUs : undefined,
     beganMs: beganMsOf(reader.head),
     ...(shown && { atUs: shown.toUs, spanUs: shown.toUs - shown.fromUs }),
     start(listener) {

@@ -178,7 +178,7 @@ function Notes({ play, notes }: Pick<Acquaintance, 'notes'> & { readonly play: P
             <button type="button" class="quiet note" onClick={() => play.lookAt(atUs)}>
               <time class="soft">{moment(atUs)}</time>
               <span>
-                {event} <span class="soft">{fieldsInWords(fields)}</span>
+                {event === 'log' ? String(fields.text) : event} <span class="soft">{event !== 'log' && fieldsInWords(fields)}</span>
               </span>
             </button>
           </li>

@@ -17,5 +17,6 @@ export async function openTraceBeside(): Promise<Source> {
 export const openers: Readonly<Record<string, () => Promise<Source>>> = {
   live: async () => new LiveSource(),
   trace: openTraceBeside,
+  system: () => openPlayground(document.documentElement.dataset.title ?? 'The system'),
   playground: () => (new URLSearchParams(location.search).has('trace') ? openTraceBeside() : openPlayground())
 }

@@ -18,7 +18,7 @@ export function Verdict({ play }: { readonly play: Play }) {
             <button type="button" class="link" title="To that moment" onClick={() => play.lookAt(verdict.atUs)}>
               {moment(verdict.atUs)}
             </button>{' '}
-            <b>{verdict.guarantee}</b>
+            <b>Broken: {verdict.guarantee}</b>
           </p>
           {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls, also by keys */}
           {verdict.excerpt !== '' && <pre tabIndex={0}>{verdict.excerpt}</pre>}

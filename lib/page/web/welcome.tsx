@@ -15,7 +15,7 @@ export function Welcome({ reason, openFile }: OpensFiles & { readonly reason: st
             <Chooser openFile={openFile} />
           </p>
           {/* Without what its address said of a run. */}
-          {document.documentElement.dataset.source === 'playground' && (
+          {['playground', 'system'].includes(document.documentElement.dataset.source ?? '') && (
             <p>
               <a class="chooser" href={location.pathname}>
                 Begin a run of your own

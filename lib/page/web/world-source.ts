@@ -1,4 +1,4 @@
-// World source: a cluster that plays in the tab, as the link in its address says: a playground, or a run of `kabuki sim`.
+// World source: what plays in the tab, as the link in its address says: the playground's cluster, a user's system, or a run of `kabuki sim`.
 
 import { type Case, commandOf } from '../../proof/chaos/index.js'
 import type { Action } from '../actions/index.js'
@@ -16,28 +16,34 @@ import { loadCatalogue, loaded } from './more-faults.js'
 import type { FaultsNow, Pace, Source, SourceListener } from './source.js'
 import type { Started } from './start.js'
 
+const systemSpanUs = 1_000_000 // Before a failure: the words on the arrows can still be read.
+const silentSecondsMax = 15
 const openingPaceMax = 0.01 // So slow is only the opening.
 
 /** For links without actions. */
 const noSpelling: Spelling = { write: () => ({ words: [], options: [] }), read: () => undefined }
 const spellingNow = (): Spelling => loaded.value?.spelling ?? noSpelling
 
-export async function openPlayground(): Promise<Source> {
+/** `system`: the name of a user's system, which then plays instead of the cluster. */
+export async function openPlayground(system?: string): Promise<Source> {
   if (location.hash.includes('deeds=')) await loadCatalogue()
   const link = parseLink(location.hash, spellingNow())
   if (typeof link === 'string') throw new Error(link)
   addEventListener('hashchange', () => location.reload()) // Another link: another run.
-  return 'sim' in link ? simSource(link) : new WorldSource(link)
+  if ('sim' in link && system !== undefined) throw new Error(`This link is to a workload of kabuki's own, and this page plays ${system}.`)
+  return 'sim' in link ? simSource(link) : new WorldSource(link, system)
 }
 
 class WorldSource implements Source, Pace {
   readonly kind = 'playground'
+  readonly isSystem: boolean
   readonly title: string
   readonly pace: Pace = this
   readonly view: string | undefined
   readonly spanUs: number | undefined
   readonly #link: PlaygroundLink
-  readonly #worker = worldStarted() ?? workerOf('world.js')
+  readonly #worker: Worker
+  readonly #name: string // Of what plays, in a sentence.
   readonly #answers = new Map<number, (answer: Answer) => void>()
   readonly #faultsAwaited: ((faults: FaultsNow) => void)[] = []
   #listener: SourceListener | undefined
@@ -47,15 +53,20 @@ class WorldSource implements Source, Pace {
   #isAwaited = false // Nothing was told but that the run plays.
   #branch = 0
   #idLast = 0
+  #silentSeconds = 0
+  #watchdog: ReturnType<typeof setInterval> | undefined
 
-  constructor(link: PlaygroundLink) {
+  constructor(link: PlaygroundLink, system: string | undefined) {
+    this.isSystem = system !== undefined
+    this.#name = system ?? 'The cluster'
+    this.#worker = this.isSystem ? workerOf('system.js') : (worldStarted() ?? workerOf('world.js'))
     this.#link = link
     this.#actions = link.deeds
     this.#isOpening = link.at === undefined
     this.#isThere = link.at === undefined
-    this.title = `A cluster in this tab, seed ${link.seed}`
+    this.title = `${system ?? 'A cluster'} in this tab, seed ${link.seed}`
     this.view = link.view
-    this.spanUs = link.spanUs
+    this.spanUs = link.spanUs ?? (this.isSystem && link.at !== undefined ? systemSpanUs : undefined)
     const { seed, deeds, at } = link
     this.#send({ type: 'play', piece: at === undefined ? { seed, deeds } : { seed, deeds, at } })
     for (const press of ['pointerdown', 'keydown', 'click'])
@@ -64,7 +75,7 @@ class WorldSource implements Source, Pace {
 
   start(listener: SourceListener): void {
     this.#listener = listener
-    this.#worker.onerror = event => listener.ended(`The cluster cannot play here: ${event.message || 'its script did not load'}`)
+    this.#worker.onerror = event => listener.ended(`${this.#name} cannot play here: ${event.message || 'its script did not load'}`)
     this.#worker.onmessage = ({ data }: { readonly data: FromWorld }) => this.#hear(listener, data)
     if (this.#isThere) return
     listener.paced(0) // There it will stand.
@@ -87,6 +98,7 @@ class WorldSource implements Source, Pace {
   }
 
   stop(): void {
+    clearInterval(this.#watchdog)
     this.#worker.terminate()
   }
 
@@ -112,6 +124,13 @@ class WorldSource implements Source, Pace {
 
   #send(message: ToWorld): void {
     this.#worker.postMessage(message)
+  }
+
+  /** Loops that never end are found in the worker, with their line. This is for what the engine does itself. Ticks are counted: a tab may sleep. */
+  #watch(listener: SourceListener): void {
+    if (++this.#silentSeconds <= silentSecondsMax) return
+    const reason = `a handler has not returned for ${silentSecondsMax} s; look for a regular expression that backtracks`
+    this.#hear(listener, { type: 'failed', reason })
   }
 
   #hear(listener: SourceListener, message: FromWorld): void {
@@ -140,8 +159,12 @@ class WorldSource implements Source, Pace {
       case 'faults':
         return this.#faultsAwaited.shift()?.(message)
       case 'failed':
-        this.#worker.terminate()
-        return listener.ended(`The cluster stopped: ${message.reason}`)
+        this.stop()
+        return listener.ended(`${this.#name} stopped: ${message.reason}`)
+      case 'alive':
+        this.#silentSeconds = 0
+        this.#watchdog ??= setInterval(() => this.#watch(listener), 1000)
+        return
       case 'over':
         return
     }

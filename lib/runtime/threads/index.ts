@@ -1,6 +1,6 @@
 // threads: the host that plays actors on worker threads: links, clocks, journals, trace memory. It is handed its actors and ports.
 
-export { ClusterClock, scaleMax } from './clocks/clock.js'
+export { ClusterClock, machineMs, scaleMax } from './clocks/clock.js'
 export type { ThreadReport } from './directory.js'
 export { setDisks } from './disk/disk-faults.js'
 export { isFull, Journal, syncedBytes, undoUnsynced } from './disk/journal.js'
@@ -19,4 +19,5 @@ export { mainThread, Runtime, type ThreadStatus } from './runtime.js'
 export type { RuntimeOptions } from './runtime-options.js'
 export type { Recollection } from './trace/archive.js'
 export { Recall } from './trace/recall.js'
+export type { Witness } from './witness.js'
 export { type Roster, runWorker, type WorkerSetup } from './worker.js'

@@ -9,7 +9,9 @@ import { LogFile } from './log-file.js'
 import type { PortTable } from './port-services.js'
 import { expose, remote } from './remote-calls.js'
 import { Thread } from './thread.js'
+import type { ThreadOptions } from './thread-options.js'
 import type { TraceSetup } from './trace/archive.js'
+import { type Witness, WitnessedThread } from './witness.js'
 
 export interface WorkerSetup {
   readonly ordinal: number
@@ -33,7 +35,7 @@ export interface Roster {
 }
 
 /** To be called once, by the module the worker thread was started with. `roster` finds its actors, and `portsOf` their ports. */
-export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (roster: R) => PortTable): void {
+export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (roster: R) => PortTable, witness?: Witness): void {
   const { directory, clock, logFile, ...setup } = workerData as WorkerSetup
   const log = new LogFile(logFile)
 
@@ -43,7 +45,7 @@ export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (ro
     log.flush()
     process.exit(0)
   }
-  const thread = new Thread({
+  const options: ThreadOptions = {
     ...setup,
     directory: remote<Directory>(directory),
     clock: new ClusterClock(clock),
@@ -52,6 +54,6 @@ export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (ro
     log,
     maySpin: availableParallelism() > 1,
     exit
-  })
-  expose(thread, parentPort as MessagePort)
+  }
+  expose(witness === undefined ? new Thread(options) : new WitnessedThread(options, witness), parentPort as MessagePort)
 }

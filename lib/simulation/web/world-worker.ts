@@ -11,17 +11,11 @@ import {
   type Piece,
   playgroundShape,
   seedDefault,
-  type ToWorld,
-  type WorkerScope
+  type ToWorld
 } from '../../page/playground/index.js'
+import { audienceOf, fail, play, scope, take } from './conducting.js'
 import { loadCast, machinesOf } from './world-cast.js'
 
-const scope = self as unknown as WorkerScope<ToWorld, FromWorld>
-
-const advanceMsMax = 40 // Then the page is told, and asked.
-const passedMsMax = 100 // A tab that was asleep goes on where it stood.
-
-let branch = 0
 let conductor: Conductor | undefined
 
 async function begin(piece: Piece): Promise<void> {
@@ -35,13 +29,7 @@ async function begin(piece: Piece): Promise<void> {
   const cast = { ...actors, machines: machinesOf(playgroundShape) }
   let isKnown = false
   const tell = (message: FromWorld): void => void (isKnown || scope.postMessage(message))
-  conductor = new Conductor(playgroundsOf(cast), piece, {
-    batch: (records, nowUs) => tell({ type: 'batch', records, nowUs, branch }),
-    paced: speed => tell({ type: 'paced', speed }),
-    told: text => tell({ type: 'told', text }),
-    did: deeds => tell({ type: 'did', deeds }),
-    answered: (id, answer) => tell({ type: 'answered', id, answer })
-  })
+  conductor = new Conductor(playgroundsOf(cast), piece, audienceOf(tell))
   isKnown = true
   conductor.skip(recording.shown)
   isKnown = false
@@ -83,7 +71,7 @@ class Recording {
     this.shown++
     this.#speed = frame.speed ?? this.#speed
     if (frame.speed !== undefined) scope.postMessage({ type: 'paced', speed: frame.speed })
-    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch })
+    scope.postMessage({ type: 'batch', records: frame.records, nowUs: frame.nowUs, branch: 0 })
   }
 
   #showUntil(us: number): void {
@@ -92,7 +80,7 @@ class Recording {
     const frames = this.#frames.slice(from, this.shown)
     const last = frames.at(-1)
     if (last !== undefined)
-      scope.postMessage({ type: 'batch', records: frames.flatMap(({ records }) => records), nowUs: last.nowUs, branch })
+      scope.postMessage({ type: 'batch', records: frames.flatMap(({ records }) => records), nowUs: last.nowUs, branch: 0 })
   }
 
   #hold(): void {
@@ -105,36 +93,6 @@ class Recording {
   #tell(text: string): void {
     if (text !== this.#told) scope.postMessage({ type: 'told', text })
     this.#told = text
-  }
-}
-
-function play(own: Conductor, lastMs: number): void {
-  const nowMs = performance.now()
-  try {
-    own.advance(Math.min(passedMsMax, nowMs - lastMs), () => performance.now() - nowMs > advanceMsMax)
-  } catch (error) {
-    return fail(error)
-  }
-  setTimeout(play, Math.max(0, frameMs - (performance.now() - nowMs)), own, nowMs)
-}
-
-const fail = (error: unknown): void => scope.postMessage({ type: 'failed', reason: error instanceof Error ? error.message : String(error) })
-
-function take(own: Conductor, message: ToWorld): void {
-  switch (message.type) {
-    case 'setSpeed':
-      return own.setSpeed(message.speed)
-    case 'playUntil':
-      return own.playUntil(message.us)
-    case 'perform':
-      return own.perform(message.id, message.deed)
-    case 'goOnFrom':
-      branch = message.branch
-      return own.goOnFrom(message.us)
-    case 'listFaults':
-      return scope.postMessage({ type: 'faults', list: own.faults, nowMs: own.nowUs / 1000 })
-    case 'taken':
-      return own.taken()
   }
 }
 

@@ -37,8 +37,8 @@ export function MessageTools({ play, wishes, lacking }: Props) {
   }
   return (
     <div class="messages-tools">
-      <fieldset class="topics" aria-label="What is shown">
-        {(play.source.isSystem === true ? [] : topics).map(topic => (
+      <fieldset class="topics" aria-label="What is shown" hidden={play.source.isSystem === true}>
+        {topics.map(topic => (
           <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
             {topicNames[topic]}
           </button>

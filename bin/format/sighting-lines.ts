@@ -1,0 +1,70 @@
+// Sighting lines: what happens in a system on threads, a line each: when, who, what.
+//
+// Guarantee: actors get no more lines than a terminal can follow, and it says how many were left out. Faults and deaths always get theirs.
+
+import { printableLine } from '../../lib/runtime/std/index.js'
+import { secondsOf } from '../../lib/system/index.js'
+import type { Sighting } from '../../lib/system/threads/index.js'
+
+const linesPerSecondMax = 100
+const timeWidth = 9
+const ofFaults = 'fault'
+
+export class SightingLines {
+  readonly #say: (line: string) => void
+  readonly #width: number
+  /** Of those that run: what they have shown last. */
+  readonly #shown = new Map<string, string>()
+  readonly #started = new Set<string>()
+  #second = 0
+  #count = 0
+
+  constructor(addresses: readonly string[], say: (line: string) => void) {
+    this.#say = say
+    this.#width = Math.max(ofFaults.length, ...addresses.map(({ length }) => length))
+  }
+
+  readonly see = (sighting: Sighting): void => {
+    const text = this.#textOf(sighting)
+    if (text === undefined) return
+    const second = Math.floor(sighting.atUs / 1e6)
+    if (second !== this.#second) this.end()
+    this.#second = second
+    if ((sighting.what === 'shown' || sighting.what === 'logged') && ++this.#count > linesPerSecondMax) return
+    const time = secondsOf(sighting.atUs).padStart(timeWidth)
+    this.#say(`${time}  ${('address' in sighting ? sighting.address : ofFaults).padEnd(this.#width)}  ${printableLine(text)}`)
+  }
+
+  /** Of the second that is over. */
+  end(): void {
+    if (this.#count > linesPerSecondMax)
+      this.#say(`${'…'.padStart(timeWidth)}  and ${this.#count - linesPerSecondMax} more in that second; the judge has heard them all`)
+    this.#count = 0
+  }
+
+  #textOf(sighting: Sighting): string | undefined {
+    switch (sighting.what) {
+      case 'logged':
+        return sighting.text
+      case 'fault':
+        return sighting.stage === 'begins' ? sighting.text : `${sighting.stage}: ${sighting.text}`
+      case 'started': {
+        const isBack = this.#started.has(sighting.address)
+        this.#started.add(sighting.address)
+        this.#shown.set(sighting.address, '')
+        return isBack ? 'is back' : undefined
+      }
+      case 'down': // Both its thread and the main thread tell of it. What it broke stands in the verdict.
+        return this.#shown.delete(sighting.address) ? `is down: ${sighting.reason.replace(/^(failed): .*/s, 'it $1')}` : undefined
+      case 'shown': {
+        const words = Object.entries(sighting.facts).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+        const before = this.#shown.get(sighting.address)
+        if (before === undefined || before === words.join(' ')) return undefined
+        this.#shown.set(sighting.address, words.join(' '))
+        return `shows ${words.join(' ') || 'nothing'}`
+      }
+      default:
+        return undefined
+    }
+  }
+}

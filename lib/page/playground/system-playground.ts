@@ -1,0 +1,62 @@
+// System playground: a user's system under virtual time that somebody plays with, judged as it plays.
+//
+// Guarantee: with the seed and the deeds of a run of `kabuki sim FILE` it is that run. Its first failure is told as a verdict, with the time at
+// which it happened.
+
+import { SimulatedCluster } from '../../faults/sim/index.js'
+import type { Pending, World } from '../../runtime/sim/index.js'
+import { castOf, Judge, type LoadedSystem, type SupervisorOf } from '../../system/index.js'
+import { type Action, isFault } from '../actions/index.js'
+import type { Answer } from '../manifests/index.js'
+import type { Cue } from './cue.js'
+import { refusal, ScriptedWorld, type ScriptOptions } from './scripted-world.js'
+
+export interface SystemPlaygroundOptions extends ScriptOptions {
+  readonly system: LoadedSystem
+  readonly supervisorOf: SupervisorOf
+}
+
+/** A verdict searches all operations so far. So the more there are, the longer until the next. */
+const pauseUsMin = 100_000
+const pauseUsPerOperation = 1_000
+
+export class SystemPlayground extends ScriptedWorld {
+  protected readonly world: World
+  readonly #cluster: SimulatedCluster
+  readonly #judge: Judge
+  #dueUs = 0
+  #hasFailed = false
+
+  constructor(options: SystemPlaygroundOptions) {
+    super(options)
+    const { system, supervisorOf, seed } = options
+    const judge = new Judge(system)
+    const cast = castOf(system, supervisorOf, event => judge.hear(event))
+    this.#judge = judge
+    this.#cluster = new SimulatedCluster({ cast, seed, onlooker: { record: this.record } })
+    this.world = this.#cluster.world
+  }
+
+  override run(untilUs: number): void {
+    super.run(untilUs)
+    if (this.nowUs >= this.#dueUs || this.#judge.failure !== undefined) this.#tellFailure()
+  }
+
+  override reach(cue: Cue, untilUs: number): boolean {
+    const isThere = super.reach(cue, untilUs)
+    if (isThere) this.#tellFailure()
+    return isThere
+  }
+
+  protected act(action: Action): Pending<Answer> {
+    return isFault(action) ? this.#cluster.inject(action) : refusal(`${action.action} needs Kubernetes.`)
+  }
+
+  #tellFailure(): void {
+    if (this.#hasFailed) return
+    const { failure, operations } = this.#judge.verdict(this.nowUs)
+    this.#dueUs = this.nowUs + pauseUsMin + operations * pauseUsPerOperation
+    this.#hasFailed = failure !== undefined
+    if (failure !== undefined) this.record({ what: 'verdict', ...failure })
+  }
+}

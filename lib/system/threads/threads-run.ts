@@ -1,0 +1,206 @@
+// Threads run: starts a system with a thread for each machine, injects the faults of a schedule at their times, and has the judge hear it all.
+//
+// Guarantee: it ends at the first failure, and leaves no thread and no file. It does not repeat: a seed draws the faults, not the order of messages.
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { setEnvironmentData } from 'node:worker_threads'
+import { type Fault, FaultError, formatFault, Injector, kindOf, sentenceOf } from '../../faults/index.js'
+import { runSteps, ThreadsHost } from '../../faults/threads/index.js'
+import { machineMs, Recall, Runtime } from '../../runtime/threads/index.js'
+import type { TraceRecord } from '../../runtime/trace/index.js'
+import { Judge, type LoadedSystem, restartPolicy, type Verdict } from '../index.js'
+import { type Sighting, Sightings } from './sightings.js'
+import { type WorkerOrder, workerOrderName } from './worker-order.js'
+
+export interface ThreadsRunOptions {
+  readonly system: LoadedSystem
+  /** Its text, which each thread evaluates for itself. */
+  readonly compiled: string
+  /** The module that has the supervisor. */
+  readonly rosterUrl: string
+  readonly seed: number
+  /** Times count from when all actors have started. It ends with `heal --all`. */
+  readonly schedule: readonly { readonly atUs: number; readonly deed: Fault }[]
+  /** How long it goes on after that. */
+  readonly settleMs: number
+  /** Ends it early. */
+  readonly signal: AbortSignal
+  readonly see: (sighting: Sighting) => void
+  /** Absent: nothing is traced. */
+  readonly record?: ((record: TraceRecord) => void) | undefined
+}
+
+export interface ThreadsRun {
+  readonly verdict: Verdict
+  readonly endUs: number
+  /** How many faults were injected. */
+  readonly faults: number
+  /** Why it ended before its time, other than by a failure. */
+  readonly cutShort?: string
+}
+
+const lookMs = 20
+const startMsMax = 60_000
+const sightingBytesMax = 256 << 20 // The judge keeps all operations.
+const recordsMax = 10_000 // At a time.
+const lastRecordsMs = 50 // The trace tells nothing of its last moments.
+const hungAfterMs = 10_000
+
+/** The runtime ends a whole thread for these, and no fault did. */
+const threadFailures: Readonly<Record<string, string>> = {
+  hung: `a handler on its machine has not returned for ${hungAfterMs / 1000} s; look for a regular expression that backtracks`,
+  memory: 'its machine has run out of memory; look for a state that only grows'
+}
+
+export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsRun> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-run-'))
+  const remove = (): void => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 })
+  process.once('exit', remove) // A second Ctrl-C.
+  const run = new Run(options, dataDir)
+  try {
+    return await run.play()
+  } finally {
+    await run.stop()
+    remove()
+    process.off('exit', remove)
+  }
+}
+
+class Run {
+  readonly #options: ThreadsRunOptions
+  readonly #runtime: Runtime
+  readonly #sightings: Sightings
+  readonly #host: ThreadsHost
+  readonly #injector: Injector
+  readonly #judge: Judge
+  readonly #recall = new Recall()
+  readonly #unstarted: Set<string>
+  #faults = 0
+
+  constructor(options: ThreadsRunOptions, dataDir: string) {
+    const { system, compiled, rosterUrl, seed, record } = options
+    const place = { file: join(dataDir, 'sightings.jsonl'), beganMs: machineMs() } // The trace begins now, too.
+    const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
+    const runtime = new Runtime({ dataDir, rosterUrl, seed, hungAfterMs, isTraced: record !== undefined }, ports)
+    setEnvironmentData(workerOrderName, { compiled, place } satisfies WorkerOrder)
+    this.#options = options
+    this.#runtime = runtime
+    this.#sightings = new Sightings(place)
+    this.#judge = new Judge(system)
+    this.#unstarted = new Set(system.addresses)
+    this.#host = new ThreadsHost({
+      runtime,
+      machines: system.machines.map(({ name }) => name),
+      components: system.machines.flatMap(({ children }) => children),
+      supervisorOf: machine => `root/${machine}`,
+      released: () => this.#injector.review()
+    })
+    this.#injector = new Injector(this.#host)
+    this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#sightings.note({ what: 'fault', stage: 'over', text }))
+    // A thread tells of its own deaths, but not if it has no power, or is ended in the midst of a turn.
+    runtime.facts.listenToEnds((address, reason) => {
+      if (system.actors.has(address)) this.#sightings.note({ what: 'down', address, reason })
+    })
+  }
+
+  async play(): Promise<ThreadsRun> {
+    const { system, schedule, settleMs } = this.#options
+    await this.#runtime.open()
+    for (const { name, children } of system.machines)
+      await this.#runtime.startActor(`root/${name}`, 'supervisor', { children, policy: restartPolicy })
+    await this.#until(startMsMax * 1000, () => this.#unstarted.size === 0)
+    if (this.#unstarted.size > 0 && !this.#isOver) throw new Error(`${[...this.#unstarted][0]} has not started in ${startMsMax / 1000} s`)
+    const startedUs = this.#sightings.nowUs
+    for (const { atUs, deed } of schedule) {
+      await this.#until(startedUs + atUs)
+      if (!this.#isOver) await this.#inject(deed)
+    }
+    await this.#until(this.#sightings.nowUs + settleMs * 1000)
+    return this.#end()
+  }
+
+  async stop(): Promise<void> {
+    this.#host.stop()
+    await this.#runtime.stop()
+    this.#sightings.close()
+  }
+
+  get #cutShort(): string | undefined {
+    if (this.#options.signal.aborted) return 'it was interrupted'
+    return this.#sightings.bytes > sightingBytesMax ? `its actors have shown and logged ${sightingBytesMax >> 20} MiB` : undefined
+  }
+
+  get #isOver(): boolean {
+    return this.#judge.failure !== undefined || this.#cutShort !== undefined
+  }
+
+  async #until(us: number, isThere = (): boolean => false): Promise<void> {
+    for (;;) {
+      const isMore = this.#hear() !== undefined
+      await this.#trace()
+      const leftMs = (us - this.#sightings.nowUs) / 1000
+      if (leftMs <= 0 || this.#isOver || isThere()) return
+      await sleep(isMore ? 0 : Math.min(lookMs, leftMs))
+    }
+  }
+
+  /** Answers when the last of it was; undefined: there was nothing new. */
+  #hear(): number | undefined {
+    const sightings = this.#sightings.read()
+    for (const one of sightings ?? []) {
+      if (this.#judge.failure !== undefined) break
+      const failure = one.what === 'down' ? threadFailures[one.reason] : undefined
+      const sighting = one.what === 'down' && failure !== undefined ? { ...one, reason: `failed: ${one.address}: ${failure}` } : one
+      this.#options.see(sighting)
+      if (sighting.what === 'started') this.#unstarted.delete(sighting.address)
+      else if (sighting.what !== 'logged' && sighting.what !== 'fault') this.#judge.hear(sighting)
+    }
+    return sightings && (sightings.at(-1)?.atUs ?? 0)
+  }
+
+  async #inject(fault: Fault): Promise<void> {
+    const sightings = this.#sightings
+    const text = formatFault(fault)
+    const isHarm = kindOf(fault).mends !== true
+    try {
+      if (isHarm) {
+        await runSteps(this.#injector.aim(fault)) // It is told before all that comes of it, and only if it can be done.
+        sightings.note({ what: 'fault', stage: 'begins', text })
+        sightings.note({ what: 'struck' })
+        this.#faults++
+      }
+      const deed = { what: 'deed', atUs: sightings.nowUs, deed: fault.action, text: sentenceOf(fault), targets: fault.targets } as const
+      if (this.#faults > 0) this.#options.record?.({ ...deed, isHarm })
+      await runSteps(this.#injector.inject(fault))
+      if (!isHarm) sightings.note({ what: 'healed' })
+    } catch (error) {
+      if (!(error instanceof FaultError)) throw error
+      sightings.note({ what: 'fault', stage: 'skipped', text: `${text}: ${error.message.replace(/[:;] `kabuki .*/, '')}` })
+    }
+  }
+
+  async #trace(): Promise<void> {
+    const { record } = this.#options
+    if (record === undefined) return
+    this.#recall.look(await this.#runtime.recollect(this.#recall.progress), true)
+    while (!this.#recall.isOver) for (const one of this.#recall.tell(recordsMax)) record(one)
+  }
+
+  async #end(): Promise<ThreadsRun> {
+    const cutShort = this.#cutShort
+    const untilUs = this.#sightings.nowUs
+    while ((this.#hear() ?? untilUs) < untilUs);
+    const endUs = this.#sightings.nowUs
+    const verdict = this.#judge.verdict(endUs)
+    const { record } = this.#options
+    if (record !== undefined) {
+      await sleep(lastRecordsMs)
+      await this.#trace()
+      if (verdict.failure !== undefined) record({ what: 'verdict', ...verdict.failure })
+    }
+    return { verdict, endUs, faults: this.#faults, ...(cutShort !== undefined && { cutShort }) }
+  }
+}

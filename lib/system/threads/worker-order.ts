@@ -1,0 +1,11 @@
+// Worker order: what the threads of a system find in their environment data.
+
+import type { SightingsPlace } from './sightings.js'
+
+export const workerOrderName = 'kabuki system'
+
+export interface WorkerOrder {
+  /** The text of the user's file, compiled. */
+  readonly compiled: string
+  readonly place: SightingsPlace
+}
