@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs'
 import type { AddressInfo, Socket } from 'node:net'
 import t, { type Test } from 'tap'
 import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
+import { systemPage } from '../../../bin/commands/playground/system-page.js'
 import { Conductor, type Piece, playgroundsOf } from '../../../lib/page/playground/index.js'
 import { readGiven } from '../../../lib/proof/experiment/index.js'
 import type { TraceRecord } from '../../../lib/runtime/trace/index.js'
@@ -13,6 +14,7 @@ import { runSeed as runStore } from '../../../lib/simulation/node/store-seed.js'
 import { openChromium, unlessChromium } from '../browser.js'
 import { playBuilt } from './built-world.js'
 import { cast, web } from './cast.js'
+import { exampleFile, failingRun } from './examples.js'
 
 const timeout = 120_000
 const idleMs = 3_500 // By then the page has asked for what it loads unasked: `later.tsx`.
@@ -75,7 +77,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     server.close()
   })
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-  const open = async (t: Test, link: string) => {
+  const open = async (t: Test, link: string, at = address) => {
     // A context of its own: it remembers nothing of others. What is left open plays on.
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 } })
     t.teardown(() => context.close())
@@ -84,8 +86,10 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     page.on('pageerror', error => faults.push(error.message))
     page.on('console', message => message.type() === 'error' && faults.push(message.text()))
     page.setDefaultTimeout(timeout)
-    await page.goto(address + link)
-    return { page, faults }
+    const loaded: string[] = []
+    context.on('request', request => loaded.push(request.url()))
+    await page.goto(at + link)
+    return { page, faults, loaded }
   }
 
   await t.test('it begins by itself, and loads under 350 kB before the first click, which brings the cluster', async t => {
@@ -207,6 +211,30 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     await page.getByText('Back leaves this run').waitFor()
     await page.goBack()
     await page.getByText('A cluster in this tab').waitFor()
+    t.strictSame(faults, [])
+  })
+
+  await t.test('a user’s system opens at the moment of its failure, and goes on otherwise from before it', async t => {
+    const file = exampleFile('lock')
+    const { failure, link } = await failingRun(file)
+    const own = await serveFolder(await systemPage(file, link), 0)
+    t.teardown(() => void own.close())
+    const { page, faults, loaded } = await open(t, link, `http://127.0.0.1:${(own.address() as AddressInfo).port}/`)
+    const verdict = page.getByRole('alert').getByText(failure.guarantee)
+    await verdict.waitFor()
+    t.equal(await page.locator('.verdict pre').textContent(), failure.excerpt)
+    await page.waitForFunction(at => location.hash.includes(`&at=${at}&span=`), failure.atUs / 1000)
+    t.strictSame(await page.getByRole('tab').allTextContents(), ['Messages'])
+    const stage = page.getByRole('navigation', { name: 'Stage' })
+    t.match(await stage.textContent(), /counter value \d+, writes \d+/)
+
+    await page.getByRole('button', { name: 'Previous event' }).click()
+    await verdict.waitFor({ state: 'detached' })
+    await stage.getByRole('button', { name: 'storage', exact: true }).click()
+    await page.getByRole('button', { name: 'Cut the power' }).click()
+    await stage.getByRole('button', { name: 'storage, down' }).waitFor()
+    await page.waitForFunction(() => location.hash.includes(':kill:storage:power'))
+    t.notMatch(loaded.join(' '), /world\.js|schemas/)
     t.strictSame(faults, [])
   })
 

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { browserOf } from '../../../bin/browser.js'
+import { exampleFile } from './examples.js'
 
 const command = fileURLToPath(new URL('../../../bundle/kabuki.js', import.meta.url))
 const playground = (...args: string[]) => spawnSync(process.execPath, [command, 'playground', ...args], { encoding: 'utf8' })
@@ -56,6 +57,11 @@ t.test('it is written as a folder, and again over an older one, but never among 
   t.notOk(existsSync(join(site, 'part-OLD.js')))
   t.hasStrict(readdirSync(site), ['index.html', 'page.css', 'page.js'])
   t.match(readFileSync(join(site, 'index.html'), 'utf8'), 'data-source="playground"')
+  t.equal(playground('--out', site, exampleFile('lock')).status, 0)
+  t.strictSame(
+    ['kabuki-system.js', 'world.js'].map(name => existsSync(join(site, name))),
+    [true, false]
+  )
   writeFileSync(join(site, 'thesis.txt'), '')
   t.match(playground('--out', site), { status: 1, stderr: /holds thesis\.txt, which is not of the playground/ })
 })
@@ -66,7 +72,9 @@ t.test('what cannot be shown is refused at once', async t => {
     [['http://127.0.0.1:7500/#seed=7&colour=red'], /later kabuki/],
     [['nowhere.trace'], /nowhere\.trace does not exist/],
     [[directory], /is no file/],
-    [['#seed=7', '--seed', '8'], /leave --seed out/]
+    [['#seed=7', '--seed', '8'], /leave --seed out/],
+    [[trace, '#seed=7'], /only a link follows/],
+    [[exampleFile('lock'), '#seed=7&deeds=1:crash:pod/web'], /crash needs Kubernetes/]
   ] as const
   for (const [args, reason] of rows) t.match(playground(...args, '--no-open'), { status: 1, stderr: reason })
 })

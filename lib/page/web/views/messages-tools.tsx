@@ -37,13 +37,15 @@ export function MessageTools({ play, wishes, lacking }: Props) {
   }
   return (
     <div class="messages-tools">
-      <fieldset class="topics" aria-label="What is shown" hidden={play.source.isSystem === true}>
-        {topics.map(topic => (
-          <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
-            {topicNames[topic]}
-          </button>
-        ))}
-      </fieldset>
+      {play.source.isSystem !== true && (
+        <fieldset class="topics" aria-label="What is shown">
+          {topics.map(topic => (
+            <button key={topic} type="button" class={topic} aria-pressed={shown.value.has(topic)} onClick={() => toggle(topic)}>
+              {topicNames[topic]}
+            </button>
+          ))}
+        </fieldset>
+      )}
       <input
         type="search"
         placeholder="Actor, kind, text"

@@ -1,0 +1,121 @@
+// `kabuki run`: a system on real threads feels each kind of fault, and the command ends with the judge's verdict.
+
+import { spawn, spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import t from 'tap'
+import { SightingLines } from '../../bin/format/sighting-lines.js'
+import { rosterUrl } from '../../lib/cluster/index.js'
+import type { Fault } from '../../lib/faults/index.js'
+import { TraceReader } from '../../lib/runtime/trace/index.js'
+import { loadSystem } from '../../lib/system/index.js'
+import { compile, importCompiled } from '../../lib/system/node/index.js'
+import { runOnThreads } from '../../lib/system/threads/index.js'
+
+const timeout = 120_000
+const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
+const directory = mkdtempSync(join(tmpdir(), 'kabuki-threads-'))
+t.teardown(() => rmSync(directory, { recursive: true }))
+
+/** A client has a counter add, again and again, and logs what is odd. `handler` goes into the counter's. */
+function systemFile(name: string, handler = '', always = 'true'): string {
+  const file = join(directory, name)
+  writeFileSync(
+    file,
+    `import { ask, defineSystem, start } from 'kabuki/actors'
+    const counter = {
+      init: (ctx, _, saved) => (saved && ctx.log('finds what it saved'), { count: 0, last: 0, ...saved }),
+      on: { add(ctx, state, { number }) {
+        ${handler}
+        if (number === state.last) ctx.log('hears it twice')
+        Object.assign(state, { count: state.count + 1, last: number })
+        ctx.save(state)
+        ctx.show({ count: state.count })
+      } }
+    }
+    const client = {
+      init: ctx => (ctx.timer('ask', 0), { number: 0, atMs: ctx.nowMs }),
+      timers: { *ask(ctx, state) {
+        const added = yield* ask('a/counter', 100, 'add', { number: ++state.number })
+        if (!added.ok) ctx.log(added.error.code)
+        if (ctx.nowMs > state.atMs + 3e6) ctx.log('an hour has passed')
+        state.atMs = ctx.nowMs
+        ctx.timer('ask', 20)
+      } }
+    }
+    export default defineSystem({
+      machines: { a: { counter: start(counter) }, client: { client: start(client) } },
+      always: { few: facts => ${always} }
+    })`
+  )
+  return file
+}
+
+t.test('each kind of fault has its effect, and none is taken for a broken rule', { timeout }, async t => {
+  const compiled = compile(systemFile('counter.js'))
+  const system = loadSystem(await importCompiled(compiled))
+  const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
+    [[{ action: 'kill', targets: ['a'], power: true, forMs: 150 }], [/is down: power lost/, /is back/, /finds what it saved/]],
+    [[{ action: 'fail-disk', targets: ['a'], share: 1, forMs: 150 }], [/counter +is down: .*EIO/, /is back/]],
+    [
+      [
+        { action: 'duplicate', targets: ['a'], share: 1 },
+        { action: 'jump', targets: ['client'], byMs: 3_600_000 }
+      ],
+      [/hears it twice/, /an hour has passed/]
+    ]
+  ]
+  for (const [faults, effects] of rows) {
+    // It strikes again and again until all effects were seen.
+    const schedule = Array.from({ length: 100 }, (_, round) => faults.map(deed => ({ atUs: 100_000 + round * 500_000, deed }))).flat()
+    const enough = new AbortController()
+    let unseen = effects
+    const { see } = new SightingLines(system.addresses, line => {
+      unseen = unseen.filter(effect => !effect.test(line))
+      if (unseen.length === 0) enough.abort()
+    })
+    const { verdict } = await runOnThreads({ system, compiled, rosterUrl, seed: 1, schedule, settleMs: 0, signal: enough.signal, see })
+    t.strictSame([unseen, verdict.failure], [[], undefined], faults[0]?.action)
+  }
+})
+
+t.test('what is broken ends the run, and is named', { timeout }, async t => {
+  const rows = [
+    [systemFile('loop.js', 'for (;;);'), /a\/counter, handling add from client\/client, did not return .* at .*loop\.js:5/],
+    [systemFile('many.js', '', "!(facts['a/counter'].count > 2)"), /broken at .*: always: few\n +a\/counter +count=3\n/]
+  ] as const
+  for (const [file, stdout] of rows)
+    t.match(spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8' }), { status: 1, stdout })
+})
+
+t.test('Ctrl-C ends it with the verdict so far, a whole trace, and no scratch folder', { timeout }, async t => {
+  const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
+  mkdirSync(scratch)
+  const child = spawn(process.execPath, [command, 'run', systemFile('calm.js'), '--for', '1m', '--trace', trace], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { ...process.env, TMPDIR: scratch }
+  })
+  t.teardown(() => child.kill('SIGKILL'))
+  const ended = new Promise(resolve => child.once('exit', resolve))
+  let said = ''
+  for await (const piece of child.stdout.setEncoding('utf8')) {
+    said += piece
+    if (said.includes('shows count=5') && !child.killed) child.kill('SIGINT')
+  }
+  t.equal(await ended, 130)
+  t.match(said, /it was interrupted\.\nNo promise was broken/)
+  t.strictSame(readdirSync(scratch), [])
+  const records = new TraceReader().take(readFileSync(trace, 'utf8'))
+  t.ok(records.some(record => record.what === 'message' && record.type === 'add' && record.text.startsWith('number')))
+})
+
+t.test('a flood of lines is cut, and says so', async t => {
+  const lines: string[] = []
+  const printer = new SightingLines(['a/x'], line => lines.push(line))
+  for (let atUs = 0; atUs < 150; atUs++) printer.see({ what: 'logged', atUs, address: 'a/x', text: 'two\nlines' })
+  printer.end()
+  t.equal(lines.join('\n').split('\n').length, 101)
+  t.match(lines.at(-1), 'and 50 more')
+})
