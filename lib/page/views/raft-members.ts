@@ -37,6 +37,7 @@ export interface Vote extends RaftWords {
 }
 
 const votesMax = 200 // Of the last elections.
+const campaignUsMax = 400_000 // A candidate asks again sooner.
 
 /** `control-2`, since of each machine one store is a member. */
 export const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
@@ -108,10 +109,13 @@ function inferred({ appliedIndex: _applied, ...member }: Member, votes: readonly
   const { address, role, term } = member
   const own = votes.filter(({ message }) => message.from === address)
   const cast = own.findLast(said => said.term === term && (said.type === 'vote' || (said.type === 'voteResponse' && said.fields.granted)))
-  const asked = role === 'candidate' ? own.findLast(isQuestion) : undefined
+  // A member shows a campaign only as having no leader.
+  const last = member.leader === '' && role !== 'recovering' ? own.findLast(isQuestion) : undefined
+  const isOfTerm = last?.term === (last?.type === 'preVote' ? term + 1 : term)
+  const asked = last !== undefined && isOfTerm && us - last.message.sentUs < campaignUsMax ? last : undefined
   return {
     ...member,
-    role: asked?.type === 'preVote' ? 'preCandidate' : role,
+    role: asked === undefined ? role : asked.type === 'preVote' ? 'preCandidate' : 'candidate',
     vote: role === 'leader' || cast?.type === 'vote' ? address : cast?.message.to,
     votes: asked === undefined ? [] : [address, ...supportersOf(votes, asked, us)]
   }

@@ -13,6 +13,7 @@ export interface Refusal {
 }
 
 const handedUsMax = 20_000 // An action waits for the member's disk at most.
+const startUsMax = 400_000 // Sooner than a timer: the first of the members does not wait for one when it starts.
 const hintUsMax = 120_000 // So soon after a closed connection a member stands.
 
 /** What the question was, and the voter's state when it answered, give the reason. */
@@ -49,14 +50,15 @@ export function causeOf(chronicle: Chronicle, address: string, us: number): { re
   const states = chronicle.actorStates(address)
   const led = states.findLastIndex(({ atUs, facts }) => atUs <= us && (facts.leader ?? '') !== '')
   const lostUs = states[led + 1]?.atUs ?? us
+  const bornUs = states.findLast(({ atUs, facts }) => atUs <= us && facts.role === 'recovering')?.atUs ?? Number.NEGATIVE_INFINITY
   const hasTried = votesBy(chronicle, us - 1).some(
-    said => isQuestion(said) && said.message.from === address && said.message.sentUs >= lostUs
+    said => isQuestion(said) && said.message.from === address && said.message.sentUs >= Math.max(lostUs, bornUs)
   )
   if (hasTried)
     return { text: `The last try brought no leader, and ${name}'s timer runs out again`, brief: 'a try failed, its timer ran out again' }
-  const leader = String(states[led]?.facts.leader ?? address)
-  if (chronicle.actorAt(address, us)?.facts.term === 0)
-    return { text: `A new cluster has no leader, so ${name} stands`, brief: 'it was the first to ask' }
+  if (us - bornUs < startUsMax && bornUs >= (states[led]?.atUs ?? 0))
+    return { text: `${name} has just started and knows of no leader, so it stands at once`, brief: 'it was the first to ask' }
+  const leader = bornUs > (states[led]?.atUs ?? 0) ? address : String(states[led]?.facts.leader ?? address)
   if (leader === address) return { text: `${name} knows of no leader, and its timer runs out`, brief: 'its timer ran out' }
   const old = memberName(leader)
   if (chronicle.messagesBetween(us - hintUsMax, us).some(({ kind, from, to }) => kind === 'down' && from === leader && to === address))

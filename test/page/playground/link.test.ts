@@ -59,6 +59,17 @@ const links = [
     }
   },
   {
+    text: 'seed=7&deeds=1:timeout:a/store:b/store,2:drop:a/store:b/store:message=812,3:drop:b/store:a/store',
+    link: {
+      seed: 7,
+      deeds: [
+        at(1000, { action: 'timeout', targets: ['a/store', 'b/store'] }),
+        at(2000, { action: 'drop', targets: ['a/store', 'b/store'], message: 812 }),
+        at(3000, { action: 'drop', targets: ['b/store', 'a/store'] })
+      ]
+    }
+  },
+  {
     text: 'seed=7&deeds=1:apply:kind%3A+Pod~spec%3A~++a%3A+%7E',
     link: { seed: 7, deeds: [at(1000, { action: 'apply', text: 'kind: Pod\nspec:\n  a: ~' })] }
   },
@@ -116,6 +127,10 @@ t.test('one that cannot be opened is refused with what to do', async t => {
     [`seed=7&deeds=${Array.from({ length: 201 }, () => '1:heal').join(',')}`, /damaged: it has more than 200 deeds/],
     [`seed=7&deeds=1:apply:${'a'.repeat(20_000)}`, /damaged: it is longer/],
     ['seed=7&deeds=1:pause:a:for=soon', /damaged: for: expected a duration/],
+    ['seed=7&deeds=1:timeout', /damaged: timeout takes 1 to 9 members/],
+    ['seed=7&deeds=1:timeout:a:for=1s', /damaged: timeout has no option for/],
+    ['seed=7&deeds=1:drop:a:a', /damaged: drop takes two members/],
+    ['seed=7&deeds=1:drop:a:b:message=x', /damaged: drop takes the number of a message/],
     ['seed=7&deeds=1:burn:a', /later kabuki: here the deed "burn" is not known/],
     ['seed=7&colour=red', /later kabuki: here "colour" is not known/],
     ['sim=kubernetes', /damaged: the seed/],
