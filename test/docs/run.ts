@@ -2,7 +2,7 @@
 
 import { Chronicle } from '../../lib/page/chronicle/index.js'
 import { Playground, readLink } from '../../lib/page/playground/index.js'
-import { accountOf, historyOf, momentText, Story } from '../../lib/page/views/index.js'
+import { accountOf, historyOf, momentText, Story, stepBeside } from '../../lib/page/views/index.js'
 import { saying } from '../../lib/page/views/message-words.js'
 import { workloads } from '../../lib/proof/chaos/index.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
@@ -10,6 +10,7 @@ import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
 import { cast } from '../page/playground/cast.js'
 
 const stepUs = 1_000_000
+const steppedUs = 2_500_000 // The view Raft opens before what it is about, and the reader steps on from there.
 
 /** Refuses a link that cannot be opened, or of which something came to nothing. */
 export function linesOf(text) {
@@ -30,13 +31,20 @@ export function linesOf(text) {
     refused: (_what, reason) => refusals.push(reason)
   })
   while (link.at !== undefined && !playground.reach(link.at, playground.nowUs + stepUs));
+  const openedUs = playground.nowUs
+  if (link.view === 'raft') playground.run(openedUs + steppedUs)
   if (refusals.length > 0) throw new Error(refusals.join(' '))
   const { nowUs } = playground
   const lines = [...sentencesIn(story), ...messagesIn(chronicle, nowUs), ...objectsIn(chronicle, nowUs)]
+  if (link.view === 'raft') lines.push(...stepsAfter(chronicle, openedUs))
   return lines.sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${momentText(atUs)}  ${text}`)
 }
 
 const sentencesIn = story => story.sentences().map(({ atUs, text, after }) => ({ atUs, text: after === '' ? text : `${text}, ${after}` }))
+
+function* stepsAfter(chronicle, us) {
+  for (let step = stepBeside(chronicle, us, 1); step !== undefined; step = stepBeside(chronicle, step.atUs, 1)) yield step
+}
 
 /** In words, and as it was sent. */
 const messagesIn = (chronicle, untilUs) =>

@@ -61,16 +61,20 @@ export function raftMembersAt(chronicle: Chronicle, us: number): RaftMember[] {
 export const raftMemberAt = (chronicle: Chronicle, address: string, us: number): RaftMember | undefined =>
   raftMembersAt(chronicle, us).find(member => member.address === address)
 
+/** Undefined: it has no such entry, or its term is not told. */
+export const termOfEntry = (member: RaftMember | undefined, index: number): number | undefined =>
+  member?.details?.terms[member.details.terms.length - 1 - (member.logIndex - index)]
+
 const parsed = new WeakMap<MessageRecord, readonly Vote[]>() // They are asked for with every picture.
 
-/** The last that were sent by then, in the order of their arrival. */
-export function votesBy(chronicle: Chronicle, us: number): Vote[] {
-  return chronicle.votesBefore(us, votesMax).flatMap(message => {
-    const votes = parsed.get(message) ?? readRaftText(message.text).flatMap(said => (/vote/i.test(said.type) ? [{ ...said, message }] : []))
-    parsed.set(message, votes)
-    return votes
-  })
+export function votesIn(message: MessageRecord): readonly Vote[] {
+  const votes = parsed.get(message) ?? readRaftText(message.text).flatMap(said => (/vote/i.test(said.type) ? [{ ...said, message }] : []))
+  parsed.set(message, votes)
+  return votes
 }
+
+/** The last that were sent by then, in the order of their arrival. */
+export const votesBy = (chronicle: Chronicle, us: number): Vote[] => chronicle.votesBefore(us, votesMax).flatMap(votesIn)
 
 export const isQuestion = ({ type }: RaftWords): boolean => type === 'preVote' || type === 'vote'
 
@@ -81,7 +85,7 @@ export const supportersOf = (votes: readonly Vote[], { type, term, message }: Vo
     .filter(({ message: { to, sentUs, atUs, isLost } }) => to === message.from && sentUs >= message.sentUs && atUs <= us && isLost !== true)
     .map(answer => answer.message.from)
 
-/** As many candidates as there are members that run, in one term: each has voted for itself, and nobody is left to decide. */
+/** All members that run are candidates in one term: each has voted for itself, and nobody is left to decide. */
 export function isSplit(members: readonly RaftMember[]): boolean {
   const voters = members.filter(({ state, role }) => state === 'running' && role !== 'learner')
   return voters.length > 1 && voters.every(({ role, term }) => role === 'candidate' && term === voters[0]?.term)

@@ -2,7 +2,7 @@
 
 import { type MessageRecord, type RaftWords, readRaftText } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { memberName, raftMemberAt } from './raft-members.js'
+import { memberName, raftMemberAt, termOfEntry, votesIn } from './raft-members.js'
 import { refusalOf } from './raft-reasons.js'
 
 export interface Saying {
@@ -11,17 +11,16 @@ export interface Saying {
   readonly sentence: string
 }
 
-/** Of a batch, what matters most. Undefined: what it said was not kept. */
-export function gistOf({ text }: MessageRecord): RaftWords | undefined {
-  const all = readRaftText(text)
-  return all.find(({ type }) => /vote/i.test(type)) ?? all.find(({ type }) => type.startsWith('append')) ?? all[0]
-}
-
 export function sayingOf(chronicle: Chronicle, message: MessageRecord): Saying {
-  const said = gistOf(message)
-  const [from, to] = [memberName(message.from), memberName(message.to)]
-  if (said === undefined) return { kind: 'other', word: '…', sentence: `${from} tells ${to} something that was not recorded.` }
-  return /vote/i.test(said.type) ? ofElection(chronicle, message, said) : ofLog(chronicle, message, said)
+  // Members send in batches. Of an election every part is said, and of the log what matters most.
+  const votes = votesIn(message).map(said => ofElection(chronicle, message, said))
+  const last = votes.at(-1)
+  if (last !== undefined) return { ...last, sentence: votes.map(({ sentence }) => sentence).join(' ') }
+  const all = readRaftText(message.text)
+  const said = all.find(({ type }) => type.startsWith('append')) ?? all[0]
+  if (said !== undefined) return ofLog(chronicle, message, said)
+  const sentence = `${memberName(message.from)} tells ${memberName(message.to)} something that was not recorded.`
+  return { kind: 'other', word: '…', sentence }
 }
 
 function ofElection(chronicle: Chronicle, message: MessageRecord, said: RaftWords): Saying {
@@ -103,7 +102,12 @@ function ofLeader(chronicle: Chronicle, message: MessageRecord, { type, term, fi
   if (count > 0) {
     const first = Number(fields.prevIndex) + 1
     const word = count === 1 ? `entry ${first}` : `entries ${first} to ${first + count - 1}`
-    return { kind: 'entries', word, sentence: `${from} sends ${word} to ${to}.${effect(' An entry is committed once a majority has it.')}` }
+    const isNew = Number(fields.commit) < first + count - 1
+    const usual = isNew ? ' An entry is committed once a majority has it.' : ''
+    const [before, after] = [message.atUs - 1, message.atUs].map(us => termOfEntry(raftMemberAt(chronicle, message.to, us), first))
+    const isReplacing = before !== undefined && after !== undefined && before !== after
+    const replaced = ` ${to} throws away its own entries from ${first} on: they were never committed.`
+    return { kind: 'entries', word, sentence: `${from} sends ${word} to ${to}.${isReplacing ? replaced : effect(usual)}` }
   }
   if (type === 'heartbeat' && fields.round === 0) {
     const sentence = `${from} tells ${to} that the log is committed up to ${fields.commit}.${effect('')}`

@@ -14,10 +14,12 @@ import {
   raftMembersAt,
   storesAt,
   supportersOf,
-  votesBy
+  type Vote,
+  votesBy,
+  votesIn
 } from './raft-members.js'
 import { causeOf } from './raft-reasons.js'
-import { gistOf, sayingOf } from './raft-sayings.js'
+import { sayingOf } from './raft-sayings.js'
 import { droppedUs } from './ring.js'
 
 export interface RaftStep {
@@ -89,10 +91,9 @@ function occasionsIn(chronicle: Chronicle, fromUs: number, toUs: number, grain: 
 
 function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
   const { id, from, to, sentUs, atUs, isLost } = message
-  const said = gistOf(message)
-  if (said?.type === 'heartbeatResponse' && isLost !== true) return []
-  const isRoutine = !/vote/i.test(said?.type ?? '')
-  const about = { isRoutine, members: [from, to], message: id }
+  if (/^heartbeatResponse[^;]*$/.test(message.text) && isLost !== true) return []
+  const votes = votesIn(message)
+  const about = { isRoutine: votes.length === 0, members: [from, to], message: id }
   const wayUs = sentUs + Math.max(1, Math.min(wayUsMax, Math.floor((atUs - sentUs) * wayShare)))
   const dropUs = droppedUs(chronicle, message)
   const told = (): string => `${sayingOf(chronicle, message).sentence}${dropUs === undefined ? fateOf(chronicle, message) : ''}`
@@ -102,8 +103,15 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
       `You drop “${sayingOf(chronicle, message).word}”. ${memberName(to)} never gets it, and nobody tells ${memberName(from)}.`
     occasions.push({ ...about, isRoutine: false, atUs: dropUs, text })
   }
-  if (said === undefined || isRoutine) return occasions
-  const sender = { isRoutine, members: [from], atUs: sentUs }
+  return [...occasions, ...votes.flatMap(vote => ofVote(chronicle, vote))]
+}
+
+/** What made its sender send it, and what it does to its receiver if no answer says so. */
+function ofVote(chronicle: Chronicle, said: Vote): Occasion[] {
+  const { message } = said
+  const { from, to, sentUs, atUs, isLost } = message
+  const occasions: Occasion[] = []
+  const sender = { isRoutine: false, members: [from], atUs: sentUs }
   if (said.type === 'preVote') occasions.push({ ...sender, text: () => `${causeOf(chronicle, from, sentUs).text}.` })
   if (said.type === 'vote') {
     const why = said.fields.force === true ? 'was told to take over' : 'knows that a majority would vote for it'
@@ -111,7 +119,7 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
   }
   if (isLost === true) return occasions
   const heard = isQuestion(said) ? () => silenceAfter(chronicle, message, said.term) : () => splitAfter(chronicle, message, said.type)
-  return [...occasions, { isRoutine, members: [to], atUs, text: heard }]
+  return [...occasions, { isRoutine: false, members: [to], atUs, text: heard }]
 }
 
 function fateOf(chronicle: Chronicle, { to, atUs, isLost }: MessageRecord): string {

@@ -5,7 +5,7 @@
 import type { MessageRecord } from '../../runtime/trace/index.js'
 import type { Action } from '../actions/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { isSplit, memberName, memberNames, type RaftMember, raftMembersAt } from './raft-members.js'
+import { isSplit, memberName, memberNames, type RaftMember, raftMembersAt, termOfEntry } from './raft-members.js'
 import { whyLeads } from './raft-reasons.js'
 import { type Saying, sayingOf } from './raft-sayings.js'
 
@@ -45,7 +45,7 @@ export interface RingMessage extends Pick<MessageRecord, 'id' | 'from' | 'to' | 
 const entriesMax = 12
 const messagesMax = 16
 /** What is lost at a cut has no way to go: it is shown for so long. */
-export const lostUs = 400
+const lostUs = 400
 
 /** `trailUs`: messages whose way ended within so long are there too. */
 export function ringAt(chronicle: Chronicle, us: number, trailUs = 0): Ring {
@@ -80,7 +80,7 @@ function headlineOf(chronicle: Chronicle, members: readonly RaftMember[], us: nu
   const count = voters.filter(({ state }) => state === 'running').length
   if (count > 0 && count * 2 <= voters.length) return `Nobody can lead: ${count} of ${voters.length} members is no majority.`
   const standing = running.filter(({ role }) => role === 'candidate' || role === 'preCandidate').map(({ address }) => address)
-  if (isSplit(members)) return `Split vote in term ${running[0]?.term}: ${memberNames(standing)} each voted for itself.`
+  if (isSplit(members)) return `Split vote in term ${running[0]?.term}: ${memberNames(standing)} each have only their own vote.`
   if (standing.length > 0) return `Nobody leads: ${memberNames(standing)} ${standing.length === 1 ? 'asks' : 'ask'} for votes.`
   const silent = members.find(({ address, state }) => state !== 'running' && running.some(({ leader }) => leader === address))
   if (silent === undefined) return 'Nobody leads.'
@@ -116,8 +116,9 @@ function termSpans(chronicle: Chronicle, members: readonly RaftMember[], us: num
   return [...spans.values()]
 }
 
-function termAt({ address, term, role, logIndex, commitIndex, details }: RaftMember, index: number, spans: readonly TermSpan[]) {
-  if (details !== undefined) return details.terms[details.terms.length - 1 - (logIndex - index)]
+function termAt(member: RaftMember, index: number, spans: readonly TermSpan[]): number | undefined {
+  const { address, term, role, commitIndex, details } = member
+  if (details !== undefined) return termOfEntry(member, index)
   const isOwn = (span: TermSpan): boolean => role === 'leader' && span.leader === address && span.term === term
   return spans.find(span => index >= span.firstIndex && (isOwn(span) || index <= Math.min(commitIndex, span.commitIndex)))?.term
 }

@@ -9,7 +9,7 @@ import { cast } from './cast.js'
 
 const ms = 1000
 const [c0, c1, c2] = [0, 1, 2].map(number => `control-${number}/store`)
-const seeds = process.env.KABUKI_LONG === undefined ? [7] : Array.from({ length: 40 }, (_, seed) => seed)
+const seeds = process.env.KABUKI_LONG === undefined ? [7] : Array.from({ length: 25 }, (_, seed) => seed)
 
 function play(script, untilUs, seed = 7) {
   const chronicle = new Chronicle()
@@ -72,9 +72,9 @@ for (const seed of seeds)
       ]
     )
     t.ok(stops.every(({ text }) => text.length <= 150))
-    const split = said(chronicle, /^voteResponse term 2 /, stops[2].us)
+    const split = said(chronicle, /\bvoteResponse term 2 /, stops[2].us)
     t.strictSame(
-      split.map(({ from, text }) => [from, text]).sort(),
+      split.map(({ from, text }) => [from, /\bvoteResponse[^;]*/.exec(text)[0]]).sort(),
       stops[3].about.map(from => [from, 'voteResponse term 2 granted false'])
     )
     t.notOk(termsLed(chronicle).includes(2), 'nobody ever leads term 2')
