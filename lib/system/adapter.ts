@@ -143,10 +143,16 @@ class Life implements ContextHost {
   #turn<Result>(occasion: Occasion, call: () => Result): Result {
     this.occasion = occasion
     this.#ctx.turnBegins()
-    return this.instance.guarded(occasion.who, () => {
-      const deed = this.#options.restlessness?.()
-      return deed === undefined ? call() : this.instance.breach(deed, rules.rests)
-    })
+    try {
+      return this.instance.guarded(occasion.who, () => {
+        const deed = this.#options.restlessness?.()
+        return deed === undefined ? call() : this.instance.breach(deed, rules.rests)
+      })
+    } catch (error) {
+      // A turn that fails has no effects, and whoever looks for the cause wants its logs most.
+      const message = [(error as Error).message, ...this.#ctx.logged.map(text => `It had logged: ${text}`)].join('\n')
+      throw Object.assign(new Error(message), { stack: message })
+    }
   }
 
   /** Of a flow that waits for its first step. */

@@ -30,9 +30,12 @@ interface Invoked {
 
 const effectsPerTurnMax = 2_000 // Below a mailbox.
 const logLengthMax = 1_000
+const loggedMax = 5
 
 /** Its functions are properties, so that `{ tell }` works as well as `ctx.tell`. */
 export class UserContext implements Context {
+  /** The last lines of this turn. */
+  logged: readonly string[] = []
   readonly #life: ContextHost
   #shown: string | undefined
   #effects = 0
@@ -78,15 +81,18 @@ export class UserContext implements Context {
     this.#life.report({ what: 'shown', address: this.self, facts })
   }
 
-  readonly log = (text: unknown): void => {
+  readonly log = (given: unknown): void => {
     this.#count()
-    this.#life.ours.log('log', { text: textOf(text).slice(0, logLengthMax) })
+    const text = textOf(given).slice(0, logLengthMax)
+    this.logged = [...this.logged, text].slice(-loggedMax)
+    this.#life.ours.log('log', { text })
   }
 
   // For the adapter ------------------------------------------------------------------------------------
 
   turnBegins(): void {
     this.#effects = 0
+    this.logged = []
   }
 
   /** The judge knows by its first facts that an actor runs. */

@@ -18,7 +18,7 @@ const forbidden = [
   ...all('setTimeout setInterval setImmediate clearTimeout clearInterval clearImmediate requestAnimationFrame', timer),
   ...all('Promise queueMicrotask', promise),
   ...all('process Buffer fetch WebSocket XMLHttpRequest Worker MessageChannel BroadcastChannel AbortSignal navigator', host),
-  ...all('Atomics SharedArrayBuffer WeakRef FinalizationRegistry', host)
+  ...all('Atomics SharedArrayBuffer WeakRef FinalizationRegistry Intl', host)
 ]
 const globalObjects = ['globalThis', 'global', 'window', 'self']
 
@@ -28,8 +28,7 @@ export const globalNames: readonly string[] = [...forbidden.map(([name]) => name
 export function globalsOf(breach: Breach, log: (text: string) => void): object {
   const standIn = (name: string, [deed, rule]: readonly [string, string]): unknown => {
     const use = (): never => breach(`${deed} (${name})`, rule)
-    // biome-ignore lint/complexity/useArrowFunction: `new` has to reach the trap
-    return new Proxy(function () {}, { apply: use, construct: use, get: (_, key) => standIn(`${name}.${String(key)}`, [deed, rule]) })
+    return new Proxy(class {}, { apply: use, construct: use, get: (_, key) => breach(`${deed} (${name}.${String(key)})`, rule) })
   }
   const now = (name: string) => (): never => breach(`${clock[0]} (${name})`, clock[1])
   const say = (...values: unknown[]): void => log(values.map(textOf).join(' '))

@@ -12,6 +12,7 @@ import { type Breach, rules } from './rules.js'
 /** Calls and rounds of loops in one turn: some tens of milliseconds. Counted, not timed, so that the same seed fails at the same place. */
 const stepsMax = 5_000_000
 const placesMax = 3
+const deedLengthMax = 500
 /** How V8, SpiderMonkey and JavaScriptCore refuse to change what is frozen. */
 const frozenText = /read.?only|not extensible|Cannot delete|non-configurable|Unable to delete/
 
@@ -48,7 +49,8 @@ export class Instance {
       if (outer === undefined) this.#checkVariables()
     } catch (error) {
       const stack = error instanceof Error ? error.stack : undefined
-      if (error instanceof TypeError && frozenText.test(error.message)) this.#note('changed an object of the module', rules.shared, stack)
+      if (error instanceof TypeError && frozenText.test(error.message))
+        this.#note(`changed an object of the module (${error.message})`, rules.shared, stack)
       else this.#note(`threw ${textOf(error)}`, throwRule, stack)
     }
     const broken = this.#broken
@@ -67,7 +69,9 @@ export class Instance {
   #note(deed: string, rule: string, stack = ''): Error {
     if (this.#broken !== undefined) return this.#broken
     const places = [...new Set(placesIn(this.#compiled, stack))].slice(0, placesMax)
-    this.#broken = new Error(`${this.#who} ${deed}${places.length === 0 ? '' : ` at ${places.join(', from ')}`}. ${rule}.`)
+    this.#broken = new Error(
+      `${this.#who} ${deed.slice(0, deedLengthMax)}${places.length === 0 ? '' : ` at ${places.join(', from ')}`}. ${rule}.`
+    )
     this.#broken.stack = this.#broken.message // Kabuki's own frames are of no use to its reader.
     return this.#broken
   }

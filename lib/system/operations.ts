@@ -34,15 +34,26 @@ export class Operations {
     this.#isCutShort ||= this.#all.size >= operationsMax
     if (this.#isCutShort) return
     if (event.what === 'invoked') {
-      const times = { invokedUs: ++this.#events, returnedUs: Number.POSITIVE_INFINITY, fromUs: atUs, untilUs: atUs }
-      this.#all.set(name, { client, key: event.key, kind: event.kind, value, expected: null, outcome: 'unknown', ...times })
+      const { key, kind } = event
+      const [invokedUs, returnedUs] = [++this.#events, Number.POSITIVE_INFINITY]
+      this.#all.set(name, {
+        client,
+        key,
+        kind,
+        value,
+        expected: null,
+        outcome: 'unknown',
+        invokedUs,
+        returnedUs,
+        fromUs: atUs,
+        untilUs: atUs
+      })
       return
     }
     const begun = this.#all.get(name)
     if (begun === undefined || event.outcome === 'unknown') return
     this.hasAnswer ||= event.outcome === 'ok'
-    const read = begun.kind === 'read' && { value }
-    this.#all.set(name, { ...begun, ...read, outcome: event.outcome, returnedUs: ++this.#events, untilUs: atUs })
+    Object.assign(begun, { outcome: event.outcome, returnedUs: ++this.#events, untilUs: atUs }, begun.kind === 'read' && { value })
   }
 
   check(): { readonly failure: Failure | undefined; readonly unknown: string | undefined } {

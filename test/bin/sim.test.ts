@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
+import { fileOf, register } from '../system/systems.js'
 
 const command = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
 const sim = (...args: string[]): { status: number | null; stdout: string; stderr: string } =>
@@ -34,4 +35,26 @@ t.test('many seeds run side by side and are summed up', async t => {
   t.match(stdout, /^4 seeds, .* of virtual time in .*: 1 on one core\)\n\nwatch: 4 seeds, \d+ operations/)
   t.match(stdout, /\nexercised +election \d+/)
   t.match(stdout, /\nNo promise was broken in 4 seeds/)
+})
+
+t.test('a file’s failure is made smaller, and the line that is printed repeats it', async t => {
+  const file = fileOf(register({ saves: false, faults: ['kill'] }))
+  const found = sim(file, '--seeds', '6', '--jobs', '1', '-o', 'json')
+  t.equal(found.status, 1, found.stderr)
+  const [{ repeat, playground, failure, strikes }] = JSON.parse(found.stdout).shrunk
+  t.strictSame(
+    strikes.map(({ deed }) => deed.action),
+    ['kill', 'heal']
+  )
+  t.ok(playground.includes(`&at=${failure.atUs / 1000}&`), playground)
+  const { status, stdout } = sim(file, ...repeat.slice(repeat.indexOf('--seed')).split(' '), '--shrink', '0')
+  t.equal(status, 1)
+  t.match(stdout, /s {2}fault: kill a .*\nbroken at [\d.]+s: reads and writes are linearizable\n.* read x = null: no order/s)
+  t.ok(stdout.includes(`\nsee it happen: ${playground}\n`))
+})
+
+t.test('options of workloads, and faults that need Kubernetes, are refused for a file', async t => {
+  const file = fileOf(register({ saves: true, faults: [] }))
+  t.match(sim(file, '--clients', '2'), { status: 1, stderr: /--clients is for kabuki’s own workloads/ })
+  t.match(sim(file, '--faults', 'cut,shutdown'), { status: 1, stderr: /shutdown needs Kubernetes\. A system of actors takes kill, pause/ })
 })

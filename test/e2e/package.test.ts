@@ -116,6 +116,23 @@ t.test('its types stand alone', async t => {
   t.equal(said.stdout, '')
 })
 
+t.test('kabuki/actors is there for import and require, and its types need no others', async t => {
+  const text = `import { type Actor, defineSystem, start } from 'kabuki/actors'
+    const echo: Actor<{ say(text: string): string }> = { init: () => {}, on: { say: (_ctx, _state, text) => text } }
+    export const machine = { echo: start(echo) }
+    export default defineSystem({ machines: { machine } })`
+  const files = ['system.mts', 'system.cts']
+  for (const file of files) writeFileSync(path.join(folder, file), text)
+  const compilerOptions = { module: 'nodenext', lib: ['es2022'], strict: true, declaration: true, types: [], outDir: 'out' }
+  writeFileSync(path.join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
+  const said = await run(path.join(checkout, 'node_modules/.bin/tsc'), '-p', '.').catch(error => error)
+  t.equal(said.stdout, '')
+  const both = `import imported from './out/system.mjs'
+    import required from './out/system.cjs'
+    console.log(Object.keys(imported.machines), Object.keys(required.default.machines))`
+  t.equal(await script('both.mjs', both), "[ 'machine' ] [ 'machine' ]\n")
+})
+
 t.test('whoever is killed leaves no cluster; many at once', async t => {
   const told = await script(
     'killed.mjs',

@@ -365,12 +365,13 @@ export const layout: Readonly<Record<string, Folder>> = {
       ...of('kubernetes', 'health client controllers'),
       'lib/faults/sim',
       ...of('proof', 'probe chaos experiment'),
+      'lib/system',
       'lib/page/chronicle',
       'lib/plan',
       'lib/simulation/experiment',
       'actors'
     ],
-    types: ['lib/runtime/trace', 'lib/kubernetes/object', 'lib/faults'],
+    types: [...of('runtime', 'trace sim'), 'lib/kubernetes/object', 'lib/faults'],
     node: true
   },
   // Runs in browsers' workers.

@@ -15,7 +15,7 @@ const strikes = (text: string): readonly number[] => (text === 'none' ? [] : tex
 
 export const define = (command: Command): void =>
   void command
-    .argument('[file]', 'a system of your own actors, in place of a workload: docs/actors.md')
+    .argument('[file]', 'a system of your own actors (kabuki/actors), in place of a workload')
     .option('--seed <n>', 'the seed, or the first of them', count(0, 2 ** 32 - 1), 1)
     .option('--seeds <n>', 'run that many seeds, side by side; default: 1, or of a file without --seed 1000', count(1, 1_000_000))
     .option('--workload <name>', `what runs: ${workloadNames.join(', ')}`, workload, 'kubernetes' as const)

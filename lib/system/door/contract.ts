@@ -124,7 +124,7 @@ export interface System {
   readonly always?: { readonly [name: string]: (facts: Facts) => boolean }
   /**
    * By name, what must be true once the faults are over: at some moment in the second half of `settleMs`, while all actors run.
-   * `atHealing` has the facts of the moment when the faults ended, to tell whether there was progress since.
+   * `atHealing` has the facts of the moment when the faults ended, to tell whether there was progress since. An actor may have been down then.
    */
   readonly eventually?: { readonly [name: string]: (facts: Facts, atHealing: Facts) => boolean }
   /** How long faults strike. Default: 5,000. */
