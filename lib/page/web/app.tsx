@@ -6,7 +6,6 @@ import { Editor } from './editor.js'
 import { Header } from './header.js'
 import { Help } from './help.js'
 import { Inspector } from './inspector.js'
-import { Introduction } from './introduction.js'
 import { listenToKeys } from './keyboard.js'
 import { Notice } from './notice.js'
 import type { Play } from './play.js'
@@ -36,7 +35,6 @@ export function App({ play, openFile }: { readonly play: Play; readonly openFile
         <ProblemList problems={problems} />
       </Stage>
       <main>
-        <Introduction play={play} />
         <Tabs play={play} chosen={view?.name} />
         {view !== undefined && (
           <section class="view" role="tabpanel" id="view" aria-labelledby={`tab-${view.name}`}>

@@ -83,7 +83,7 @@ const write = (play: Play): void => {
 
 /** A source may go at a pace of its own, which then stands among the others. Who presses the pace that it has holds time still. */
 function Pace({ play }: { readonly play: Play }) {
-  const speed = play.speed.value
+  const speed = play.course.value === undefined ? play.speed.value : Number.NaN // A course has no one speed.
   const isUsual = paces.some(pace => pace.speed === speed)
   const own = { speed, label: speed < 1 ? `1/${Math.round(1 / speed)}` : `${Math.round(speed)}×`, hint: 'So fast it goes now' }
   const all = isUsual || !Number.isFinite(speed) ? paces : [...paces, own].sort((a, b) => a.speed - b.speed)

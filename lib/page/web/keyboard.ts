@@ -26,8 +26,8 @@ const keys: readonly Key[] = [
       play.setSpeed(play.speed.value > 0 ? 0 : speedBefore)
     }
   },
-  { name: '←', does: 'back to what happened before', is: key('ArrowLeft'), press: play => play.step(-1) },
-  { name: '→', does: 'on to what happened next', is: key('ArrowRight'), press: play => play.step(1) },
+  { name: '←', does: 'back to what happened before; in Raft: one message back', is: key('ArrowLeft'), press: play => play.step(-1) },
+  { name: '→', does: 'on to what happened next; in Raft: one message on', is: key('ArrowRight'), press: play => play.step(1) },
   { name: 'Home', does: 'to the beginning', is: key('Home'), press: play => play.lookAt(play.chronicle.sinceUs) },
   { name: 'End', does: 'back to now', is: key('End'), press: play => play.follow() },
   {

@@ -8,6 +8,7 @@ import { openers, openTraceBeside } from './openers.js'
 import { showAsText } from './plain-text.js'
 import { Play } from './play.js'
 import type { Source } from './source.js'
+import { beginTour } from './tour-state.js'
 import { Welcome } from './welcome.js'
 
 interface Shown {
@@ -22,6 +23,7 @@ let playsShown = 0
 
 function show(source: Source): void {
   const play = new Play(source)
+  if (beginTour(source)) play.show('raft')
   shown.value = { play, key: playsShown++ }
   play.start()
   play.successor.subscribe(next => {

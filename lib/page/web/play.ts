@@ -1,7 +1,7 @@
 // Play: what the page shows now: the chronicle of one source, the moment looked at, and what is chosen. Every view reads it, few write it.
 //
 // Guarantee: there is one time. At its end (`heldUs` is undefined) the page follows what happens; before it, the page stands still or goes through
-// what is known at `speed`, and a cluster whose time is ours waits meanwhile.
+// what is known at `speed`, and a cluster whose time is ours waits meanwhile. A view may move the moment by a `course` of its own instead.
 
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { Action } from '../actions/index.js'
@@ -9,6 +9,7 @@ import { Chronicle } from '../chronicle/index.js'
 import { Story, sentenceBeside } from '../views/index.js'
 import { beganMs } from './clock.js'
 import type { Source } from './source.js'
+import { tourProgress } from './tour-state.js'
 
 export interface Selection {
   readonly what: 'machine' | 'actor' | 'object' | 'message'
@@ -21,12 +22,19 @@ export interface Notice {
   readonly isBad: boolean
 }
 
+/** Where the moment is after so much of our time, and whether it stays there. */
+export type Course = (us: number, passedMs: number) => { readonly us: number; readonly isOver: boolean }
+
 const spanUsDefault = 2_000_000
 const seenMs = 8000 // Of our time: so much of theirs the diagrams show, if nobody says otherwise.
 const linkMs = 1000
 const spanUsMin = 2000
 const roomy = 1.25
 const frameMsMax = 100 // A tab that was hidden goes on where it stood.
+/** A message is recorded when it arrives: who shows those that are under way needs a cluster that is so far ahead. */
+const leadUs = 50_000
+const leadUsMin = 2000
+const speedAfterCourseMin = 0.05
 
 export class Play {
   readonly chronicle = new Chronicle()
@@ -47,6 +55,12 @@ export class Play {
   readonly view: Signal<string> = signal('stage')
   /** How much faster than ours the moment moves; 0: it stands. */
   readonly speed: Signal<number> = signal(1)
+  /** What moves the moment in place of a speed. */
+  readonly course: Signal<Course | undefined> = signal(undefined)
+  /** While the cluster plays ahead of the page: the last moment that was shown, which is now for whoever looks. */
+  readonly frontUs: Signal<number | undefined> = signal(undefined)
+  /** The cluster plays again up to the moment looked at, to go on from there. */
+  readonly isReplaying: Signal<boolean> = signal(false)
   /** What the last action came to, or why nothing more comes. */
   readonly notice: Signal<Notice | undefined> = signal(undefined)
   readonly isOver: Signal<boolean> = signal(false)
@@ -54,6 +68,8 @@ export class Play {
   readonly successor: Signal<Source | undefined> = signal(undefined)
   #isDue = false
   #speedBefore = 1 // As the page last followed what happens.
+  #askedUs = 0 // The cluster was asked to play up to there.
+  #acting: Promise<unknown> = Promise.resolve()
   #frame = 0
   #frameMs = 0
   #spanOfPaceUs = spanUsDefault
@@ -82,7 +98,8 @@ export class Play {
       rewound: us => {
         this.chronicle.truncate(us)
         this.story.truncate(us)
-        this.heldUs.value = undefined
+        if (!this.isReplaying.value) this.heldUs.value = undefined
+        this.#askedUs = 0
         this.#changed()
       },
       paced: speed => {
@@ -131,10 +148,29 @@ export class Play {
   lookAt(us: number, sinceUs?: number): void {
     if (sinceUs !== undefined) this.#show(Math.max(spanUsMin, (us - sinceUs) * roomy))
     if (us >= this.chronicle.untilUs) return this.follow()
-    if (this.heldUs.value === undefined) this.#speedBefore = this.speed.value
-    this.heldUs.value = Math.max(this.chronicle.sinceUs, Math.round(us))
-    this.speed.value = 0
-    this.source.pace?.setSpeed(0)
+    this.#hold(us)
+  }
+
+  /** Stays at that moment, be it the newest, and learns what is under way then. */
+  hold(us = this.momentUs.value): void {
+    if (this.heldUs.value === undefined && this.source.pace !== undefined) this.frontUs.value = us
+    this.#hold(us)
+    this.#lookAhead(us)
+  }
+
+  /** Moves the moment by that course, until it is over or somebody does something else with time. */
+  steer(course: Course): void {
+    this.hold()
+    this.course.value = course
+    cancelAnimationFrame(this.#frame)
+    this.#frameMs = performance.now()
+    this.#frame = requestAnimationFrame(this.#goOn)
+  }
+
+  /** Nobody steers any more: time goes on as before, but not as slowly as it did for an election. */
+  letGo(): void {
+    if (this.course.value === undefined) return
+    this.setSpeed(this.source.pace === undefined ? 1 : Math.max(speedAfterCourseMin, this.#speedBefore))
   }
 
   /** To the next thing that happened, or to the one before. */
@@ -147,6 +183,9 @@ export class Play {
   /** Back to now, which goes on as it did. */
   follow(): void {
     if (this.heldUs.value === undefined) return
+    if (this.course.value !== undefined) this.#speedBefore = Math.max(speedAfterCourseMin, this.#speedBefore)
+    this.course.value = undefined
+    this.frontUs.value = undefined
     this.speed.value = this.isOver.value ? 0 : this.#speedBefore
     this.#look(this.#speedBefore)
     this.heldUs.value = undefined
@@ -157,6 +196,7 @@ export class Play {
   setSpeed(wished: number): void {
     const isAtEnd = this.heldUs.value === undefined
     const speed = isAtEnd && this.#isLive ? Math.min(1, wished) : wished // Nobody is ahead of a cluster that runs.
+    this.course.value = undefined
     this.speed.value = speed
     this.#look(speed)
     if (isAtEnd && this.source.pace !== undefined) {
@@ -175,20 +215,77 @@ export class Play {
     const { source } = this
     const { pace } = source
     if (source.perform === undefined) return
+    // What a fault does is worth following by a course; the writes that objects cause are too many.
+    if (pace !== undefined && this.course.value !== undefined && 'targets' in action) return this.performHere([action])
     const { value: heldUs } = this.heldUs
     this.follow()
     if (heldUs !== undefined) pace?.goOnFrom(heldUs)
+    this.notice.value = await this.#answerTo(action)
+  }
+
+  /** In a cluster whose time is ours: does them at the moment looked at, which stays. Only a refusal is told. */
+  performHere(actions: readonly Action[]): Promise<void> {
+    const us = this.momentUs.value
+    if (this.heldUs.value === undefined) this.#hold(us)
+    this.isReplaying.value = true
+    const done = this.#acting.then(async () => {
+      this.source.pace?.goOnFrom(us)
+      for (const action of actions) {
+        const notice = await this.#answerTo(action)
+        if (notice.isBad) this.notice.value = notice
+      }
+      if (this.#acting !== done) return
+      this.isReplaying.value = false
+      if (this.heldUs.value === undefined) return
+      this.frontUs.value = us
+      this.#lookAhead(us)
+    })
+    this.#acting = done
+    return done
+  }
+
+  async #answerTo(action: Action): Promise<Notice> {
     try {
-      this.notice.value = { text: await source.perform(action), isBad: false }
+      return { text: (await this.source.perform?.(action)) ?? '', isBad: false }
     } catch (error) {
-      this.notice.value = { text: error instanceof Error ? error.message : String(error), isBad: true }
+      return { text: error instanceof Error ? error.message : String(error), isBad: true }
     }
+  }
+
+  #hold(us: number): void {
+    if (this.heldUs.value === undefined) this.#speedBefore = this.speed.value
+    this.course.value = undefined
+    this.heldUs.value = Math.max(this.chronicle.sinceUs, Math.round(us))
+    this.speed.value = 0
+    this.source.pace?.setSpeed(0)
+  }
+
+  /** Whether enough is known of what follows that moment. */
+  #lookAhead(us: number): boolean {
+    const { pace } = this.source
+    if (pace === undefined || this.isOver.value) return true
+    if (this.isReplaying.value) return false
+    if (Math.max(this.#askedUs, this.chronicle.untilUs) < us + 2 * leadUs) {
+      this.#askedUs = Math.round(us) + 3 * leadUs
+      pace.playUntil(this.#askedUs)
+    }
+    return this.chronicle.untilUs >= us + leadUsMin
+  }
+
+  #followCourse(course: Course, heldUs: number, passedMs: number): void {
+    const { us, isOver } = this.#lookAhead(heldUs) ? course(heldUs, passedMs) : { us: heldUs, isOver: false }
+    const { untilUs } = this.chronicle
+    this.heldUs.value = Math.min(us, untilUs)
+    if (this.frontUs.value !== undefined) this.frontUs.value = Math.max(this.frontUs.value, this.heldUs.value)
+    if (isOver || (us >= untilUs && this.isOver.value)) this.course.value = undefined
+    else this.#frame = requestAnimationFrame(this.#goOn)
   }
 
   readonly #goOn = (nowMs: number): void => {
     const heldUs = this.heldUs.value
     const passedMs = Math.min(frameMsMax, Math.max(0, nowMs - this.#frameMs))
     this.#frameMs = nowMs
+    if (heldUs !== undefined && this.course.value !== undefined) return this.#followCourse(this.course.value, heldUs, passedMs)
     if (heldUs === undefined || this.speed.value === 0) return
     const us = Math.round(heldUs + passedMs * 1000 * this.speed.value)
     const { untilUs } = this.chronicle
@@ -223,6 +320,7 @@ export class Play {
   /** The page's address brings back what it shows. Browsers allow few changes of it. */
   #link(): void {
     const link = this.source.linkTo?.(Math.round(this.momentUs.value), Math.round(this.spanUs.value), this.view.value)
+    if (tourProgress.value !== undefined && link?.includes('deeds=') !== true) return // So that a reload begins the tour again.
     if (link !== undefined && `#${link}` !== location.hash) history.replaceState(null, '', `#${link}`)
   }
 

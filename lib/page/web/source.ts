@@ -51,6 +51,8 @@ export interface SourceListener {
 
 /** Of a cluster whose time is ours. */
 export interface Pace {
+  /** All was told up to the moment that its link names. */
+  readonly isThere: boolean
   /** How much faster than ours its time goes: 0.05 is slow motion, 0 holds it. */
   setSpeed(speed: number): void
   /** Plays up to there at once, tells it, and holds time still. It never goes back. */

@@ -101,7 +101,7 @@ function nearest(play: Play, us: number, withinUs: number): string {
 function Where({ play }: { readonly play: Play }) {
   const heldUs = play.heldUs.value
   const { kind, pace } = play.source
-  if (heldUs === undefined)
+  if (heldUs === undefined || heldUs >= (play.frontUs.value ?? Number.POSITIVE_INFINITY))
     return (
       <p class="where soft">{play.isOver.value ? `the end, after ${duration(play.momentUs.value)}` : kind === 'live' ? 'live' : 'now'}</p>
     )
@@ -111,7 +111,7 @@ function Where({ play }: { readonly play: Play }) {
         {play.isOver.value ? 'To the end' : 'Back to now'}
       </button>
       <span class="soft">
-        {duration(play.chronicle.untilUs - heldUs)} back
+        {duration((play.frontUs.value ?? play.chronicle.untilUs) - heldUs)} back
         {pace !== undefined && <span class="hint">. What you do next happens from here on.</span>}
       </span>
     </p>

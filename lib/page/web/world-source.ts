@@ -41,6 +41,7 @@ class WorldSource implements Source, Pace {
   readonly pace: Pace = this
   readonly view: string | undefined
   readonly spanUs: number | undefined
+  isThere = false
   readonly #link: PlaygroundLink
   readonly #worker: Worker
   readonly #name: string // Of what plays, in a sentence.
@@ -139,6 +140,7 @@ class WorldSource implements Source, Pace {
         // Once it is drawn: who draws slowly, or is hidden, has a cluster that waits.
         requestAnimationFrame(() => this.#send({ type: 'taken' }))
         if (message.branch !== this.#branch) return
+        this.isThere = this.#isThere
         listener.records(message.records)
         return listener.reached(message.nowUs)
       case 'paced':

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs'
 import type { AddressInfo, Socket } from 'node:net'
+import type { BrowserContextOptions, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { pageFolder, serveFolder } from '../../../bin/commands/playground/page-folder.js'
 import { systemPage } from '../../../bin/commands/playground/system-page.js'
@@ -68,6 +69,23 @@ t.test('the cluster goes on from the recorded opening, with nothing missing and 
   t.equal(JSON.stringify(built.slice(0, told.length)), JSON.stringify(told))
 })
 
+const phone = { viewport: { width: 390, height: 740 }, hasTouch: true, reducedMotion: 'reduce' } as const
+
+/** In the page: each frame lets as much time pass as the page allows, so a minute of the tour takes seconds. */
+function hurry(): void {
+  const request = requestAnimationFrame
+  let aheadMs = 0
+  globalThis.requestAnimationFrame = frame =>
+    request(nowMs => {
+      aheadMs += 100
+      frame(nowMs + aheadMs)
+    })
+}
+
+/** What the store's members say of themselves, as the ring names them. */
+const membersOn = (page: Page): Promise<string[]> =>
+  page.locator('.seat button').evaluateAll(all => all.map(({ ariaLabel }) => String(ariaLabel).replace(/:.*/, '')))
+
 t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
   const folder = pageFolder()
   const server = await serveFolder(folder, 0)
@@ -77,10 +95,11 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     server.close()
   })
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-  const open = async (t: Test, link: string, at = address) => {
+  const open = async (t: Test, link: string, at = address, options: BrowserContextOptions = {}) => {
     // A context of its own: it remembers nothing of others. What is left open plays on.
-    const context = await browser.newContext({ viewport: { width: 1280, height: 800 } })
+    const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options })
     t.teardown(() => context.close())
+    await context.addInitScript(hurry)
     const page = await context.newPage()
     const faults: string[] = []
     page.on('pageerror', error => faults.push(error.message))
@@ -122,20 +141,25 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
       t.strictSame(faults, [])
     })
 
-  await t.test('the leader loses its power, another is elected, and the link shows the same to somebody else', async t => {
+  await t.test('the tour leads to an election and a split vote, and the link shows the same to somebody else', async t => {
     const { page, faults } = await open(t, '')
-    await page.getByRole('button', { name: 'Cut its power' }).click()
-    await page
-      .getByText(/store leads, term [2-9]/) // Votes may split first.
-      .first()
-      .waitFor()
-    await page.getByRole('button', { name: 'pause', exact: true }).click()
-    await page.waitForFunction(() => /deeds=[\d.]+:kill:control-\d:power&at=.+&span=/.test(location.hash))
+    const offer = (name: string) => page.getByRole('region', { name: 'Tour' }).getByRole('button', { name })
+    await offer('Cut its power').click()
+    await offer('Go back and try').waitFor()
+    t.match((await membersOn(page)).join('; '), /^control-0, down, term 1; (?=.*leads, term 2).*follows, term 2/)
+    await offer('Go back and try').press('Enter')
+    await offer('Time both out now').click()
+    await offer('Go on').waitFor()
+    t.strictSame(await membersOn(page), ['control-0, down, term 1', 'control-1, candidate, term 2', 'control-2, candidate, term 2'])
+    await offer('Go on').click()
+    await offer('Bring control-0 back').waitFor()
+    t.match((await membersOn(page)).join('; '), /leads, term 3/, 'nobody ever leads term 2')
+    await page.waitForFunction(() => /deeds=[\d.]+:kill:control-0:power:down,[\d.]+:timeout:.+&at=.+&span=/.test(location.hash))
     // The address follows once a second.
     await page.waitForTimeout(1_500)
     const time = (of: typeof page) => of.locator('output').first().textContent()
     const stage = (of: typeof page) => of.getByRole('navigation', { name: 'Stage' }).textContent()
-    const story = (of: typeof page) => of.getByRole('region', { name: 'What happened' }).textContent()
+    const story = (of: typeof page) => of.locator('.story li:not(.later)').allTextContents()
     const [staged, told, { hash }] = [await stage(page), await story(page), new URL(page.url())]
 
     const other = await open(t, hash)
@@ -146,9 +170,54 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     await other.page.waitForTimeout(500)
     t.equal(await time(other.page), await time(page))
     t.equal(await stage(other.page), staged)
-    t.equal(await story(other.page), told)
+    t.strictSame(await story(other.page), told)
+    t.strictSame(await membersOn(other.page), await membersOn(page))
     t.equal(new URL(other.page.url()).hash, hash)
     t.strictSame([...faults, ...other.faults], [])
+  })
+
+  await t.test('on a phone the tour stands below the ring; who skips it is not asked again', async t => {
+    const { page, faults } = await open(t, '', address, phone)
+    await page.getByRole('button', { name: 'Cut its power' }).waitFor()
+    const [ring, tour] = [await page.locator('.ring').boundingBox(), await page.locator('.tour').boundingBox()]
+    t.ok(ring.y + ring.height <= tour.y && tour.y + tour.height <= phone.viewport.height)
+    await page.getByRole('button', { name: 'Skip' }).tap()
+    await page.getByRole('button', { name: 'Step forward' }).waitFor()
+    await page.goto(address)
+    await page.getByRole('tab', { name: 'Raft' }).tap()
+    await page.getByRole('button', { name: 'Take the tour' }).tap()
+    await page.getByRole('region', { name: 'Tour' }).waitFor()
+    t.strictSame(faults, [])
+  })
+
+  await t.test('on a phone without motion: a member is timed out, and a dropped vote leaves the candidate without a majority', async t => {
+    const { page, faults } = await open(t, '#seed=7&deeds=450:kill:control-0:power:down&at=550&view=raft', address, phone)
+    const button = (name: string | RegExp) => page.getByRole('button', { name })
+    const sentence = page.getByRole('region', { name: 'Steps' }).locator('[aria-live]')
+    const step = async (key: string): Promise<string> => {
+      const before = await sentence.textContent()
+      await page.keyboard.press(key)
+      await page.waitForFunction(text => document.querySelector('.raft-steps [aria-live]')?.textContent !== text, before)
+      return String(await sentence.textContent())
+    }
+    await page.waitForFunction(() => location.hash.includes('span=')) // Its moment is there.
+    await button(/^control-1, follows, term 1: time out now/).tap()
+    await button(/^control-1, has timed out/).waitFor()
+    await button('Play').focus()
+    const vote = button(/“yes, you have my vote”: drop it/)
+    for (let steps = 0; steps < 40 && (await vote.count()) === 0; steps++) await step('ArrowRight')
+    const said = await sentence.textContent()
+    t.not(await step('ArrowLeft'), said)
+    t.equal(await step('ArrowRight'), said, 'a step back and one on lead to the same')
+    const voted = await membersOn(page)
+    await vote.tap()
+    await button(/“yes, you have my vote”, lost/).waitFor()
+    await step('ArrowRight')
+    await step('ArrowRight')
+    t.strictSame(await membersOn(page), voted, 'the candidate does not lead')
+    await button('Play').tap()
+    await button(/, leads, term [2-9]/).waitFor()
+    t.strictSame(faults, [])
   })
 
   await t.test('a fault of the catalogue is injected with its options, and stands in the link', async t => {

@@ -1,40 +1,57 @@
 // Campaigns: each election vote by vote: who stood, whom it asked, who said yes or no and why, and when it was decided.
 
-import { type Ballot, type Campaign, counted, duration, type Round } from '../../views/index.js'
+import { actorIn, type Ballot, type Campaign, campaignsIn, counted, duration, machineOf, type Round } from '../../views/index.js'
+import { useCalm } from '../calm.js'
 import { moment } from '../clock.js'
 import type { Play } from '../play.js'
-import { memberName } from './raft.js'
+import { watching } from './raft-course.js'
 
 const shownMax = 12
-const margin = 1.3
 
-export function Campaigns({ play, campaigns }: { readonly play: Play; readonly campaigns: readonly Campaign[] }) {
-  const newest = campaigns.slice(-shownMax).reverse()
-  if (newest.length === 0) return <p class="soft">No election before this moment is known.</p>
+/** `control-2`, since of each machine one store is a member. */
+const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
+
+export function Campaigns({ play }: { readonly play: Play }) {
+  const campaigns = useCalm(
+    () => [play.momentUs.value, play.changes.value],
+    (): readonly Campaign[] => campaignsIn(play.chronicle, 0, play.momentUs.value)
+  ).value
+  const told = campaigns
+    .filter(campaign => !isUnderWay(campaign))
+    .slice(-shownMax)
+    .reverse()
+    .map(campaign => <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />)
+  if (campaigns.length === 0) return <p class="soft">No election before this moment is known.</p>
+  const newest = campaigns.at(-1) as Campaign
+  const last = isUnderWay(newest) ? undefined : told[0]
+  const earlier = told.slice(last === undefined ? 0 : 1)
   return (
-    <section aria-label="Elections">
-      <h2>Elections, the last first</h2>
-      <ol class="plain campaigns">
-        {newest.map(campaign => (
-          <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />
-        ))}
-      </ol>
+    <section class="campaigns" aria-label="Elections">
+      {last}
+      {earlier.length > 0 && (
+        <details>
+          <summary>{counted(earlier.length, 'earlier campaign')}</summary>
+          {earlier}
+        </details>
+      )}
     </section>
   )
 }
 
+/** The ring shows it. One that has asked in vain before is told, since it may never end. */
+const isUnderWay = ({ outcome, triesBefore }: Campaign): boolean => outcome === 'open' && triesBefore === 0
+
 function Story({ play, campaign }: { readonly play: Play; readonly campaign: Campaign }) {
   const { candidate, term, atUs, untilUs, rounds, outcome, triesBefore, why } = campaign
   const tookUs = untilUs - atUs
-  const see = (): void => {
-    play.spanUs.value = Math.max(2_000, tookUs * margin)
-    play.lookAt(untilUs + tookUs * 0.15)
-    play.show('messages')
+  const watch = (): void => {
+    play.hold(atUs - 1)
+    play.steer(watching(play.chronicle, () => (outcome === 'open' ? undefined : untilUs)))
+    document.querySelector('.ring')?.scrollIntoView({ block: 'nearest' })
   }
   return (
-    <li class={outcome}>
+    <article class={outcome}>
       <header>
-        <time>{moment(atUs)}</time>
         <h3>
           {memberName(candidate)} {sentence(outcome)} in term {term}
           <span class="soft">
@@ -43,14 +60,15 @@ function Story({ play, campaign }: { readonly play: Play; readonly campaign: Cam
             {triesBefore > 0 && `, and had asked ${triesBefore === 1 ? 'once' : counted(triesBefore, 'time')} before`}
           </span>
         </h3>
-        <button type="button" onClick={see}>
-          See the messages
+        <time>{moment(atUs)}</time>
+        <button type="button" class="link" onClick={watch}>
+          Watch it
         </button>
       </header>
       {rounds.map(round => (
         <RoundLine key={round.kind} round={round} isOpen={outcome === 'open'} />
       ))}
-    </li>
+    </article>
   )
 }
 

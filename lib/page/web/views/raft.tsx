@@ -1,169 +1,143 @@
-// Raft: how the store's members agree: who led when, how far each log goes at the moment looked at, and each election vote by vote.
+// Raft: how the store's members agree, and why one of them leads: the ring at the moment looked at, a sentence for each step, and the logs.
 
-import { useMemo } from 'preact/hooks'
-import {
-  actorIn,
-  type Campaign,
-  campaignsIn,
-  counted,
-  duration,
-  type Member,
-  machineOf,
-  membersAt,
-  type Reign,
-  reignsOf
-} from '../../views/index.js'
-import { useCalm } from '../calm.js'
-import { moment } from '../clock.js'
+import { useEffect, useMemo, useRef } from 'preact/hooks'
+import type { Action } from '../../actions/index.js'
+import { type RaftStep, type Ring as RingModel, ringAt, stepAt, tourAt } from '../../views/index.js'
 import type { Play } from '../play.js'
+import { beginTourAgain, tourProgress } from '../tour-state.js'
 import { Campaigns } from './raft-campaigns.js'
+import { Logs } from './raft-logs.js'
+import { Ring } from './raft-ring.js'
+import { Stepper } from './raft-stepper.js'
+import { Tour } from './raft-tour.js'
 import type { View } from './view.js'
 
-const entriesMin = 24 // The log is drawn from so many entries before its end, or from where the one begins to lack who is most behind.
-const cellsMax = 60
-
-/** `control-2`, since of each machine one store is a member. */
-export const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
-
 function Raft({ play }: { readonly play: Play }) {
-  const reigns = useCalm(
-    () => play.changes.value,
-    () => reignsOf(play.chronicle)
-  ).value
+  const stepper = useStepper(play)
+  const { chronicle, source } = play
   const us = play.momentUs.value
-  const members = membersAt(play.chronicle, us)
-  const campaigns = useCalm(
-    () => [play.momentUs.value, play.changes.value],
-    (): readonly Campaign[] => campaignsIn(play.chronicle, 0, play.momentUs.value)
-  ).value
-  if (members.length === 0) return <p class="soft">No store of this cluster is known yet.</p>
+  const ring = useRing(play)
+  const { value: progress } = tourProgress
+  const stop = progress === undefined ? undefined : tourAt(chronicle, us, progress)
+  // While time runs, the sentences of heartbeats would follow each other faster than anybody reads.
+  const step = stop === undefined ? stepAt(chronicle, us, stepper.isPlaying ? 'election' : 'message') : undefined
+  const act = source.kind === 'playground' ? (action: Action) => void play.performHere([action]) : undefined
+  if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store of this cluster is known yet.</p>
   return (
     <div class="raft">
-      <Terms play={play} reigns={reigns} />
-      <Members play={play} members={members} />
-      <Campaigns play={play} campaigns={campaigns} />
+      {stop === undefined && <h2>{ring.headline}</h2>}
+      <Ring
+        ring={ring}
+        us={us}
+        about={stop?.about ?? []}
+        message={stepper.isPlaying ? undefined : step?.message}
+        act={act}
+        inspect={address => play.select('actor', address)}
+      />
+      {progress !== undefined && stop !== undefined ? (
+        <Tour play={play} stepper={stepper} progress={progress} stop={stop} />
+      ) : (
+        <Steps stepper={stepper} ring={ring} step={step} act={act} />
+      )}
+      <div class="beside">
+        {ring.members.length > 0 && <Logs ring={ring} />}
+        {stop === undefined && <More play={play} unknown={ring.unknown} />}
+      </div>
     </div>
   )
 }
 
-// Terms -------------------------------------------------------------------------------------------------------
+/** The ring has time and its keys for as long as it is open. */
+function useStepper(play: Play): Stepper {
+  const stepper = useMemo(() => new Stepper(play), [play])
+  useEffect(() => {
+    stepper.open()
+    document.addEventListener('keydown', stepper.press)
+    return () => {
+      document.removeEventListener('keydown', stepper.press)
+      play.letGo()
+    }
+  }, [stepper])
+  // Of a playground that stands still it is not known yet what is under way.
+  const { pace } = play.source
+  const stands = pace?.isThere === true && play.speed.value === 0 && play.heldUs.value === undefined
+  useEffect(() => (stands ? play.hold() : undefined), [stands])
+  return stepper
+}
 
-function Terms({ play, reigns }: { readonly play: Play; readonly reigns: readonly Reign[] }) {
-  const { sinceUs, untilUs } = play.chronicle
+/** After an action, what was under way is unknown until the cluster has played it again: the picture stays meanwhile. */
+function useRing(play: Play): RingModel {
+  const last = useRef<RingModel | undefined>(undefined)
   const us = play.momentUs.value
-  const place = (at: number): string => `${(Math.max(0, Math.min(1, (at - sinceUs) / Math.max(1, untilUs - sinceUs))) * 100).toFixed(3)}%`
-  const now = reigns.findLast(({ fromUs, toUs }) => fromUs <= us && us <= toUs)
-  return (
-    <section aria-label="Terms">
-      <h2>
-        {now === undefined ? <span class="bad">Nobody leads</span> : `${memberName(now.leader)} leads, term ${now.term}`}
-        {now !== undefined && us > now.fromUs && <span class="soft"> for {duration(us - now.fromUs)}</span>}
-      </h2>
-      <ol class="plain terms">
-        {reigns.map((reign, at) => (
-          <li
-            key={`${reign.term} ${reign.leader}`}
-            style={{ left: place(reign.fromUs), right: `calc(100% - ${place(endOf(reign, reigns[at + 1]))})` }}
-          >
-            <button
-              type="button"
-              aria-current={reign === now ? 'true' : undefined}
-              title={`Term ${reign.term}: ${memberName(reign.leader)} led for ${duration(reign.toUs - reign.fromUs)}, from ${moment(reign.fromUs)}`}
-              onClick={() => play.lookAt(reign.fromUs + 1)}
-            >
-              {reign.term}
-              <span> {memberName(reign.leader)}</span>
-            </button>
-          </li>
-        ))}
-        <li class="now" aria-hidden="true" style={{ left: place(us) }} />
-      </ol>
-    </section>
-  )
+  play.changes.value
+  const isAwaited = play.isReplaying.value || (play.heldUs.value === play.chronicle.untilUs && play.source.pace !== undefined)
+  if (!isAwaited || last.current === undefined) last.current = ringAt(play.chronicle, us)
+  return last.current
 }
 
-/** Who was paused or cut off may believe for longer that it leads. */
-const endOf = ({ toUs }: Reign, next: Reign | undefined): number => Math.min(toUs, next?.fromUs ?? toUs)
-
-// Members -----------------------------------------------------------------------------------------------------
-
-function Members({ play, members }: { readonly play: Play; readonly members: readonly Member[] }) {
-  const last = Math.max(...members.map(({ logIndex }) => logIndex))
-  const least = Math.min(...members.filter(({ state }) => state !== 'down').map(({ commitIndex }) => commitIndex), last)
-  const first = useMemo(() => Math.max(0, Math.min(last - entriesMin, least - 2)), [last, least])
-  return (
-    <section aria-label="Members">
-      <table>
-        <thead>
-          <tr>
-            <th scope="col">Member</th>
-            <th scope="col">Role</th>
-            <th scope="col">Term</th>
-            <th scope="col" class="wide">
-              Log, from entry {first + 1} to {last}
-            </th>
-            <th scope="col">Last</th>
-            <th scope="col">Decided</th>
-            <th scope="col">Applied</th>
-          </tr>
-        </thead>
-        <tbody>
-          {members.map(member => (
-            <MemberRow key={member.address} play={play} member={member} first={first} last={last} />
-          ))}
-        </tbody>
-      </table>
-      <p class="soft legend">
-        <span class="cell decided" /> decided: a majority has it. <span class="cell" /> only in the log so far.
-      </p>
-    </section>
-  )
+interface StepsProps {
+  readonly stepper: Stepper
+  readonly ring: RingModel
+  readonly step: RaftStep | undefined
+  readonly act: ((action: Action) => void) | undefined
 }
 
-interface RowProps {
-  readonly play: Play
-  readonly member: Member
-  readonly first: number
-  readonly last: number
-}
-
-function MemberRow({ play, member, first, last }: RowProps) {
-  const { address, state, role, term, logIndex, commitIndex, appliedIndex } = member
-  const look = state !== 'running' ? state : role
-  const width = (index: number): string => `${(Math.max(0, index - first) / Math.max(1, last - first)) * 100}%`
-  const cells = last - first
-  const behind = last - logIndex
+function Steps({ stepper, ring, step, act }: StepsProps) {
+  const { isPlaying } = stepper
+  const drop = isPlaying ? undefined : ring.messages.find(({ id, state }) => id === step?.message && state === 'flying')?.drop
   return (
-    <tr class={look}>
-      <th scope="row">
+    <section class="raft-steps" aria-label="Steps">
+      <p>
+        <button type="button" title="One step back (←)" aria-label="Step back" onClick={() => stepper.step(-1)}>
+          <Sign path="M4 3v10M13 3 6 8l7 5z" />
+        </button>
         <button
           type="button"
-          class="quiet"
-          aria-pressed={play.selection.value?.name === address}
-          onClick={() => play.select('actor', address)}
+          title="Slow for each message (Space)"
+          aria-label={isPlaying ? 'Stop' : 'Play'}
+          onClick={() => stepper.toggle()}
         >
-          {memberName(address)}
+          <Sign path={isPlaying ? 'M4 3h2v10H4zM10 3h2v10h-2z' : 'M4 2.5 13 8l-9 5.5z'} />
         </button>
-      </th>
-      <td class="role">{look}</td>
-      <td>{term}</td>
-      <td class="wide">
-        <div
-          class={cells <= cellsMax ? 'log cells' : 'log'}
-          style={{ '--cells': cells }}
-          title={behind > 0 ? `${counted(behind, 'entry').replace('entrys', 'entries')} behind` : ''}
-        >
-          <span style={{ width: width(logIndex) }} />
-          <span class="decided" style={{ width: width(commitIndex) }} />
-        </div>
-        <p class="soft numbers">
-          {logIndex}, decided {commitIndex}, applied {appliedIndex}
+        <button type="button" title="One step on (→)" aria-label="Step forward" onClick={() => stepper.step(1)}>
+          <Sign path="M12 3v10M3 3l7 5-7 5z" />
+        </button>
+        {act !== undefined && (
+          <button type="button" class="harm" aria-disabled={drop === undefined} onClick={() => drop !== undefined && act(drop)}>
+            Drop it
+          </button>
+        )}
+      </p>
+      <p aria-live={isPlaying ? 'off' : 'polite'}>{step?.text}</p>
+    </section>
+  )
+}
+
+const Sign = ({ path }: { readonly path: string }) => (
+  <svg viewBox="0 0 16 16" aria-hidden="true">
+    <path d={path} />
+  </svg>
+)
+
+/** What the tour leaves out. */
+function More({ play, unknown }: { readonly play: Play; readonly unknown: string }) {
+  const isPlayground = play.source.kind === 'playground'
+  return (
+    <>
+      {isPlayground ? (
+        <p>Click a message to drop it, or a member to make it time out now.</p>
+      ) : (
+        <p class="soft">
+          {unknown} Only in <code>kabuki playground</code> can you drop a message, or make a member time out.
         </p>
-      </td>
-      <td>{logIndex}</td>
-      <td>{commitIndex}</td>
-      <td>{appliedIndex}</td>
-    </tr>
+      )}
+      <Campaigns play={play} />
+      {isPlayground && (
+        <button type="button" class="link" onClick={beginTourAgain}>
+          Take the tour, in a new run
+        </button>
+      )}
+    </>
   )
 }
 
