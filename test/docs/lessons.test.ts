@@ -2,7 +2,7 @@
 //
 // Guarantee: every figure of a page is that of its run, or of the code, or is named as none of these (`page.ts`). A run shifts whenever an actor
 // says more or less, and then this test fails. `KABUKI_RECORD=1` writes into the pages what runs show now, also where the prose repeats it; read
-// the difference, since the prose may have drawn a conclusion. `KABUKI_SHOW=04` prints all that the links of that lesson show.
+// the difference, since the prose may have drawn a conclusion. `KABUKI_SHOW=04` plays only the links of that lesson, and prints all that they show.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,6 +17,7 @@ const folder = 'docs/lessons'
 const views = 'lib/page/web/views'
 const records = process.env.KABUKI_RECORD === '1'
 const nothing = /(?!)/g
+const only = process.env.KABUKI_SHOW
 const isLong = process.env.KABUKI_LONG !== undefined
 const names = readdirSync(folder).sort()
 const pages = names
@@ -114,13 +115,13 @@ t.test('links open views that there are', t => {
   t.end()
 })
 
-t.test('links play, and show what the pages say', t => {
-  for (const { name, text, blocks } of lessons) {
+t.test('links play, and show what the pages say', async t => {
+  for (const { name, text, blocks } of lessons.filter(({ name }) => name.startsWith(only ?? ''))) {
     const renewals = []
-    for (const { link, line, shown, never } of blocks) {
+    for (const { link, file, line, shown, never } of blocks) {
       if (link === undefined) continue
-      const lines = linesOf(link)
-      if (name.startsWith(process.env.KABUKI_SHOW)) t.comment(`${name}:${line}\n${lines.join('\n')}`)
+      const lines = await linesOf(link, file)
+      if (only !== undefined) t.comment(`${name}:${line}\n${lines.join('\n')}`)
       for (const text of never) t.match(sight([`…  ${text}`], lines), { missing: /./ }, `${name}:${line}: nobody sees "${text}"`)
       const before = []
       for (const block of shown) {
@@ -135,7 +136,6 @@ t.test('links play, and show what the pages say', t => {
     else t.equal(text, now, `${name}: its figures are those of its runs; KABUKI_RECORD=1 writes them anew`)
     t.strictSame(unfounded(readPage(now)), [], `${name}: figures of the prose stand in what one sees`)
   }
-  t.end()
 })
 
 // Commands -------------------------------------------------------------------------------------------

@@ -1,27 +1,29 @@
 // Run: what the page shows of a link, as lines: the sentences, the messages, what became of objects, and why a pod is where it is.
 
+import { supervisorOf } from '../../actors/supervisor.js'
 import { Chronicle } from '../../lib/page/chronicle/index.js'
-import { Playground, readLink } from '../../lib/page/playground/index.js'
+import { Playground, readLink, SystemPlayground } from '../../lib/page/playground/index.js'
 import { accountOf, historyOf, momentText, Story, stepBeside } from '../../lib/page/views/index.js'
 import { saying } from '../../lib/page/views/message-words.js'
 import { workloads } from '../../lib/proof/chaos/index.js'
 import { runSeed as runCluster } from '../../lib/simulation/node/cluster-seed.js'
 import { runSeed as runStore } from '../../lib/simulation/node/store-seed.js'
+import { loadSystem } from '../../lib/system/index.js'
+import { compile, importCompiled } from '../../lib/system/node/index.js'
 import { cast } from '../page/playground/cast.js'
 
 const stepUs = 1_000_000
 const steppedUs = 2_500_000 // The view Raft opens before what it is about, and the reader steps on from there.
 
-/** Refuses a link that cannot be opened, or of which something came to nothing. */
-export function linesOf(text) {
+/** Refuses a link that cannot be opened, or of which something came to nothing. `file`: the actors that play in place of a cluster. */
+export async function linesOf(text, file) {
   const link = readLink(text)
   if (typeof link === 'string') throw new Error(link)
   if ('sim' in link) return linesOfSim(link.sim)
   const chronicle = new Chronicle()
   const story = new Story(chronicle)
   const refusals = []
-  const playground = new Playground({
-    cast,
+  const options = {
     seed: link.seed,
     script: link.deeds,
     record: record => {
@@ -29,7 +31,9 @@ export function linesOf(text) {
       story.add([record])
     },
     refused: (_what, reason) => refusals.push(reason)
-  })
+  }
+  const system = file && loadSystem(await importCompiled(compile(file)))
+  const playground = system ? new SystemPlayground({ ...options, system, supervisorOf }) : new Playground({ ...options, cast })
   while (link.at !== undefined && !playground.reach(link.at, playground.nowUs + stepUs));
   const openedUs = playground.nowUs
   if (link.view === 'raft') playground.run(openedUs + steppedUs)
