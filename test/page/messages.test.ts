@@ -13,7 +13,7 @@ const second = 1_000_000
 
 function played() {
   const records = []
-  const playground = new Playground({ cast, seed: 7, record: record => records.push(record) })
+  const playground = new Playground({ cast, seed: 7, record: record => record.what === 'detail' || records.push(record) })
   playground.run(2 * second)
   playground.perform({ action: 'apply', text: web })
   playground.run(3 * second)

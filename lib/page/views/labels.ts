@@ -49,10 +49,10 @@ export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): 
       (!isLevel(place) || ys.every(y => Math.abs(y - place.y1) > halfPx)) &&
       arrows.every(other => other === arrow || areApart(needs, other, halfPx + 1)) &&
       labels.every(other => areApart(place, other, 2 * halfPx))
-    for (const text of arrow.names) {
-      const found = candidatesOf(arrow, widthOf(text)).find(isFree)
+    for (const name of arrow.names) {
+      const found = candidatesOf(arrow, name, widthOf).find(isFree)
       if (found === undefined) continue
-      labels.push({ ...found.place, at, text })
+      labels.push({ ...found.place, at, text: found.text })
       break
     }
   }
@@ -60,16 +60,20 @@ export function labelsOf(arrows: readonly Named[], { box, ys, widthOf }: Room): 
 }
 
 interface Candidate {
+  readonly text: string
   readonly place: Segment
   /** What no other arrow may come near. */
   readonly needs: Segment
 }
 
 /** Level text is easier to read, so it comes first, unless the arrow is nearly level itself. Time runs to the right: `x2` is not left of `x1`. */
-function candidatesOf({ x1, y1, x2, y2, isAnswer }: Named, width: number): Candidate[] {
+function candidatesOf({ x1, y1, x2, y2, isAnswer }: Named, name: string, widthOf: Room['widthOf']): Candidate[] {
   const [dx, dy] = [x2 - x1, y2 - y1]
   const length = Math.hypot(dx, dy)
   const [ux, uy] = [dx / length, dy / length]
+  // Two upright arrows that lie on each other have a head at both ends: each label says which is its own.
+  const text = dx >= twinPx ? name : `${name} ${dy > 0 ? '↓' : '↑'}`
+  const [width, levelWidth] = [widthOf(name), widthOf(text)]
   const level: Candidate[] = []
   const along: Candidate[] = []
   for (const share of shares) {
@@ -77,11 +81,11 @@ function candidatesOf({ x1, y1, x2, y2, isAnswer }: Named, width: number): Candi
     for (const side of isAnswer ? [1, -1] : [-1, 1]) {
       const near = x + side * (gapPx + halfPx * Math.abs(dx / dy))
       const across = (a: number, b: number): Segment => ({ x1: Math.min(a, b), y1: y, x2: Math.max(a, b), y2: y })
-      const far = near + side * width
-      if (Math.abs(dy) > dx / 2) level.push({ place: across(near, far), needs: across(near + side * twinPx, far + side * freePx) })
+      const far = near + side * levelWidth
+      if (Math.abs(dy) > dx / 2) level.push({ text, place: across(near, far), needs: across(near + side * twinPx, far + side * freePx) })
       const [cx, cy] = [x + side * uy * awayPx, y - side * ux * awayPx]
       const place = { x1: cx - (ux * width) / 2, y1: cy - (uy * width) / 2, x2: cx + (ux * width) / 2, y2: cy + (uy * width) / 2 }
-      if (Math.min(share, 1 - share) * length >= width / 2 + headPx) along.push({ place, needs: place })
+      if (Math.min(share, 1 - share) * length >= width / 2 + headPx) along.push({ text: name, place, needs: place })
     }
   }
   return [...level, ...along]

@@ -24,6 +24,7 @@ const down = (x, names, more = {}) => ({ x1: x, y1: 0, x2: x, y2: 200, names, is
 
 t.test('a question stands left of its answer, level where there is room and else along the arrow', async t => {
   const [question, answer] = labelsOf([down(200, ['acquire']), down(201, ['token 1'], { y1: 200, y2: 0, isAnswer: true })], room)
+  t.strictSame([question.text, answer.text], ['acquire ↓', 'token 1 ↑'])
   t.ok(question.x2 < 200 && answer.x1 > 201)
   t.strictSame([question.y1, question.y2, answer.y1, answer.y2], [100, 100, 100, 100])
   const [between] = labelsOf([down(200, ['prepare']), down(175, []), down(225, [])], room)

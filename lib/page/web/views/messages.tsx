@@ -36,7 +36,7 @@ function Messages({ play }: { readonly play: Play }) {
       <MessageList play={play} wish={wish}>
         {counted(count, 'message')} in {duration(toUs - fromUs)}
         {isMany && ': each stroke stands for many; choose a place to look closer'}
-        {!isMany && count > 0 && '. Who takes no part has no line.'}
+        {!isMany && count > 0 && '; idle actors are left out'}
       </MessageList>
     </div>
   )
