@@ -37,6 +37,7 @@ export interface Vote extends RaftWords {
 }
 
 const votesMax = 200 // Of the last elections.
+const roundUsMax = 20_000
 const campaignUsMax = 400_000 // A candidate asks again sooner.
 
 /** `control-2`, since of each machine one store is a member. */
@@ -77,6 +78,13 @@ export function votesIn(message: MessageRecord): readonly Vote[] {
 export const votesBy = (chronicle: Chronicle, us: number): Vote[] => chronicle.votesBefore(us, votesMax).flatMap(votesIn)
 
 export const isQuestion = ({ type }: RaftWords): boolean => type === 'preVote' || type === 'vote'
+
+/** When the candidate began to ask. In the simulator it asks all at one moment, on threads one after the other. */
+export function askedUs(chronicle: Chronicle, { type, term, message: { from, sentUs } }: Vote): number {
+  if (chronicle.detailAt(from, sentUs) !== undefined) return sentUs
+  const round = votesBy(chronicle, sentUs).filter(said => said.type === type && said.term === term && said.message.from === from)
+  return Math.min(sentUs, ...round.map(({ message }) => message.sentUs).filter(us => us > sentUs - roundUsMax))
+}
 
 /** The answers with a yes that had reached the candidate by then. */
 export const supportersOf = (votes: readonly Vote[], { type, term, message }: Vote, us: number): string[] =>

@@ -4,7 +4,7 @@
 import type { MessageRecord, RaftWords } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import { duration } from './naming.js'
-import { isQuestion, memberName, memberNames, raftMemberAt, supportersOf, votesBy } from './raft-members.js'
+import { askedUs, isQuestion, memberName, memberNames, raftMemberAt, supportersOf, votesBy } from './raft-members.js'
 
 /** As a few words on the message, and as the end of a sentence about the member that sent it. */
 export interface Refusal {
@@ -77,5 +77,5 @@ export function whyLeads(chronicle: Chronicle, address: string, term: number, us
   if (supporters.length === 0) return ''
   const voted = `${memberNames(supporters)} voted for it`
   if (vote?.fields.force === true) return `the last leader handed over to it, and ${voted}`
-  return preVote === undefined ? voted : `${causeOf(chronicle, address, preVote.message.sentUs).brief}, and ${voted}`
+  return preVote === undefined ? voted : `${causeOf(chronicle, address, askedUs(chronicle, preVote)).brief}, and ${voted}`
 }

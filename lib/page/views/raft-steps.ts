@@ -6,6 +6,7 @@
 import type { ActorRecord, MessageRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
 import {
+  askedUs,
   isQuestion,
   isSplit,
   memberName,
@@ -109,7 +110,8 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
 /** What made its sender send it, and what it does to its receiver if no answer says so. */
 function ofVote(chronicle: Chronicle, said: Vote): Occasion[] {
   const { message } = said
-  const { from, to, sentUs, atUs, isLost } = message
+  const { from, to, atUs, isLost } = message
+  const sentUs = isQuestion(said) ? askedUs(chronicle, said) : message.sentUs
   const occasions: Occasion[] = []
   const sender = { isRoutine: false, members: [from], atUs: sentUs }
   if (said.type === 'preVote') occasions.push({ ...sender, text: () => `${causeOf(chronicle, from, sentUs).text}.` })

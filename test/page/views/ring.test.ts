@@ -16,6 +16,7 @@ const election = [
   store(c, 500_000, { role: 'leader', leader: c, ...log(9) }, 'down'),
   store(a, second, log(9)),
   raft(a, b, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second }),
+  raft(a, c, 'preVote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 1, isLost: true }), // Threads ask one after the other.
   raft(b, a, 'preVoteResponse term 2 granted true', { sentUs: second + 400 }),
   raft(a, b, 'vote term 2 lastIndex 9 lastTerm 1', { sentUs: second + 800 }),
   raft(b, a, 'voteResponse term 2 granted true', { sentUs: second + 1200 }),
@@ -27,8 +28,9 @@ t.test('roles, votes and reasons come from the messages; timers and older terms 
   t.match(ringAt(chronicle, 600_000), { headline: 'Nobody leads: c2 is down, and the others still wait for its heartbeat.' })
   t.hasStrict(ringAt(chronicle, second + 150), {
     members: [{ role: 'preCandidate', term: 1, votes: [a] }],
-    messages: [{ word: 'would you vote in term 2?', progress: 0.5, state: 'flying' }]
+    messages: [{ word: 'would you vote in term 2?', progress: 0.5, state: 'flying' }, { to: c }]
   })
+  t.match(stepBeside(chronicle, second, 1, 'election'), { text: /^c0 asks whether/ }, 'one timeout is one step')
   const ring = ringAt(chronicle, second + 2000)
   t.equal(ring.headline, 'c0 leads term 2: c2 fell silent, its own timer ran out, and c1 voted for it.')
   t.match(ring.unknown, /Only the playground/)
