@@ -68,8 +68,8 @@ t.test('each kind of fault has its effect, and none is taken for a broken rule',
     ]
   ]
   for (const [faults, effects] of rows) {
-    // It strikes again and again until all effects were seen.
-    const schedule = Array.from({ length: 100 }, (_, round) => faults.map(deed => ({ atUs: 100_000 + round * 500_000, deed }))).flat()
+    // It strikes again, ever more slowly, until all effects were seen: a thread may take long to start.
+    const schedule = Array.from({ length: 7 }, (_, round) => faults.map(deed => ({ atUs: 200_000 * (2 ** (round + 1) - 1), deed }))).flat()
     const enough = new AbortController()
     let unseen = effects
     const { see } = new SightingLines(system.addresses, line => {

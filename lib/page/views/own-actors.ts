@@ -1,8 +1,8 @@
 // Own actors: those of a user's system (`kabuki/actors`). The page knows nothing of them but what they show and log, so it tells that.
 
-import type { ActorRecord, NoteRecord, VerdictRecord } from '../../runtime/trace/index.js'
+import type { ActorRecord, NoteRecord, TraceRecord, VerdictRecord } from '../../runtime/trace/index.js'
 import type { Chronicle } from '../chronicle/index.js'
-import { spoken } from './naming.js'
+import { machineOf, spoken } from './naming.js'
 
 /** What a user's actor logged, or what it shows from now on. */
 export interface Remark {
@@ -15,6 +15,10 @@ export interface Remark {
 
 /** By its kind, so that a user's `store` is not taken for ours. */
 export const isOwn = (record: { readonly actor: string } | undefined): boolean => record?.actor.startsWith('own:') === true
+
+/** What supervisors and disks say is the runtime's business, and would stand between a user's messages. */
+export const isOfRuntime = (record: TraceRecord): boolean =>
+  record.what === 'message' && [record.from, record.to].some(address => machineOf(address) === 'root' || address.includes(':'))
 
 /** Its other notes are the runtime's: operations for the checker, and the reason of a death. */
 export const remarksOfNote = ({ atUs, address, event, fields }: NoteRecord): Remark[] =>

@@ -6,7 +6,7 @@
 import { computed, type ReadonlySignal, type Signal, signal } from '@preact/signals'
 import type { Action } from '../actions/index.js'
 import { Chronicle } from '../chronicle/index.js'
-import { Story, sentenceBeside } from '../views/index.js'
+import { isOfRuntime, Story, sentenceBeside } from '../views/index.js'
 import { beganMs } from './clock.js'
 import type { Source } from './source.js'
 import { tourProgress } from './tour-state.js'
@@ -85,7 +85,8 @@ export class Play {
   start(): void {
     if (this.source.linkTo !== undefined) this.#linkTimer = setInterval(() => this.#link(), linkMs)
     this.source.start({
-      records: records => {
+      records: told => {
+        const records = this.source.isSystem === true ? told.filter(record => !isOfRuntime(record)) : told
         beganMs.value = this.source.beganMs
         this.chronicle.add(records)
         this.story.add(records)

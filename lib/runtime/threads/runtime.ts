@@ -58,7 +58,7 @@ export class Runtime implements Directory {
   #main!: Thread
   readonly #archive: Archive | undefined
   readonly outages: Outages
-  readonly #beganMs = machineMs()
+  readonly beganMs = machineMs() // Times of the trace count from here.
   readonly #timekeeper: Timekeeper
 
   constructor(options: RuntimeOptions, ports: HostPorts) {
@@ -309,7 +309,7 @@ export class Runtime implements Directory {
   /** What each thread is given that is its own. */
   #ownOf(name: string): Pick<WorkerSetup, 'ordinal' | 'name' | 'journalRoot' | 'seed' | 'trace' | 'portMemory'> {
     const ordinal = ++this.#ordinalLast
-    const trace = this.#archive && { memory: this.#archive.memoryFor(ordinal, name), beganMs: this.#beganMs }
+    const trace = this.#archive && { memory: this.#archive.memoryFor(ordinal, name), beganMs: this.beganMs }
     return { ordinal, name, journalRoot: path.join(this.dataDir, 'disks'), seed: this.#seed, trace, portMemory: this.portMemory }
   }
 

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setEnvironmentData } from 'node:worker_threads'
 import { type Fault, FaultError, formatFault, Injector, kindOf, sentenceOf } from '../../faults/index.js'
 import { runSteps, ThreadsHost } from '../../faults/threads/index.js'
-import { machineMs, Recall, Runtime } from '../../runtime/threads/index.js'
+import { Recall, Runtime } from '../../runtime/threads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
 import { Judge, type LoadedSystem, restartPolicy, type Verdict } from '../index.js'
 import { type Sighting, Sightings } from './sightings.js'
@@ -82,9 +82,9 @@ class Run {
 
   constructor(options: ThreadsRunOptions, dataDir: string) {
     const { system, compiled, rosterUrl, seed, record } = options
-    const place = { file: join(dataDir, 'sightings.jsonl'), beganMs: machineMs() } // The trace begins now, too.
     const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
     const runtime = new Runtime({ dataDir, rosterUrl, seed, hungAfterMs, isTraced: record !== undefined }, ports)
+    const place = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }
     setEnvironmentData(workerOrderName, { compiled, place } satisfies WorkerOrder)
     this.#options = options
     this.#runtime = runtime

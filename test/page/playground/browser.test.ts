@@ -292,7 +292,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     const verdict = page.getByRole('alert').getByText(failure.guarantee)
     await verdict.waitFor()
     t.equal(await page.locator('.verdict pre').textContent(), failure.excerpt)
-    await page.waitForFunction(at => location.hash.includes(`&at=${at}&span=`), failure.atUs / 1000)
+    t.equal(await page.getByLabel('Moment looked at').first().textContent(), `${(failure.atUs / 1e6).toFixed(3)} s`)
     t.strictSame(await page.getByRole('tab').allTextContents(), ['Messages'])
     const stage = page.getByRole('navigation', { name: 'Stage' })
     t.match(await stage.textContent(), /counter value \d+, writes \d+/)
