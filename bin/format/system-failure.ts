@@ -26,7 +26,7 @@ export function storyLines(strikes: readonly Strike[], logs: readonly Logged[]):
   const left = strikes.length - strikesShownMax
   const faults = strikes
     .slice(-strikesShownMax)
-    .map(({ atUs, deed }) => ({ atUs, text: `fault: ${formatFault(deed)}`.replace('fault: heal --all', 'all faults end') }))
+    .map(({ atUs, deed }) => ({ atUs, text: deed.action === 'heal' ? 'all faults end' : `fault: ${formatFault(deed)}` }))
   const lines = [...faults, ...logs].sort((a, b) => a.atUs - b.atUs).map(({ atUs, text }) => `${secondsOf(atUs).padStart(9)}  ${text}`)
   return left > 0 ? [`  (${left} faults before)`, ...lines] : lines
 }

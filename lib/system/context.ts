@@ -63,8 +63,6 @@ export class UserContext implements Context {
   readonly timer = (name: string, delayMs: number): void =>
     this.#life.ours.timer(this.#timerName(name), 'real', this.#duration(delayMs, `set the timer ${name} to`))
 
-  readonly cancel = (name: string): void => this.#life.ours.cancel(this.#timerName(name))
-
   readonly run = (flow: unknown): void =>
     isFlow(flow) ? this.#life.run(flow) : this.#breach('gave ctx.run no flow', 'Call a generator function: ctx.run(work(ctx, state))')
 

@@ -9,6 +9,6 @@ export { actorNameOf, type LoadedSystem, lengthMsMax, loadSystem, restartPolicy 
 export { secondsOf } from './operations.js'
 export { plainCopy } from './plain.js'
 export { rules } from './rules.js'
-export type { Report, Run, RunEvent } from './run.js'
-export { faultNames, faultRefusal, faultsOf, type ScheduleOptions, type Strike, scheduleOf } from './schedule.js'
+export type { Report, RunEvent } from './run.js'
+export { faultNames, faultRefusal, faultsOf, forMsMin, type Strike, scheduleOf } from './schedule.js'
 export { castOf, type SupervisorOf, simulate } from './simulated.js'

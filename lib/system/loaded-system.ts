@@ -9,7 +9,7 @@ import type { System } from './door/index.js'
 import { textOf } from './globals.js'
 import { Instance } from './instance.js'
 import { plainCopy } from './plain.js'
-import { faultNames, faultRefusal } from './schedule.js'
+import { faultNames, faultRefusal, forMsMin } from './schedule.js'
 
 /** An `Actor` of the door, without its types. */
 export interface UserActor {
@@ -89,7 +89,7 @@ function read(exported: unknown, file: string): Omit<LoadedSystem, 'name' | 'com
     return { name: machine, hasDisk: true, children }
   })
   if (machines.length > machinesMax || actors.size > actorsMax) fail(`a system has at most ${machinesMax} machines and ${actorsMax} actors`)
-  const [forMs, settleMs] = [length(system.forMs, 'forMs'), length(system.settleMs, 'settleMs')]
+  const [forMs, settleMs] = [length('forMs', forMsMin, system.forMs), length('settleMs', 1, system.settleMs)]
   const hasEventually = Object.keys(system.eventually ?? {}).length > 0
   return { hasEventually, machines, actors, addresses: [...actors.keys()], faults: faultsIn(system.faults), forMs, settleMs }
 }
@@ -112,9 +112,9 @@ function faultsIn(faults: unknown): readonly FaultName[] {
   return faults
 }
 
-function length(ms: unknown = lengthMsDefault, field: string): number {
-  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= 1 && ms <= lengthMsMax) return ms
-  return fail(`${field} is a whole number of milliseconds from 1 to ${lengthMsMax}, not ${textOf(ms)}`)
+function length(field: string, least: number, ms: unknown = lengthMsDefault): number {
+  if (typeof ms === 'number' && Number.isInteger(ms) && ms >= least && ms <= lengthMsMax) return ms
+  return fail(`${field} is a whole number of milliseconds from ${least} to ${lengthMsMax}, not ${textOf(ms)}`)
 }
 
 function named(all: unknown, field: string, reserved: string): [string, unknown][] {

@@ -43,7 +43,8 @@ const drawn: Readonly<Record<NonNullable<System['faults']>[number], readonly obj
 
 export const faultNames = Object.keys(drawn) as readonly FaultName[]
 
-const firstMs = 100 // All actors have started by then.
+/** All actors have started by then: no fault comes before, and no healing. */
+export const forMsMin = 100
 const gapsMs = [250, 600, 1_500] // A seed draws one as its mean.
 const lastsMsMin = 50
 const lastsMsMax = 3_000
@@ -82,7 +83,7 @@ export function scheduleOf(system: LoadedSystem, seed: number, options: Schedule
   const kinds = some.length > 0 ? some : possible
   const gapMs = pick(random, gapsMs)
   const strikes: Strike[] = []
-  for (let number = 1, atMs = firstMs; kinds.length > 0; number++) {
+  for (let number = 1, atMs = forMsMin; kinds.length > 0; number++) {
     atMs += 1 + integerBelow(random, 2 * gapMs)
     if (atMs >= forMs) break
     const deed = faultOf(random, pick(random, kinds), system.machines)

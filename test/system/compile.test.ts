@@ -22,8 +22,8 @@ t.test('as editors save it', async t => {
 t.test('its relative imports, each with its own lines', async t => {
   const text = `${door} import type { Never } from 'absent'; import { idle } from './parts'; import lengths from './lengths.json' with { type: 'json' }
     ${ending('...lengths')}`
-  const others = { 'parts/index.ts': `export * from './idle.js'`, 'parts/idle.ts': `export ${idle}`, 'lengths.json': '{ "forMs": 7 }' }
-  t.equal((await loaded(text, others)).forMs, 7)
+  const others = { 'parts/index.ts': `export * from './idle.js'`, 'parts/idle.ts': `export ${idle}`, 'lengths.json': '{ "forMs": 700 }' }
+  t.equal((await loaded(text, others)).forMs, 700)
   const error = await loaded(text, { ...others, 'parts/idle.ts': '// one\r\n\r\nconst startMs = Date.now()' }).catch(error => error)
   t.match(short(error.message), /^system.ts, as it was loaded, read the real clock \(Date.now\) at parts\/idle.ts:3/)
 })

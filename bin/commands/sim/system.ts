@@ -6,7 +6,7 @@ import { type Done, Here, isSound, type Lot, searchAny, shrunkAny } from '../../
 import { formatDuration } from '../../../lib/runtime/std/index.js'
 import { SeedPool } from '../../../lib/runtime/threads/seed-pool.js'
 import { type SystemAnswer, seedPoolUrl, systemSeedsUrlOf } from '../../../lib/simulation/node/index.js'
-import { faultsOf, type LoadedSystem, lengthMsMax, loadSystem, rulesKept } from '../../../lib/system/index.js'
+import { faultsOf, forMsMin, type LoadedSystem, lengthMsMax, loadSystem, rulesKept } from '../../../lib/system/index.js'
 import { compile, importCompiled } from '../../../lib/system/node/index.js'
 import { TraceFile } from '../../format/trace-file.js'
 import { write } from '../../output.js'
@@ -16,7 +16,6 @@ import { commandsOf, type SystemFound, type SystemTold, systemSummary } from './
 
 const seedsDefault = 1_000
 const seedMax = 2 ** 32 - 1
-const forMsMin = 100
 /** Beside the virtual length of the run. It ends what the probes do not see, such as a regular expression that never ends. */
 const runMsMax = 60_000
 
@@ -65,7 +64,8 @@ function lotOf(file: string, options: SimOptions, isGiven: (option: string) => b
   const { seeds = ['seed', 'strikes', 'trace'].some(isGiven) ? 1 : seedsDefault } = options
   if (trace !== undefined && (seeds > 1 || twice > 0)) throw new Error('--trace keeps the run of one seed: name it with --seed')
   if (seed + seeds - 1 > seedMax) throw new Error(`seeds end at ${seedMax}: begin with a smaller --seed`)
-  if (forMs !== undefined && forMs > lengthMsMax) throw new Error(`--for is at most ${formatDuration(lengthMsMax)}: run more seeds instead`)
+  if (forMs !== undefined && (forMs < forMsMin || forMs > lengthMsMax))
+    throw new Error(`--for is from ${forMsMin}ms to ${formatDuration(lengthMsMax)}; for no faults at all use --faults none`)
   const faults = faultsOf(options.faults)
   const own: RunOptions = { ...(forMs !== undefined && { forMs }), ...(faults && { faults }), ...(strikes && { strikes }) }
   return { workload: file, seeds: Array.from({ length: seeds }, (_, at) => seed + at), twice: Math.min(twice, seeds), options: own }

@@ -57,8 +57,6 @@ export interface Context<State = any, Timer extends string = string> {
   tell<Messages, Type extends keyof Messages & string>(to: Address<Messages>, type: Type, ...body: Body<Messages[Type]>): void
   /** Has that function of the actor's `timers` called once, after so long. Setting a timer again replaces it. */
   timer(name: Timer, delayMs: number): void
-  /** Stops that timer, if it is set. */
-  cancel(name: Timer): void
   /** Starts a flow, which runs until it returns or the actor dies. */
   run(flow: Flow<unknown>): void
   /**
