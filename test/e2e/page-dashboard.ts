@@ -4,6 +4,8 @@ import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { type TestCluster, until } from './cluster.js'
 
+const onlyLong = { skip: process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG' }
+
 const guest = (name: string): string => `cluster: { nodes: 1 }
 manifests: { apiVersion: v1, kind: ConfigMap, metadata: { name: ${name} } }
 steps:
@@ -55,7 +57,7 @@ export async function testDashboard(t: Test, cluster: TestCluster, tab: Page): P
     await tab.getByText('No fault and no rule is in force.').waitFor()
   })
 
-  await t.test('an experiment runs to its verdict, and leaves nothing', async t => {
+  await t.test('an experiment runs to its verdict, and leaves nothing', onlyLong, async t => {
     await show('Experiments')
     const run = async (text: string): Promise<void> => {
       await tab.getByLabel('Experiment as YAML').fill(text)

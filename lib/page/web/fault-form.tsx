@@ -1,5 +1,5 @@
 // Fault form: every fault of the catalogue that can hit this machine, pod or apiserver, with its options as the command takes them.
-// It is folded until somebody wants it.
+// It is folded until somebody wants it. The view of faults has the same form, with fields for the targets.
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'

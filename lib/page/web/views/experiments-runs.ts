@@ -73,6 +73,8 @@ export const followReal = (): Promise<void> => ask('experiment').catch(() => {})
 
 export async function commandReal(command: 'start' | 'stop', body: object): Promise<void> {
   refusal.value = ''
+  // An old verdict would stand above the new run.
+  if (command === 'start' && simulated.value?.progress.report !== undefined) simulated.value = undefined
   await ask(`experiment/${command}`, body).catch((error: Error) => {
     refusal.value = error.message
   })

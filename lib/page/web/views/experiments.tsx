@@ -94,7 +94,6 @@ function Runs({ play, isLive }: { readonly play: Play; readonly isLive: boolean 
   return (
     <div>
       {here === undefined && there === undefined && <p class="soft">Its steps and its verdict will stand here.</p>}
-      {here !== undefined && <Run title="In this cluster" progress={here} stop={() => void commandReal('stop', {})} />}
       {there !== undefined && (
         <Run title="In the simulator" progress={there.progress} stop={stopSimulating}>
           <button type="button" onClick={() => (play.successor.value = sourceOf(there.given))}>
@@ -102,6 +101,7 @@ function Runs({ play, isLive }: { readonly play: Play; readonly isLive: boolean 
           </button>
         </Run>
       )}
+      {here !== undefined && <Run title="In this cluster" progress={here} stop={() => void commandReal('stop', {})} />}
     </div>
   )
 }
