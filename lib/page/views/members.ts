@@ -13,10 +13,9 @@ export interface Member {
   term: number
   /** Empty: it knows of none. */
   leader: string
-  /** The last entry of its log, the last that it knows to be decided, and the last that is in its state. */
+  /** The last entry of its log, and the last that it knows to be decided. */
   logIndex: number
   commitIndex: number
-  appliedIndex: number
 }
 
 const recentUs = 1_200_000 // A member shows its indexes each second.
@@ -49,17 +48,14 @@ function shown({ address, state, facts }: ActorRecord): Member {
     term: number('term'),
     leader: String(facts.leader ?? ''),
     logIndex: number('logIndex'),
-    commitIndex: number('commitIndex'),
-    appliedIndex: number('appliedIndex')
+    commitIndex: number('commitIndex')
   }
 }
 
 const numberIn = (fields: Readonly<Record<string, number | boolean>>, name: string): number => Number(fields[name] ?? 0)
 
 function decided(member: Member, commit: number): void {
-  if (commit <= member.commitIndex) return
-  member.commitIndex = commit
-  member.appliedIndex = commit // A member applies what is decided in the same turn.
+  member.commitIndex = Math.max(member.commitIndex, commit)
 }
 
 /** What it said of itself. */
@@ -92,35 +88,4 @@ function heard(member: Member, { from, text }: MessageRecord): void {
       member.logIndex = Math.max(member.logIndex, numberIn(fields, 'prevIndex') + numberIn(fields, 'entries'))
     decided(member, Math.min(member.logIndex, numberIn(fields, 'commit')))
   }
-}
-
-// Terms -------------------------------------------------------------------------------------------------------
-
-export interface Reign {
-  readonly term: number
-  readonly leader: string
-  readonly fromUs: number
-  /** When it ended, or what was known last. */
-  readonly toUs: number
-  readonly isOver: boolean
-}
-
-/** Who led in which term, and from when to when it said so. Between them nobody led. */
-export function reignsOf(chronicle: Chronicle): Reign[] {
-  const { untilUs } = chronicle
-  const stores = chronicle.actorsAt(untilUs).filter(({ actor }) => actor === 'store')
-  const reigns: Reign[] = []
-  for (const { address } of stores) {
-    let reign: Reign | undefined
-    for (const { atUs, state, facts } of chronicle.actorStates(address)) {
-      const term = state !== 'down' && facts.role === 'leader' ? Number(facts.term ?? 0) : undefined
-      if (reign !== undefined && reign.term !== term) {
-        reigns.push({ ...reign, toUs: atUs, isOver: true })
-        reign = undefined
-      }
-      if (term !== undefined) reign ??= { term, leader: address, fromUs: atUs, toUs: untilUs, isOver: false }
-    }
-    if (reign !== undefined) reigns.push(reign)
-  }
-  return reigns.sort((a, b) => a.fromUs - b.fromUs)
 }

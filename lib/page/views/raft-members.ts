@@ -117,7 +117,7 @@ function toldOf({ address, state }: ActorRecord, { facts, timeout }: DetailRecor
   }
 }
 
-function inferred({ appliedIndex: _applied, ...member }: Member, votes: readonly Vote[], us: number): RaftMember {
+function inferred(member: Member, votes: readonly Vote[], us: number): RaftMember {
   const { address, role, term } = member
   const own = votes.filter(({ message }) => message.from === address)
   const cast = own.findLast(said => said.term === term && (said.type === 'vote' || (said.type === 'voteResponse' && said.fields.granted)))

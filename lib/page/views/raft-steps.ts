@@ -28,8 +28,6 @@ export interface RaftStep {
   readonly text: string
   /** A heartbeat, or the traffic of the log. */
   readonly isRoutine: boolean
-  /** Whom it is about. */
-  readonly members: readonly string[]
   /** The message that it is about. */
   readonly message?: number
 }
@@ -69,8 +67,7 @@ function stepOf(together: readonly Occasion[]): RaftStep {
   return {
     ...(together[0] as Occasion),
     text: [...new Set(together.map(({ text }) => text()))].join(' '),
-    isRoutine: together.every(({ isRoutine }) => isRoutine),
-    members: [...new Set(together.flatMap(({ members }) => members))]
+    isRoutine: together.every(({ isRoutine }) => isRoutine)
   }
 }
 
@@ -94,7 +91,7 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
   const { id, from, to, sentUs, atUs, isLost } = message
   if (/^heartbeatResponse[^;]*$/.test(message.text) && isLost !== true) return []
   const votes = votesIn(message)
-  const about = { isRoutine: votes.length === 0, members: [from, to], message: id }
+  const about = { isRoutine: votes.length === 0, message: id }
   const wayUs = sentUs + Math.max(1, Math.min(wayUsMax, Math.floor((atUs - sentUs) * wayShare)))
   const dropUs = droppedUs(chronicle, message)
   const told = (): string => `${sayingOf(chronicle, message).sentence}${dropUs === undefined ? fateOf(chronicle, message) : ''}`
@@ -110,10 +107,10 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
 /** What made its sender send it, and what it does to its receiver if no answer says so. */
 function ofVote(chronicle: Chronicle, said: Vote): Occasion[] {
   const { message } = said
-  const { from, to, atUs, isLost } = message
+  const { from, atUs, isLost } = message
   const sentUs = isQuestion(said) ? askedUs(chronicle, said) : message.sentUs
   const occasions: Occasion[] = []
-  const sender = { isRoutine: false, members: [from], atUs: sentUs }
+  const sender = { isRoutine: false, atUs: sentUs }
   if (said.type === 'preVote') occasions.push({ ...sender, text: () => `${causeOf(chronicle, from, sentUs).text}.` })
   if (said.type === 'vote') {
     const why = said.fields.force === true ? 'was told to take over' : 'knows that a majority would vote for it'
@@ -121,7 +118,7 @@ function ofVote(chronicle: Chronicle, said: Vote): Occasion[] {
   }
   if (isLost === true) return occasions
   const heard = isQuestion(said) ? () => silenceAfter(chronicle, message, said.term) : () => splitAfter(chronicle, message, said.type)
-  return [...occasions, { isRoutine: false, members: [to], atUs, text: heard }]
+  return [...occasions, { isRoutine: false, atUs, text: heard }]
 }
 
 function fateOf(chronicle: Chronicle, { to, atUs, isLost }: MessageRecord): string {
@@ -158,9 +155,8 @@ function ofStates(chronicle: Chronicle, address: string, fromUs: number, toUs: n
   return chronicle.actorStates(address).flatMap((now, at, states): Occasion[] => {
     const before = states[at - 1]
     if (before === undefined || now.atUs < fromUs || now.atUs > toUs) return []
-    const about = { isRoutine: false, members: [address] }
     const led = before.facts.role === 'leader'
-    if (now.state !== before.state) return [{ ...about, atUs: now.atUs, text: () => `${name} ${fateIn(before, now)}` }]
+    if (now.state !== before.state) return [{ isRoutine: false, atUs: now.atUs, text: () => `${name} ${fateIn(before, now)}` }]
     if (led === (now.facts.role === 'leader')) return []
     // It shows its role once that is on disk; its details say when it changed.
     const isAs = ({ facts }: Pick<ActorRecord, 'facts'>): boolean => facts.term === now.facts.term && (facts.role === 'leader') !== led
@@ -168,7 +164,11 @@ function ofStates(chronicle: Chronicle, address: string, fromUs: number, toUs: n
     const why =
       now.facts.term === before.facts.term ? 'no majority has answered it for an election timeout' : `it hears of term ${now.facts.term}`
     return [
-      { ...about, atUs, text: () => (led ? `${name} stops leading: ${why}.` : victoryOf(chronicle, address, Number(now.facts.term), atUs)) }
+      {
+        isRoutine: false,
+        atUs,
+        text: () => (led ? `${name} stops leading: ${why}.` : victoryOf(chronicle, address, Number(now.facts.term), atUs))
+      }
     ]
   })
 }
@@ -198,6 +198,6 @@ function ofCommits(chronicle: Chronicle, address: string, fromUs: number, toUs: 
     const before = chronicle.detailAt(address, atUs - 1)?.facts
     if (role !== 'leader' || before?.role !== 'leader' || commitIndex === before.commitIndex) return []
     const text = (): string => `A majority has entry ${commitIndex} now, so ${memberName(address)} moves its commit mark there.`
-    return [{ atUs, isRoutine: true, members: [address], text }]
+    return [{ atUs, isRoutine: true, text }]
   })
 }

@@ -16,16 +16,15 @@ export interface Ring {
   readonly unknown: string
   readonly members: readonly RingMember[]
   readonly messages: readonly RingMessage[]
-  /** The part of the logs that is shown. */
-  readonly firstIndex: number
+  /** Of the longest log. */
   readonly lastIndex: number
 }
 
 export interface RingMember extends Omit<RaftMember, 'details'> {
   readonly name: string
-  /** Its election timeout, of which `left` goes from 1 to 0. Undefined: it leads, does not run, or it is not known. */
-  readonly timer: { readonly sinceUs: number; readonly untilUs: number; readonly left: number } | undefined
-  /** From the ring's `firstIndex` on. A term that is undefined is not known. */
+  /** Its election timeout. Undefined: it leads, does not run, or it is not known. */
+  readonly timer: { readonly sinceUs: number; readonly untilUs: number } | undefined
+  /** Those near the ring's `lastIndex`. A term that is undefined is not known. */
   readonly entries: readonly { readonly index: number; readonly term: number | undefined; readonly isCommitted: boolean }[]
   /** Undefined: it has no timer that could run out. */
   readonly timeOut: Action | undefined
@@ -33,22 +32,19 @@ export interface RingMember extends Omit<RaftMember, 'details'> {
 
 export interface RingMessage extends Pick<MessageRecord, 'id' | 'from' | 'to' | 'sentUs' | 'atUs'>, Pick<Saying, 'kind' | 'word'> {
   /** One that somebody dropped is lost from then on, and stays where it was. */
-  readonly state: 'flying' | 'arrived' | 'lost'
+  readonly state: 'flying' | 'lost'
   /** How far it has come, from 0 to 1. */
   readonly progress: number
-  /** How much of `trailUs` has passed since its way ended, from 0 to 1. */
-  readonly age: number
   /** Undefined: it is not under way. */
   readonly drop: Action | undefined
 }
 
 const entriesMax = 12
 const messagesMax = 16
-/** What is lost at a cut has no way to go: it is shown for so long. */
+/** A lost message stays in sight for so long: one that is lost at a cut has no way to go. */
 const lostUs = 400
 
-/** `trailUs`: messages whose way ended within so long are there too. */
-export function ringAt(chronicle: Chronicle, us: number, trailUs = 0): Ring {
+export function ringAt(chronicle: Chronicle, us: number): Ring {
   const members = raftMembersAt(chronicle, us)
   const lastIndex = Math.max(0, ...members.map(({ logIndex }) => logIndex))
   const firstIndex = Math.max(1, lastIndex - entriesMax + 1)
@@ -56,14 +52,13 @@ export function ringAt(chronicle: Chronicle, us: number, trailUs = 0): Ring {
   const spans = isTold ? [] : termSpans(chronicle, members, us)
   const isMember = (name: string): boolean => members.some(({ address }) => address === name)
   const messages = chronicle
-    .messagesBetween(us - Math.max(trailUs, lostUs), us)
-    .filter(message => message.type === 'raft' && isMember(message.from) && isMember(message.to) && endOf(message) + trailUs > us)
+    .messagesBetween(us - lostUs, us)
+    .filter(message => message.type === 'raft' && isMember(message.from) && isMember(message.to) && endOf(message) > us)
   return {
     headline: headlineOf(chronicle, members, us),
     unknown: isTold ? '' : 'Only the playground records the timers, and the term of every entry.',
-    members: members.map(member => memberOf(member, us, firstIndex, spans)),
-    messages: messages.slice(-messagesMax).map(message => messageOf(chronicle, message, us, trailUs)),
-    firstIndex,
+    members: members.map(member => memberOf(member, firstIndex, spans)),
+    messages: messages.slice(-messagesMax).map(message => messageOf(chronicle, message, us)),
     lastIndex
   }
 }
@@ -125,7 +120,7 @@ function termAt(member: RaftMember, index: number, spans: readonly TermSpan[]): 
 
 const share = (part: number, whole: number): number => (whole <= 0 ? 1 : Math.max(0, Math.min(1, part / whole)))
 
-function memberOf(member: RaftMember, us: number, firstIndex: number, spans: readonly TermSpan[]): RingMember {
+function memberOf(member: RaftMember, firstIndex: number, spans: readonly TermSpan[]): RingMember {
   const { details, ...known } = member
   const { address, state, logIndex, commitIndex } = member
   const timeout = state === 'running' ? details?.timeout : undefined
@@ -133,7 +128,7 @@ function memberOf(member: RaftMember, us: number, firstIndex: number, spans: rea
   return {
     ...known,
     name: memberName(address),
-    timer: timeout && { ...timeout, left: share(timeout.untilUs - us, timeout.untilUs - timeout.sinceUs) },
+    timer: timeout,
     entries: indexes.map(index => ({ index, term: termAt(member, index, spans), isCommitted: index <= commitIndex })),
     timeOut: timeout && { action: 'timeout', targets: [address] }
   }
@@ -150,13 +145,12 @@ export function droppedUs(chronicle: Chronicle, { from, to, sentUs, atUs, isLost
   return chronicle.eventsBetween(sentUs, atUs).find(event => event.what === 'deed' && event.deed === 'drop' && isDrop(event.targets))?.atUs
 }
 
-function messageOf(chronicle: Chronicle, message: MessageRecord, us: number, trailUs: number): RingMessage {
+function messageOf(chronicle: Chronicle, message: MessageRecord, us: number): RingMessage {
   const { id, from, to, sentUs, atUs, isLost } = message
   const { kind, word } = sayingOf(chronicle, message)
   const stopsUs = droppedUs(chronicle, message) ?? atUs
-  const state = us < stopsUs ? 'flying' : isLost === true ? 'lost' : 'arrived'
+  const state = us < stopsUs ? 'flying' : 'lost'
   const progress = isLost === true && atUs === sentUs ? 0.5 : share(Math.min(us, stopsUs) - sentUs, atUs - sentUs)
-  const age = us <= endOf(message) ? 0 : share(us - endOf(message), trailUs)
   const drop = state === 'flying' ? ({ action: 'drop', targets: [from, to], message: id } as const) : undefined
-  return { id, from, to, sentUs, atUs, kind, word, state, progress, age, drop }
+  return { id, from, to, sentUs, atUs, kind, word, state, progress, drop }
 }

@@ -15,7 +15,6 @@ export interface TourStop {
   readonly of: number
   /** The members that it talks about. */
   readonly about: readonly string[]
-  readonly pointsAt: 'ring' | 'stage' | 'time'
   /** What is before that is skipped. Undefined: nothing is, or it is not known yet. */
   readonly beginUs?: number | undefined
   /** Time runs up to there and stops. Undefined: that moment is not known yet. */
@@ -30,7 +29,7 @@ export interface TourOffer {
   readonly fromUs?: number
   readonly actions: readonly Action[]
   readonly progress: TourProgress
-  readonly opens?: 'editor' | 'end'
+  readonly isLast?: true
 }
 
 /** How far the visitor is. It begins empty. */
@@ -71,7 +70,7 @@ export function tourAt(chronicle: Chronicle, us: number, { part, fallen = '', si
   const chapter = part === undefined ? heartbeats(scene) : { silence, again, split, chance, return: comeback }[part](scene)
   const { stop, ...running } = chapter.holdUs === undefined && us > sinceUs + patienceUs ? astray(scene) : chapter
   const isThere = running.holdUs !== undefined && us >= running.holdUs
-  return { chapter: parts.indexOf(part) + 1, of: parts.length, pointsAt: 'ring', ...running, ...(isThere ? stop : {}) }
+  return { chapter: parts.indexOf(part) + 1, of: parts.length, ...running, ...(isThere ? stop : {}) }
 }
 
 const leaderAt = (chronicle: Chronicle, us: number): string | undefined =>
@@ -112,14 +111,25 @@ function victoryIn({ chronicle, sinceUs, others }: Scene) {
   return { address, atUs, term: facts.term, first, voters: memberNames(asked === undefined ? [] : supportersOf(votes, asked, atUs)) }
 }
 
+/** What goes on in an election at this moment. Undefined: no timer has run out yet. */
+function campaigning({ chronicle, us, fallen, sinceUs }: Scene): Pick<Chapter, 'text' | 'about'> | undefined {
+  const before = raftMembersAt(chronicle, sinceUs)
+  const members = raftMembersAt(chronicle, us).filter(
+    ({ address, role, term }, at) => address !== fallen && role !== 'follower' && (role !== before[at]?.role || term !== before[at]?.term)
+  )
+  const about = members.map(({ address }) => address)
+  const [first] = members
+  if (first === undefined) return undefined
+  const name = memberNames(about)
+  if (first.role === 'leader') return { text: `${name} has won. Its first entry is committed once a majority has it.`, about }
+  if (first.role === 'preCandidate') return { text: `Time is up for ${name}. It first asks whether it could win at all.`, about }
+  return { text: `It could. So ${name} begins term ${first.term}, votes for itself, and needs one more vote.`, about }
+}
+
 function silence(scene: Scene): Chapter {
-  const { chronicle, us, fallen, sinceUs, others } = scene
-  const asking = raftMembersAt(chronicle, us).filter(({ address, role }) => address !== fallen && role !== 'follower')
-  const about = asking.map(({ address }) => address)
-  const running =
-    asking.length === 0
-      ? { text: `Nobody is told that ${memberName(fallen)} is gone. But nothing sets the timers back any more.`, about: others }
-      : { text: `Time is up for ${memberNames(about)}. It asks first whether it could win, then for votes. It needs 2 of 3.`, about }
+  const { fallen, sinceUs, others } = scene
+  const waiting = { text: `Nobody is told that ${memberName(fallen)} is gone. But nothing sets the timers back any more.`, about: others }
+  const running = campaigning(scene) ?? waiting
   const won = victoryIn(scene)
   if (won === undefined) return { ...running, holdUs: undefined }
   const why = won.first?.from === won.address ? 'its timer ran out first' : 'the first to ask got no yes, then its own timer ran out'
@@ -159,10 +169,10 @@ function chance(scene: Scene): Chapter {
     const leftUs = (chronicle.detailAt(address, sinceUs)?.timeout?.untilUs ?? sinceUs) - sinceUs
     return `${memberName(address)} has ${duration(leftUs)}`
   })
-  const running = { text: `Each drew a new timer by chance: ${waits.join(', ')}.`, about: others }
+  const running = campaigning(scene) ?? { text: `Each drew a new timer by chance: ${waits.join(', ')}.`, about: others }
   const won = victoryIn(scene)
   if (won === undefined) return { ...running, holdUs: undefined }
-  const text = `${memberName(won.address)} asked first this time, and ${won.voters} had a new vote in term ${won.term}. That is why the timers are random.`
+  const text = `${memberName(won.address)} had the shorter timer, and in term ${won.term} ${won.voters} had a new vote. That is why the timers are random.`
   const offer: TourOffer = {
     title: `Bring ${memberName(fallen)} back`,
     actions: [{ action: 'resume', targets: [machineOf(fallen)] }],
@@ -184,7 +194,7 @@ function comeback({ chronicle, fallen, sinceUs }: Scene): Chapter {
 }
 
 const yours = 'Now step through it, drop a message, or break any machine.'
-const done: TourOffer = { title: 'Done', actions: [], progress: {}, opens: 'end' }
+const done: TourOffer = { title: 'Done', actions: [], progress: {}, isLast: true }
 
 function astray({ sinceUs }: Scene): Chapter {
   const stop = { text: `This run went another way than the tour. ${yours}`, about: [] }

@@ -41,7 +41,7 @@ function takeTour(seed) {
   const stops = []
   let run = play([], 0, seed)
   let us = 0
-  for (let progress = {}; stops.at(-1)?.offer.opens !== 'end'; ) {
+  for (let progress = {}; stops.at(-1)?.offer.isLast !== true; ) {
     let stop = tourAt(run.chronicle, us, progress)
     for (; stop.offer === undefined; stop = tourAt(run.chronicle, us, progress)) {
       run.playground.run(us + 50 * ms)
@@ -82,6 +82,11 @@ for (const seed of seeds)
     t.ok(ringAt(chronicle, stops[3].us).messages.some(({ word }) => word === 'no, I voted for myself'))
     const { members } = ringAt(chronicle, stops[5].us)
     t.strictSame(members.map(({ role }) => role).sort(), ['follower', 'follower', 'leader'])
+    const missed = ringAt(chronicle, stops[4].us).lastIndex
+    t.ok(
+      members.every(({ commitIndex }) => commitIndex >= missed),
+      'the old leader has caught up'
+    )
     t.equal(new Set(members.map(({ term }) => term)).size, 1)
   })
 
@@ -92,8 +97,9 @@ t.test('a timer is set back by a heartbeat, and the member campaigns when it end
   const { chronicle } = usual
   const timerOf = (address, us) => ringAt(chronicle, us).members.find(member => member.address === address).timer
   const beat = said(chronicle, /^heartbeat /, 400 * ms).find(({ to }) => to === c1)
-  t.ok(timerOf(c1, beat.atUs - 1).left < 0.75)
-  t.ok(timerOf(c1, beat.atUs).left > 0.88, 'full, but for the part of a tick that has passed')
+  const leftOf = us => (timerOf(c1, us).untilUs - us) / (timerOf(c1, us).untilUs - timerOf(c1, us).sinceUs)
+  t.ok(leftOf(beat.atUs - 1) < 0.75)
+  t.ok(leftOf(beat.atUs) > 0.88, 'full, but for the part of a tick that has passed')
   t.equal(timerOf(c0, beat.atUs), undefined, 'a leader has none')
   const [first] = said(chronicle, /^preVote /, silence.atUs)
   t.ok(Math.abs(timerOf(first.from, 500 * ms).untilUs - first.sentUs) <= 2)

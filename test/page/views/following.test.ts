@@ -3,10 +3,14 @@
 import t from 'tap'
 import { Chronicle } from '../../../lib/page/chronicle/index.js'
 import { Playground } from '../../../lib/page/playground/index.js'
-import { campaignsIn, chainOf, makerOf, membersAt, reignsOf, saying, stepsOf } from '../../../lib/page/views/index.js'
+import { campaignsIn, chainOf, makerOf, saying, stepsOf } from '../../../lib/page/views/index.js'
+import { membersAt } from '../../../lib/page/views/members.js'
 import { cast, web } from '../playground/cast.js'
 
 const second = 1_000_000
+
+const leadersIn = chronicle =>
+  chronicle.events.filter(({ event }) => event === 'became leader').map(({ address, fields }) => ({ term: fields.term, leader: address }))
 
 function played(seed) {
   const chronicle = new Chronicle()
@@ -14,7 +18,7 @@ function played(seed) {
   playground.run(2 * second)
   playground.perform({ action: 'apply', text: web })
   playground.run(4 * second)
-  const { leader } = reignsOf(chronicle).at(-1)
+  const { leader } = leadersIn(chronicle).at(-1)
   playground.perform({ action: 'kill', targets: [leader.split('/')[0]], power: true, stayDown: true })
   playground.run(6 * second)
   return { chronicle, leader }
@@ -22,7 +26,7 @@ function played(seed) {
 /** The first run in which the votes do not split: what follows is about an election that is decided at once. */
 function decidedAtOnce(seed = 7) {
   const run = played(seed)
-  return reignsOf(run.chronicle).at(-1).term === 2 || seed === 16 ? run : decidedAtOnce(seed + 1)
+  return leadersIn(run.chronicle).at(-1).term === 2 || seed === 16 ? run : decidedAtOnce(seed + 1)
 }
 const { chronicle, leader } = decidedAtOnce()
 const textsOf = chain => stepsOf(chronicle, chain).steps.map(({ actor, text }) => `${actor} ${text}`)
@@ -93,9 +97,9 @@ t.test('the election that follows, vote by vote', async t => {
     ['preVote', 'vote']
   )
   for (const { ballots } of last.rounds) t.ok(ballots.some(({ verdict, answeredUs }) => verdict === 'yes' && answeredUs > 4 * second))
-  t.hasStrict(reignsOf(chronicle), [
-    { term: 1, leader, isOver: true },
-    { term: 2, leader: last.candidate, isOver: false }
+  t.hasStrict(leadersIn(chronicle), [
+    { term: 1, leader },
+    { term: 2, leader: last.candidate }
   ])
 })
 
@@ -104,8 +108,8 @@ t.test('members as they are: who leads has the longest log, who is down has what
   t.equal(members.length, 3)
   const now = members.find(({ role, state }) => role === 'leader' && state === 'running')
   t.equal(now.term, 2)
-  for (const { logIndex, commitIndex, appliedIndex } of members) {
-    t.ok(logIndex <= now.logIndex && commitIndex <= logIndex && appliedIndex <= commitIndex)
+  for (const { logIndex, commitIndex } of members) {
+    t.ok(logIndex <= now.logIndex && commitIndex <= logIndex)
     t.ok(commitIndex > 0)
   }
   t.hasStrict(

@@ -10,7 +10,6 @@ import {
   duration,
   isRemarkable,
   leadersAt,
-  lessonAt,
   listed,
   marksIn,
   momentText,
@@ -188,24 +187,6 @@ t.test('what is known of an actor', async t => {
   })
   t.match(acquaint(chronicle, 'a/store', 15, 100), { sinceUs: 10, restarts: 0, record: { reason: 'killed' }, notes: { length: 0 } })
   t.equal(acquaint(chronicle, 'x/store', 40, 100), undefined)
-})
-
-t.test('the first minute goes on with what happens, and with what the visitor does', async t => {
-  const chronicle = chronicleOf(store(1, 'a', 'follower', 0), store(1, 'b', 'follower', 0))
-  const lesson = progress => lessonAt(chronicle, 100_000, progress)
-  t.match(lesson({}), { text: /^The stores .* votes/, offer: undefined })
-  chronicle.add([store(10, 'a', 'leader', 1)])
-  t.match(lesson({}), { text: /^a's store leads/, offer: { what: 'cut', address: 'a/store' } })
-  const fallen = 'a/store'
-  t.match(lesson({ fallen }), { text: /^Nobody tells the others/ }, 'it is not dead yet')
-  chronicle.add([store(1000, 'a', 'leader', 1, { state: 'down' })])
-  t.match(lesson({ fallen }), { text: /^Nobody tells the others/ })
-  chronicle.add([store(7000, 'b', 'leader', 2)])
-  t.match(lesson({ fallen }), { text: /^b's store leads, 6 ms later/, pointsAt: 'time', offer: { what: 'next' } })
-  t.hasStrict(lesson({ fallen, isRead: true }), { offer: { what: 'write' } })
-  t.match(lesson({ fallen, isRead: true, hasWritten: true }), { text: /^Apply it/, offer: undefined })
-  chronicle.add([pod('web', 'worker-1')])
-  t.match(lesson({ fallen, isRead: true, hasWritten: true }), { text: /^Each square is a pod/, offer: { what: 'end' } })
 })
 
 t.test('words', async t => {

@@ -25,10 +25,10 @@ export function Tour({ play, stepper, progress, stop: { text, chapter, of, offer
     endTour()
     stepper.watch()
   }
-  const accept = ({ fromUs, actions, progress: next, opens }: TourOffer): void => {
+  const accept = ({ fromUs, actions, progress: next, isLast }: TourOffer): void => {
     if (fromUs !== undefined) play.hold(fromUs)
     if (actions.length > 0) void play.performHere(actions)
-    if (opens === undefined) tourProgress.value = next
+    if (isLast === undefined) tourProgress.value = next
     else end()
   }
   const skip = (): void => {
