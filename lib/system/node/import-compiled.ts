@@ -2,5 +2,7 @@
 
 import type { Compiled } from '../index.js'
 
-export const importCompiled = (text: string): Promise<Compiled> =>
-  import(`data:text/javascript;base64,${Buffer.from(text).toString('base64')}`)
+export function importCompiled(text: string): Promise<Compiled> {
+  const url = `data:text/javascript;base64,${Buffer.from(text).toString('base64')}`
+  return import(url)
+}
