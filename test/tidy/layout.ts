@@ -537,7 +537,7 @@ export interface Exception {
 export const bannedExceptions: readonly Exception[] = [
   {
     file: 'lib/system/globals.ts',
-    words: ['Date', 'globalThis', 'console'],
+    words: ['Date', 'globalThis'],
     reason: 'it makes the stand-ins that a user’s code gets for them'
   },
   { file: 'actors/roster.ts', words: ['async', 'await', 'Promise'], reason: 'it loads modules with import(), before any actor runs' },
