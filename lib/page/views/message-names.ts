@@ -10,7 +10,7 @@ const lengthMax = 34
 export function namesOf(message: MessageRecord): readonly string[] {
   const names = allNames(message).filter(name => name !== '')
   const fitting = names.filter(name => name.length <= lengthMax)
-  return [...new Set(fitting.length > 0 ? fitting : [`${names.at(-1)?.slice(0, lengthMax - 1) ?? ''}…`])]
+  return [...new Set(fitting.length > 0 ? fitting : names.slice(-1).map(name => `${name.slice(0, lengthMax - 1)}…`))]
 }
 
 const kindNames: Readonly<Record<string, string>> = {
@@ -55,7 +55,7 @@ function raftNames({ type, term, fields }: RaftWords): readonly string[] {
     case 'appendResponse':
       return fields.rejected === true ? ['entries missing', 'no'] : [`has ${fields.index}`]
     case 'heartbeatResponse':
-      return ['ok']
+      return [] // It says nothing, and would take the room of the heartbeat's name.
     case 'timeoutNow':
       return ['take over']
     default:

@@ -45,7 +45,7 @@ function LaneName({ play, lane }: NameProps) {
       aria-pressed={play.selection.value?.name === key}
       onClick={() => play.select(isMachine ? 'machine' : 'actor', key)}
     >
-      {isMachine ? `${actors.length} more` : isClients(key) ? 'clients' : actorIn(key)}
+      {isMachine ? `${actors.length} actors` : isClients(key) ? 'clients' : actorIn(key)}
     </button>
   )
 }

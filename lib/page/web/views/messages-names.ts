@@ -6,18 +6,20 @@ import { endsOf, font, type Pen } from './messages-painter.js'
 
 /** Between more arrows there is hardly room. While time moves, it is looked for in every frame. */
 const namedMax = { still: 600, moving: 150 }
-/** What is rarer has its place first. */
+/** What is rarer has its place first, then what is nearer to the moment looked at. */
 const precedence: Readonly<Record<Topic, number>> = { vote: 0, request: 1, watch: 2, loss: 3, log: 4 }
 const answers = ['answer', 'failure', 'opened']
+/** An answer that holds nothing says least. */
+const rankOf = ({ topic, message }: Arrow): number => precedence[topic] + (message.kind === 'answer' && message.text === '' ? 0.5 : 0)
 
 export function paintNames(pen: Pen, ground: Ground, colours: Colours, all: readonly Arrow[], isStill: boolean): void {
   if (all.length > namedMax[isStill ? 'still' : 'moving']) return
-  const arrows = all.toSorted((a, b) => precedence[a.topic] - precedence[b.topic])
+  const arrows = all.toSorted((a, b) => rankOf(a) - rankOf(b) || b.message.atUs - a.message.atUs)
   Object.assign(pen, { font, textAlign: 'left', textBaseline: 'middle', lineWidth: 3, lineJoin: 'round', strokeStyle: colours.paper })
   const labels = labelsOf(
     arrows.map(arrow => ({ ...endsOf(ground, arrow), names: namesOf(arrow.message), isAnswer: answers.includes(arrow.message.kind) })),
     {
-      box: { x1: 2, y1: headPx, x2: ground.width - endPx, y2: ground.height - footPx },
+      box: { x1: 6, y1: headPx, x2: ground.width - endPx, y2: ground.height - footPx },
       ys: ground.ys,
       widthOf: text => pen.measureText(text).width
     }
