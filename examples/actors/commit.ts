@@ -93,7 +93,7 @@ export const coordinatorThat = (commit: (ctx: Context, ledger: Ledger) => void):
       ledger.isDeciding = false
       if (arePrepared) commit(ctx, ledger)
       for (const to of [east, west]) yield* ask(to, timeoutMs, 'finish', { transfer, commit: arePrepared })
-      ctx.show({ transfer, committed: arePrepared })
+      ctx.show({ committed: ledger.committed })
       ctx.timer('transfer', 40)
     }
   }
@@ -116,6 +116,6 @@ export default defineSystem({
       from?.pending !== 0 || to?.pending !== 0 || Number(from.balance) + Number(to.balance) === 1000
   },
   eventually: {
-    'transfers commit': facts => facts[coordinatorAt]?.committed === true
+    'transfers commit': (facts, atHealing) => Number(facts[coordinatorAt]?.committed) > Number(atHealing[coordinatorAt]?.committed ?? 0) + 1
   }
 })

@@ -3,7 +3,7 @@
 //   kabuki run failover.ts    passes
 //   kabuki sim failover.ts    finds the bug; failover-mended.ts mends it
 
-import { type Actor, type Address, ask, type Context, defineSystem, doubt, type Flow, record, refuse, start } from 'kabuki/actors'
+import { type Actor, type Address, ask, type Context, defineSystem, doubt, type Flow, record, refuse, sleep, start } from 'kabuki/actors'
 
 const heartbeatMs = 100
 const silenceMs = 400 // After so long without a word, a server takes the other for dead.
@@ -84,23 +84,19 @@ const server = serverThat(function* () {
 
 // A client writes or reads, at either server. `record` hands each call to the checker of linearizability.
 
-const client: Actor<object, { name: string }, { name: string; writes: number }> = {
-  init(ctx, { name }) {
-    ctx.timer('call', 0)
-    return { name, writes: 0 }
-  },
-  on: {},
-  timers: {
-    *call(ctx, state) {
-      const to: Address<Server> = ctx.random() < 0.5 ? 'east/server' : 'west/server'
-      const value = ctx.random() < 0.5 ? `${state.name} ${++state.writes}` : undefined
-      const outcome =
-        value === undefined
-          ? yield* record({ read: 'x' }, ask(to, clientTimeoutMs, 'get'))
-          : yield* record({ write: 'x', value }, ask(to, clientTimeoutMs, 'put', { value }))
-      ctx.show({ served: outcome.ok })
-      ctx.timer('call', 20 + ctx.random() * 100)
-    }
+const client: Actor<object, string> = { init: (ctx, name) => ctx.run(call(ctx, name)), on: {} }
+
+function* call(ctx: Context, name: string): Flow {
+  for (let calls = 1, served = 0; ; calls++) {
+    ctx.show({ served })
+    yield* sleep(20 + ctx.random() * 100)
+    const to: Address<Server> = ctx.random() < 0.5 ? 'east/server' : 'west/server'
+    const value = `${name} ${calls}`
+    const outcome =
+      ctx.random() < 0.5
+        ? yield* record({ read: 'x' }, ask(to, clientTimeoutMs, 'get'))
+        : yield* record({ write: 'x', value }, ask(to, clientTimeoutMs, 'put', { value }))
+    if (outcome.ok) served++
   }
 }
 
@@ -108,12 +104,12 @@ export default defineSystem({
   machines: {
     east: { server: start(server, { role: 'primary', peer: 'west/server' }) },
     west: { server: start(server, { role: 'backup', peer: 'east/server' }) },
-    ann: { client: start(client, { name: 'ann' }) },
-    bob: { client: start(client, { name: 'bob' }) }
+    ann: { client: start(client, 'ann') },
+    bob: { client: start(client, 'bob') }
   },
   faults: ['cut', 'pause', 'lose', 'reorder'],
   eventually: {
-    'ann is served': facts => facts['ann/client']?.served === true,
-    'bob is served': facts => facts['bob/client']?.served === true
+    'both clients are served': (facts, atHealing) =>
+      ['ann/client', 'bob/client'].every(at => Number(facts[at]?.served) > Number(atHealing[at]?.served) + 1)
   }
 })

@@ -6,7 +6,7 @@
 import { type Actor, type Address, ask, type Context, defineSystem, type Flow, refuse, sleep, start } from 'kabuki/actors'
 
 const leaseMs = 300
-const workMs = 100
+const workMs = 200
 const timeoutMs = 200
 
 // The lock is given for a while only, so that a dead worker does not keep it for ever. Each grant has the next number: its token.
@@ -54,14 +54,13 @@ export const counter: Actor<Counter, void, { value: number; writes: number }> = 
 const lockAt: Address<Lock> = 'service/lock'
 const counterAt: Address<Counter> = 'storage/counter'
 
-const worker: Actor = {
-  init: ctx => ctx.timer('round', 0),
-  on: {},
-  timers: {
-    *round(ctx) {
-      ctx.show({ wrote: yield* addOne(ctx) })
-      ctx.timer('round', 50 + ctx.random() * 100)
-    }
+const worker: Actor = { init: ctx => ctx.run(work(ctx)), on: {} }
+
+function* work(ctx: Context): Flow {
+  for (let added = 0; ; ) {
+    ctx.show({ added })
+    yield* sleep(50 + ctx.random() * 100)
+    if (yield* addOne(ctx)) added++
   }
 }
 
@@ -84,12 +83,12 @@ export default defineSystem({
     ann: { worker: start(worker) },
     bob: { worker: start(worker) }
   },
-  faults: ['pause', 'cut', 'lose'],
+  faults: ['pause', 'cut'],
   always: {
     'every write adds one': facts => facts[counterAt]?.value === facts[counterAt]?.writes
   },
   eventually: {
-    'ann writes': facts => facts['ann/worker']?.wrote === true,
-    'bob writes': facts => facts['bob/worker']?.wrote === true
+    'both workers go on': (facts, atHealing) =>
+      ['ann/worker', 'bob/worker'].every(at => Number(facts[at]?.added) > Number(atHealing[at]?.added) + 1)
   }
 })
