@@ -1,0 +1,80 @@
+// docs/actors.md: its commands run in an empty project, on the packed tarball, and say what the page says. Its code compiles under `strict`.
+
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import * as path from 'node:path'
+import t, { type Test } from 'tap'
+import { kubectlPath } from '../../build/kubectl-layer.js'
+import { kubectlEnv, portStart } from '../e2e/cluster.js'
+import { openChromium, unlessChromium } from '../page/browser.js'
+import { readPage } from './page.js'
+import { sight } from './sighting.js'
+
+const long = { skip: process.env.KABUKI_LONG !== '1' && 'only in test:long', timeout: 1_200_000 }
+const commandMsMax = 600_000
+const pageMsMax = 60_000
+const turnMsMax = 0.05
+const nothing = /(?!)/g
+const text = readFileSync('docs/actors.md', 'utf8')
+
+t.test('from the tarball, by the commands of the page', long, async t => {
+  const folder = mkdtempSync(path.join(tmpdir(), 'kabuki-actors-'))
+  const project = path.join(folder, 'project')
+  mkdirSync(project)
+  const { NODE_OPTIONS: _, ...own } = process.env
+  const env = { ...own, ...kubectlEnv(project), PATH: [path.dirname(kubectlPath()), own.PATH].join(path.delimiter) }
+  const shell = (script: string, cwd = project) =>
+    new Promise<{ readonly fails: boolean; readonly output: string }>(resolve =>
+      execFile('sh', ['-ec', `exec 2>&1\n${script}`], { cwd, env, timeout: commandMsMax }, (error, output) =>
+        resolve({ fails: error !== null, output })
+      )
+    )
+  t.teardown(async () => {
+    await shell('test ! -e .kabuki/control.sock || npx kabuki down')
+    rmSync(folder, { recursive: true, force: true })
+  })
+  t.hasStrict(await shell(`npm pack --silent --ignore-scripts --pack-destination '${folder}'`, process.cwd()), { fails: false })
+
+  let printed = ''
+  for (const { line, lines, shown, fails } of readPage(text).blocks) {
+    const script = lines.join('\n').replace(/kabuki up .*/, `$& --port ${portStart} --page-port ${portStart + 5}`)
+    if (script.startsWith('npx kabuki playground')) {
+      t.ok(printed.includes(script.slice('npx '.length)), 'the page opens the link that was printed')
+      await t.test('it opens at the moment of its failure', unlessChromium, t => opens(t, script, { cwd: project, env }))
+      continue
+    }
+    const ran = await shell(script)
+    printed = ran.output
+    t.equal(ran.fails, fails, `actors.md:${line} ${fails ? 'fails' : 'succeeds'}`, ran)
+    const wanted = shown.flatMap(block => block.lines)
+    t.equal(sight(wanted, printed.split('\n'), { free: nothing }).missing, undefined, `actors.md:${line} says what the page says`, ran)
+  }
+
+  const code = [text, readFileSync('docs/actor-model.md', 'utf8')].flatMap(page => page.match(/(?<=^```ts\n)import .*?(?=^```)/gms) ?? [])
+  t.equal(code.length, 3)
+  for (const [at, block] of code.entries()) writeFileSync(path.join(project, `printed-${at}.ts`), block)
+  t.strictSame(await shell('npx tsc --strict --noEmit --module nodenext *.ts'), { fails: false, output: '' })
+  t.match((await shell('npx kabuki sim printed-0.ts --seeds 40')).output, /always: at most ten\n.* sum=11$/m)
+})
+
+async function opens(t: Test, command: string, options: object): Promise<void> {
+  // In a group of its own: npx passes no signal on to what it starts.
+  const server = spawn('sh', ['-c', `${command} --no-open --port ${portStart + 10}`], { ...options, detached: true })
+  t.teardown(() => void process.kill(-server.pid))
+  const [address] = String(await once(server.stdout, 'data')).split('\n')
+  const browser = await openChromium()
+  t.teardown(() => browser.close())
+  const page = await browser.newPage()
+  const faults: string[] = []
+  page.on('pageerror', error => faults.push(error.message))
+  page.setDefaultTimeout(pageMsMax)
+  await page.goto(address)
+  await page.getByRole('alert').getByText('always: every write adds one').waitFor()
+  await page.waitForFunction(() => location.hash.includes('&span='))
+  // The page stands at the end of the failing turn, which takes a few microseconds.
+  const [wantedMs, shownMs] = [command, page.url()].map(link => Number(/&at=([\d.]+)/.exec(link)[1]))
+  t.ok(shownMs >= wantedMs && shownMs < wantedMs + turnMsMax, `it stands at ${shownMs} ms`)
+  t.strictSame(faults, [])
+}
