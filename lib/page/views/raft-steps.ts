@@ -41,6 +41,7 @@ type Occasion = Omit<RaftStep, 'text'> & { readonly text: () => string }
 const firstSpanUs = 20_000
 const wayShare = 0.4 // Of its way a message has come at its step: the end of the way may be a wait in the mailbox.
 const wayUsMax = 2_000
+const apartUs = 8 // So many messages that are sent together each have a microsecond, and so a step, of their own.
 const saveUsMax = 20_000 // So much later than it happened a member shows that it leads, or answers a question.
 const votesMax = 2_000
 
@@ -92,7 +93,8 @@ function ofMessage(chronicle: Chronicle, message: MessageRecord): Occasion[] {
   if (/^heartbeatResponse[^;]*$/.test(message.text) && isLost !== true) return []
   const votes = votesIn(message)
   const about = { isRoutine: votes.length === 0, message: id }
-  const wayUs = sentUs + Math.max(1, Math.min(wayUsMax, Math.floor((atUs - sentUs) * wayShare)))
+  const aboutUs = sentUs + Math.max(apartUs, Math.min(wayUsMax - apartUs, Math.floor((atUs - sentUs) * wayShare)))
+  const wayUs = aboutUs - (aboutUs % apartUs) + (id % apartUs)
   const dropUs = droppedUs(chronicle, message)
   const told = (): string => `${sayingOf(chronicle, message).sentence}${dropUs === undefined ? fateOf(chronicle, message) : ''}`
   const occasions: Occasion[] = dropUs !== undefined && dropUs <= wayUs ? [] : [{ ...about, atUs: wayUs, text: told }]

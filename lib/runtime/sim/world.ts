@@ -108,11 +108,7 @@ export class World {
     this.cluster = new Clock(options.clusterStartMs ?? clusterStartMsDefault)
     this.observation = options.onlooker === undefined ? undefined : new Observation(options.onlooker, this)
     const network = { ...networkDefaults, ...options.network }
-    const around = {
-      lives: (address: string): boolean => this.lives(address),
-      lost: this.observation?.lost,
-      leaves: options.onlooker?.leaves
-    }
+    const around = { lives: this.lives.bind(this), lost: this.observation?.lost, leaves: options.onlooker?.leaves }
     this.network = new Network(network, seededRandom(forkSeed(this.random)), this.timeline, this.trace, rootMachine, around)
     this.#turnRandom = seededRandom(forkSeed(this.random))
     const { wireCopy, wireCopyShare = 0.1, freezeShare = 0.2 } = options.handover ?? {}

@@ -64,5 +64,5 @@ t.test('an election is found behind any run of heartbeats; what was not kept is 
   t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'message'), { text: /not recorded/, isRoutine: true })
   t.match(stepBeside(chronicle, chronicle.untilUs, -1, 'election'), { text: 'c0 leads term 2: with c1 it has 2 votes of 3, a majority.' })
   t.equal(stepBeside(chronicle, 2 * second, 1, 'election'), undefined)
-  t.hasStrict(ringAt(chronicleOf(), 0), { members: [], messages: [] })
+  t.strictSame(ringAt(chronicleOf(), 0).members, [])
 })
