@@ -46,7 +46,9 @@ export async function testConsoles(t: Test, cluster: TestCluster, page: string):
     await t.test('a log stands still for who reads, and goes on after a crash', onlyLong, t => testCrash(t, tab, inPod))
     await t.test('closing the tab ends the shell', async () => {
       await tab.getByRole('button', { name: 'New shell' }).click()
-      await tab.keyboard.type('sleep 4711\n')
+      const rows = tab.locator('.xterm-rows')
+      await until('a new prompt', async () => /^\S+[#$]\s*$/.test((await rows.textContent()) ?? ''))
+      await tab.keyboard.type('sleep 4711\n') // In screen reader mode only keys count.
       await until('it sleeps', async () => (await inPod('ps')).includes('sleep 4711'))
       await tab.close()
       await until('it has ended', async () => !(await inPod('ps')).includes('sleep 4711'))
@@ -126,6 +128,12 @@ type InPod = (script: string) => Promise<string>
 const say = (inPod: InPod, command: string) => inPod(`${command} > /tmp/next; mv /tmp/next /tmp/say`)
 const lineOf = (place: Locator, text: string): Locator => place.getByText(text, { exact: true })
 
+/** At once: a key at a time costs a frame each. */
+async function enter(tab: Page, line: string): Promise<void> {
+  await tab.keyboard.insertText(line)
+  await tab.keyboard.press('Enter')
+}
+
 async function testLog(t: Test, tab: Page, inPod: InPod): Promise<void> {
   await tab.getByRole('button', { name: 'Logs', exact: true }).click()
   const log = tab.getByRole('log')
@@ -146,7 +154,7 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   const rows = pane.locator('.xterm-rows > div')
   const shows = (text: RegExp) => rows.filter({ hasText: text }).first().waitFor()
   await shows(/[#$]/)
-  await tab.keyboard.type(`printf '${hostile}'\n`)
+  await enter(tab, `printf '${hostile}'`)
   await shows(/^<img src=x onerror=alert\(1\)>\s+link\s+blue/)
   t.equal(await pane.locator('img, a, [class*=underline]').count(), 0)
   t.equal(
@@ -163,15 +171,15 @@ async function testTerminal(t: Test, tab: Page): Promise<void> {
   await pane.getByRole('button', { name: 'Larger' }).click()
   const high = await until('more rows', async () => (await rows.count()) > low && rows.count())
   await pane.locator('.xterm').click()
-  await tab.keyboard.type('stty size\n')
+  await enter(tab, 'stty size')
   await shows(new RegExp(`^${high}\\s\\d+`))
   await pane.getByRole('button', { name: 'Smaller' }).click()
   await pane.locator('.xterm').click()
 
-  await tab.keyboard.type('echo $((6 * 7)); sleep 1000\n')
+  await enter(tab, 'echo $((6 * 7)); sleep 1000')
   await shows(/^42/)
   for (const key of ['?', '1', 'Escape', 'Control+c']) await tab.keyboard.press(key)
-  await tab.keyboard.type('echo code $?\n')
+  await enter(tab, 'echo code $?')
   await shows(/code\s130/)
   t.ok(await tab.getByRole('region', { name: 'Pod talker' }).isVisible(), "the page's keys did nothing")
   await tab.keyboard.press('Shift+Tab')
