@@ -80,7 +80,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 3 * timeout }, async t => {
 
   await t.test('Raft says who leads, and how it was elected', async t => {
     await page.getByRole('tab', { name: 'Raft' }).click()
-    await page.getByRole('heading', { name: /control-0 leads, term 1/ }).waitFor()
+    await page.getByRole('heading', { name: /control-0 leads term 1/ }).waitFor()
     t.equal(await page.getByRole('button', { name: /, leads, term 1: show details$/ }).count(), 1)
     t.equal(await page.getByRole('button', { name: /time out now$|drop it$/i }).count(), 0, 'nothing can be done to a trace')
     await page.getByText(/Only in kabuki playground can you drop a message/).waitFor()
