@@ -53,7 +53,9 @@ function systemFile(name: string, handler = '', always = 'true'): string {
   return file
 }
 
-t.test('each kind of fault has its effect, and none is taken for a broken rule', { timeout }, async t => {
+const onlyLong = { skip: process.env.KABUKI_LONG === undefined && 'only with KABUKI_LONG', timeout: 3 * timeout }
+
+t.test('each kind of fault has its effect, and none is taken for a broken rule', onlyLong, async t => {
   const compiled = compile(systemFile('counter.js'))
   const system = loadSystem(await importCompiled(compiled))
   const rows: readonly (readonly [readonly Fault[], readonly RegExp[]])[] = [
@@ -90,26 +92,32 @@ t.test('what is broken ends the run, and is named', { timeout }, async t => {
     t.match(spawnSync(process.execPath, [command, 'run', file, '--for', '1m'], { encoding: 'utf8' }), { status: 1, stdout })
 })
 
-t.test('Ctrl-C ends it with the verdict so far, a whole trace, and no scratch folder', { timeout }, async t => {
-  const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
-  mkdirSync(scratch)
-  const child = spawn(process.execPath, [command, 'run', systemFile('calm.js'), '--for', '1m', '--trace', trace], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-    env: { ...process.env, TMPDIR: scratch }
-  })
-  t.teardown(() => child.kill('SIGKILL'))
-  const ended = new Promise(resolve => child.once('exit', resolve))
-  let said = ''
-  for await (const piece of child.stdout.setEncoding('utf8')) {
-    said += piece
-    if (said.includes('shows count=5') && !child.killed) child.kill('SIGINT')
+t.test(
+  'what was saved outlives a kill; Ctrl-C ends it with the verdict so far, a whole trace, and no scratch folder',
+  { timeout },
+  async t => {
+    const [scratch, trace] = [join(directory, 'scratch'), join(directory, 'run.trace')]
+    mkdirSync(scratch)
+    const flags = ['--for', '2m', '--faults', 'kill', '--seed', '18', '--trace', trace] // That seed soon kills the counter.
+    const child = spawn(process.execPath, [command, 'run', systemFile('calm.js'), ...flags], {
+      stdio: ['ignore', 'pipe', 'inherit'],
+      env: { ...process.env, TMPDIR: scratch }
+    })
+    t.teardown(() => child.kill('SIGKILL'))
+    const ended = new Promise(resolve => child.once('exit', resolve))
+    let said = ''
+    for await (const piece of child.stdout.setEncoding('utf8')) {
+      said += piece
+      if (said.includes('finds what it saved') && !child.killed) child.kill('SIGINT')
+    }
+    t.equal(await ended, 130)
+    t.match(said, /it was interrupted\.\nNo promise was broken/)
+    t.match(said, /fault +kill a .*counter +is down.*counter +is back/s)
+    t.strictSame(readdirSync(scratch), [])
+    const records = new TraceReader().take(readFileSync(trace, 'utf8'))
+    t.ok(records.some(record => record.what === 'message' && record.type === 'add' && record.text.startsWith('number')))
   }
-  t.equal(await ended, 130)
-  t.match(said, /it was interrupted\.\nNo promise was broken/)
-  t.strictSame(readdirSync(scratch), [])
-  const records = new TraceReader().take(readFileSync(trace, 'utf8'))
-  t.ok(records.some(record => record.what === 'message' && record.type === 'add' && record.text.startsWith('number')))
-})
+)
 
 t.test('a flood of lines is cut, and says so', async t => {
   const lines: string[] = []

@@ -297,7 +297,7 @@ t.test('in Chromium', { ...unlessChromium, timeout: 5 * timeout }, async t => {
     const stage = page.getByRole('navigation', { name: 'Stage' })
     t.match(await stage.textContent(), /counter value \d+, writes \d+/)
 
-    await page.getByRole('button', { name: 'Previous event' }).click({ clickCount: 2 }) // The failing turn may end after its failure.
+    await page.getByRole('region', { name: 'What happened' }).getByRole('button').nth(1).click()
     await verdict.waitFor({ state: 'detached' })
     await stage.getByRole('button', { name: 'storage', exact: true }).click()
     await page.getByRole('button', { name: 'Cut the power' }).click()
