@@ -64,7 +64,8 @@ const keys: readonly Key[] = [
   }
 ]
 
-export const keysFor = (isSystem: boolean): readonly Key[] => keys.filter(({ isOfCluster }) => !(isSystem && isOfCluster))
+export const keysFor = (isSystem: boolean): readonly Key[] =>
+  isSystem ? keys.flatMap(one => (one.isOfCluster ? [] : [{ ...one, does: one.does.replace(/; in Raft.*/, '') }])) : keys
 
 const writes = (target: EventTarget | null): boolean =>
   target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))

@@ -96,7 +96,12 @@ function Chip({ play, part }: { readonly play: Play; readonly part: Part }) {
   if (facts === undefined) return chip
   return (
     <p class="own">
-      {chip} <span>{facts}</span>
+      {chip}{' '}
+      <span>
+        {facts.split(/(?<=, )/).map((fact, at) => (
+          <span key={at}>{fact}</span>
+        ))}
+      </span>
     </p>
   )
 }
