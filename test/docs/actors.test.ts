@@ -72,9 +72,12 @@ async function opens(t: Test, command: string, options: object): Promise<void> {
   page.setDefaultTimeout(pageMsMax)
   await page.goto(address)
   await page.getByRole('alert').getByText('always: every write adds one').waitFor()
-  await page.waitForFunction(() => location.hash.includes('&span='))
-  // The page stands at the end of the failing turn, which takes a few microseconds.
-  const [wantedMs, shownMs] = [command, page.url()].map(link => Number(/&at=([\d.]+)/.exec(link)[1]))
-  t.ok(shownMs >= wantedMs && shownMs < wantedMs + turnMsMax, `it stands at ${shownMs} ms`)
+  // The page stands at the end of the failing turn, which takes a few microseconds. Its address follows a moment later.
+  const failureMs = Number(/&at=([\d.]+)/.exec(command)[1])
+  const isThere = ([fromMs, untilMs]: number[]): boolean => {
+    const shownMs = Number(/&at=([\d.]+)&span=/.exec(location.hash)?.[1])
+    return shownMs >= fromMs && shownMs < untilMs
+  }
+  await page.waitForFunction(isThere, [failureMs, failureMs + turnMsMax])
   t.strictSame(faults, [])
 }
