@@ -9,11 +9,14 @@ export interface TestImage {
   /** Archives of tar, not compressed. */
   readonly layers: readonly Buffer[]
   readonly config: object
+  /** Besides `1`. */
+  readonly tags: readonly string[]
 }
 
 interface Recipe {
-  readonly package?: string
-  /** Makes the top layer in an empty folder. `$FILES` is the folder of the package. */
+  readonly packages?: readonly string[]
+  readonly tags?: readonly string[]
+  /** Makes the top layer in an empty folder. `$FILES` is the folder of the first package. */
   readonly script: string
   readonly owner?: number
   readonly config: object
@@ -31,23 +34,41 @@ fi
 [ -e "$PGDATA/PG_VERSION" ] || { initdb --auth=trust --no-locale && echo host all all all trust >>"$PGDATA/pg_hba.conf"; }
 exec postgres -c listen_addresses='*' -c unix_socket_directories=/tmp -c jit=off`
 
+/** A privileged container gets a /proc and a /sys that it may write, and kube-proxy would size the whole kernel's table of connections. */
+const proxyStart = `#!/bin/sh -e
+mount --bind /proc/sys /proc/sys; mount --bind /proc/sys/net /proc/sys/net
+mount -o remount,bind,ro /proc/sys; mount -o remount,bind,ro /sys
+exec /opt/kube-proxy "$@"`
+
+/** kubeadm's add-on asks for the version of its cluster. */
+const proxyTags = Array.from({ length: 10 }, (_, patch) => `v1.34.${patch}`)
+
 const recipes = {
   busybox: { script: '', config: { Cmd: ['sh'] } },
-  pause: { package: 'catatonit', script: '', config: { Entrypoint: ['catatonit', '-P'] } },
+  pause: { packages: ['catatonit'], script: '', config: { Entrypoint: ['catatonit', '-P'] } },
   nginx: {
-    package: 'nginx',
+    packages: ['nginx'],
     script: `mkdir -p etc/nginx var/lib/nginx var/log/nginx; cat >etc/nginx/nginx.conf <<'END'\n${nginxConf}\nEND
       ln -s /dev/stdout var/log/nginx/access.log; ln -s /dev/stderr var/log/nginx/error.log`,
     config: { Cmd: ['nginx', '-g', 'daemon off;'], StopSignal: 'SIGQUIT' }
   },
+  // Upstream's program from the PATH, for either of its modes.
+  'kube-proxy': {
+    packages: ['iptables', 'nftables', 'netbase'],
+    tags: proxyTags,
+    script: `mkdir -p opt usr/local/bin; cp "$(command -v kube-proxy)" opt; cd usr/local/bin
+      for name in iptables ip6tables; do for end in '' -save -restore; do ln -s /usr/sbin/xtables-nft-multi $name$end; done; done
+      cat >kube-proxy <<'END'\n${proxyStart}\nEND\nchmod +x kube-proxy`,
+    config: { Cmd: ['kube-proxy'] }
+  },
   redis: {
-    package: 'redis-tools',
+    packages: ['redis-tools'],
     script: 'mkdir -m 700 data; mkdir -p opt; ln -s /usr/bin/redis-check-rdb opt/redis-server',
     owner: 999,
     config: { Entrypoint: ['/opt/redis-server', '--protected-mode', 'no'], User: 'redis', WorkingDir: '/data' }
   },
   postgres: {
-    package: 'postgresql',
+    packages: ['postgresql'],
     script: `mkdir -p usr/local; ln -s "$(cd "$FILES"; echo usr/lib/postgresql/*/bin | sed s,^,/,)" usr/local/bin
       cat >start <<'END'\n${postgresStart}\nEND\nchmod +x start`,
     config: { Cmd: ['/start'], StopSignal: 'SIGINT', Env: ['PGDATA=/var/lib/postgresql/data', 'PGHOST=/tmp', 'PGUSER=postgres'] }
@@ -75,12 +96,11 @@ export function imageOf(name: ImageName, scratch: string): TestImage {
     return tarOf(cwd, owner)
   }
   const layers = [made(base, unpacked('busybox-static'))]
-  if (recipe.package !== undefined) {
-    const files = unpacked(recipe.package, isNeeded)
-    layers.push(tarOf(files, 0), ...(recipe.script === '' ? [] : [made(recipe.script, files, recipe.owner)]))
-  }
+  const folders = recipe.packages?.map(one => unpacked(one, isNeeded)) ?? []
+  layers.push(...folders.map(folder => tarOf(folder, 0)))
+  if (recipe.script !== '') layers.push(made(recipe.script, folders[0] ?? '', recipe.owner))
   const { Env = [], ...config } = recipe.config as { Env?: string[] }
-  return { layers, config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config } }
+  return { layers, tags: recipe.tags ?? [], config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin', ...Env], ...config } }
 }
 
 function tarOf(cwd: string, owner: number): Buffer {

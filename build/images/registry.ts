@@ -12,6 +12,8 @@ import { gzipSync } from 'node:zlib'
 import { cached, unpacked } from '../debian.js'
 import { type ImageName, imageOf, type TestImage } from './images.js'
 
+export type { ImageName }
+
 export interface Registry {
   /** `127.0.0.1:PORT`. */
   readonly host: string
@@ -25,34 +27,43 @@ const oci = 'application/vnd.oci.image'
 const digestOf = (bytes: Buffer): string => `sha256:${createHash('sha256').update(bytes).digest('hex')}`
 const json = (value: object): Buffer => Buffer.from(JSON.stringify(value))
 
-/** Throws if Debian's packages cannot be had. Images are made once, for each version of their recipes. */
-export function startRegistry(names: readonly ImageName[]): Promise<Registry> {
+export const imageAt = (host: string, name: ImageName): string => `${host}/test/${name}:1`
+
+/**
+ * For `PROGRAM serve FILE`; never with the package's own configuration, which listens on all addresses.
+ * Throws if Debian's packages cannot be had. Images are made once, for each version of their recipes.
+ */
+export function registryOf(names: readonly ImageName[], host: string): { program: string; config: string } {
   const version = digestOf(fs.readFileSync(new URL('images.js', import.meta.url))).slice(-8)
   const make = (folder: string): void => {
     const scratch = fs.mkdtempSync(path.join(folder, 'scratch-'))
     for (const name of names) store(path.join(folder, 'docker/registry/v2'), name, imageOf(name, scratch))
     fs.rmSync(scratch, { recursive: true })
   }
-  return serve(cached(`images-${names.join('-')}-${version}`, make))
+  const rootdirectory = cached(`images-${names.join('-')}-${version}`, make)
+  const log = { level: 'error', accesslog: { disabled: true } }
+  return {
+    program: path.join(unpacked('docker-registry'), 'usr/bin/docker-registry'),
+    config: JSON.stringify({ version: 0.1, log, storage: { filesystem: { rootdirectory } }, http: { addr: host, secret: 'test' } })
+  }
 }
 
-/** Never with the package's own configuration, which listens on all addresses. */
-async function serve(rootdirectory: string): Promise<Registry> {
-  const program = path.join(unpacked('docker-registry'), 'usr/bin/docker-registry')
+/** Throws as `registryOf`. */
+export async function startRegistry(names: readonly ImageName[]): Promise<Registry> {
+  registryOf(names, '') // Before a port is chosen: this may take minutes.
   const probe = createServer().listen(0, '127.0.0.1')
   await once(probe, 'listening')
   const host = `127.0.0.1:${(probe.address() as AddressInfo).port}`
   await once(probe.close(), 'close')
+  const { program, config } = registryOf(names, host)
   const folder = fs.mkdtempSync(path.join(tmpdir(), 'kabuki-registry-'))
-  const log = { level: 'error', accesslog: { disabled: true } }
-  const config = { version: 0.1, log, storage: { filesystem: { rootdirectory } }, http: { addr: host, secret: 'test' } }
-  fs.writeFileSync(`${folder}/config.yml`, json(config))
+  fs.writeFileSync(`${folder}/config.yml`, config)
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, 'serve', `${folder}/config.yml`], { stdio: 'ignore' })
   const ended = once(child, 'close')
   await answered(host).finally(() => fs.rmSync(folder, { recursive: true }))
   return {
     host,
-    image: name => `${host}/test/${name}:1`,
+    image: name => imageAt(host, name),
     async stop() {
       child.kill('SIGKILL')
       await ended
@@ -67,7 +78,7 @@ async function answered(host: string): Promise<void> {
 }
 
 /** As the registry keeps what is pushed. */
-function store(root: string, name: string, { layers, config }: TestImage): void {
+function store(root: string, name: string, { layers, config, tags }: TestImage): void {
   const write = (file: string, content: string | Buffer): void => {
     fs.mkdirSync(path.dirname(path.join(root, file)), { recursive: true })
     fs.writeFileSync(path.join(root, file), content)
@@ -88,5 +99,5 @@ function store(root: string, name: string, { layers, config }: TestImage): void 
     layers: layers.map(layer => add('_layers', `${oci}.layer.v1.tar+gzip`, gzipSync(layer, { level: 1 })))
   })
   const index = addManifest(`${oci}.index.v1+json`, { manifests: [{ ...manifest, platform }] })
-  write(`repositories/test/${name}/_manifests/tags/1/current/link`, index.digest)
+  for (const tag of ['1', ...tags]) write(`repositories/test/${name}/_manifests/tags/${tag}/current/link`, index.digest)
 }

@@ -1,0 +1,7 @@
+// Lab: other machines for tests and benchmarks, made of namespaces.
+
+export { Lab, rerunInOwnNetwork } from './lab.js'
+export type { Machine, Ran, RunOptions } from './machine.js'
+export { nodeImage, nodeRepository } from './node.js'
+export type { Program } from './program.js'
+export { folderOf } from './programs.js'
