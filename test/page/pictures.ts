@@ -26,9 +26,11 @@ const deployment = `2500:apply:${[
   .map(line => line.replaceAll(':', '%3A').replaceAll(',', '%2C').replaceAll('+', '%20'))
   .join('%0A')}`
 
+const silence = '450:kill:control-0:power:down'
+
 const pictures = [
-  { name: 'election', link: `seed=7&deeds=${deployment},4000:kill:control-0:power&at=4326&span=8&view=messages`, scheme: 'light' },
-  { name: 'raft', link: 'seed=7&deeds=4000:kill:control-0:power&at=4330&view=raft', scheme: 'dark' },
+  { name: 'election', link: `seed=7&deeds=${silence}&at=923.1&view=raft`, scheme: 'light' },
+  { name: 'raft', link: `seed=7&deeds=${silence},550:timeout:control-1%2Fstore:control-2%2Fstore&at=551.156&view=raft`, scheme: 'dark' },
   { name: 'deployment', link: `seed=7&deeds=${deployment}&at=2520&span=20&view=messages`, scheme: 'dark' }
 ] as const
 
@@ -43,9 +45,13 @@ async function addressOf(server: ChildProcess): Promise<string> {
 /** Until the moment of the link is there, and drawn. */
 async function atRest(page: Page, link: string): Promise<void> {
   const at = Number(/at=([\d.]+)/.exec(link)?.[1]) / 1000
-  await page.waitForFunction(wanted => Number.parseFloat(document.querySelector('output')?.textContent ?? '') === wanted, at, {
-    timeout: 90_000
-  })
+  await page.waitForFunction(
+    wanted => Math.abs(Number.parseFloat(document.querySelector('output')?.textContent ?? '') - wanted) < 0.001,
+    at,
+    {
+      timeout: 90_000
+    }
+  )
   await page.waitForTimeout(2_000)
 }
 

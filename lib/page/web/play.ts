@@ -156,6 +156,7 @@ export class Play {
   hold(us = this.momentUs.value): void {
     if (this.heldUs.value === undefined && this.source.pace !== undefined) this.frontUs.value = us
     this.#hold(us)
+    if (this.#speedBefore > 0) this.#speedBefore = Math.max(speedAfterCourseMin, this.#speedBefore)
     this.#lookAhead(us)
   }
 
@@ -216,8 +217,9 @@ export class Play {
     const { source } = this
     const { pace } = source
     if (source.perform === undefined) return
-    // What a fault does is worth following by a course; the writes that objects cause are too many.
-    if (pace !== undefined && this.course.value !== undefined && 'targets' in action) return this.performHere([action])
+    // What a fault does is worth following message by message; the writes that objects cause are too many.
+    const isInRing = this.view.value === 'raft' && this.heldUs.value !== undefined && this.speed.value === 0
+    if (pace !== undefined && isInRing && 'targets' in action) return this.performHere([action])
     const { value: heldUs } = this.heldUs
     this.follow()
     if (heldUs !== undefined) pace?.goOnFrom(heldUs)

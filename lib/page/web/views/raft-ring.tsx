@@ -20,6 +20,7 @@ const flightsMax = 24
 const lineLength = 14 // In letters: longer words take two lines.
 const letterWidth = 7.2
 const lineHeight = 15
+const widthPerSpeaker = 190
 const dotSize = 14
 const turnShareMin = 0.1
 
@@ -38,11 +39,9 @@ export function Ring({ ring, us, about, message, act, inspect }: RingProps) {
   const turnUs = useTurnUs(ring)
   const flights = flightsOf(ring, seats, room, message)
   return (
-    <div class="ring" ref={box} style={{ '--radius': `${seats.radius}px` }}>
+    <div class={ring.members.length > 5 ? 'ring many' : 'ring'} ref={box} style={{ '--radius': `${seats.radius}px` }}>
       <svg aria-hidden="true">
-        {seats.points.flatMap((from, at) =>
-          seats.points.slice(at + 1).map(to => <line key={`${at} ${to.x} ${to.y}`} x1={from.x} y1={from.y} x2={to.x} y2={to.y} />)
-        )}
+        <polygon points={seats.points.map(({ x, y }) => `${x},${y}`).join(' ')} />
         {flights.map(flight => (
           <Way key={flight.message.id} flight={flight} />
         ))}
@@ -58,7 +57,7 @@ export function Ring({ ring, us, about, message, act, inspect }: RingProps) {
             point={point}
             left={timer === undefined ? 0 : Math.max(0, timer.untilUs - us) / turnUs}
             caption={captionOf(member, ring, us)}
-            classes={`${point.y < room.height / 2 ? 'upper' : ''} ${about.includes(address) ? 'about' : ''}`}
+            classes={`${sideOf(point, room)} ${about.includes(address) ? 'about' : ''} ${timer === undefined ? '' : 'timed'}`}
             does={canTimeOut ? 'Time out now' : 'Show details'}
             press={() => (canTimeOut ? act(timeOut) : inspect(address))}
           />
@@ -81,6 +80,10 @@ function useTurnUs({ members }: RingModel): number {
   return turnUs.current
 }
 
+/** Its caption stands on the outside. */
+const sideOf = ({ x, y }: Point, { width, height }: Size): string =>
+  `${y < height / 2 ? 'upper' : ''} ${x < width / 2 - 1 ? 'left' : x > width / 2 + 1 ? 'right' : ''}`
+
 interface SeatProps {
   readonly member: RingMember
   readonly point: Point
@@ -102,7 +105,7 @@ function Seat({ member: { name, state, role, term }, point, left, caption, class
           {left > 0 && <circle class="timer" cx="50" cy="50" r="46" pathLength={1} stroke-dasharray={`${left} 1`} />}
         </svg>
         <b>{name}</b>
-        <span>term {term}</span>
+        {role !== 'recovering' && <span>term {term}</span>}
       </button>
       <p>{caption}</p>
     </div>
@@ -142,18 +145,23 @@ interface Flight {
   readonly lines: readonly string[]
 }
 
-/** Of many that say the same only one has its words on it, if the ring is crowded. */
+/** Those that have their words on them. In a crowd they are few, each with other words, and the one that is meant is among them. */
+function speakersOf(messages: readonly RingMessage[], memberCount: number, room: Size, meant: number | undefined): readonly RingMessage[] {
+  if (memberCount <= 3 && messages.length <= 4) return messages
+  const ordered = messages.toSorted((a, b) => Number(b.id === meant) - Number(a.id === meant))
+  const different = ordered.filter((message, at) => ordered.findIndex(({ word }) => word === message.word) === at)
+  return different.slice(0, Math.max(1, Math.floor(room.width / widthPerSpeaker)))
+}
+
 function flightsOf({ members, messages }: RingModel, seats: Seats, room: Size, meant: number | undefined): Flight[] {
   const pointOf = (address: string): Point | undefined => seats.points[members.findIndex(member => member.address === address)]
   const shown = messages.filter(({ id }, at) => at < flightsMax || id === meant)
-  const speaker = (word: string): RingMessage | undefined =>
-    shown.find(other => other.word === word && other.id === meant) ?? shown.find(other => other.word === word)
+  const speakers = speakersOf(shown, members.length, room, meant)
   const flights = shown.flatMap(message => {
     const [from, to] = [pointOf(message.from), pointOf(message.to)]
     if (from === undefined || to === undefined) return []
     const [start, end] = wayBetween(from, to, seats.radius)
-    const isCrowded = members.length > 3 || shown.length > 4
-    const lines = isCrowded && speaker(message.word) !== message ? [] : linesOf(message.word)
+    const lines = speakers.includes(message) ? linesOf(message.word) : []
     const width = dotSize + Math.max(0, ...lines.map(({ length }) => length)) * letterWidth
     const height = Math.max(dotSize, lines.length * lineHeight + 8)
     // It travels only as far as it covers neither of the two.
@@ -176,13 +184,13 @@ function linesOf(word: string): string[] {
   return word.length <= lineLength || at === undefined ? [word] : [word.slice(0, at), word.slice(at + 1)]
 }
 
-function Way({ flight: { message, start, end } }: { readonly flight: Flight }) {
+function Way({ flight: { message, start, end, lines } }: { readonly flight: Flight }) {
   const isLost = message.state === 'lost'
   const length = Math.hypot(end.x - start.x, end.y - start.y)
   const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI
   return (
     <path
-      class={`${message.kind} ${message.state}`}
+      class={`${message.kind} ${message.state} ${lines.length === 0 ? 'faint' : ''}`}
       transform={`translate(${start.x} ${start.y}) rotate(${degrees})`}
       d={isLost ? `M0 0H${length / 2}` : `M0 0H${length}m-7 -4l7 4l-7 4`}
     />
