@@ -29,7 +29,7 @@ const deployment = `2500:apply:${[
 const silence = '450:kill:control-0:power:down'
 
 const pictures = [
-  { name: 'election', link: `seed=7&deeds=${silence}&at=923.1&view=raft`, scheme: 'light' },
+  { name: 'election', link: `seed=7&deeds=${silence}&at=922.3&view=raft`, scheme: 'light' },
   { name: 'raft', link: `seed=7&deeds=${silence},550:timeout:control-1%2Fstore:control-2%2Fstore&at=551.156&view=raft`, scheme: 'dark' },
   { name: 'deployment', link: `seed=7&deeds=${deployment}&at=2520&span=20&view=messages`, scheme: 'dark' }
 ] as const

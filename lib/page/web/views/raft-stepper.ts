@@ -1,5 +1,6 @@
 // Stepper: what the ring's buttons and keys do with time: one message back, one on, or on and on.
 
+import type { Action } from '../../actions/index.js'
 import { stepBeside } from '../../views/index.js'
 import type { Course, Play } from '../play.js'
 import { tourProgress } from '../tour-state.js'
@@ -46,6 +47,12 @@ export class Stepper {
     play.hold(fromUs)
     this.#step = { course: stepping(play.chronicle, fromUs), fromUs }
     play.steer(this.#step.course)
+  }
+
+  /** A member takes up its timeout some microseconds later: while time stands, a step shows it. */
+  async act(action: Action): Promise<void> {
+    await this.#play.performHere([action])
+    if (action.action === 'timeout' && this.#play.course.value === undefined && !this.isPlaying) this.step(1)
   }
 
   /** Keys that mean more here than in other views. What is nearer to the focus has them first. */

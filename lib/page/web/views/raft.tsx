@@ -21,7 +21,7 @@ function Raft({ play }: { readonly play: Play }) {
   const stop = progress === undefined ? undefined : tourAt(chronicle, us, progress)
   // While time runs, the sentences of heartbeats would follow each other faster than anybody reads.
   const step = stop === undefined ? stepAt(chronicle, us, stepper.isPlaying ? 'election' : 'message') : undefined
-  const act = source.kind === 'playground' ? (action: Action) => void play.performHere([action]) : undefined
+  const act = source.kind === 'playground' ? (action: Action) => void stepper.act(action) : undefined
   if (ring.members.length === 0 && stop === undefined) return <p class="soft">No store of this cluster is known yet.</p>
   return (
     <div class="raft">
