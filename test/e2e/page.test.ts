@@ -112,9 +112,9 @@ t.test('in a browser each view shows what kubectl and status say', unlessChromiu
   await tab.getByRole('treeitem').filter({ hasText: items[0].metadata.name }).first().waitFor()
   await show('Raft')
   const term = actors.find(({ address }) => address === leader)?.term
-  await tab.getByRole('heading', { name: `${leader.split('/')[0]} leads, term ${term}` }).waitFor()
+  await tab.getByRole('heading', { name: `${leader.split('/')[0]} leads term ${term}` }).waitFor()
   // The one before it was killed before this browser was there; its votes are known all the same.
-  const election = tab.getByRole('listitem').filter({ hasText: new RegExp(`is elected in term ${term}\\b`) })
+  const election = tab.getByRole('article').filter({ hasText: new RegExp(`is elected in term ${term}\\b`) })
   await election.getByText('Vote for me.').first().waitFor()
   t.match(await election.first().textContent(), /control-\d yes/)
   await show('Scheduling')

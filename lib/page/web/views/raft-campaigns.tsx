@@ -1,6 +1,6 @@
 // Campaigns: each election vote by vote: who stood, whom it asked, who said yes or no and why, and when it was decided.
 
-import { actorIn, type Ballot, type Campaign, campaignsIn, counted, duration, machineOf, type Round } from '../../views/index.js'
+import { type Ballot, type Campaign, campaignsIn, counted, duration, memberName, type Round } from '../../views/index.js'
 import { useCalm } from '../calm.js'
 import { moment } from '../clock.js'
 import type { Play } from '../play.js'
@@ -8,30 +8,26 @@ import { watching } from './raft-course.js'
 
 const shownMax = 12
 
-/** `control-2`, since of each machine one store is a member. */
-const memberName = (address: string): string => (actorIn(address) === 'store' ? machineOf(address) : address)
-
 export function Campaigns({ play }: { readonly play: Play }) {
   const campaigns = useCalm(
     () => [play.momentUs.value, play.changes.value],
     (): readonly Campaign[] => campaignsIn(play.chronicle, 0, play.momentUs.value)
   ).value
-  const told = campaigns
-    .filter(campaign => !isUnderWay(campaign))
-    .slice(-shownMax)
-    .reverse()
-    .map(campaign => <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />)
-  if (campaigns.length === 0) return <p class="soft">No election before this moment is known.</p>
-  const newest = campaigns.at(-1) as Campaign
-  const last = isUnderWay(newest) ? undefined : told[0]
-  const earlier = told.slice(last === undefined ? 0 : 1)
+  const newest = campaigns.at(-1)
+  if (newest === undefined) return <p class="soft">No election before this moment is known.</p>
+  const told = campaigns.filter(campaign => !isUnderWay(campaign)).slice(-shownMax)
+  // Of rivals it is the winner that one asks for.
+  const first = newest.outcome === 'open' ? told.find(one => one === newest) : (told.findLast(one => one.outcome === 'elected') ?? newest)
+  const others = told.filter(one => one !== first).reverse()
   return (
     <section class="campaigns" aria-label="Elections">
-      {last}
-      {earlier.length > 0 && (
+      {first !== undefined && <Story play={play} campaign={first} />}
+      {others.length > 0 && (
         <details>
-          <summary>{counted(earlier.length, 'earlier campaign')}</summary>
-          {earlier}
+          <summary>{counted(others.length, 'other campaign')}</summary>
+          {others.map(campaign => (
+            <Story key={`${campaign.candidate} ${campaign.atUs}`} play={play} campaign={campaign} />
+          ))}
         </details>
       )}
     </section>
