@@ -45,6 +45,8 @@ export interface ApiserverArgs extends Omit<ServerOptions, 'kinds' | 'gates' | '
   readonly advertised?: string
   /** Its clients know no table of addresses: it listens at `advertised` too, and serves only data whose Services are of its range. */
   readonly isRouted?: boolean
+  /** Other machines reach it at `advertised`: there it listens itself, or the fabric does. `member`: the number of its kabuki. */
+  readonly network?: { readonly isListening: boolean; readonly member: number }
   readonly ranges?: ServiceRanges
   /** Who answers the names of the cluster. Default: nobody, and there is no Service `kube-dns`. */
   readonly nameServers?: readonly NameServer[]
@@ -157,12 +159,13 @@ function* start(ctx: ServerContext, server: ApiServer, args: ApiserverArgs): Flo
   server.useSchemas(file.value)
   const endpoint = args.listen === undefined ? undefined : yield* listen(ctx, args.listen, args.settings?.proxies?.caPem)
   if (args.listen !== undefined && endpoint === undefined) return
-  const second = args.isRouted === true && args.listen && { ...args.listen, address: args.advertised ?? args.listen.address }
+  const second = (args.isRouted === true || args.network?.isListening === true) &&
+    args.listen && { ...args.listen, address: args.advertised ?? args.listen.address }
   if (second && second.address !== endpoint?.address && (yield* listen(ctx, second, args.settings?.proxies?.caPem)) === undefined) return
-  const problem = yield* awaitFamilyFault(server.parts.bootstrap, args.isRouted === true)
+  const problem = yield* awaitFamilyFault(server.parts.bootstrap, args.isRouted === true, args.network !== undefined)
   if (problem !== undefined) return ctx.show({ ...endpoint, ready: false, fatal: true, problem })
   const { rootCaPem, nameServers = [], hasNodes = true, advertised, runtimeClasses } = args
-  const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, runtimeClasses }
+  const surroundings = { nowMs: ctx.clusterMs, rootCaPem, nameServers, hasNodes, advertised, runtimeClasses, member: args.network?.member }
   yield* server.bootstrap({ ...surroundings, endpoint: endpoint ?? { address: '127.0.0.1', port: 6443 } })
   ctx.show({ ...endpoint, ready: true })
   yield* server.bootstrapRoles() // Clients do not wait for them.

@@ -37,7 +37,7 @@ export interface FabricProtocol extends SocketsOwner, Revisable<FabricArgs> {
 export interface FabricArgs {
   readonly nodes: readonly FabricNode[]
   /** Absent: the apiserver listens where its clients look for it. */
-  readonly api?: { readonly listen: SocketAddress; readonly apiservers: readonly FabricApiserver[] }
+  readonly api?: { readonly listen: SocketAddress; readonly advertised?: SocketAddress; readonly apiservers: readonly FabricApiserver[] }
   /** Where browsers look for the page, and who is started to serve it when one comes. */
   readonly page?: {
     readonly listen: SocketAddress
@@ -127,7 +127,8 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
     },
     connection(ctx, state, connection) {
       const { api, page } = state.args
-      if (api !== undefined && isSame(connection.listener, api.listen)) return toApi(ctx, state, api.apiservers)
+      if (api !== undefined && [api.listen, api.advertised ?? api.listen].some(at => isSame(connection.listener, at)))
+        return toApi(ctx, state, api.apiservers)
       if (page !== undefined && isSame(connection.listener, page.listen)) return toPage(ctx, page)
       return decide(ctx, state, connection)
     }
@@ -282,9 +283,9 @@ function wantedOf({ told, args }: FabricState): Map<string, ServiceListener> {
     const name = ruleName(listener)
     if (listener.isRefused !== true || !wanted.has(name)) wanted.set(name, listener)
   }
-  for (const own of [args.api, args.page]) {
+  for (const own of [args.api?.listen, args.api?.advertised, args.page?.listen]) {
     if (own === undefined) continue
-    const listener = { ...own.listen, transport: 'TCP', promised: true } as const
+    const listener = { ...own, transport: 'TCP', promised: true } as const
     wanted.set(ruleName(listener), listener)
   }
   return wanted

@@ -31,7 +31,7 @@ import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { clusterPid } from './namespaces/index.js'
-import { apiAddressesOf, openNetwork, routedOf, withServiceRange } from './network.js'
+import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
 import type { Objects } from './objects/objects.js'
 import { credentialsOf } from './pki/credentials.js'
 import { writeKubeconfig } from './pki/kubeconfig.js'
@@ -56,6 +56,8 @@ export class Cluster {
   readonly id: string
   readonly dataDir: string
   readonly apiUrl: string
+  /** Where other machines find the API; undefined: nowhere. */
+  readonly advertisedUrl: string | undefined
   /** Where browsers find it; undefined: it has no page. Whoever knows this address may do anything to the cluster. */
   readonly pageUrl: string | undefined
   readonly kubeconfig: string
@@ -105,6 +107,7 @@ export class Cluster {
     this.#stored = parts.stored
     this.dataDir = dataDir
     this.apiUrl = `https://127.0.0.1:${port}`
+    this.advertisedUrl = parts.shape.advertiseAddress && `https://${parts.shape.advertiseAddress}:${port}`
     this.pageUrl = pagePort === undefined ? undefined : `http://127.0.0.1:${pagePort}/${parts.token}/`
     this.keptIn = parts.keptIn
     this.kubeconfig = path.join(dataDir, kubeconfigFile)
@@ -199,10 +202,11 @@ export class Cluster {
     if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
     if (ground.addresses.loopback === 'one')
       progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
+    await checkAdvertised(shape, port)
     const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
     const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
     const { facts, knownMembers } = stored
-    const addresses = { ...ground.addresses, routed: routedOf(facts, shape) }
+    const addresses = { ...ground.addresses, routed: routedOf(facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
     const [{ tls, rootCaPem, signingKeyPem, issuers, pki }, kernel, runc] = await Promise.all([
       credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape)),
       openNetwork(addresses, shape),
@@ -217,6 +221,7 @@ export class Cluster {
       podOctet: addresses.podOctet,
       serviceOctet: addresses.serviceOctet,
       routed: addresses.routed,
+      isAdvertised: addresses.isAdvertised,
       ...(runc !== undefined && { runc }),
       manyLoopbacks: addresses.loopback === 'many',
       hasThreads: true as const,
@@ -249,7 +254,9 @@ export class Cluster {
     if (addresses.loopback === 'one') runtime.addresses.confine()
     if (kernel !== undefined) runtime.useKernel(kernel)
     for (const place of made.places) runtime.addresses.place(place)
-    if (options.apiHost === undefined) runtime.addresses.note('TCP', '127.0.0.1', port, port) // No pod takes it, and pods may reach it.
+    // No pod takes it, and pods may reach it.
+    for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
+      if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
     const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
     return new Cluster({ stored, ground, pki, token, keptIn, runtime, shape, plan: made, planOf, stopping })
   }

@@ -32,7 +32,7 @@ export interface ClusterFacts {
   readonly stores?: number
   /** Its store has not served yet, so a founder without files may be new. */
   readonly isNew?: true
-  /** It began with real containers, so by default its Services have no loopback addresses. */
+  /** It began with real containers or an advertised address, so by default its Services have no loopback addresses. */
   readonly hasRoutedServices?: boolean | undefined
   /** Its volumes, if it has any, are those of real containers. */
   readonly hasRealVolumes?: true | undefined

@@ -2,16 +2,45 @@
 
 import type { KernelRules } from '../containers/pod-network/node/index.js'
 import { hasOwnNetwork } from '../io/network/index.js'
-import { type AddressGround, apiserverAddress, routedFault, routedRanges, serviceAddress } from '../kubernetes/network/index.js'
+import {
+  type AddressGround,
+  advertisedFault,
+  apiserverAddress,
+  routedFault,
+  routedRanges,
+  serviceAddress
+} from '../kubernetes/network/index.js'
 import type { ClusterShape } from '../plan/index.js'
 import type { ClusterFacts } from './data-dir.js'
+import { canListen } from './free-port.js'
 import type { StoredCluster } from './stored-cluster.js'
 
 const hasRealPods = ({ runtime }: ClusterShape): boolean => runtime === 'runc'
 
-/** Services keep their addresses for life, so the runtime of the first start decides which they get. */
-export const withServiceRange = (stored: StoredCluster, shape: ClusterShape): StoredCluster =>
-  stored.facts.isNew === true ? { ...stored, facts: { ...stored.facts, hasRoutedServices: hasRealPods(shape) || undefined } } : stored
+/** Services keep their addresses for life, so the first start decides which they get. Throws an Error that says what to do. */
+export function withServiceRange(stored: StoredCluster, shape: ClusterShape): StoredCluster {
+  const { facts } = stored
+  const isAdvertised = shape.advertiseAddress !== undefined
+  if (facts.isNew === true) return { ...stored, facts: { ...facts, hasRoutedServices: hasRealPods(shape) || isAdvertised || undefined } }
+  if (!isAdvertised || facts.hasRoutedServices === true || shape.serviceCidr !== '') return stored
+  throw new Error(
+    'the Services in this data directory have loopback addresses, which other machines cannot reach, and keep them: start it without --advertise-address, or choose another --data-dir'
+  )
+}
+
+/** Throws an Error that says what to do, if the API cannot be served to other machines as asked. */
+export async function checkAdvertised(shape: ClusterShape, port: number): Promise<void> {
+  const { advertiseAddress: address, serviceCidr } = shape
+  if (address === undefined) return
+  const refused = (why: string): Error => new Error(`--advertise-address ${address}: ${why}`)
+  const fault = advertisedFault(address, (serviceCidr || routedRanges.services).split(','))
+  if (fault !== undefined) throw refused(fault)
+  if (hasRealPods(shape))
+    throw refused('--runtime runc keeps the cluster in a network namespace of its own: leave it out, and join real nodes instead')
+  if (shape.allowsAll) throw refused('allowsAll would give every client on the network all rights: leave one of them out')
+  if (!(await canListen(address, 0))) throw refused('this machine does not have that address: `ip -brief address` lists those that it has')
+  if (!(await canListen(address, port))) throw refused(`its port ${port} is taken: free it, or choose another with --port`)
+}
 
 export function routedOf({ hasRoutedServices }: ClusterFacts, shape: ClusterShape): AddressGround['routed'] {
   const services = hasRoutedServices === true ? { services: routedRanges.services } : undefined
@@ -21,7 +50,11 @@ export function routedOf({ hasRoutedServices }: ClusterFacts, shape: ClusterShap
 /** At which pods find the API. */
 export function apiAddressesOf(ground: AddressGround, shape: ClusterShape): readonly string[] {
   const endpoints = Array.from({ length: hasRealPods(shape) ? shape.apiservers : 0 }, (_, index) => apiserverAddress(ground, index))
-  return [serviceAddress(ground, shape.serviceCidr, 1), ...endpoints]
+  return [
+    serviceAddress(ground, shape.serviceCidr, 1),
+    ...endpoints,
+    ...(shape.advertiseAddress === undefined ? [] : [shape.advertiseAddress])
+  ]
 }
 
 /** Undefined: loopback is all that it needs. Throws an Error that says what to do. */

@@ -15,7 +15,8 @@ import {
   nodePrefixes,
   rangePlaces,
   serviceAddress,
-  serviceRanges
+  serviceRanges,
+  simulatedPrefix
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
@@ -186,8 +187,9 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index)]).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     listen: { address, port: ground.apiPort, tls: ground.tls },
-    advertised: isRouted ? apiserverAddress(ground, index) : apiserverName(shape.serviceCidr, address, index),
+    advertised: shape.advertiseAddress ?? (isRouted ? apiserverAddress(ground, index) : apiserverName(shape.serviceCidr, address, index)),
     isRouted,
+    ...(shape.advertiseAddress !== undefined && { network: { isListening: shape.apiservers === 1, member: ground.member ?? 0 } }),
     ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(shape, ground),
     ...(shape.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
@@ -215,8 +217,8 @@ function settingsOf({ settings, schedulerConfiguration }: ClusterShape): Cluster
 
 /** What the addresses of a node and its pods begin with, one of each family. */
 function prefixesOf({ runtime, loopbackPods, serviceCidr }: ClusterShape, ground: ClusterGround, index: number): readonly string[] {
-  const isLoopback = runtime !== 'simulated' || (loopbackPods && index < nodesMax['stand-in'])
-  const four = isLoopback ? nodePrefix(ground, index) : `10.${(index + 1) >> 8}.${(index + 1) & 255}`
+  const isLoopback = runtime !== 'simulated' || (loopbackPods && ground.isAdvertised !== true && index < nodesMax['stand-in'])
+  const four = isLoopback ? nodePrefix(ground, index) : simulatedPrefix(ground.member ?? 0, index)
   return nodePrefixes(serviceCidr, four, index)
 }
 
@@ -335,6 +337,7 @@ function apiListeners(shape: ClusterShape, ground: ClusterGround) {
   const port = ground.apiPort
   return {
     listen: { address: '127.0.0.1', port },
+    ...(shape.advertiseAddress !== undefined && { advertised: { address: shape.advertiseAddress, port } }),
     apiservers: upTo(shape.apiservers).map(index => ({
       actor: refTo(`${control(index)}/apiserver`),
       at: { address: apiserverAddress(ground, index), port }

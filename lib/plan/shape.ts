@@ -71,6 +71,8 @@ export interface ClusterShape {
    * itself. The cluster has these IP families, in this order.
    */
   readonly serviceCidr: string
+  /** The address of this machine at which the API is served to other machines. Undefined: nothing listens beyond loopback. */
+  readonly advertiseAddress: string | undefined
   /** `one`: the control plane shares a thread. It starts sooner, takes less memory, and does less at once. */
   readonly threads: 'each' | 'one'
 }
@@ -109,5 +111,6 @@ export const defaultShape: ClusterShape = {
   runtimeConfig: {},
   allowsAll: false,
   serviceCidr: '',
+  advertiseAddress: undefined,
   threads: 'each'
 }

@@ -4,6 +4,7 @@ import type { ClusterOptions } from '../../../lib/cluster/index.js'
 import { textOf } from '../../settings/file-text.js'
 
 export interface ApiOptions {
+  readonly advertiseAddress?: string
   readonly clientCaFile?: string
   readonly tlsCertFile?: string
   readonly tlsPrivateKeyFile?: string
@@ -12,12 +13,13 @@ export interface ApiOptions {
 }
 
 /** Throws an Error that says what to do. */
-export function apiOf(options: ApiOptions): Pick<ClusterOptions, 'credentials' | 'serviceCidr' | 'controllers'> {
+export function apiOf(options: ApiOptions): Pick<ClusterOptions, 'advertiseAddress' | 'credentials' | 'serviceCidr' | 'controllers'> {
   const { clientCaFile, tlsCertFile, tlsPrivateKeyFile, serviceClusterIpRange, controllers } = options
   if ((tlsCertFile === undefined) !== (tlsPrivateKeyFile === undefined))
     throw new Error('--tls-cert-file and --tls-private-key-file are needed together')
   const hasPair = tlsCertFile !== undefined && tlsPrivateKeyFile !== undefined
   return {
+    advertiseAddress: options.advertiseAddress,
     credentials: {
       ...(clientCaFile === undefined ? {} : { clientCaPem: textOf(clientCaFile) }),
       ...(hasPair ? { server: { certPem: textOf(tlsCertFile), keyPem: textOf(tlsPrivateKeyFile) } } : {})

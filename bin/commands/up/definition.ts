@@ -50,6 +50,7 @@ function cluster(up: Command): void {
     .option('--detach', 'start in the background and return when the cluster is ready')
     .option('--no-story', 'do not tell what comes of faults')
     .option('--port <port>', 'the port of the API; the next free one if it is taken', port, 6443)
+    .option('--advertise-address <address>', 'serve the API to other machines too, at this IPv4 address of this one')
     .option('--page-port <port>', 'the port of the dashboard; the next free one if it is taken', port, 7400)
     .option('--time-scale <x>', 'how fast the cluster’s clock runs, up to 60 times real time', scale, 1)
     .option('--seed <n>', 'the seed of all choices that components make by chance', count(0, 2 ** 32 - 1))

@@ -16,6 +16,7 @@ import { etcdAccessOf, summary, type Where } from './where.js'
 interface Ready {
   readonly pid: number
   readonly api: string
+  readonly advertised?: string
   readonly page: string
   readonly kubeconfig: string
   readonly etcd: readonly string[]
@@ -47,8 +48,8 @@ export async function detach(options: UpOptions): Promise<void> {
     await ended
     throw signal.aborted ? new ClusterStopped() : new Error(reasonIn(log, before, child))
   }
-  const { api, page, kubeconfig, etcd, pid } = ready
-  const where: Where = { api, page, ...etcdAccessOf(etcd, dataDir), kubeconfig, logs: path.dirname(log), pid }
+  const { api, advertised, page, kubeconfig, etcd, pid } = ready
+  const where: Where = { api, advertised, page, ...etcdAccessOf(etcd, dataDir), kubeconfig, logs: path.dirname(log), pid }
   for (const line of linesIn(log, before)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
   const taken = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
   print(options, where, taken + summary(`kabuki is up, in the background (pid ${pid})`, where, options))

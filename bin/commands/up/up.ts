@@ -28,6 +28,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   if (program.length > 0) return host(cluster, program)
   const where: Where = {
     api: cluster.apiUrl,
+    advertised: cluster.advertisedUrl,
     ...(cluster.pageUrl === undefined ? {} : { page: cluster.pageUrl }),
     ...etcdAccessOf(cluster.etcdUrls, cluster.dataDir),
     ...(cluster.keptIn === '' ? {} : { keptIn: cluster.keptIn }),

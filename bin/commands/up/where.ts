@@ -5,6 +5,8 @@ import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
 
 export interface Where {
   readonly api: string
+  /** Where other machines find the API. */
+  readonly advertised?: string | undefined
   readonly page?: string
   readonly etcd?: EtcdAccess
   readonly keptIn?: string
@@ -49,12 +51,13 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
 
 /** Each command on a line of its own, to be pasted as it is. */
 export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
-  const { api, page, etcd, keptIn, kubeconfig, logs } = where
+  const { api, advertised, page, etcd, keptIn, kubeconfig, logs } = where
   const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
   const victim = etcdServers === undefined ? 'control-0/store' : 'control-0/etcd-storage'
   return [
     headline,
     `  api         ${api}`,
+    ...(advertised === undefined ? [] : [`              ${advertised} from other machines`]),
     ...(page === undefined ? [] : [`  page        ${page}`]),
     ...etcdLines(etcd),
     ...(keptIn === undefined ? [] : [`  kept in     ${keptIn}`]),

@@ -82,7 +82,14 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       return moveClock(cluster, params as ClockParams)
     case 'ready':
       await cluster.ready()
-      return { pid: clusterPid(), api: cluster.apiUrl, page: cluster.pageUrl, kubeconfig: cluster.kubeconfig, etcd: cluster.etcdUrls }
+      return {
+        pid: clusterPid(),
+        api: cluster.apiUrl,
+        advertised: cluster.advertisedUrl,
+        page: cluster.pageUrl,
+        kubeconfig: cluster.kubeconfig,
+        etcd: cluster.etcdUrls
+      }
     case 'down':
       setImmediate(() => void cluster.stop())
       return { pid: clusterPid() }

@@ -2,8 +2,11 @@
 // really listens, which addresses are the cluster's, and on which machine they are.
 //
 // Any address of IPv4 and IPv6 can be noted. One that this host does not have is a name inside the cluster: who listens there listens on
-// a port of 127.0.0.1, and whoever dials from inside is led to it. An IPv6 address may have a twin of loopback (RangePlace): then it is served
+// a port of 127.0.0.1, and whoever dials from inside is led to it. An address may have a twin of loopback (RangePlace): then it is served
 // there, and dialling either leads to the same place.
+//
+// A client of another machine is a guest: whoever passes its connection on dials from a loopback address that is lent to it, and `nameOf`
+// tells the server who that is.
 //
 // Guarantee: what one thread noted, another finds at once, even if the first died since. No thread waits for another: a slot that one
 // is writing is passed over by all others, and one that dies in the midst of it costs no more than that slot.
@@ -11,8 +14,8 @@
 // Everything the cluster listens on is noted, moved or not. What is not is none of its own: on Linux a program of the host
 // that listens on all addresses would answer for a pod that does not listen.
 
-import { formatIp, type Ip, type IpRange, ipAt, isFour, parseIp, parseIpRange } from '../../runtime/std/index.js'
-import type { RangePlace, SocketAddress, Transport } from '../sockets/index.js'
+import { formatIp, type Ip, type IpRange, ipAt, isFour, isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import type { Listener, RangePlace, SocketAddress, Transport } from '../sockets/index.js'
 
 const listenersMax = 16_384 // 2^14: see `homeOf`.
 const listenerWords = 6 // Its state, the address, transport and port.
@@ -28,7 +31,13 @@ const rangesCountAt = rangesAt + rangesMax * rangeWords
 const confinedAt = rangesCountAt + 1
 const namedAt = confinedAt + 1
 const routedAt = namedAt + 1
-export const addressTableBytes = (routedAt + 1) * 4
+const exposedAt = routedAt + 1
+const changesAt = exposedAt + 1
+const guestRangeAt = changesAt + 1
+const guestsAt = guestRangeAt + 1
+const guestsMax = 16_384 // 2^14, as `listenersMax`.
+const guestProbesMax = 16
+export const addressTableBytes = (guestsAt + guestsMax) * 4
 
 const placed = 1
 const placedFirst = 2 // RangePlace.isFirst
@@ -68,6 +77,40 @@ export class AddressTable {
     return Atomics.load(this.#words, routedAt) === 1
   }
 
+  /** Whether the machine has the addresses that are names for loopback ones, so that they can be dialled from. */
+  get isExposed(): boolean {
+    return Atomics.load(this.#words, exposedAt) === 1
+  }
+
+  set isExposed(isExposed: boolean) {
+    Atomics.store(this.#words, exposedAt, Number(isExposed))
+  }
+
+  /** Whether other machines are part of the cluster. */
+  get hasGuests(): boolean {
+    return Atomics.load(this.#words, guestRangeAt) !== 0
+  }
+
+  /** Grows with every note. */
+  get changes(): number {
+    return Atomics.load(this.#words, changesAt)
+  }
+
+  /** The loopback address that stands for a guest, until so many others have come that one of them takes it over. */
+  lend(address: string): string | undefined {
+    const ip = parseIp(address)
+    if (!this.hasGuests || ip === undefined || !isFour(ip) || ip[3] === 0) return undefined
+    const word = ip[3] | 0
+    const lent = (slot: number): string => formatIp([0, 0, 0xffff, Atomics.load(this.#words, guestRangeAt) + 1 + slot])
+    const home = homeOf([word])
+    for (let i = 0, slot = home; i < guestProbesMax; i++, slot = (slot + 1) % guestsMax) {
+      const before = Atomics.compareExchange(this.#words, guestsAt + slot, 0, word)
+      if (before === 0 || before === word) return lent(slot)
+    }
+    Atomics.store(this.#words, guestsAt + home, word)
+    return lent(home)
+  }
+
   /** The ranges of 127.0.0.0/8 that are placed. */
   loopbackRanges(): readonly string[] {
     const ranges: string[] = []
@@ -105,15 +148,21 @@ export class AddressTable {
 
   /** Where somebody listens on that address, as it was asked for. */
   portsOf(address: string): readonly { readonly transport: Transport; readonly port: number }[] {
-    const ip = (parseIp(address) ?? []).map(word => word | 0)
-    const found: { readonly transport: Transport; readonly port: number }[] = []
+    const first = parseIp(address)
+    const found = first === undefined ? [] : this.listenersIn({ first, bits: 128 })
+    return found.map(({ transport, port }) => ({ transport, port })).sort((a, b) => a.port - b.port)
+  }
+
+  /** All listeners in that range, as they were asked for. */
+  listenersIn(range: IpRange): readonly Listener[] {
+    const found: Listener[] = []
     for (let at = 0; at < rangesAt; at += listenerWords) {
       const state = Atomics.load(this.#words, at)
-      if ((state & portMask) === 0 || (state & held) !== 0 || !ip.every((word, index) => this.#words[at + 1 + index] === word)) continue
+      if ((state & portMask) === 0 || (state & held) !== 0 || !isInRange(range, this.#firstAt(at))) continue
       const last = this.#words[at + 5] as number
-      found.push({ transport: last >>> 16 === transports.UDP ? 'UDP' : 'TCP', port: last & portMask })
+      found.push({ transport: last >>> 16 === transports.UDP ? 'UDP' : 'TCP', address: formatIp(this.#firstAt(at)), port: last & portMask })
     }
-    return found.sort((a, b) => a.port - b.port)
+    return found
   }
 
   /** Whether it was noted that nobody is to be reached there. */
@@ -128,13 +177,18 @@ export class AddressTable {
   note(transport: Transport, address: string, port: number, bound: number | 'refused' | null, on = this.standIn(address)): boolean {
     const key = keyOf(transport, address, port)
     if (key === undefined) return false
-    const says = bound === 'refused' ? refusing : (bound ?? 0) | (on === this.twinOf(address) ? 0 : elsewhere)
+    const isNoted = this.#write(key, bound === 'refused' ? refusing : (bound ?? 0) | (on === this.twinOf(address) ? 0 : elsewhere))
+    Atomics.add(this.#words, changesAt, 1)
+    return isNoted
+  }
+
+  #write(key: Key, says: number): boolean {
     const known = this.#find(key)
     if (known !== undefined) {
       const { at, state } = known
       if (Atomics.compareExchange(this.#words, at, state, nextUse(state) | says) === state) return true
     }
-    if (bound === null) return true
+    if ((says & (portMask | refusing)) === 0) return true
     for (let i = 0, slot = homeOf(key); i < probesMax; i++, slot = (slot + 1) % listenersMax) {
       const at = slot * listenerWords
       const old = Atomics.load(this.#words, at)
@@ -148,7 +202,7 @@ export class AddressTable {
   }
 
   /** Who places a range again changes where it is. False: it is no range, or the table is full. */
-  place({ range, machine = '', twin, isFirst = false }: RangePlace): boolean {
+  place({ range, machine = '', twin, isFirst = false, isForGuests = false }: RangePlace): boolean {
     const parsed = parseIpRange(range)
     const name = new TextEncoder().encode(machine)
     const other = twin === undefined ? undefined : parseIpRange(twin)
@@ -161,7 +215,8 @@ export class AddressTable {
     new Uint8Array(this.#words.buffer, (at + 8) * 4, nameBytesMax).set(padded)
     this.#words.set([...parsed.first, parsed.bits, other?.first[3] ?? 0, name.length], at + 1)
     Atomics.store(this.#words, at, isFirst ? placedFirst : placed)
-    if (isFirst) Atomics.store(this.#words, namedAt, 1)
+    if (isFirst || isForGuests) Atomics.store(this.#words, namedAt, 1)
+    if (isForGuests) Atomics.store(this.#words, guestRangeAt, parsed.first[3])
     return true
   }
 
@@ -182,6 +237,9 @@ export class AddressTable {
     const twin = this.twinOf(address)
     const ip = Atomics.load(this.#words, namedAt) === 0 ? undefined : parseIp(twin)
     if (ip === undefined || !isFour(ip)) return twin
+    const slot = this.hasGuests ? ip[3] - Atomics.load(this.#words, guestRangeAt) - 1 : -1
+    const guest = slot >= 0 && slot < guestsMax ? Atomics.load(this.#words, guestsAt + slot) : 0
+    if (guest !== 0) return formatIp([0, 0, 0xffff, guest >>> 0])
     for (let at = rangesAt; at < this.#rangesEnd(); at += rangeWords) {
       const index = (ip[3] - ((this.#words[at + 6] as number) >>> 0)) >>> 0
       if (Atomics.load(this.#words, at) !== placedFirst || index >= 2 ** (128 - (this.#words[at + 5] as number))) continue
@@ -192,7 +250,7 @@ export class AddressTable {
 
   /** The address that leads to the same place, and is served; most are their own. */
   twinOf(address: string): string {
-    if (!address.includes(':')) return address
+    if (!address.includes(':') && !this.hasGuests) return address
     const at = this.#nearest(address)
     const base = at === undefined ? 0 : (this.#words[at + 6] as number)
     if (at === undefined || base === 0) return address

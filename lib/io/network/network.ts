@@ -8,7 +8,17 @@ import * as net from 'node:net'
 import { Refusal } from '../../runtime/actor/index.js'
 import { formatIp, joinHostPort, parseIp } from '../../runtime/std/index.js'
 import { linksOf, noFaults, type PortServices } from '../../runtime/threads/index.js'
-import { type Destination, type Firewall, isGateway, isKeptOut, noFirewall, type SocketAddress, type Transport } from '../sockets/index.js'
+import {
+  clusterPodRange,
+  contains,
+  type Destination,
+  type Firewall,
+  isGateway,
+  isKeptOut,
+  noFirewall,
+  type SocketAddress,
+  type Transport
+} from '../sockets/index.js'
 import { AddressTable, isLoopback, loopback } from './address-table.js'
 import { carryConnection, passesNothing, type Route } from './faulty-traffic.js'
 import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
@@ -17,6 +27,8 @@ import { isTakenEverywhere } from './wildcard.js'
 
 /** Of a dial; more are worth no wait on loopback. */
 export const connectTimeoutMs = 5000
+/** Where clouds answer with a machine's credentials. */
+const linkLocalRange = '169.254.0.0/16'
 
 /** What to connect to, and from where, or why nobody comes there. `unknown`: it is a name, not an address. `isRelayed`: it is dialled from the host's network. */
 export type Way =
@@ -69,8 +81,19 @@ export class Network {
     if (!allowsHost && !isOfCluster && isHostAddress(host)) return 'refused'
     const isOfHost = allowsHost && asked.isOwn !== true && (to.address === loopback || !isOfCluster)
     if (isOfHost && transport === 'TCP' && hasOwnNetwork()) return { host, port, isRelayed: true }
+    if (addresses.hasGuests && from !== undefined && !isOfCluster && !isLoopback(host)) return this.#wayOut(host, port, from, allowsHost)
     const localAddress = net.isIPv6(host) ? undefined : this.localAddress(from, host)
     return { host, port, ...(localAddress !== undefined && { localAddress }) }
+  }
+
+  /**
+   * To another machine. A pod or node is seen there by its own address, which this machine must have for that. Other clients, and those of what
+   * an administrator has named outside the pods' range, are seen as this machine, as if masqueraded.
+   */
+  #wayOut(host: string, port: number, from: string, allowsHost: boolean): Way {
+    if (!allowsHost && (host.includes(':') || contains(linkLocalRange, host))) return 'refused'
+    if (this.machineOf(from) === undefined || (allowsHost && !contains(clusterPodRange, host))) return { host, port }
+    return this.addresses.isExposed ? { host, port, localAddress: this.addresses.nameOf(from) } : 'cut'
   }
 
   /**
@@ -110,7 +133,7 @@ export class Network {
   localAddress(from: string | undefined, to = loopback): string | undefined {
     const { addresses } = this
     const own = from === undefined ? loopback : addresses.standIn(from)
-    if (!isLoopback(own)) return addresses.isRouted && addresses.isPlaced(own) ? own : undefined
+    if (!isLoopback(own)) return addresses.isRouted && addresses.isPlaced(own) ? own : addresses.lend(own)
     return own === loopback || (addresses.isRouted && !isLoopback(to)) ? undefined : own
   }
 

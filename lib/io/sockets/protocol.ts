@@ -49,7 +49,12 @@ export interface RangePlace {
   readonly twin?: string
   /** The cluster knows who is there by the address in `range`, not by its twin. */
   readonly isFirst?: boolean
+  /** A loopback /16 whose addresses are lent to clients of other machines. With it, other machines are part of the cluster. */
+  readonly isForGuests?: boolean
 }
+
+/** Has every pod that can be reached in a cluster on several machines: kubeadm's `podSubnet`, and kube-proxy's `clusterCIDR`. */
+export const clusterPodRange = '10.192.0.0/10'
 
 export interface SocketsProtocol {
   /**

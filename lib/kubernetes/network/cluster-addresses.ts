@@ -4,9 +4,11 @@
 //
 // The ranges of its services say of which families a cluster has addresses: it all follows from them. Whoever names no family gets the first.
 // An IPv6 address is a name for one of 127.P.0.0/16, where its owner listens: `fd00:10:244:N::K` for 127.P.N.K (RangePlace.twin).
+// So is an address of a cluster that spans machines (advertised.ts): 10.208.N.K for 127.P.N.K.
 
 import type { RangePlace } from '../../io/sockets/index.js'
-import { assert, familyOf, formatIp, type IpRange, ipAt, isInRange, parseIpRange } from '../../runtime/std/index.js'
+import { assert, familyOf, formatIp, ipAt, parseIpRange } from '../../runtime/std/index.js'
+import { overlaps, standInPrefix, standInRange } from './advertised.js'
 import { addressIn, placeOf } from './node-address.js'
 
 export interface AddressGround {
@@ -14,6 +16,10 @@ export interface AddressGround {
   readonly serviceOctet: number // Services are 127.S.0.0/16, unless they are given another range.
   /** Present: these count instead. */
   readonly routed?: Partial<RoutedRanges> | undefined
+  /** Other machines may be part of it. */
+  readonly isAdvertised?: boolean | undefined
+  /** Of this kabuki among those that are one cluster, below `membersMax`. Default: 0. */
+  readonly member?: number | undefined
 }
 
 /** Ranges that are not loopback. */
@@ -31,15 +37,13 @@ export const uplinkRange = '10.0.2.0/24'
 
 /** Why Services cannot have the range that the user has `given` beside routed pods. */
 export function routedFault(given: string): string | undefined {
-  const range = given === '' ? undefined : parseIpRange(given)
   const advice = `leave out --service-cluster-ip-range, or give a range such as ${routedRanges.services}`
   if (given.includes(':')) return `real containers have no IPv6 addresses: ${advice}`
-  const overlaps = (other: IpRange): boolean => range !== undefined && (isInRange(range, other.first) || isInRange(other, range.first))
   const taken = [
     [routedRanges.pods, 'nodes and pods'],
     [uplinkRange, 'the way out of the cluster'],
     ['127.0.0.0/16', "each pod's own loopback"]
-  ].find(([other = '']) => overlaps(parseIpRange(other) as IpRange))
+  ].find(([other = '']) => overlaps(given, other))
   return taken && `the Services' range ${given} overlaps ${taken[0]}, which is for ${taken[1]}: ${advice}`
 }
 
@@ -52,7 +56,8 @@ const netPrefix = ({ podOctet, routed }: AddressGround, net: number): string =>
   `${routed?.pods?.split('.', 2).join('.') ?? `127.${podOctet}`}.${net}`
 
 /** `index`: of the node, from 0. */
-export const nodePrefix = (ground: AddressGround, index: number): string => netPrefix(ground, index + 1)
+export const nodePrefix = (ground: AddressGround, index: number): string =>
+  ground.isAdvertised === true ? `${standInPrefix(ground.member ?? 0)}.${index + 1}` : netPrefix(ground, index + 1)
 /** Of one of several apiservers, or of the only one if pods are routed. */
 export const apiserverAddress = (ground: AddressGround, index: number): string =>
   addressIn(netPrefix(ground, apiserversNet), apiserverPlace + index)
@@ -85,8 +90,8 @@ const prefixesOf = (given: string, four: string, net: number): readonly string[]
 export const nodePrefixes = (given: string, four: string, index: number): readonly string[] => prefixesOf(given, four, index + 1)
 
 /** Of load balancers. */
-export const balancerPrefixes = ({ podOctet }: AddressGround, given: string): readonly string[] =>
-  prefixesOf(given, `127.${podOctet}.${balancersNet}`, balancersNet)
+export const balancerPrefixes = ({ podOctet, isAdvertised }: AddressGround, given: string): readonly string[] =>
+  prefixesOf(given, `${isAdvertised === true ? standInPrefix(0) : `127.${podOctet}`}.${balancersNet}`, balancersNet)
 
 /** By which the cluster knows an apiserver that listens at `address`; `index`: of several, or of the only one. */
 export const apiserverName = (given: string, address: string, index: number): string =>
@@ -104,6 +109,7 @@ export function rangePlaces(ground: AddressGround, given: string, machines: read
   const own = [...nets, { net: apiserversNet }].map(({ net, ...on }) => ({ range: `${netPrefix(ground, net)}.0/24`, ...on }))
   const services = given === '' && ground.routed === undefined ? [] : serviceRanges(ground, given).map(range => ({ range }))
   if (ground.routed?.pods !== undefined) return [...own, ...services, { range: ground.routed.pods }, { range: balancerRange(ground) }]
+  if (ground.isAdvertised === true) return [...own, ...services, ...advertisedPlaces(ground, nets)]
   if (!given.includes(':')) return [...own, ...services]
   const isFirst = isSixFirst(given)
   const named = [{ net: apiserversNet }, { net: balancersNet }, ...nets].map(
@@ -111,4 +117,16 @@ export function rangePlaces(ground: AddressGround, given: string, machines: read
   )
   const only = isFirst && api !== undefined ? [{ range: apiserverName(given, api, 0), twin: api }] : []
   return [...own, ...services, ...named, ...only]
+}
+
+/** Load balancers have the same addresses whichever member hands them out. Services leave 127.S.0.0/16 to clients of other machines. */
+function advertisedPlaces(ground: AddressGround, nets: readonly { readonly net: number; readonly machine: string }[]): RangePlace[] {
+  const { podOctet, serviceOctet, member = 0 } = ground
+  const named = (prefix: string, net: number) => ({ range: `${prefix}.${net}.0/24`, twin: `127.${podOctet}.${net}.0/24`, isFirst: true })
+  return [
+    ...nets.map(({ net, machine }) => ({ ...named(standInPrefix(member), net), machine })),
+    named(standInPrefix(0), balancersNet),
+    { range: standInRange(member) },
+    { range: `127.${serviceOctet}.0.0/16`, isForGuests: true }
+  ]
 }

@@ -1,5 +1,7 @@
 // network: the addresses of a cluster, and the protocol of its Ingress router.
 
+export { clusterPodRange } from '../../io/sockets/index.js'
+export { advertisedFault, membersMax, realNodeRange, realNodesMax, simulatedPrefix, standInRange } from './advertised.js'
 export {
   type AddressGround,
   apiserverAddress,

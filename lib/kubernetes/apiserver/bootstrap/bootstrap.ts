@@ -31,6 +31,8 @@ export interface Surroundings {
   readonly endpoint: { readonly address: string; readonly port: number }
   /** By which address the cluster knows it. Default: that of `endpoint`. */
   readonly advertised?: string | undefined
+  /** The number of its kabuki. Present: other machines reach it at `advertised`. */
+  readonly member?: number | undefined
   /** By which it is known. Absent: nobody is told. */
   readonly rootCaPem?: string | undefined
   readonly nameServers: readonly NameServer[]
@@ -44,7 +46,7 @@ const dnsPort = 53
 
 export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
   const [serviceCidr = ''] = serviceCidrs
-  const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServers, hasNodes } = around
+  const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServers, hasNodes, member } = around
   for (const name of systemNamespaces)
     yield* ensure(send, 'POST', '/api/v1/namespaces', { apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
   for (const priority of systemPriorityClasses) {
@@ -89,7 +91,14 @@ export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Se
     subsets: [{ addresses: [{ ip: advertised }], ports: [{ name: 'https', port: endpoint.port, protocol: 'TCP' }] }]
   })
   if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers)
-  if (hasNodes && rootCaPem !== undefined) yield* ensure(send, 'PATCH', clusterInfoPath, clusterInfo(endpoint, rootCaPem))
+  // Of several kabukis, only the first names itself there.
+  if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
+  yield* ensure(
+    send,
+    'PATCH',
+    clusterInfoPath,
+    clusterInfo(member === undefined ? endpoint : { ...endpoint, address: advertised }, rootCaPem)
+  )
 }
 
 const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver&force=true'

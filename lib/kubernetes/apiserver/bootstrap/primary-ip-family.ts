@@ -14,7 +14,7 @@ const retryMs = 200
 const triesMax = 10 // A store that does not answer for so long is told of by itself.
 
 /** What is wrong with this server's ranges for the objects that it found, once it has read them. */
-export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean): Flow<string | undefined> {
+export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean, isAdvertised = false): Flow<string | undefined> {
   for (let tries = 0; tries < triesMax; tries++) {
     const loaded = yield* ask(context.ctx.self, freshTimeoutMs, 'reach', { revision: 0 })
     if (loaded.ok) break
@@ -23,8 +23,12 @@ export function* awaitFamilyFault(context: BootstrapContext, isRouted: boolean):
   const service = cachedEntry(context, serviceKind, 'kubernetes', 'default')?.object() as Service | undefined
   const range = cachedEntry(context, serviceCIDRKind, firstServiceRange)?.object() as ServiceCIDR | undefined
   const found = [service?.spec.clusterIP, range?.spec.cidrs, context.serviceCidrs] as const
-  return isRouted ? rangeFault(...found) : familyFault(...found)
+  if (isAdvertised && /^127\.|:/.test(found[0] ?? '')) return unreachableServices(found[0])
+  return isRouted || isAdvertised ? rangeFault(...found) : familyFault(...found)
 }
+
+const unreachableServices = (address: string | undefined): string =>
+  `the Services in this data have addresses such as ${address}, which other machines cannot reach, and keep them: start it without --advertise-address, or begin with other data`
 
 /** As `familyFault`, where only the server's own range has a route. */
 export function rangeFault(
