@@ -10,13 +10,14 @@ import * as os from 'node:os'
 import * as path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startRegistry } from '../build/images/registry.js'
+import { folderOf } from '../build/lab/index.js'
 import { Client } from '../lib/testing/index.js'
 import { ClusterProcess, ownCommand } from './cluster-process.js'
 import { median } from './measure.js'
 import { removePods, startPods } from './pod-starts.js'
 import { proportionalBytesBelow } from './processor.js'
 import type { Figure, Scenario } from './scenario.js'
-import { folderOf, UpstreamMachine } from './upstream-machine.js'
+import { UpstreamMachine } from './upstream-machine.js'
 
 const starts = 5
 const manyPods = 50
@@ -26,7 +27,7 @@ const settleMs = 12_000
 /** Upstream's kubelet looks at its containers once a second. A pause of chance keeps the rounds out of step with that. */
 const relistMs = 1_000
 /** What holds upstream's machine, asks it and serves its images. */
-const uncounted = ['sh', 'unshare', 'node', 'docker-registry']
+const uncounted = ['sh', 'nsenter', 'node', 'docker-registry']
 
 type Parts = readonly (readonly [name: string, amount: number])[]
 
@@ -56,7 +57,7 @@ export const containers: Scenario = {
       const start = await startOf(() => up('--ephemeral'))
       const registry = await startRegistry(['pause'])
       endings.push(registry.stop)
-      const machine = await UpstreamMachine.start(env).catch(error => console.log(`NO PEER, kabuki is measured alone: ${error.message}`))
+      const machine = await UpstreamMachine.start().catch(error => console.log(`NO PEER, kabuki is measured alone: ${error.message}`))
       endings.push(() => machine?.stop())
       const cluster = await up('--nodes', '1', '--stores', '1')
       const client = new Client(cluster.kubeconfig)
@@ -88,7 +89,7 @@ const ourSide = (cluster: ClusterProcess, client: Client, image: string): Side =
 const peerSide = (machine: UpstreamMachine): Side => ({
   startPods: count => machine.ask({ start: count }),
   removePods: () => machine.ask('remove'),
-  memoryBytes: () => [...proportionalBytesBelow(machine.pid)].filter(([program]) => !uncounted.includes(program))
+  memoryBytes: () => [...proportionalBytesBelow(...machine.pids)].filter(([program]) => !uncounted.includes(program))
 })
 
 /** With three nodes and three stores, as `start` has them. */

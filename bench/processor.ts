@@ -19,8 +19,8 @@ export function residentBytes(pid: number): number {
   return Number(kibibytes) * 1024
 }
 
-/** The proportional set size of a process and all its descendants, by the names of their programs. */
-export function proportionalBytesBelow(root: number): ReadonlyMap<string, number> {
+/** The proportional set size of processes and all their descendants, by the names of their programs. */
+export function proportionalBytesBelow(...roots: number[]): ReadonlyMap<string, number> {
   const read = (pid: string, file: string): string => {
     try {
       return fs.readFileSync(`/proc/${pid}/${file}`, 'utf8')
@@ -30,7 +30,7 @@ export function proportionalBytesBelow(root: number): ReadonlyMap<string, number
   }
   const all = fs.readdirSync('/proc').filter(name => /^\d+$/.test(name))
   const parents = new Map(all.map(pid => [pid, /^PPid:\s+(\d+)/m.exec(read(pid, 'status'))?.[1]]))
-  const family = [String(root)]
+  const family = roots.map(String)
   const bytes = new Map<string, number>()
   for (const pid of family) {
     family.push(...all.filter(other => parents.get(other) === pid))

@@ -131,8 +131,8 @@ export class Machine {
   }
 
   /** Runs a module by Node with a channel: `program.child.send`, `process.send`. It prints to this process's output. */
-  fork(module: string, args: readonly string[] = []): Program {
-    return this.start([process.execPath, module, ...args], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
+  fork(module: string, args: readonly string[] = [], env?: NodeJS.ProcessEnv): Program {
+    return this.start([process.execPath, module, ...args], { env, stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
   }
 
   /** A text is a line of the shell. Resolves whatever the status; what takes too long is killed. */
