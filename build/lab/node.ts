@@ -55,12 +55,25 @@ const kubeletConfig = {
 /** As the unit and the drop-in of kubeadm's package, with `Restart=always`. */
 const kubeletUnit = `cd /etc/kubernetes
 while :; do
-  until [ -s /var/lib/kubelet/config.yaml ] && [ -s bootstrap-kubelet.conf -o -s kubelet.conf ] && [ -S /run/containerd/containerd.sock ]; do sleep 0.2; done
+  until [ ! -e /run/lab/stopped ] && [ -s /var/lib/kubelet/config.yaml ] && [ -s bootstrap-kubelet.conf -o -s kubelet.conf ]; do sleep 0.2; done
   [ ! -e /var/lib/kubelet/kubeadm-flags.env ] || . /var/lib/kubelet/kubeadm-flags.env
   kubelet --bootstrap-kubeconfig=$PWD/bootstrap-kubelet.conf --kubeconfig=$PWD/kubelet.conf --config=/var/lib/kubelet/config.yaml \\
-    --config-dir=/run/lab/kubelet $KUBELET_KUBEADM_ARGS
+    --config-dir=/run/lab/kubelet $KUBELET_KUBEADM_ARGS &
+  echo $! >/run/lab/kubelet.pid; wait $!; rm /run/lab/kubelet.pid
   sleep 1
 done`
+
+/** What kubeadm asks of it. */
+const systemctl = `#!/bin/sh
+end() { [ ! -e /run/lab/kubelet.pid ] || kill "$(cat /run/lab/kubelet.pid)"; }
+case "$*" in
+  daemon-reload | 'status kubelet' | 'is-enabled kubelet') ;;
+  'is-active kubelet') [ -e /run/lab/kubelet.pid ] && echo active ;;
+  'stop kubelet') touch /run/lab/stopped; end ;;
+  'start kubelet') rm -f /run/lab/stopped ;;
+  'restart kubelet') end; rm -f /run/lab/stopped ;;
+  *) echo "Loaded: not-found (the lab knows only the kubelet): $*"; exit 1 ;;
+esac`
 
 interface Hierarchy {
   readonly folder: string
@@ -89,6 +102,7 @@ export function nodeEquipment(): Equipment {
   const images: ImageName[] = ['busybox', 'nginx', 'pause', ...(onPath('kube-proxy') === undefined ? [] : ['kube-proxy' as const])]
   const registry = registryOf(images, registryHost)
   const files = {
+    'bin/systemctl': systemctl,
     'cni.json': JSON.stringify(network),
     'containerd.toml': containerdConfig(folderOf('host-local', 'containernetworking-plugins', 'usr/lib/cni')),
     'kubelet/lab.conf': JSON.stringify(kubeletConfig),
@@ -97,7 +111,7 @@ export function nodeEquipment(): Equipment {
   const boot = `mount -t sysfs -o ro sysfs /sys; mount -t tmpfs tmpfs /sys/fs/cgroup
 ${all.map(({ folder, options }) => `mkdir ${folder}; mount ${options} cgroup ${folder}`).join('\n')}
 overlay /usr; mkdir -p lib log /etc/kubernetes/manifests; cat /proc/sys/kernel/random/uuid | tr -d - >.id; cp --remove-destination .id /etc/machine-id
-mount --bind lib /var/lib; mount --bind log /var/log; mount --bind . "$HOME"; cd "$HOME"; mount -t tmpfs tmpfs /run; mkdir -p /run/lab/kubelet
+mount --bind lib /var/lib; mount --bind log /var/log; mount --bind . "$HOME"; cd "$HOME"; mount -t tmpfs tmpfs /run; mkdir -p /run/lab/bin /run/lab/kubelet
 for setting in ${kernelSettings}; do
   file=/run/lab/$(basename "\${setting%=*}"); echo "\${setting#*=}" >"$file"; mount --bind "$file" "/proc/sys/\${setting%=*}"
 done
@@ -106,12 +120,13 @@ mount -o remount,bind,ro /; mount --make-rshared /
 ${Object.entries(files)
   .map(([name, text]) => `printf %s ${shellWord(text)} >/run/lab/${name}`)
   .join('\n')}
+chmod +x /run/lab/bin/*
 ${shellWord(registry.program)} serve /run/lab/registry.yml >>log/registry.log 2>&1 &
 containerd --config /run/lab/containerd.toml >>log/containerd.log 2>&1 &
 until [ -S /run/containerd/containerd.sock ]; do kill -0 $! || { tail -1 log/containerd.log >&2; exit 1; }; sleep 0.05; done
 sh -c ${shellWord(kubeletUnit)} >>log/kubelet.log 2>&1 &`
   return {
-    folders: [folderOf('runc', 'runc', 'usr/sbin'), folderOf('containerd', 'containerd', 'usr/bin')],
+    folders: ['/run/lab/bin', folderOf('runc', 'runc', 'usr/sbin'), folderOf('containerd', 'containerd', 'usr/bin')],
     cgroups: all.map(({ folder, own }) => path.join(folder, own)),
     boot
   }
