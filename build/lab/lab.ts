@@ -32,6 +32,15 @@ export class Lab {
     return status === 0 ? undefined : `namespaces are not allowed here: ${stderr.trim()}`
   }
 
+  /** Why a lab can have no nodes here. The first time, this fetches Debian's packages and makes the images. */
+  static nodeObstacle(): string | undefined {
+    try {
+      return void nodeEquipment()
+    } catch (error) {
+      return (error as Error).message
+    }
+  }
+
   /** Throws why it cannot run here. */
   static async start(): Promise<Lab> {
     const obstacle = Lab.obstacle()
@@ -85,7 +94,7 @@ export class Lab {
   }
 }
 
-/** Runs this program again in an empty network, and exits as that does. There it returns. Fetch Debian's packages before. */
+/** Runs this program again in an empty network, and exits as that does. There it returns. Call `Lab.nodeObstacle` before: nothing can be fetched there. */
 export function rerunInOwnNetwork(): void {
   if (process.env[leftVariable] !== undefined) return
   const words = ['--pdeathsig', 'KILL', 'unshare', '--net', process.execPath, ...process.execArgv, ...process.argv.slice(1)]

@@ -1,0 +1,55 @@
+// The lab itself: that its faults are real, and that it keeps to itself.
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import t from 'tap'
+import { Lab } from '../../build/lab/index.js'
+import { until } from './cluster.js'
+
+const obstacle = process.env.KABUKI_LONG === '1' ? (Lab.obstacle(['curl']) ?? Lab.nodeObstacle()) : 'only with KABUKI_LONG'
+if (obstacle !== undefined) {
+  t.plan(0, obstacle)
+  process.exit()
+}
+
+t.test('a machine is cut off, stopped and killed', async t => {
+  const lab = await Lab.start()
+  t.teardown(() => lab.stop())
+  const [one, two] = [await lab.machine('one'), await lab.machine('two')]
+  const serve = "http.createServer((_, answer) => answer.end(os.hostname())).listen(80, () => console.log('listens'))"
+  const server = two.start(['node', '-e', serve])
+  await server.printed(/listens/)
+  const [timedOut, refused] = [28, 7]
+  const ask = (seconds = 60) => one.attempt(['curl', '-s', `-m${seconds}`, two.address])
+  t.equal((await ask()).stdout, 'two')
+  two.cut()
+  t.equal((await ask(1)).status, timedOut)
+  two.reconnect()
+  t.equal((await ask()).stdout, 'two')
+  server.signal('SIGSTOP')
+  t.equal((await ask(1)).status, timedOut)
+  await two.run('echo kept >/etc/lab-test')
+  await two.kill()
+  t.equal(await server.ended, null)
+  t.equal((await ask()).status, refused)
+  t.equal(await two.run('cat /etc/lab-test'), 'kept\n')
+  t.notOk(fs.existsSync('/etc/lab-test'))
+})
+
+t.test('a node cannot write the kernel’s settings, and nothing of it outlasts a killed owner', async t => {
+  const script = `const { Lab } = await import('${new URL('../../build/lab/index.js', import.meta.url)}')
+    const node = await (await Lab.start()).node('far')
+    const writable = await node.run('for file in /proc/sys/vm/swappiness /sys/module /; do [ ! -w $file ] || echo $file; done')
+    console.log(JSON.stringify({ pid: node.pid, directory: node.directory, writable }))`
+  const owner = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'inherit'] })
+  t.teardown(() => void owner.kill('SIGKILL'))
+  const { pid, directory, writable } = JSON.parse(String(await once(owner.stdout, 'data')))
+  t.equal(writable, '')
+  const memory = /:memory:(.*)/.exec(fs.readFileSync(`/proc/${pid}/cgroup`, 'utf8'))?.[1] ?? ''
+  const traces = [`/proc/${pid}`, directory, path.join('/sys/fs/cgroup/memory', memory)]
+  t.strictSame(traces.filter(fs.existsSync), traces)
+  owner.kill('SIGKILL')
+  await until('all is gone', async () => !traces.some(fs.existsSync))
+})

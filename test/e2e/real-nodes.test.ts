@@ -1,0 +1,157 @@
+// Real nodes: upstream's kubelet, kube-proxy and containerd join a kabuki by the printed line, on machines of a lab.
+//
+// `ONLY=exec,top` chooses the parts whose titles have one of these texts. The nodes join in any case.
+
+import t, { type Test } from 'tap'
+import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { refusals } from './real-nodes/refusals.js'
+import { isReady, pod, port, Site } from './real-nodes/site.js'
+import { bothWays, often, servedBy, services } from './real-nodes/traffic.js'
+import { exec, logs, portForward, top } from './real-nodes/way-in.js'
+
+const programs = ['kubeadm', 'kubectl', 'kube-proxy', 'kube-scheduler', 'kube-controller-manager', 'curl', 'openssl', 'script', 'ss']
+const obstacle = process.env.KABUKI_LONG === '1' ? (Lab.obstacle(programs) ?? Lab.nodeObstacle()) : 'only with KABUKI_LONG'
+if (obstacle !== undefined) {
+  t.plan(0, obstacle)
+  process.exit()
+}
+rerunInOwnNetwork()
+
+const timeout = 600_000
+t.setTimeout(0)
+const site = await Site.start()
+t.teardown(() => site.lab.stop())
+await site.up()
+const { plane, nodes } = site
+const [first, second] = nodes
+
+function part(title: string, play: (t: Test, site: Site) => Promise<void>): void {
+  if (process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true) t.test(title, { timeout }, t => play(t, site))
+}
+
+part('bad credentials are refused', refusals)
+
+t.test('two nodes join by the printed line', { timeout }, async t => {
+  const line = await site.joinLine()
+  t.match(line, /^kubeadm join 198\.18\.0\.1:6443 --token \S+ --discovery-token-ca-cert-hash sha256:\w{64}$/)
+  try {
+    for (const said of await Promise.all(nodes.map(node => node.run(line)))) t.match(said, /This node has joined the cluster/)
+    for (const { name } of nodes) await site.nodeBecomes(name, 'Ready')
+  } catch (error) {
+    t.error(error)
+    return t.bailout('no nodes to try')
+  }
+  await site.route()
+  const proxies = await site.until('kube-proxy runs', async () => {
+    const { items } = await site.get('pods', '-n', 'kube-system', '-l', 'k8s-app=kube-proxy')
+    return items.filter(isReady).length >= nodes.length && items
+  })
+  t.strictSame(proxies.map(({ spec }: any) => spec.nodeName).sort(), ['far-1', 'far-2'], 'on the real nodes alone')
+})
+
+part('kube-proxy serves a Deployment of a real image', services)
+part('logs', logs)
+part('exec', exec)
+part('port-forward', portForward)
+part('top', top)
+part('traffic goes both ways', bothWays)
+
+part('on the machine’s address only the API listens', async t => {
+  const listeners = (await plane.run('ss -Hlntu')).split('\n').map(line => line.split(/\s+/)[4] ?? '')
+  // The addresses of its own pods, in 10.0.0.0/8, are there by the routes.
+  t.strictSame(
+    listeners.filter(address => !/^(127\.|10\.|\[::1\]|$)/.test(address)),
+    [`${plane.address}:${port}`]
+  )
+})
+
+part('a workload that fits no real node waits, and takes no stand-in', async t => {
+  const notReal = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'NotIn', values: nodes.map(({ name }) => name) }] }
+  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [notReal] } } }
+  await site.apply(pod('choosy', { image: 'nginx' }, { affinity }))
+  const [condition] = await site.until('it is judged', async () => (await site.get('pod', 'choosy')).status.conditions)
+  t.match(condition, { reason: /^Unschedulable$/, message: /untolerated taint/ })
+  await site.kubectl('delete', 'pod', 'choosy')
+})
+
+part('status and the page show them', async t => {
+  const status = await site.kabuki('status')
+  const { page } = JSON.parse(await site.kabuki('dashboard', '-o', 'json'))
+  const stream = plane.start(['curl', '-sN', `${page}stream`])
+  for (const { name } of nodes) {
+    t.match(status, new RegExp(`^ *${name} .*\\bReady`, 'm'))
+    t.ok(await stream.printed(new RegExp(name)))
+  }
+  await stream.stop()
+})
+
+part('chaos cuts a node from the API, has rules for its requests, and refuses the rest', async t => {
+  for (const fault of [['kill'], ['pause'], ['skew', '--by', '1m']]) {
+    const { status, stderr } = await site.tryKabuki('chaos', ...fault, second.name)
+    t.not(status, 0)
+    t.match(stderr, new RegExp(`(?=.*${fault[0]})(?=.*${second.name})`, 's'), `${fault[0]} is refused by name`)
+  }
+  const asKubelet = ['kubectl', '--kubeconfig=/etc/kubernetes/kubelet.conf', '--request-timeout=5s', 'get', 'services']
+  await site.kabuki('chaos', 'api', '--user', `system:node:${second.name}`, '--resource', 'services', '--fail', '500')
+  t.match(await second.attempt(asKubelet), { status: 1, stderr: /InternalError/ })
+  t.match(await first.run(asKubelet), /kubernetes/, 'the other is spared')
+  await site.kabuki('chaos', 'heal', '--all')
+  await site.kabuki('chaos', 'cut', second.name)
+  await site.nodeBecomes(second.name, 'NotReady')
+  t.ok(isReady(await site.get('node', first.name)), 'the other is spared')
+  await site.kabuki('chaos', 'heal', '--all')
+  await site.nodeBecomes(second.name, 'Ready')
+})
+
+const allOn = (name: string) => (pods: any[]) => pods.every(({ spec }) => spec.nodeName === name)
+
+/** Leaves a pod of `web` on each node. */
+async function spread(): Promise<any[]> {
+  await site.until('no node is tainted', async () =>
+    (await site.get('nodes', first.name, second.name)).items.every(({ spec }: any) => !spec.taints)
+  )
+  await site.web()
+  await site.kubectl('delete', 'pods', '-l', 'app=web')
+  return site.ready('web', 2, pods => !allOn(first.name)(pods) && !allOn(second.name)(pods))
+}
+
+part('a node is cut off, its pods are made elsewhere, and it comes back', async t => {
+  await spread()
+  const ask = often(`curl -sSm5 ${(await site.get('service', 'web')).spec.clusterIP}`)
+  second.cut()
+  await site.nodeBecomes(second.name, 'NotReady')
+  const moved = await site.ready('web', 2, allOn(first.name))
+  t.ok(await servedBy(site, moved, 'the Service', () => first.run(ask)))
+  t.match((await site.tryKabuki('status')).stdout, new RegExp(`^ *${second.name} .*NotReady`, 'm'))
+
+  second.reconnect()
+  await site.nodeBecomes(second.name, 'Ready')
+  await site.until('its old pod is gone', async () => (await site.get('pods', '-l', 'app=web')).items.length === 2)
+  t.notMatch(await second.run('ps -e'), /nginx/, 'with its container')
+  t.ok(await servedBy(site, moved, 'the Service on the node that is back', () => second.run(ask)))
+  t.ok(await servedBy(site, await spread(), 'the Service on both', () => first.run(ask)))
+})
+
+part('node remove drains and removes a node, and it can join again', async t => {
+  await spread()
+  await site.kabuki('node', 'remove', second.name)
+  t.notMatch(await second.run('ps -e'), /nginx/, 'its pod has ended')
+  await site.ready('web', 2, allOn(first.name))
+  t.equal(await site.kubectl('get', 'nodes', '-o', 'name'), 'node/far-1\nnode/worker-1\n')
+
+  await second.run(`kubeadm reset --force; ip link delete cni0; rm -f /run/cni/*; ${await site.joinLine()}`)
+  t.ok(await site.nodeBecomes(second.name, 'Ready'))
+})
+
+part('upstream’s scheduler and controller manager take the place of kabuki’s', async t => {
+  await site.up('--schedulers', '0', '--controller-managers', '0')
+  await site.kubectl('cordon', second.name)
+  await site.kubectl('delete', 'deployment', 'web', '--ignore-not-found', '--wait=false')
+  const flags = [`--kubeconfig=${site.kubeconfig}`, '--secure-port=0']
+  const before = (await site.get('pods', '-l', 'app=web')).items.map(({ metadata }: any) => metadata.name)
+  for (const program of ['kube-scheduler', 'kube-controller-manager']) plane.start([program, ...flags])
+  await site.until('they collect the pods', async () => (await site.get('pods', '-l', 'app=web')).items.length === 0)
+  t.ok((await site.web()).every(({ metadata }) => !before.includes(metadata.name)))
+  for (const lease of ['kube-scheduler', 'kube-controller-manager'])
+    t.match((await site.get('lease', '-n', 'kube-system', lease)).spec.holderIdentity, /^plane_/)
+})

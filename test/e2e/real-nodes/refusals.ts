@@ -1,0 +1,49 @@
+// What a machine with bad credentials gets: a refusal that says why, and neither it nor the cluster changes.
+
+import type { Test } from 'tap'
+import { port, type Site } from './site.js'
+
+export async function refusals(t: Test, site: Site): Promise<void> {
+  const [, node] = site.nodes
+  const credentialsOf = (line: string) => ({
+    token: /--token (\S+)/.exec(line)?.[1] ?? '',
+    hash: /-hash (\S+)/.exec(line)?.[1] ?? ''
+  })
+  const expired = credentialsOf(await site.joinLine('--ttl', '1s'))
+  const good = credentialsOf(await site.joinLine())
+  const statusFor = (...credentials: string[]): Promise<string> =>
+    node.run([
+      ...['curl', '-s', '-o', '/dev/null', '-w', '%{http_code}', '--cacert', `${site.dataDir}/pki/ca.crt`, ...credentials],
+      `${site.url}/apis/certificates.k8s.io/v1/certificatesigningrequests`
+    ])
+  const bearer = (token: string): string[] => ['-H', `Authorization: Bearer ${token}`]
+  await site.until('the good token opens', async () => (await statusFor(...bearer(good.token))) === '200')
+  await site.until('the token has run out', async () => (await statusFor(...bearer(expired.token))) === '401')
+
+  const wrongSecret = good.token.replace(/\..*/, '.0123456789abcdef')
+  t.equal(await statusFor(...bearer(wrongSecret)), '401', 'the API refuses a wrong token')
+  await node.run(
+    'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout k -out c -subj /O=system:nodes/CN=system:node:far-2'
+  )
+  t.equal(await statusFor('--cert', 'c', '--key', 'k'), '401', 'and a certificate of another authority')
+
+  const table = [
+    ['a wrong secret', { ...good, token: wrongSecret }, /failed to verify JWS signature/],
+    ['an unknown token', { ...good, token: 'abcdef.0123456789abcdef' }, /could not find a JWS signature/],
+    ['an expired token', expired, /could not find a JWS signature|Unauthorized/],
+    ['the hash of another authority', { ...good, hash: `sha256:${'0'.repeat(64)}` }, /none of the public keys .* are pinned/]
+  ] as const
+  for (const [what, { token, hash }, words] of table) {
+    // Only a file can tell kubeadm to give up before five minutes are over.
+    const config = {
+      apiVersion: 'kubeadm.k8s.io/v1beta4',
+      kind: 'JoinConfiguration',
+      discovery: { bootstrapToken: { apiServerEndpoint: `${site.plane.address}:${port}`, token, caCertHashes: [hash] } },
+      timeouts: { discovery: '8s' }
+    }
+    const { status, stderr } = await node.attempt('cat >join.json; kubeadm join --config join.json', { input: JSON.stringify(config) })
+    t.match([status, stderr], [1, words], `kubeadm refuses ${what}`)
+  }
+  t.equal(await node.run('find /etc/kubernetes -type f'), '', 'the machine has no credentials')
+  t.equal(await site.kubectl('get', 'nodes,csr', '-o', 'name'), 'node/worker-1\n', 'the cluster has no new node and no request')
+}

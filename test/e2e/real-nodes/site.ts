@@ -1,0 +1,164 @@
+// Site: a kabuki and two machines for real nodes in a lab, with what an administrator types there.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { Lab, type Machine, nodeImage, nodeRepository, type Program, type Ran, type RunOptions } from '../../../build/lab/index.js'
+import { command, until } from '../cluster.js'
+
+export const port = 6443
+/** Three times what a kubelet waits between two renewals of its Lease. */
+const nodeGrace = '30s'
+const logLinesShown = 15
+
+export const onStandIn = {
+  nodeSelector: { 'kabuki.dev/stand-in': 'true' },
+  tolerations: [{ key: 'kabuki.dev/stand-in', operator: 'Exists' }]
+}
+
+export const pod = (name: string, container: object, spec: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: { name, labels: { app: name } },
+  spec: { terminationGracePeriodSeconds: 0, containers: [{ name, ...container }], ...spec }
+})
+
+export const service = (name: string, spec: object = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name },
+  spec: { selector: { app: name }, ports: [{ port: 80 }], ...spec }
+})
+
+export const isReady = (object: any): boolean =>
+  object.metadata.deletionTimestamp === undefined &&
+  object.status.conditions?.some(({ type, status }: any) => type === 'Ready' && status === 'True') === true
+
+export class Site {
+  readonly lab: Lab
+  readonly plane: Machine
+  readonly nodes: readonly [Machine, Machine]
+  readonly dataDir: string
+  readonly kubeconfig: string
+  #kabuki: Program | undefined
+
+  private constructor(lab: Lab, plane: Machine, nodes: [Machine, Machine]) {
+    this.lab = lab
+    this.plane = plane
+    this.nodes = nodes
+    this.dataDir = path.join(plane.directory, 'data')
+    this.kubeconfig = path.join(this.dataDir, 'kubeconfig')
+  }
+
+  static async start(): Promise<Site> {
+    const lab = await Lab.start()
+    lab.attachSelf()
+    return new Site(lab, await lab.machine('plane'), [await lab.node('far-1'), await lab.node('far-2')])
+  }
+
+  get url(): string {
+    return `https://${this.plane.address}:${port}`
+  }
+
+  /** Starts kabuki, or starts it again on the same data. */
+  async up(...flags: string[]): Promise<void> {
+    await this.#kabuki?.stop()
+    const own = ['--advertise-address', this.plane.address, '--port', `${port}`, '--nodes', '1', '--stores', '1', '--node-grace', nodeGrace]
+    this.#kabuki = this.plane.start(this.#words(['up', ...own, ...flags]))
+    await this.#kabuki.printed(/kabuki is up/)
+  }
+
+  kabuki(...args: string[]): Promise<string> {
+    return this.plane.run(this.#words(args))
+  }
+
+  tryKabuki(...args: string[]): Promise<Ran> {
+    return this.plane.attempt(this.#words(args))
+  }
+
+  kubectlWords(...args: string[]): string[] {
+    return ['kubectl', `--kubeconfig=${this.kubeconfig}`, ...args]
+  }
+
+  kubectl(...args: string[]): Promise<string> {
+    return this.plane.run(this.kubectlWords(...args))
+  }
+
+  tryKubectl(args: readonly string[], options?: RunOptions): Promise<Ran> {
+    return this.plane.attempt(this.kubectlWords(...args), options)
+  }
+
+  async get(...args: string[]): Promise<any> {
+    return JSON.parse(await this.kubectl('get', ...args, '-o', 'json'))
+  }
+
+  async apply(...items: object[]): Promise<void> {
+    await this.plane.run(this.kubectlWords('apply', '-f', '-'), { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
+  }
+
+  async joinLine(...flags: string[]): Promise<string> {
+    return (await this.kabuki('node', 'join-command', '--image-repository', nodeRepository, ...flags)).trim()
+  }
+
+  /** Runs on each machine what kabuki prints for it. */
+  async route(): Promise<void> {
+    const { machines } = JSON.parse(await this.kabuki('node', 'routes', '-o', 'json'))
+    for (const { address, commands } of machines) {
+      const machine = [this.plane, ...this.nodes].find(one => one.address === address)
+      if (machine === undefined) throw new Error(`routes for a machine that is not there: ${address}`)
+      await machine.run(commands.join('\n'))
+    }
+  }
+
+  /** As `until`, but a wait in vain tells what there was to see. */
+  async until<T>(what: string, ask: () => Promise<T | undefined | false>): Promise<T> {
+    try {
+      return await until(what, ask, Number(process.env.WAIT_S ?? 240) * 1000)
+    } catch (error) {
+      const { stdout } = await this.tryKubectl(['get', 'nodes,pods,csr', '-A', '-o', 'wide'])
+      const errorsOf = ({ directory }: Machine) =>
+        (fs.readFileSync(path.join(directory, 'log/kubelet.log'), 'utf8').match(/^[EF]\d.{0,400}/gm) ?? []).slice(-logLinesShown)
+      throw new Error([(error as Error).message, stdout, ...this.nodes.flatMap(node => [`${node.name}:`, ...errorsOf(node)])].join('\n'))
+    }
+  }
+
+  nodeBecomes(name: string, wanted: 'Ready' | 'NotReady'): Promise<unknown> {
+    return this.until(`${name} is ${wanted}`, async () => isReady(await this.get('node', name)) === (wanted === 'Ready'))
+  }
+
+  /** Resolves to the Ready pods with that label, when they are `count` and `fit`. */
+  ready(app: string, count = 1, fit: (pods: any[]) => boolean = () => true): Promise<any[]> {
+    return this.until(`${count} pods of ${app} are Ready`, async () => {
+      const pods = (await this.get('pods', '-l', `app=${app}`)).items.filter(isReady)
+      return pods.length === count && fit(pods) && pods
+    })
+  }
+
+  /** A real pod with a shell, on the first node. */
+  async box(): Promise<any> {
+    const container = { image: nodeImage('busybox'), command: ['sh', '-c', 'echo one; echo two; exec sleep 100000'] }
+    await this.apply(pod('box', container, { nodeName: this.nodes[0].name }))
+    return (await this.ready('box'))[0]
+  }
+
+  /** Two of nginx behind a Service. They prefer different nodes, and leave one that is gone at once. */
+  async web(): Promise<any[]> {
+    const selector = { matchLabels: { app: 'web' } }
+    const podAffinityTerm = { labelSelector: selector, topologyKey: 'kubernetes.io/hostname' }
+    const { metadata, spec } = pod(
+      'web',
+      { image: nodeImage('nginx'), readinessProbe: { httpGet: { port: 80 }, periodSeconds: 2, timeoutSeconds: 10 } },
+      {
+        affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm }] } },
+        tolerations: [{ key: 'node.kubernetes.io/unreachable', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }]
+      }
+    )
+    const template = { metadata: { labels: metadata.labels }, spec }
+    const deployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 2, selector, template } }
+    await this.apply(deployment, service('web', { type: 'NodePort' }))
+    return this.ready('web', 2)
+  }
+
+  #words(args: readonly string[]): string[] {
+    return [process.execPath, command, ...args, '--data-dir', this.dataDir]
+  }
+}

@@ -1,0 +1,73 @@
+// The way into a pod of a real node: logs, exec and port-forward by each protocol, and top.
+
+import { once } from 'node:events'
+import { KubeConfig } from '@kubernetes/client-node'
+import type { Test } from 'tap'
+import { WebSocket } from 'ws'
+import type { Site } from './site.js'
+
+export async function logs(t: Test, site: Site): Promise<void> {
+  await site.box()
+  // The kubelet serves once its certificate is signed.
+  t.equal(await site.until('it has a log', () => site.kubectl('logs', 'box')), 'one\ntwo\n')
+  t.match(await site.kubectl('logs', 'box', '--tail=1', '--timestamps'), /^\d{4}-\S+ two\n$/)
+  const follower = site.plane.start(site.kubectlWords('logs', '-f', 'box'))
+  await follower.printed(/two/)
+  await site.kubectl('exec', 'box', '--', 'sh', '-c', 'echo three >/proc/1/fd/1')
+  t.ok(await follower.printed(/three/), '-f follows')
+  await follower.stop()
+  t.match(await site.tryKubectl(['logs', 'box', '--previous']), { status: 1, stderr: /previous terminated container .* not found/ })
+}
+
+export async function exec(t: Test, site: Site): Promise<void> {
+  await site.box()
+  await site.until('the kubelet serves', () => site.kubectl('exec', 'box', '--', 'true'))
+  for (const [by, websockets] of [
+    ['WebSocket v5', 'true'],
+    ['SPDY', 'false']
+  ]) {
+    const env = { KUBECTL_REMOTE_COMMAND_WEBSOCKETS: websockets }
+    const script = 'wc -c; echo aside >&2; exit 3'
+    const ran = await site.tryKubectl(['exec', '-v=6', '-i', 'box', '--', 'sh', '-c', script], { env, input: 'x'.repeat(300_000) })
+    t.match(ran, { status: 3, stdout: /^300000\n$/, stderr: /aside\n/ }, `${by}: input to its end, both outputs and the status`)
+    t.notMatch(ran.stderr, /fallback/, `${by}: it is spoken at once`)
+    const line = site.kubectlWords('exec', '-it', 'box', '--', 'tty').join(' ')
+    t.match(await site.plane.run(['script', '-qec', line, '/dev/null'], { env }), /\/dev\/pts\/\d/, `${by}: a terminal`)
+  }
+  const config = new KubeConfig()
+  config.loadFromFile(site.kubeconfig)
+  const credentials = {}
+  await config.applyToHTTPSOptions(credentials)
+  const { ca, cert, key } = credentials as Record<string, Buffer>
+  const url = `${site.url}/api/v1/namespaces/default/pods/box/exec?command=hostname&stdout=true`
+  const socket = new WebSocket(url, 'v4.channel.k8s.io', { ca, cert, key })
+  const channels = ['', '', '', '']
+  socket.on('message', (frame: Buffer) => {
+    channels[frame[0] as number] += frame.subarray(1).toString()
+  })
+  await once(socket, 'close')
+  t.match(channels, [/^$/, /^box\n$/, /^$/, /"Success"/], 'WebSocket v4, from another machine')
+}
+
+export async function portForward(t: Test, site: Site): Promise<void> {
+  await site.web()
+  for (const [by, websockets] of [
+    ['WebSocket', 'true'],
+    ['SPDY', 'false']
+  ]) {
+    const env = { KUBECTL_PORT_FORWARD_WEBSOCKETS: websockets }
+    const forward = site.plane.start(site.kubectlWords('port-forward', 'service/web', ':80', '-v=6'), { env })
+    const [address] = await forward.printed(/127\.0\.0\.1:\d+(?= ->)/)
+    t.match(await site.plane.run(['curl', '-sS', address]), /^real web-\S+ sees 127\.0\.0\.1/, by)
+    t.notMatch(forward.stderr, /fallback/, `${by}: it is spoken at once`)
+    await forward.stop()
+  }
+}
+
+export async function top(t: Test, site: Site): Promise<void> {
+  await site.web()
+  const table = (...args: string[]): Promise<string> => site.kubectl('top', ...args, '--no-headers')
+  const hasTwo = (text: string, line: RegExp): boolean => text.match(line)?.length === 2
+  t.ok(await site.until('top has both nodes', async () => hasTwo(await table('nodes'), /^far-\d +\d+m +\d+% +[1-9]\d*Mi/gm)))
+  t.ok(await site.until('top has their pods', async () => hasTwo(await table('pods'), /^web-\S+ +\d+m +[1-9]\d*Mi/gm)))
+}
