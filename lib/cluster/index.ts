@@ -11,6 +11,7 @@ export { answerControl, type ClockParams, clusterStops } from './control/control
 export type { ControllerChanged, NewController } from './control/controllers.js'
 export type { HistoryOptions, Whose } from './control/history.js'
 export type { ListedProgram, NamedProgram, ProgramOptions } from './control/images.js'
+export type { JoinCommand, JoinParams } from './control/join.js'
 export type { NodeChanged, NodeOptions } from './control/nodes.js'
 export type { PastParams, PastReply } from './control/past.js'
 export type { ResetOptions } from './control/reset.js'

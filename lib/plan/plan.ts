@@ -5,7 +5,7 @@
 import type { RangePlace } from '../io/sockets/index.js'
 import type { ControllerOptions } from '../kubernetes/controllers/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
-import { clusterDnsIndex } from '../kubernetes/names/index.js'
+import { clusterDnsIndex, standInLabel } from '../kubernetes/names/index.js'
 import {
   apiserverAddress,
   apiserverName,
@@ -162,10 +162,11 @@ function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
   const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(shape),
-    nodeRangeFamilies: hasNodes(shape, ground) ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
+    nodeRangeFamilies: hasNodes(shape, ground) || ground.isAdvertised ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
     ...(hasFabric && { fabric: refTo('root/fabric'), balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
     rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
     ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
+    ...(ground.isAdvertised && { isAdvertised: true }),
     ...(ground.authority && { authority: ground.authority })
   }
   return { apiservers: apiserversOf(shape), controllers: shape.controllers, options }
@@ -200,9 +201,9 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     ...(ground.history !== undefined && { history: refTo(ground.history) }),
     nameServers: wiredNodes(shape, ground).map(node => ({ node: worker(node), address: nodeIp(shape, ground, node) })),
     listedTokens: shape.listedTokens,
-    admissionPlugins: shape.admissionPlugins,
+    admissionPlugins: ground.isAdvertised ? [...shape.admissionPlugins, 'StandIns'] : shape.admissionPlugins,
     disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
-    settings: settingsOf(shape),
+    settings: { ...settingsOf(shape), ...(ground.isAdvertised && { bootstrapTokens: true }) },
     gates: decideGates(shape).open,
     allowsAll: shape.allowsAll,
     signingKeyPem: ground.signingKeyPem,
@@ -249,6 +250,7 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
   return {
     node: machine,
     ...(added && { labels: added.labels, taints: added.taints, capacity: added.capacity }),
+    ...(ground.isAdvertised && { labels: { ...added?.labels, [standInLabel]: 'true' } }),
     podPrefix,
     twinPrefix,
     clusterDns: serviceAddress(ground, shape.serviceCidr, clusterDnsIndex),

@@ -146,7 +146,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     packages: ['sorted-btree'],
     parts: [
       ...['context', 'resources', 'storage', 'remote', 'authentication', 'request', 'authorization', 'audit', 'flowcontrol', 'aggregation'],
-      ...['crd', 'apply', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
+      ...['crd', 'apply', 'real-nodes', 'admission', 'verbs', 'subresources', 'virtual', 'monitoring', 'discovery', 'bootstrap', 'filters'],
       ...['faults', 'options', 'assembly']
     ]
   },

@@ -2,13 +2,15 @@
 
 import { type Command, InvalidArgumentError } from 'commander'
 import type { NodeChanged, NodeOptions } from '../../../lib/cluster/index.js'
-import { dataDir, output } from '../../arguments.js'
+import { dataDir, duration, length, output, timerMsMax } from '../../arguments.js'
 import type { CommandOptions } from '../call.js'
 
 type Labels = NonNullable<NodeOptions['labels']>
 type Taints = NonNullable<NodeOptions['taints']>
 
 const timeoutMs = 120_000
+const ttlMsDefault = 24 * 3_600_000 // As kubeadm's.
+const ttlMsMin = 1_000
 
 export function define(node: Command): void {
   node
@@ -27,6 +29,16 @@ export function define(node: Command): void {
       change('addNode', { name, labels: label, taints: taint, zone, capacity: { cpu, memory, pods } }, options)
     )
   node
+    .command('join-command')
+    .description('print the `kubeadm join` line by which a real machine becomes a node; it needs `up --advertise-address`')
+    .addOption(length('--ttl <duration>', 'for how long its token is good', ttlMsDefault).argParser(duration(timerMsMax, ttlMsMin)))
+    .option('--image-repository <name>', 'where nodes pull kube-proxy; default: as the last time, or registry.k8s.io', repository)
+    .addOption(dataDir())
+    .addOption(output())
+    .action(async ({ ttl, imageRepository, ...options }) =>
+      (await import('./join-command.js')).joinCommand({ ttlMs: ttl, imageRepository }, options)
+    )
+  node
     .command('remove')
     .description('end a node for good, and delete its pods at once; `kubectl drain` before lets them end in order')
     .argument('<name>', 'a node: worker-2')
@@ -39,6 +51,12 @@ async function change(method: string, params: object, options: CommandOptions): 
   const { call, print } = await import('../call.js')
   const changed = await call<NodeChanged>(options, method, params, timeoutMs)
   print(options, changed, changed.done)
+}
+
+function repository(text: string): string {
+  if (!/^[a-z0-9][a-z0-9.-]*(:\d+)?(\/[a-z0-9][a-z0-9._-]*)*$/.test(text))
+    throw new InvalidArgumentError('a registry and perhaps a path: registry.example.com:5000/kubernetes')
+  return text
 }
 
 function labels(text: string, before: Labels = {}): Labels {

@@ -11,6 +11,7 @@ import type { ClientName } from '../pki/pki.js'
 import type { NewController } from './controllers.js'
 import type { HistoryOptions, Whose } from './history.js'
 import type { NamedProgram } from './images.js'
+import type { JoinParams } from './join.js'
 import type { NodeOptions } from './nodes.js'
 import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
@@ -119,6 +120,8 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./nodes.js')).addNode(cluster, params as NodeOptions))
     case 'removeNode':
       return cluster.inTurn(async () => (await import('./nodes.js')).removeNode(cluster, params as { readonly name: string }))
+    case 'joinCommand':
+      return cluster.inTurn(async () => (await import('./join.js')).joinCommand(cluster, params as JoinParams))
     case 'addProgram':
       return cluster.inTurn(async () => (await import('./images.js')).addProgram(cluster, params as NamedProgram))
     case 'removeProgram':

@@ -13,7 +13,7 @@ import {
   workerIndex,
   zoneLabel
 } from '../../plan/index.js'
-import { type ApiAnswer, askApi, secondsText } from '../api.js'
+import { answered, askApi, secondsText } from '../api.js'
 import type { Cluster } from '../cluster.js'
 import { changeMachines } from './machines.js'
 
@@ -133,10 +133,4 @@ async function deletePods(cluster: Cluster, node: string): Promise<number> {
     return [200, 404, 409].includes(answer.status) // Its controller may have been faster.
   })
   return (await Promise.all(deleted)).filter(Boolean).length
-}
-
-/** What is not found counts as done: the Node of a terminated instance is gone already. */
-function answered<T>({ status, body }: ApiAnswer<T>, otherwise: string): Partial<T> {
-  if ((status >= 200 && status < 300) || status === 404) return body
-  throw new Error(`${otherwise}: ${body.message}${status === 0 || status >= 500 ? '; `kabuki status` says what is wrong' : ''}`)
 }

@@ -26,6 +26,7 @@ import { Recorder } from './filters/history.js'
 import type { Loaded } from './filters/readiness.js'
 import { FlowControlReconciler } from './flowcontrol/reconciler.js'
 import type { ServerOptions } from './options.js'
+import { RealNodes } from './real-nodes/reconciler.js'
 import { statusRefusal } from './request/heads.js'
 import { incomingOfHttp, incomingOfMessage } from './request/incoming.js'
 import { errorReply, respond } from './request/replies.js'
@@ -144,6 +145,9 @@ export class ApiServer {
     this.#loaded.hasRoles = true
     yield* this.#defaults.write()
     new FlowControlReconciler(this.parts.storage, this.#send).start()
+    const { member, advertised } = this.#surroundings ?? {}
+    const merging: Send = (method, path, object) => this.#ownRequest(method, path, object, patchTypes.merge)
+    if (member !== undefined && advertised !== undefined) new RealNodes(this.parts.storage, merging, advertised).start()
   }
 
   readonly #send: Send = (method, path, object) => this.#ownRequest(method, path, object, patchTypes.apply);

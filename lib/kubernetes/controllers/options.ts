@@ -29,6 +29,8 @@ export interface ControllerOptions {
   readonly authority?: { readonly certPem: string; readonly keyPem: string }
   /** Absent where containers are simulated. */
   readonly fabric?: Ref<Network>
+  /** Other machines can join: a node that has none of kabuki's names is a real one. */
+  readonly isAdvertised?: boolean
   /** The zone of each machine, if a cloud runs them. */
   readonly cloud?: { readonly zones: Readonly<Record<string, string>> }
   /** Of the addresses that load balancers get, one for each family of the cluster: `127.9.255`, `fd00:10:244:ff::`. None: there are none. */

@@ -23,6 +23,7 @@ import { resourceQuota } from './plugins/resource-quota.js'
 import { roleEscalation } from './plugins/role-escalation.js'
 import { runtimeClass } from './plugins/runtime-class.js'
 import { serviceAccount } from './plugins/service-account.js'
+import { standIns } from './plugins/stand-ins.js'
 import { storageProtection } from './plugins/storage-protection.js'
 import { taintNodesByCondition } from './plugins/taint-nodes.js'
 import { podSecurity } from './pod-security/pod-security.js'
@@ -39,6 +40,7 @@ export const plugins: readonly Plugin[] = [
   limitRanger,
   serviceAccount,
   nodeRestriction,
+  standIns,
   taintNodesByCondition,
   podSecurity,
   priority,

@@ -93,15 +93,12 @@ export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Se
   if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers)
   // Of several kabukis, only the first names itself there.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
-  yield* ensure(
-    send,
-    'PATCH',
-    clusterInfoPath,
-    clusterInfo(member === undefined ? endpoint : { ...endpoint, address: advertised }, rootCaPem)
-  )
+  if (member === undefined) return yield* ensure(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
+  // Without force: an administrator may have named a load balancer.
+  yield* ensure(send, 'PATCH', clusterInfoPath, clusterInfo({ ...endpoint, address: advertised }, rootCaPem))
 }
 
-const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver&force=true'
+const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info?fieldManager=kube-apiserver'
 
 /** How to reach the cluster, for who has a bootstrap token. As kubeadm makes it. */
 function clusterInfo({ address, port }: Surroundings['endpoint'], rootCaPem: string): object {

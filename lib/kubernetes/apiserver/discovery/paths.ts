@@ -2,11 +2,11 @@
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { crc32c } from '../../../runtime/std/index.js'
+import { serverVersion } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { Authenticating } from '../authentication/token-authenticator.js'
 import { answerHealth, answerSlis, checkPaths } from '../monitoring/health.js'
 import { answerMetrics, type Monitoring } from '../monitoring/metrics.js'
-import { serverVersion } from '../monitoring/version.js'
 import type { Reply } from '../request/call.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query } from '../request/request-info.js'

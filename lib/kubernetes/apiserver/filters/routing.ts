@@ -97,6 +97,7 @@ export function callOf(
     body: incoming.body,
     deadlineMs: storage.ctx.nowMs + Math.min(incoming.timeoutMs, askedMs),
     agent: incoming.agent,
+    userAgent: incoming.headers['user-agent'] ?? '',
     inside: incoming.inside,
     warnings: resource.kind.deprecation === undefined ? [] : [resource.kind.deprecation]
   }

@@ -6,6 +6,7 @@
 import { processPort } from '../../../io/process/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { Durations, expositionType, type Family, formatFamilies, type Labels, type Sample } from '../../../runtime/std/index.js'
+import { serverVersion } from '../../names/index.js'
 import type { AuditLog } from '../audit/audit-log.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
 import type { Reply } from '../request/call.js'
@@ -13,7 +14,6 @@ import type { Incoming } from '../request/incoming.js'
 import { isLongRunning, type ResourceRequest } from '../request/request-info.js'
 import type { Resource } from '../resources/catalogue.js'
 import type { Storage } from '../storage/storage.js'
-import { serverVersion } from './version.js'
 
 const seriesMax = 4096
 const inflightWindowMs = 1000

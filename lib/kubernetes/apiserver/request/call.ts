@@ -34,6 +34,8 @@ export interface Call {
   readonly deadlineMs: number
   /** Whoever the fields written are attributed to, unless the query says. */
   readonly agent: string
+  /** The whole header, with the program's version; '' if there is none. */
+  readonly userAgent: string
   readonly warnings: string[]
   /** It came by message: from a part of this cluster, not from a client. */
   readonly inside: boolean

@@ -1,10 +1,12 @@
 // Provisioner: makes volumes out of directories of nodes, as local-path-provisioner does in kind, and deletes them with their claims.
 //
 // A volume is on one node: that of the first pod, if its class waits for one, else any that takes pods. It can be used there alone.
+// A real node gets none: nobody would make its directory for a pod that is not root, or delete it. A provisioner on that node may.
 
 import type { Flow } from '../../../runtime/actor/index.js'
 import { type Recorder, resources } from '../../client/index.js'
 import type { PersistentVolume, PersistentVolumeClaim, StorageClass } from '../../kinds/index.js'
+import { isOwnNodeName } from '../../names/index.js'
 import { annotations, classNameOf, isDelayed, keyOf, localVolumesPath } from '../../volumes/index.js'
 import { type ControllerDefinition, type ControllerScope, doneIf, type Reconciled } from '../controller.js'
 
@@ -55,7 +57,7 @@ class VolumeProvisioner {
     const chosen = claim.metadata.annotations?.[annotations.selectedNode]
     if (itsClass === undefined) return 'retry' // The binder may have seen it first.
     if (isDelayed(itsClass) && chosen === undefined) return 'done'
-    const fault = faultOf(claim)
+    const fault = faultOf(claim) ?? (chosen !== undefined && this.#isReal(chosen) ? realNodeFault(chosen) : undefined)
     const node = fault === undefined ? (chosen ?? (yield* this.#anyNode())) : undefined
     if (node === undefined) {
       const why = fault ?? 'no node takes pods'
@@ -81,13 +83,19 @@ class VolumeProvisioner {
   *#anyNode(): Flow<string | undefined> {
     const nodes = yield* this.#scope.client.list(resources.nodes)
     const names = nodes.ok ? nodes.value.items.filter(({ spec }) => spec?.unschedulable !== true && (spec?.taints ?? []).length === 0) : []
-    return names[Math.floor(this.#scope.ctx.random() * names.length)]?.metadata.name
+    const own = names.filter(({ metadata }) => !this.#isReal(metadata.name ?? ''))
+    return own[Math.floor(this.#scope.ctx.random() * own.length)]?.metadata.name
+  }
+
+  #isReal(node: string): boolean {
+    return this.#scope.options.isAdvertised === true && !isOwnNodeName(node)
   }
 
   *#delete(name: string): Flow<Reconciled> {
     const volume = this.#volumes.store.get(name)
     if (volume?.status?.phase !== 'Released' || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') return 'done'
-    if (volume.metadata.deletionTimestamp !== undefined) return 'done'
+    const [node] = volume.spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0]?.values ?? []
+    if (volume.metadata.deletionTimestamp !== undefined || (node !== undefined && this.#isReal(node))) return 'done'
     return doneIf(yield* this.#scope.client.delete(resources.persistentVolumes, volume.metadata))
   }
 }
@@ -99,6 +107,9 @@ function provisionerOf({ metadata, spec }: PersistentVolumeClaim): string | unde
   const name = metadata.annotations?.[annotations.provisioner]
   return isOurs(name) && (spec.volumeName ?? '') === '' && metadata.deletionTimestamp === undefined ? name : undefined
 }
+
+const realNodeFault = (node: string): string =>
+  `kabuki makes volumes only on its own nodes, and ${node} is a real one: install a provisioner there, such as local-path-provisioner`
 
 function faultOf({ spec }: PersistentVolumeClaim): string | undefined {
   if (spec.selector !== undefined) return 'claim.Spec.Selector is not supported'

@@ -1,14 +1,30 @@
 // Request: what a PKCS #10 certificate request says of its subject (RFC 2986, in DER, X.690). Its signature is not checked.
 
-import { binaryOfBase64, type Der, derTags, hexOf, readDer } from '../../../runtime/std/index.js'
+import { binaryOfBase64, type Der, derTags, hexOf, type Ip, parseIp, readDer } from '../../../runtime/std/index.js'
 
 export type ParsedRequest =
-  | { readonly ok: true; readonly commonName: string; readonly organizations: readonly string[] }
+  | {
+      readonly ok: true
+      /** The last of `commonNames`, as Go reads a subject. */
+      readonly commonName: string
+      readonly commonNames: readonly string[]
+      readonly organizations: readonly string[]
+      /** Its alternative names. Undefined: one is of another type, or cannot be read. */
+      readonly hosts: Hosts | undefined
+    }
   | { readonly ok: false; readonly fault: string }
+
+interface Hosts {
+  readonly names: readonly string[]
+  readonly ips: readonly Ip[]
+}
 
 const blockType = 'CERTIFICATE REQUEST'
 const commonNameId = '550403' // 2.5.4.3
 const organizationId = '55040a' // 2.5.4.10
+const extensionRequestId = '2a864886f70d01090e' // 1.2.840.113549.1.9.14
+const alternativeNamesId = '551d11' // 2.5.29.17
+const [attributesTag, dnsTag, ipTag] = [0xa0, 0x82, 0x87]
 const { integer, oid, sequence, set } = derTags
 
 /** `text`: PEM in base64, as `spec.request` is in JSON. */
@@ -18,7 +34,14 @@ export function parseRequest(text: string): ParsedRequest {
   const subject = subjectOf(block.bytes)
   if (subject === undefined) return { ok: false, fault: 'asn1: structure error: not a certificate request' }
   const valuesOf = (id: string): string[] => subject.flatMap(([type, value]) => (type === id ? [value] : []))
-  return { ok: true, commonName: valuesOf(commonNameId).pop() ?? '', organizations: valuesOf(organizationId) }
+  const commonNames = valuesOf(commonNameId)
+  return {
+    ok: true,
+    commonName: commonNames.at(-1) ?? '',
+    commonNames,
+    organizations: valuesOf(organizationId),
+    hosts: hostsOf(block.bytes)
+  }
 }
 
 export interface PemBlock {
@@ -62,3 +85,21 @@ function subjectOf(bytes: Uint8Array): (readonly [type: string, value: string])[
   }
   return attributes
 }
+
+/** Of every extension that has some, so that none is signed unseen. */
+function hostsOf(bytes: Uint8Array): Hosts | undefined {
+  const inside = (part: Der | undefined): Der[] => (part && readDer(part.content)) ?? []
+  const valuesOf = (parts: readonly Der[], id: string): Der[] =>
+    parts.map(inside).flatMap(([type, ...values]) => (type !== undefined && hexOf(type.content) === id ? values : []))
+  const attributes = inside(inside(readDer(bytes)?.[0])[0])[3]
+  if (attributes !== undefined && attributes.tag !== attributesTag) return undefined
+  const extensions = valuesOf(inside(attributes), extensionRequestId).flatMap(inside).flatMap(inside)
+  const lists = valuesOf(extensions, alternativeNamesId).filter(({ tag }) => tag !== derTags.boolean)
+  const all = lists.flatMap(list => readDer(list.content)?.flatMap(one => within(one, sequence) ?? [undefined]) ?? [undefined])
+  const names = all.flatMap(name => (name?.tag === dnsTag ? [new TextDecoder().decode(name.content)] : []))
+  const ips = all.flatMap(name => (name?.tag === ipTag ? [ipOf(name.content)] : [])).filter(ip => ip !== undefined)
+  return names.length + ips.length === all.length ? { names, ips } : undefined
+}
+
+const ipOf = (bytes: Uint8Array): Ip | undefined =>
+  parseIp(bytes.length === 4 ? bytes.join('.') : hexOf(bytes).replace(/.{4}(?=.)/g, '$&:'))

@@ -1,11 +1,12 @@
 // Tolerations: which of a node's taints a pod puts up with (k8s.io/component-helpers/scheduling/corev1).
 
 import type { Taint, Toleration } from '../../kinds/index.js'
+import { standInLabel } from '../../names/index.js'
 
 export function tolerates(toleration: Toleration, taint: Taint): boolean {
   if ((toleration.effect ?? '') !== '' && toleration.effect !== taint.effect) return false
-  // An empty key with Exists tolerates every key.
-  if ((toleration.key ?? '') !== '' && toleration.key !== taint.key) return false
+  // An empty key with Exists tolerates every key but that of stand-ins: the DaemonSets of a CNI or of monitoring mean real machines by it.
+  if (((toleration.key ?? '') !== '' || taint.key === standInLabel) && toleration.key !== taint.key) return false
   switch (toleration.operator ?? '') {
     case '':
     case 'Equal':

@@ -1,0 +1,29 @@
+// kabuki node join-command: the line that joins a machine, alone on stdout, and on stderr what else its administrator has to know.
+
+import type { JoinCommand, JoinParams } from '../../../lib/cluster/index.js'
+import { located } from '../../../lib/cluster/index.js'
+import { standInLabel } from '../../../lib/kubernetes/names/index.js'
+import { asStarted, writeError } from '../../output.js'
+import { type CommandOptions, call, print } from '../call.js'
+
+const timeoutMs = 120_000
+
+export async function joinCommand(params: JoinParams, options: CommandOptions): Promise<void> {
+  const made = await call<JoinCommand>(options, 'joinCommand', params, timeoutMs)
+  print(options, made, made.command)
+  const lines = [...(options.output === 'json' ? [] : adviceOf(made)), ...made.warnings.map(warning => `warning: ${warning}`)]
+  for (const line of lines) writeError(`${asStarted(located(line, options.dataDir))}\n`)
+}
+
+const adviceOf = ({ expires, tainted, kubeProxyImage }: JoinCommand): readonly string[] => [
+  '',
+  `Run that as root on a machine with kubeadm, a kubelet and a container runtime. The token runs out at ${expires}.`,
+  ...(kubeProxyImage === undefined ? [] : [`The node will pull ${kubeProxyImage}.`]),
+  'It is NotReady until it has a CNI configuration for its podCIDR: kubectl get node NAME -o jsonpath={.spec.podCIDR}',
+  ...(tainted === 0
+    ? []
+    : [
+        `kabuki's own ${tainted === 1 ? 'node has' : `${tainted} nodes have`} the taint ${standInLabel}=true:NoSchedule: pods there stay, and new ones need a toleration.`,
+        `To open them to all pods again: kubectl taint nodes -l ${standInLabel} ${standInLabel}-`
+      ])
+]

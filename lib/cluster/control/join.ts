@@ -1,0 +1,168 @@
+// Join: `kabuki node join-command`. It makes a bootstrap token, and what `kubeadm init` would have made.
+//
+// Guarantee: what an administrator has changed or deleted stays so. Rights and the kube-proxy add-on are made only while there is no
+// `kubeadm-config`, which comes last. ConfigMaps are applied without force, so they follow the cluster until somebody else edits them.
+
+import { createHash, X509Certificate } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { customAlphabet } from 'nanoid'
+import { clusterDnsIndex, standInLabel, standInSettingsMap, standInTainted } from '../../kubernetes/names/index.js'
+import { formatIp, type IpRange, ipAt, parseIpRange } from '../../runtime/std/index.js'
+import { answered, askApi, secondsText } from '../api.js'
+import type { Cluster } from '../cluster.js'
+import {
+  collectionOf,
+  imageRepositoryDefault,
+  type JoinFacts,
+  joinRights,
+  type KubeadmObject,
+  kubeadmConfig,
+  kubeletConfig,
+  kubeProxyAddOn,
+  kubeProxyConfig,
+  kubeProxyImage,
+  tokenSecret
+} from './kubeadm-objects.js'
+
+export interface JoinParams {
+  readonly ttlMs: number
+  /** Default: what it was the last time, or upstream's. */
+  readonly imageRepository?: string
+}
+
+export interface JoinCommand {
+  readonly command: string
+  readonly token: string
+  readonly expires: string
+  /** Absent: the add-on was deleted. */
+  readonly kubeProxyImage?: string
+  /** How many of kabuki's own nodes have the taint. */
+  readonly tainted: number
+  readonly warnings: readonly string[]
+}
+
+interface ConfigMap {
+  readonly data: Readonly<Record<string, string>>
+}
+
+interface DaemonSet {
+  readonly spec: { readonly template: { readonly spec: { readonly containers: readonly { readonly image: string }[] } } }
+}
+
+interface Nodes {
+  readonly items: readonly {
+    readonly metadata: { readonly annotations?: Readonly<Record<string, string>> }
+    readonly spec: { readonly taints?: readonly { readonly key: string }[] }
+  }[]
+}
+
+const infoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
+const mapsPath = '/api/v1/namespaces/kube-system/configmaps'
+const proxyPath = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy'
+const failed = 'no token was made'
+const signTimeoutMs = 10_000
+const taintTimeoutMs = 60_000
+const lookEveryMs = 100
+const randomText = customAlphabet('0123456789abcdefghijklmnopqrstuvwxyz')
+
+export async function joinCommand(cluster: Cluster, { ttlMs, imageRepository }: JoinParams): Promise<JoinCommand> {
+  if (cluster.advertisedUrl === undefined)
+    throw new Error(
+      'no other machine reaches this cluster: start one with `kabuki up --advertise-address ADDRESS`, an address of this machine that the node reaches, and a new --data-dir'
+    )
+  const { server, hash } = await publish(cluster, cluster.advertisedUrl)
+  const { image, warnings } = await prepare(cluster, server, imageRepository)
+  const tainted = await taintStandIns(cluster)
+  const [id, secret] = [randomText(6), randomText(16)]
+  const expires = secondsText(Math.ceil((cluster.runtime.clock.nowMs() + ttlMs) / 1000) * 1000)
+  const made = tokenSecret(id, secret, expires)
+  answered(await askApi(cluster, 'POST', collectionOf(made), made), failed)
+  const isSigned = await within(
+    signTimeoutMs,
+    async () => (await read<ConfigMap>(cluster, infoPath))?.data?.[`jws-kubeconfig-${id}`] !== undefined
+  )
+  if (!isSigned)
+    warnings.push('nobody has signed cluster-info with the token, and kubeadm waits for that: is the controller bootstrap-signer running?')
+  const token = `${id}.${secret}`
+  const command = `kubeadm join ${new URL(server).hostname}:${new URL(server).port || 443} --token ${token} --discovery-token-ca-cert-hash sha256:${hash}`
+  return { command, token, expires, ...(image !== undefined && { kubeProxyImage: image }), tainted, warnings }
+}
+
+/** Names this kabuki in `cluster-info`, unless an administrator has put a load balancer there. A node goes on to use what it says. */
+async function publish(cluster: Cluster, own: string): Promise<{ readonly server: string; readonly hash: string }> {
+  const found = (await read<ConfigMap>(cluster, infoPath))?.data?.kubeconfig ?? ''
+  const [, server = ''] = /\bserver"?: *"?([^\s",]+)/.exec(found) ?? []
+  const [, authority] = /certificate-authority-data"?: *"?([^\s",]+)/.exec(found) ?? []
+  if (!URL.canParse(server) || authority === undefined)
+    throw new Error(
+      `${failed}: the ConfigMap kube-public/cluster-info names no server and authority. Delete it, and start the cluster again`
+    )
+  const metadata = { name: 'cluster-info', namespace: 'kube-public' }
+  const named = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { kubeconfig: found.replace(server, own) } }
+  const isOwn = server === own || (await apply(cluster, named, 'kube-apiserver'))
+  const key = new X509Certificate(Buffer.from(authority, 'base64')).publicKey.export({ type: 'spki', format: 'der' })
+  return { server: isOwn ? own : server, hash: createHash('sha256').update(key).digest('hex') }
+}
+
+async function prepare(cluster: Cluster, server: string, asked: string | undefined) {
+  const before = await read<ConfigMap>(cluster, `${mapsPath}/kubeadm-config`)
+  const kept = /^imageRepository: *(\S+)/m.exec(before?.data?.ClusterConfiguration ?? '')?.[1]
+  const facts: JoinFacts = { server, imageRepository: asked ?? kept ?? imageRepositoryDefault, ...(await servicesOf(cluster)) }
+  const hasProxy = before === undefined || (await read(cluster, proxyPath)) !== undefined
+  if (hasProxy) await apply(cluster, kubeProxyConfig(facts))
+  for (const object of before === undefined ? [...joinRights(), ...kubeProxyAddOn(facts)] : []) await create(cluster, object)
+  await apply(cluster, kubeletConfig(facts))
+  const isApplied = await apply(cluster, kubeadmConfig(facts))
+  const containers = [{ name: 'kube-proxy', image: kubeProxyImage(facts.imageRepository) }]
+  if (asked !== undefined && asked !== kept)
+    answered(await askApi(cluster, 'PATCH', proxyPath, { spec: { template: { spec: { containers } } } }), failed)
+  const image = (await read<DaemonSet>(cluster, proxyPath))?.spec?.template.spec.containers[0]?.image
+  const warnings = [
+    ...(isApplied || facts.imageRepository === kept ? [] : ['kubeadm-config was edited, and keeps its imageRepository: edit that too']),
+    ...(hasProxy ? [] : ['the DaemonSet kube-proxy was deleted, and stays so: something else has to serve Services on the node'])
+  ]
+  return { image, warnings }
+}
+
+async function servicesOf(cluster: Cluster): Promise<Pick<JoinFacts, 'serviceRange' | 'clusterDns'>> {
+  const found = await read<{ spec: { cidrs: string[] } }>(cluster, '/apis/networking.k8s.io/v1/servicecidrs/kubernetes')
+  const serviceRange = found?.spec?.cidrs[0]
+  if (serviceRange === undefined) throw new Error(`${failed}: the ServiceCIDR kubernetes is missing. A restart of the cluster makes it`)
+  return { serviceRange, clusterDns: formatIp(ipAt(parseIpRange(serviceRange) as IpRange, clusterDnsIndex)) }
+}
+
+/** The API servers do it. Answers how many have the taint. */
+async function taintStandIns(cluster: Cluster): Promise<number> {
+  await create(cluster, standInSettingsMap)
+  const isOff = (await read<ConfigMap>(cluster, `${mapsPath}/${standInSettingsMap.metadata.name}`))?.data?.taint === 'false'
+  let nodes: Nodes['items'] = []
+  const isDone = await within(taintTimeoutMs, async () => {
+    nodes = (await read<Nodes>(cluster, `/api/v1/nodes?labelSelector=${standInLabel}%3Dtrue`))?.items ?? []
+    return isOff || nodes.every(({ metadata }) => metadata.annotations?.[standInTainted] !== undefined)
+  })
+  if (!isDone) throw new Error(`${failed}: not all of kabuki's own nodes have their taint yet. Does a webhook or policy refuse it?`)
+  return nodes.filter(({ spec }) => spec.taints?.some(({ key }) => key === standInLabel)).length
+}
+
+/** Undefined: there is none. */
+async function read<T>(cluster: Cluster, path: string): Promise<Partial<T> | undefined> {
+  const answer = await askApi<T>(cluster, 'GET', path)
+  return answer.status === 404 ? undefined : answered(answer, failed)
+}
+
+async function create(cluster: Cluster, object: KubeadmObject): Promise<void> {
+  const answer = await askApi(cluster, 'POST', collectionOf(object), object)
+  if (answer.status !== 409) answered(answer, failed)
+}
+
+/** False: somebody else has changed it, and it stays so. */
+async function apply(cluster: Cluster, object: KubeadmObject, manager = 'kabuki'): Promise<boolean> {
+  const answer = await askApi(cluster, 'APPLY', `${collectionOf(object)}/${object.metadata.name}?fieldManager=${manager}`, object)
+  if (answer.status !== 409) answered(answer, failed)
+  return answer.status !== 409
+}
+
+async function within(timeoutMs: number, isSo: () => Promise<boolean>): Promise<boolean> {
+  for (const untilMs = performance.now() + timeoutMs; performance.now() < untilMs; await sleep(lookEveryMs)) if (await isSo()) return true
+  return false
+}

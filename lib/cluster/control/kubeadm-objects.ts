@@ -1,0 +1,205 @@
+// Kubeadm objects: what `kubeadm join` 1.34 and the kubelet that it starts expect of a cluster, under the names that `kubeadm init` gives. Pure.
+
+import { serverVersion, standInLabel } from '../../kubernetes/names/index.js'
+import { clusterPodRange } from '../../kubernetes/network/index.js'
+
+export interface JoinFacts {
+  /** `https://192.0.2.1:6443` */
+  readonly server: string
+  readonly serviceRange: string
+  readonly clusterDns: string
+  readonly imageRepository: string
+}
+
+export interface KubeadmObject {
+  readonly apiVersion: string
+  readonly kind: string
+  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: object }
+  readonly [field: string]: unknown
+}
+
+export const imageRepositoryDefault = 'registry.k8s.io'
+const release = serverVersion.gitVersion.replace(/\+.*/, '')
+const namespace = 'kube-system'
+const rbac = 'rbac.authorization.k8s.io'
+const joinersGroup = 'system:bootstrappers:kubeadm:default-node-token'
+const joiners = { apiGroup: rbac, kind: 'Group', name: joinersGroup }
+const nodes = { apiGroup: rbac, kind: 'Group', name: 'system:nodes' }
+const approvals = 'system:certificates.k8s.io:certificatesigningrequests'
+const proxyFolder = '/var/lib/kube-proxy'
+
+/** That of its kind, in its namespace. */
+export function collectionOf({ apiVersion, kind, metadata }: KubeadmObject): string {
+  const within = metadata.namespace === undefined ? '' : `/namespaces/${metadata.namespace}`
+  return `${apiVersion === 'v1' ? '/api' : '/apis'}/${apiVersion}${within}/${kind.toLowerCase()}s`
+}
+
+/** Who may read what, and whose certificates are approved. */
+export const joinRights = (): readonly KubeadmObject[] => [
+  { ...rbacObject('ClusterRole', { name: 'kubeadm:get-nodes' }), rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get'] }] },
+  clusterBinding('kubeadm:get-nodes', 'kubeadm:get-nodes', joiners),
+  clusterBinding('kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', joiners),
+  clusterBinding('kubeadm:node-autoapprove-bootstrap', `${approvals}:nodeclient`, joiners),
+  clusterBinding('kubeadm:node-autoapprove-certificate-rotation', `${approvals}:selfnodeclient`, nodes),
+  ...reading('kube-public', 'cluster-info', 'kubeadm:bootstrap-signer-clusterinfo', [
+    { apiGroup: rbac, kind: 'User', name: 'system:anonymous' }
+  ]),
+  ...reading(namespace, 'kubeadm-config', 'kubeadm:nodes-kubeadm-config', [joiners, nodes]),
+  ...reading(namespace, 'kubelet-config', 'kubeadm:kubelet-config', [nodes, joiners])
+]
+
+export const kubeadmConfig = ({ server, serviceRange, imageRepository }: JoinFacts): KubeadmObject =>
+  configMap('kubeadm-config', {
+    ClusterConfiguration: `apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: kubernetes
+controlPlaneEndpoint: ${new URL(server).host}
+imageRepository: ${imageRepository}
+kubernetesVersion: ${release}
+networking:
+  dnsDomain: cluster.local
+  podSubnet: ${clusterPodRange}
+  serviceSubnet: ${serviceRange}
+`
+  })
+
+export const kubeletConfig = ({ clusterDns }: JoinFacts): KubeadmObject =>
+  configMap('kubelet-config', {
+    kubelet: `apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+authentication:
+  anonymous:
+    enabled: false
+  webhook:
+    enabled: true
+  x509:
+    clientCAFile: /etc/kubernetes/pki/ca.crt
+authorization:
+  mode: Webhook
+cgroupDriver: systemd
+clusterDNS:
+- ${clusterDns}
+clusterDomain: cluster.local
+healthzBindAddress: 127.0.0.1
+healthzPort: 10248
+rotateCertificates: true
+serverTLSBootstrap: true
+staticPodPath: /etc/kubernetes/manifests
+`
+  })
+
+/** As in kind, it leaves the size of the kernel's table of connections alone. */
+export const kubeProxyConfig = ({ server }: JoinFacts): KubeadmObject =>
+  configMap('kube-proxy', {
+    'config.conf': `apiVersion: kubeproxy.config.k8s.io/v1alpha1
+kind: KubeProxyConfiguration
+clientConnection:
+  kubeconfig: ${proxyFolder}/kubeconfig.conf
+clusterCIDR: ${clusterPodRange}
+conntrack:
+  maxPerCore: 0
+mode: ""
+`,
+    'kubeconfig.conf': `apiVersion: v1
+kind: Config
+current-context: default
+contexts:
+- name: default
+  context: {cluster: default, user: default}
+clusters:
+- name: default
+  cluster:
+    server: ${server}
+    certificate-authority: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
+users:
+- name: default
+  user:
+    tokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+`
+  })
+
+export const kubeProxyImage = (imageRepository: string): string => `${imageRepository}/kube-proxy:${release}`
+
+/** The add-on without its ConfigMap. kabuki's own nodes have a kube-proxy that is an actor. */
+export function kubeProxyAddOn({ imageRepository }: JoinFacts): readonly KubeadmObject[] {
+  const name = 'kube-proxy'
+  const labels = { 'k8s-app': name }
+  const container = {
+    name,
+    image: kubeProxyImage(imageRepository),
+    command: ['/usr/local/bin/kube-proxy', `--config=${proxyFolder}/config.conf`, '--hostname-override=$(NODE_NAME)'],
+    env: [{ name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
+    securityContext: { privileged: true },
+    volumeMounts: [
+      { name, mountPath: proxyFolder },
+      { name: 'xtables-lock', mountPath: '/run/xtables.lock' },
+      { name: 'lib-modules', mountPath: '/lib/modules', readOnly: true }
+    ]
+  }
+  const real = { nodeSelectorTerms: [{ matchExpressions: [{ key: standInLabel, operator: 'DoesNotExist' }] }] }
+  const spec = {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: real } },
+    containers: [container],
+    hostNetwork: true,
+    nodeSelector: { 'kubernetes.io/os': 'linux' },
+    priorityClassName: 'system-node-critical',
+    serviceAccountName: name,
+    tolerations: [{ operator: 'Exists' }],
+    volumes: [
+      { name, configMap: { name } },
+      { name: 'xtables-lock', hostPath: { path: '/run/xtables.lock', type: 'FileOrCreate' } },
+      { name: 'lib-modules', hostPath: { path: '/lib/modules' } }
+    ]
+  }
+  return [
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name, namespace } },
+    clusterBinding('kubeadm:node-proxier', 'system:node-proxier', { kind: 'ServiceAccount', name, namespace }),
+    ...reading(namespace, name, name, [joiners]),
+    {
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
+      metadata: { name, namespace, labels },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } }
+    }
+  ]
+}
+
+export const tokenSecret = (id: string, secret: string, expiration: string): KubeadmObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: `bootstrap-token-${id}`, namespace },
+  type: 'bootstrap.kubernetes.io/token',
+  stringData: {
+    description: 'made by kabuki node join-command',
+    'token-id': id,
+    'token-secret': secret,
+    expiration,
+    'auth-extra-groups': joinersGroup,
+    'usage-bootstrap-authentication': 'true',
+    'usage-bootstrap-signing': 'true'
+  }
+})
+
+const configMap = (name: string, data: object): KubeadmObject => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: { name, namespace },
+  data
+})
+
+const rbacObject = (kind: string, metadata: KubeadmObject['metadata']): KubeadmObject => ({ apiVersion: `${rbac}/v1`, kind, metadata })
+
+const clusterBinding = (name: string, role: string, subject: object): KubeadmObject => ({
+  ...rbacObject('ClusterRoleBinding', { name }),
+  roleRef: { apiGroup: rbac, kind: 'ClusterRole', name: role },
+  subjects: [subject]
+})
+
+/** A Role and its binding, both called `name`, by which `subjects` read one ConfigMap. */
+const reading = (namespace: string, map: string, name: string, subjects: readonly object[]): readonly KubeadmObject[] => [
+  {
+    ...rbacObject('Role', { name, namespace }),
+    rules: [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [map], verbs: ['get'] }]
+  },
+  { ...rbacObject('RoleBinding', { name, namespace }), roleRef: { apiGroup: rbac, kind: 'Role', name }, subjects }
+]

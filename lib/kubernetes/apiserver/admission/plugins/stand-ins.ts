@@ -1,0 +1,55 @@
+// StandIns: kabuki's own, in a cluster that other machines can join. A kubelet from outside cannot pass for one of kabuki's nodes, and must
+// have a version that fits. One of kabuki's nodes that comes while real ones are expected has its taint from the start.
+
+import { type CertificateSigningRequest, type Node, parseRequest } from '../../../kinds/index.js'
+import { isOwnNodeName, standInLabel } from '../../../names/index.js'
+import { nodeOfUser } from '../../authorization/node/node-authorizer.js'
+import { isTainting, needsTaint, tainted } from '../../real-nodes/stand-in-taint.js'
+import { skewFault } from '../../real-nodes/version-skew.js'
+import type { Admission, Plugin } from '../plugin.js'
+import { refusal } from '../refusal.js'
+
+export const standIns: Plugin = {
+  name: 'StandIns',
+  isOptional: true,
+  handles: [
+    { operations: ['CREATE', 'UPDATE'], group: '', resources: ['nodes', 'nodes/status'] },
+    { operations: ['CREATE'], group: 'certificates.k8s.io', resources: ['certificatesigningrequests'] }
+  ],
+  admit(reader, { call, operation, object }) {
+    const node = object as Node
+    if (operation !== 'CREATE' || call.target.resource !== 'nodes' || !needsTaint(node) || isTainting(reader) !== true) return
+    const { annotations, taints } = tainted(node)
+    node.metadata.annotations = annotations
+    node.spec = { ...node.spec, taints }
+  },
+  validate(_reader, admission) {
+    if (admission.call.inside) return
+    const why = admission.call.target.resource === 'nodes' ? faultOfNode(admission) : faultOfRequest(admission)
+    if (why !== undefined) throw refusal(admission, why)
+  }
+}
+
+const faultOfName = (name: string): string | undefined =>
+  isOwnNodeName(name)
+    ? `names such as ${name} are those of kabuki's own nodes: join under another, with kubeadm join --node-name`
+    : undefined
+
+function faultOfNode({ call, object, old }: Admission): string | undefined {
+  const name = nodeOfUser(call.user)
+  if (name === undefined) return undefined
+  const [node, before] = [object as Node, old as Node | undefined]
+  if (node.metadata.labels?.[standInLabel] !== before?.metadata.labels?.[standInLabel])
+    return `the label ${standInLabel} is kabuki's to give`
+  const version = node.status?.nodeInfo?.kubeletVersion
+  return faultOfName(name) ?? (version === before?.status?.nodeInfo?.kubeletVersion ? undefined : skewFault(version ?? ''))
+}
+
+/** The first thing that a kubelet writes: refused here, it has changed nothing, and kubeadm does not report that it has joined. */
+function faultOfRequest({ call, object }: Admission): string | undefined {
+  const { signerName, request } = (object as CertificateSigningRequest).spec
+  const asked = parseRequest(request)
+  if (signerName !== 'kubernetes.io/kube-apiserver-client-kubelet' || !asked.ok) return undefined
+  const [ofName] = asked.commonNames.flatMap(name => faultOfName(name.replace(/^system:node:/, '')) ?? [])
+  return ofName ?? skewFault(/^kubelet\/(\S+)/.exec(call.userAgent)?.[1] ?? '')
+}

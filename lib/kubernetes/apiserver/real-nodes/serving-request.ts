@@ -1,0 +1,90 @@
+// Serving request: whether a kubelet may have the serving certificate that it asks for. Pure.
+//
+// Whoever trusts the cluster's authority believes such a certificate, and a kubelet writes the addresses of its Node itself. So these count
+// only where nothing else in the cluster has them. Upstream leaves this judgement to the cluster's provider.
+
+import { formatIp, type Ip, isInRange, parseIp, parseIpRange, scopeOf } from '../../../runtime/std/index.js'
+import { type CertificateSigningRequest, type Node, parseRequest, type Service } from '../../kinds/index.js'
+import { isOwnNodeName } from '../../names/index.js'
+
+/** What the cluster has when a request is judged. */
+export interface Claimed {
+  readonly nodes: readonly Node[]
+  readonly services: readonly Service[]
+  readonly apiAddresses: readonly string[]
+  /** Of Services and of pods. */
+  readonly ranges: readonly string[]
+}
+
+/** `wait`: it may be right, and is left to a person, or until the cluster has changed. */
+export type Verdict = { readonly is: 'approve' } | { readonly is: 'deny' | 'wait'; readonly why: string }
+
+const nodePrefix = 'system:node:'
+const usagesAllowed = ['server auth', 'digital signature', 'key encipherment']
+/** The API's, all that the cluster's DNS answers, and the one by which kabuki's own kubelets are known. */
+const clusterNames = /^(localhost|kubelet|kubernetes|kubernetes\.default)$|\.(svc|svc\.cluster|cluster\.local|localhost)$/
+
+const deny = (why: string): Verdict => ({ is: 'deny', why })
+const wait = (why: string): Verdict => ({ is: 'wait', why })
+
+/** Whether a node asks, and nobody has decided yet. What others ask of this signer is a person's to decide. */
+export const isOpenServingRequest = ({ spec, status }: CertificateSigningRequest): boolean =>
+  spec.signerName === 'kubernetes.io/kubelet-serving' &&
+  spec.username?.startsWith(nodePrefix) === true &&
+  spec.groups?.includes('system:nodes') === true &&
+  (status?.conditions ?? []).length === 0
+
+export function judgeServingRequest({ spec }: CertificateSigningRequest, claimed: Claimed): Verdict {
+  const name = (spec.username ?? '').slice(nodePrefix.length)
+  const asked = parseRequest(spec.request)
+  if (!asked.ok) return deny(asked.fault)
+  const { commonNames, organizations, hosts } = asked
+  if (commonNames.length !== 1 || commonNames[0] !== spec.username || organizations.join() !== 'system:nodes')
+    return deny(`a node may ask only for the subject O=system:nodes, CN=${spec.username}`)
+  if (isOwnNodeName(name)) return deny(`${name} is a name of kabuki's own nodes`)
+  const usages = spec.usages ?? []
+  if (!usages.includes('server auth') || usages.some(usage => !usagesAllowed.includes(usage)))
+    return deny(`a serving certificate is for server auth, not for ${usages.join(', ')}`)
+  if (hosts === undefined || hosts.names.length + hosts.ips.length === 0)
+    return deny('a serving certificate names DNS names or IP addresses, and nothing else')
+  const node = claimed.nodes.find(({ metadata }) => metadata.name === name)
+  const others = { ...claimed, nodes: claimed.nodes.filter(other => other !== node) }
+  const faults = [
+    ...hosts.names.map(host => judgeName(host.toLowerCase(), name, others)),
+    ...hosts.ips.map(ip => judgeIp(ip, node, others))
+  ]
+  const worst = faults.find(fault => fault?.is === 'deny') ?? faults.find(fault => fault !== undefined)
+  return worst ?? (node === undefined ? wait(`there is no Node ${name}`) : { is: 'approve' })
+}
+
+function judgeName(host: string, own: string, { nodes, services }: Claimed): Verdict | undefined {
+  const isService = services.some(({ metadata }) => host === `${metadata.name}.${metadata.namespace}`)
+  if (clusterNames.test(host) || isService) return deny(`${host} is a name of the API, of a Service or of kabuki`)
+  if (isOwnNodeName(host) || nodes.some(({ metadata }) => metadata.name === host)) return deny(`${host} is the name of another node`)
+  if (host !== own) return wait(`${host} is not the node's name`)
+  return services.some(({ metadata }) => metadata.name === host) ? wait(`a Service is called ${host} too`) : undefined
+}
+
+function judgeIp(ip: Ip, own: Node | undefined, { nodes, services, apiAddresses, ranges }: Claimed): Verdict | undefined {
+  const text = formatIp(ip)
+  const isAmong = (addresses: readonly (string | undefined)[]): boolean => addresses.some(address => written(address) === text)
+  if (scopeOf(ip) !== undefined) return deny(`${text} is no address at which another machine reaches a node`)
+  if (isAmong(apiAddresses)) return deny(`${text} is an address of the API`)
+  const range = ranges.find(one => [parseIpRange(one)].some(parsed => parsed !== undefined && isInRange(parsed, ip)))
+  if (range !== undefined) return deny(`${text} lies in ${range}, which is for Services or pods`)
+  const other = nodes.find(node => isAmong(addressesOf(node)))
+  if (other !== undefined) return deny(`${text} is an address of the node ${other.metadata.name}`)
+  if (own === undefined || !isAmong(addressesOf(own))) return wait(`${text} is not among the addresses of its Node`)
+  // A Service may well be published at a node's address.
+  const service = services.find(one => isAmong(publishedAt(one)))
+  return service && wait(`${text} is also an address of the Service ${service.metadata.namespace}/${service.metadata.name}`)
+}
+
+const written = (address = ''): string | undefined => [parseIp(address)].map(ip => ip && formatIp(ip))[0]
+
+const addressesOf = ({ status }: Node): readonly string[] => (status?.addresses ?? []).map(({ address }) => address)
+
+const publishedAt = ({ spec, status }: Service): readonly (string | undefined)[] => [
+  ...(spec.externalIPs ?? []),
+  ...(status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip)
+]

@@ -1,0 +1,19 @@
+// Stand-in taint: once real nodes are expected, kabuki's own nodes are tainted, so that a real workload does not land on a stand-in.
+
+import { configMapKind, type Node } from '../../kinds/index.js'
+import { isStandIn, standInSettings, standInTaint, standInTainted } from '../../names/index.js'
+import { cachedEntry } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
+
+/** Undefined: no real node is expected yet. False: an administrator has turned the taint off. */
+export function isTainting(reader: CacheReader): boolean | undefined {
+  const entry = cachedEntry(reader, configMapKind, standInSettings.name, standInSettings.namespace)
+  return entry && (entry.object() as { readonly data?: { readonly taint?: string } }).data?.taint !== 'false'
+}
+
+export const needsTaint = (node: Node): boolean => isStandIn(node) && node.metadata.annotations?.[standInTainted] === undefined
+
+export function tainted({ metadata, spec }: Node) {
+  const others = (spec?.taints ?? []).filter(({ key, effect }) => key !== standInTaint.key || effect !== standInTaint.effect)
+  return { annotations: { ...metadata.annotations, [standInTainted]: 'true' }, taints: [...others, { ...standInTaint }] }
+}
