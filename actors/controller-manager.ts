@@ -16,6 +16,7 @@ import {
   controllersOf,
   LazyStart
 } from '../lib/kubernetes/controllers/index.js'
+import { isOfOtherMember } from '../lib/kubernetes/names/index.js'
 import type { Actor, Context } from '../lib/runtime/actor/index.js'
 import { controller } from './controller.js'
 import type { Keeper } from './supervisor.js'
@@ -47,6 +48,8 @@ interface ManagerState {
   readonly restarts: Map<string, BackOff>
   readonly needed: Set<ControllerDefinition> // Since it leads.
   held: readonly string[] // Addresses.
+  /** Who leads, if that is in another kabuki. */
+  holder?: string | undefined
 }
 
 const restartLimits = { baseMs: 100, maxMs: 30_000 }
@@ -69,7 +72,8 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
         name: 'kube-controller-manager',
         identity: ctx.self, // Of all its lives, of which there is one at a time: the next need not wait for the Lease to run out.
         started: follows => lead(ctx, state, follows),
-        stopped: reason => resign(ctx, state, reason)
+        stopped: reason => resign(ctx, state, reason),
+        observed: holder => observe(ctx, state, holder)
       }),
       children: new Map(),
       restarts: new Map(),
@@ -136,11 +140,23 @@ function resign(ctx: ManagerContext, state: ManagerState, reason: string): void 
   if (state.children.size === 0) state.elector.start()
 }
 
+function observe(ctx: ManagerContext, state: ManagerState, leader: string): void {
+  const holder = isOfOtherMember(leader, ctx.self) ? leader : undefined
+  if (holder === state.holder) return
+  state.holder = holder
+  show(ctx, state)
+}
+
 /** `down`: the controllers that are kept down, or wait for their restart. */
-function show(ctx: ManagerContext, { elector, children, needed, held }: ManagerState): void {
+function show(ctx: ManagerContext, { elector, children, needed, held, holder }: ManagerState): void {
   const missed = [...needed].map(definition => addressOf(ctx, definition)).filter(address => !children.has(address))
   const down = [...new Set([...held, ...missed])].join(' ')
-  ctx.show({ leader: elector.leading, ...(elector.leading && { controllers: children.size }), ...(down !== '' && { down }) })
+  ctx.show({
+    leader: elector.leading,
+    ...(elector.leading && { controllers: children.size }),
+    ...(down !== '' && { down }),
+    ...(holder && { holder })
+  })
 }
 
 /** Starts a controller and those it will need, unless they run. */

@@ -73,6 +73,11 @@ defineStore(program.command('store').description('the store of a cluster: its me
 const node = program.command('node').description('add nodes to a running cluster, or remove them')
 if (isCalled('node')) (await import('./commands/node/definition.js')).define(node)
 
+const member = program
+  .command('member')
+  .description('several kabukis on one real etcd as one cluster: hand over its keys, list and remove them')
+if (isCalled('member')) (await import('./commands/member/definition.js')).define(member)
+
 const image = program.command('image').description('the images that pods can run: load, list and remove them')
 if (isCalled('image')) (await import('./commands/image/definition.js')).define(image)
 

@@ -40,7 +40,7 @@ async function main(words: readonly string[]): Promise<void> {
 }
 
 /** Beside our own etcd the data are files; a real one keeps them itself. */
-async function storeOf(flags: Flags): Promise<Pick<ClusterOptions, 'dataDir' | 'etcd'>> {
+async function storeOf(flags: Flags): Promise<Pick<ClusterOptions, 'dataDir' | 'etcd' | 'isUnrecorded'>> {
   const servers = listed(flags, 'etcd-servers')
   const [first] = servers
   if (first === undefined) throw new Error('--etcd-servers is needed')
@@ -54,7 +54,7 @@ async function storeOf(flags: Flags): Promise<Pick<ClusterOptions, 'dataDir' | '
     request.on('error', error => reject(new Error(`no etcd at ${first}: ${error.message}`)))
   })
   if (dataDir !== undefined) return { dataDir: path.join(dataDir, 'kabuki') }
-  return { etcd: { servers, prefix: last(flags, 'etcd-prefix') ?? '/registry' } }
+  return { etcd: { servers, prefix: last(flags, 'etcd-prefix') ?? '/registry' }, isUnrecorded: true }
 }
 
 export const run = (words: readonly string[]): Promise<never> =>

@@ -23,6 +23,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ['api', [api]],
     ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // One word, to be copied.
     ['kept in', keptIn === '' ? [] : [keptIn]],
+    ['members', memberWords(status)],
     ['kubeconfig', [kubeconfig]],
     ['cluster time', [timeScale === 1 ? clusterTime : `${clusterTime}, at ${timeScale} times real time`]],
     ['moved ports', movedIn(status)],
@@ -36,6 +37,9 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ...machineLines(status, width)
   ].join('\n')
 }
+
+export const memberWords = ({ members = [] }: JudgedStatus): string[] =>
+  members.map(({ number, address, host, state, isSelf }) => `${number} ${address ?? host} ${isSelf ? '(this one)' : state}`)
 
 /** Where programs of this host find the ports of pods and services that stand elsewhere for them. */
 const movedIn = ({ actors }: ClusterStatus): string[] =>

@@ -2,6 +2,7 @@
 
 import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
+import { memberWords } from './overview.js'
 import { table } from './table.js'
 
 const ownColumns = new Set(['address', 'actor', 'thread', 'state', 'restarts', 'mailbox', 'turns', 'busyMs'])
@@ -15,6 +16,7 @@ export function renderStatus(status: JudgedStatus): string {
       `api          ${status.api}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
       ...(status.keptIn === '' ? [] : [`kept in      ${status.keptIn}`]),
+      ...(status.members === undefined ? [] : [`members      ${memberWords(status).join(', ')}`]),
       `kubeconfig   ${status.kubeconfig}`,
       `cluster time ${status.clusterTime}${status.timeScale === 1 ? '' : `   at ${status.timeScale} times real time`}`,
       `leaders      ${Object.entries(leaders)

@@ -13,6 +13,10 @@ export interface ClusterOptions extends Partial<ClusterShape> {
   /** Where the API listens; default: 127.0.0.1. */
   readonly apiHost?: string
   readonly credentials?: BroughtCredentials
+  /** The file that `kabuki member keys` wrote: it joins that cluster. */
+  readonly memberKeys?: string
+  /** On a real etcd it is what a kube-apiserver is: it keeps no record there, and asks for none. */
+  readonly isUnrecorded?: boolean
   /** The first port to try for the page; the next free one is taken. Undefined: there is no page. */
   readonly pagePort?: number
   readonly seed?: number
@@ -29,6 +33,9 @@ export interface ClusterOptions extends Partial<ClusterShape> {
 
 export const etcdPortsOf = ({ etcdPort, etcd, stores }: ClusterShape): readonly number[] =>
   etcdPort === 0 || etcd !== undefined ? [] : Array.from({ length: stores }, (_, index) => etcdPort + index)
+
+/** The real etcd that keeps it, and where in it; empty: stores of its own do. */
+export const keptInOf = ({ etcd }: ClusterShape): string => (etcd === undefined ? '' : `${etcd.servers.join(',')} under ${etcd.prefix}`)
 
 export function definedOf(options: ClusterOptions): Partial<ClusterShape> {
   return Object.fromEntries(Object.entries(options).filter(([name, value]) => name in defaultShape && value !== undefined))

@@ -16,7 +16,7 @@ import {
 import { machineOf } from '../runtime/actor/index.js'
 import { readAddedControllers } from './added-controllers.js'
 import { withAddedImages } from './added-images.js'
-import { type ClusterOptions, definedOf, etcdPortsOf } from './cluster-options.js'
+import { type ClusterOptions, definedOf, etcdPortsOf, keptInOf } from './cluster-options.js'
 import { answerControl } from './control/control.js'
 import type { Experiments } from './control/experiments.js'
 import type { History } from './control/history.js'
@@ -29,6 +29,7 @@ import type { FaultDriver } from './faults/driver.js'
 import { claimGround, type Ground } from './ground.js'
 import { ClusterRuntime } from './host.js'
 import { withFolders } from './image-folders.js'
+import type { Membership } from './members/membership.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { clusterPid } from './namespaces/index.js'
 import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
@@ -63,6 +64,11 @@ export class Cluster {
   readonly kubeconfig: string
   /** The real etcd that keeps it, and where in it; empty: stores of its own do. */
   readonly keptIn: string
+  /** Its place among the kabukis on that etcd, and its number there. */
+  readonly membership: Membership | undefined
+  readonly member: number
+  /** Why it has stopped by itself: it is a member no more. */
+  expelled: string | undefined
   readonly runtime: ClusterRuntime
   readonly shape: ClusterShape
   /** It changes as nodes come and go. */
@@ -95,7 +101,7 @@ export class Cluster {
     ground: Ground
     pki: Pki | undefined
     token: string
-    keptIn: string
+    membership: Membership | undefined
     runtime: ClusterRuntime
     shape: ClusterShape
     plan: ClusterPlan
@@ -109,7 +115,9 @@ export class Cluster {
     this.apiUrl = `https://127.0.0.1:${port}`
     this.advertisedUrl = parts.shape.advertiseAddress && `https://${parts.shape.advertiseAddress}:${port}`
     this.pageUrl = pagePort === undefined ? undefined : `http://127.0.0.1:${pagePort}/${parts.token}/`
-    this.keptIn = parts.keptIn
+    this.keptIn = keptInOf(parts.shape)
+    this.membership = parts.membership
+    this.member = parts.membership?.number ?? 0
     this.kubeconfig = path.join(dataDir, kubeconfigFile)
     this.runtime = parts.runtime
     this.shape = parts.shape
@@ -173,17 +181,21 @@ export class Cluster {
     const made = new Promise<Cluster>(resolve => {
       exists = resolve
     })
-    const ground = await claimGround({
-      dataDir: options.dataDir,
-      port: options.port ?? portDefault,
-      isPortFixed: options.isPortFixed === true,
-      pagePort: options.pagePort,
-      etcdPorts: etcdPortsOf(shape),
-      answer: request => answerEarly(request, made, stop)
-    })
+    let membership: Membership | undefined
+    let ground: Ground | undefined
     let cluster: Cluster | undefined
     try {
-      cluster = await Cluster.#on(ground, shape, options, stopping)
+      if (shape.etcd !== undefined && options.isUnrecorded !== true)
+        membership = await (await import('./members/membership.js')).Membership.apply(shape.etcd, shape, options, stopping.signal)
+      ground = await claimGround({
+        dataDir: options.dataDir,
+        port: options.port ?? portDefault,
+        isPortFixed: options.isPortFixed === true,
+        pagePort: options.pagePort,
+        etcdPorts: etcdPortsOf(shape),
+        answer: request => answerEarly(request, made, stop)
+      })
+      cluster = await Cluster.#on(ground, membership?.shape ?? shape, options, stopping, membership)
       exists(cluster)
       if (options.keepsHistory === true) await cluster.#keepHistory()
       await cluster.#begin()
@@ -191,12 +203,18 @@ export class Cluster {
       return cluster
     } catch (error) {
       const isStopped = stopping.signal.aborted
-      await (cluster === undefined ? ground.release() : cluster.stop())
+      await (cluster === undefined ? Promise.all([membership?.leave(), ground?.release()]) : cluster.stop())
       throw isStopped ? new ClusterStopped() : error
     }
   }
 
-  static async #on(ground: Ground, shape: ClusterShape, options: ClusterOptions, stopping: AbortController): Promise<Cluster> {
+  static async #on(
+    ground: Ground,
+    shape: ClusterShape,
+    options: ClusterOptions,
+    stopping: AbortController,
+    membership?: Membership
+  ): Promise<Cluster> {
     const { dataDir, port, pagePort } = ground
     const progress = options.onProgress ?? (() => undefined)
     if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
@@ -205,19 +223,21 @@ export class Cluster {
     await checkAdvertised(shape, port)
     const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
     const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
-    const { facts, knownMembers } = stored
-    const addresses = { ...ground.addresses, routed: routedOf(facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
-    const [{ tls, rootCaPem, signingKeyPem, issuers, pki }, kernel, runc] = await Promise.all([
-      credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape)),
+    const addresses = { ...ground.addresses, routed: routedOf(stored.facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
+    const [credentials, kernel, runc] = await Promise.all([
+      credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape), membership?.keys),
       openNetwork(addresses, shape),
       shape.runtime === 'runc' ? import('./runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
     ])
     progress('certificates ready')
     stopping.signal.throwIfAborted()
+    const { tls, rootCaPem, signingKeyPem, issuers, pki } = credentials
+    const facts = (await membership?.enter(dataDir, stored.facts, port, credentials)) ?? stored.facts
     const token = pki === undefined ? '' : pageToken(pki)
     const provided = {
       clusterId: facts.id,
-      knownMembers,
+      knownMembers: stored.knownMembers,
+      ...(membership && { member: membership.number }),
       podOctet: addresses.podOctet,
       serviceOctet: addresses.serviceOctet,
       routed: addresses.routed,
@@ -257,8 +277,7 @@ export class Cluster {
     // No pod takes it, and pods may reach it.
     for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
       if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
-    const keptIn = shape.etcd === undefined ? '' : `${shape.etcd.servers.join(',')} under ${shape.etcd.prefix}`
-    return new Cluster({ stored, ground, pki, token, keptIn, runtime, shape, plan: made, planOf, stopping })
+    return new Cluster({ stored: { ...stored, facts }, ground, pki, token, membership, runtime, shape, plan: made, planOf, stopping })
   }
 
   async #keepHistory(): Promise<void> {
@@ -270,6 +289,10 @@ export class Cluster {
     const { late } = this.#entrance
     const children = this.plan.machines.map(machine => ({ ...supervisorSpec(machine), ...(late.has(machine.name) && { onDemand: true }) }))
     this.keepFacts() // First: a log must never be there without the name of its cluster.
+    void this.membership?.stay().then(why => {
+      this.expelled = why && `this kabuki has stopped: ${why}`
+      return this.stop()
+    })
     await this.#unlessStopped(this.runtime.startActor(clusterSupervisor, 'supervisor', { children }))
     this.#entrance.open()
   }
@@ -336,6 +359,13 @@ export class Cluster {
     return changed
   }
 
+  /** Throws an Error if other kabukis go by the same time. */
+  async beforeClockMoves(): Promise<void> {
+    if (this.membership === undefined) return
+    await this.membership.moveClock()
+    this.keepFacts({ isClockMoved: true })
+  }
+
   /** Cluster time's distance to the machine's clock survives restarts. */
   keepFacts(news: Partial<ClusterFacts> = {}): void {
     const facts = { ...this.#stored.facts, ...news }
@@ -365,6 +395,7 @@ export class Cluster {
     this.#tryToKeepFacts()
     await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')
     await this.runtime.stop()
+    await this.membership?.leave()
     await this.#ground.release()
     this.#ended()
   }

@@ -38,6 +38,10 @@ export interface ClusterFacts {
   readonly hasRealVolumes?: true | undefined
   /** Absent: no node was ever added or removed. */
   readonly nodes?: NodeChanges
+  /** The id in the record of the real etcd that it last ran on. */
+  readonly memberOf?: string
+  /** Its clock was advanced or scaled, on a real etcd. */
+  readonly isClockMoved?: true
 }
 
 const factsFile = 'cluster.json'

@@ -4,6 +4,7 @@ export { type AddedController, controllerMachine } from './controllers.js'
 export { simulatedGround } from './ground.js'
 export {
   type AddedNode,
+  control,
   type NodeChanges,
   nextNodeName,
   nodeIndexes,

@@ -2,6 +2,7 @@
 //
 // The number in a node's name decides its addresses, so a node keeps them whatever comes and goes beside it.
 
+import { memberName, memberOf } from '../kubernetes/names/index.js'
 import type { ClusterShape } from './shape.js'
 
 /** What the kubelet of an added node registers. */
@@ -27,9 +28,10 @@ export const zoneLabel = 'topology.kubernetes.io/zone'
 /** With stand-ins, node N is 127.P.N.1; below and above are the addresses of API servers and load balancers. */
 export const nodesMax: Readonly<Record<ClusterShape['runtime'], number>> = { 'stand-in': 254, runc: 254, simulated: 5_000 }
 
-export const worker = (index: number): string => `worker-${index + 1}`
-/** Counts from 0. NaN: no node can have that name. */
-export const workerIndex = (name: string): number => Number(/^worker-([1-9]\d{0,5})$/.exec(name)?.[1]) - 1
+export const control = (index: number, member?: number): string => memberName(`control-${index}`, member)
+export const worker = (index: number, member?: number): string => memberName(`worker-${index + 1}`, member)
+/** Counts from 0, within its member. NaN: no node can have that name. */
+export const workerIndex = (name: string): number => Number(/^(?:m[1-9]-)?worker-([1-9]\d{0,5})$/.exec(name)?.[1]) - 1
 
 /** In rising order. A node that has no addresses under this runtime is left out. */
 export function nodeIndexes({ nodes, runtime }: Counted, { added, removed }: NodeChanges = noNodeChanges): number[] {
@@ -44,14 +46,15 @@ export const hasNodes = (shape: Counted, { nodeChanges }: Changed): boolean => s
 /** Simulated containers have no addresses. */
 export const wiredNodes = (shape: Counted, ground: Changed): number[] =>
   shape.runtime === 'simulated' ? [] : nodeIndexes(shape, ground.nodeChanges)
-export const addedNode = ({ nodeChanges }: Changed, index: number) => nodeChanges?.added.find(({ name }) => name === worker(index))
+export const addedNode = ({ nodeChanges }: Changed, index: number) => nodeChanges?.added.find(({ name }) => workerIndex(name) === index)
 
 /** The name after the highest that is taken, or else the lowest that is free. Undefined: all are taken. */
-export function nextNodeName({ runtime }: Counted, taken: readonly string[]): string | undefined {
-  const indexes = new Set(taken.map(workerIndex).filter(index => index < nodesMax[runtime]))
+export function nextNodeName({ runtime }: Counted, taken: readonly string[], member = 0): string | undefined {
+  const own = taken.filter(name => memberOf(name) === member)
+  const indexes = new Set(own.map(workerIndex).filter(index => index < nodesMax[runtime]))
   const next = Math.max(-1, ...indexes) + 1
-  if (next < nodesMax[runtime]) return worker(next)
-  for (let index = 0; index < next; index++) if (!indexes.has(index)) return worker(index)
+  if (next < nodesMax[runtime]) return worker(next, member)
+  for (let index = 0; index < next; index++) if (!indexes.has(index)) return worker(index, member)
   return undefined
 }
 

@@ -22,7 +22,7 @@ import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
 import { type AddedController, controllerMachine } from './controllers.js'
 import type { ClusterGround } from './ground.js'
-import { addedNode, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker, zoneLabel } from './nodes.js'
+import { addedNode, control, hasNodes, nodeIndexes, nodesMax, wiredNodes, worker, zoneLabel } from './nodes.js'
 import type { ClusterShape } from './shape.js'
 import { matesOf, shared } from './shared-threads.js'
 
@@ -66,8 +66,7 @@ export interface PlannedArgs {
 const leaseRenewMsMax = 10_000
 const monitorPeriodMsMax = 5_000
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
-const control = (index: number): string => `control-${index}`
-const etcdStorage = (index: number): string => `${control(index)}/etcd-storage`
+const etcdStorage = (index: number, { member }: ClusterGround): string => `${control(index, member)}/etcd-storage`
 /** The plan knows where an actor is, and not its protocol: this address fits any. */
 const refTo = (address: string) => address as Ref<never>
 const own = (address: string, actor: string, args: unknown): ChildSpec => ({ address, actor, args, thread: address })
@@ -75,15 +74,15 @@ const own = (address: string, actor: string, args: unknown): ChildSpec => ({ add
 export function plan(shape: ClusterShape, ground: ClusterGround): ClusterPlan {
   const controls = Math.max(storesOf(shape).length, shape.apiservers, shape.controllerManagers, shape.schedulers)
   const machines: MachinePlan[] = [
-    ...upTo(controls).map(index => ({ name: control(index), children: controlPlane(shape, ground, index) })),
+    ...upTo(controls).map(index => ({ name: control(index, ground.member), children: controlPlane(shape, ground, index) })),
     ...nodeIndexes(shape, ground.nodeChanges).map(index => ({
-      name: worker(index),
+      name: worker(index, ground.member),
       ...(shape.zones.length > 0 && {
         zone: addedNode(ground, index)?.labels[zoneLabel] ?? (shape.zones[index % shape.zones.length] as string)
       }),
       children: workerMachine(shape, ground, index)
     })),
-    ...(ground.controllers ?? []).map(controller => controllerPlan(controller, apiserversOf(shape)))
+    ...(ground.controllers ?? []).map(controller => controllerPlan(controller, apiserversOf(shape, ground)))
   ]
   return { machines: [...machines, { name: 'root', children: root(shape, ground) }], places: placesOf(shape, ground) }
 }
@@ -92,7 +91,7 @@ const placesOf = (shape: ClusterShape, ground: ClusterGround): readonly RangePla
   rangePlaces(
     ground,
     shape.serviceCidr,
-    upTo((wiredNodes(shape, ground).at(-1) ?? -1) + 1).map(worker),
+    upTo((wiredNodes(shape, ground).at(-1) ?? -1) + 1).map(index => worker(index, ground.member)),
     shape.apiservers === 1 ? apiHost(ground) : undefined
   )
 
@@ -116,11 +115,12 @@ export const supervisorSpec = ({ name, children }: MachinePlan): ChildSpec => ({
 })
 
 const storesOf = (shape: ClusterShape): string[] =>
-  upTo(shape.etcd === undefined ? shape.stores : 0).map(index => `${control(index)}/store`)
-const apiserversOf = (shape: ClusterShape): Ref<never>[] => upTo(shape.apiservers).map(index => refTo(`${control(index)}/apiserver`))
+  upTo(shape.etcd === undefined ? shape.stores : 0).map(index => `${control(index, 0)}/store`)
+const apiserversOf = (shape: ClusterShape, ground: ClusterGround): Ref<never>[] =>
+  upTo(shape.apiservers).map(index => refTo(`${control(index, ground.member)}/apiserver`))
 
 function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
-  const machine = control(index)
+  const machine = control(index, ground.member)
   const children: ChildSpec[] = []
   if (index < storesOf(shape).length) {
     const args = storeArgs(shape, ground)
@@ -129,14 +129,14 @@ function controlPlane(shape: ClusterShape, ground: ClusterGround, index: number)
       children.push({ address: `${machine}/${actor}`, actor, args: its, thread: `${machine}/store` })
   }
   // Each apiserver has its own way to a real etcd: what befalls one leaves the others alone.
-  if (shape.etcd !== undefined && index < shape.apiservers) children.push(own(etcdStorage(index), 'etcd-storage', shape.etcd))
+  if (shape.etcd !== undefined && index < shape.apiservers) children.push(own(etcdStorage(index, ground), 'etcd-storage', shape.etcd))
   if (index < shape.apiservers) children.push(own(`${machine}/apiserver`, 'apiserver', apiserverArgs(shape, ground, index)))
   if (index < shape.controllerManagers)
     children.push(own(`${machine}/controller-manager`, 'controller-manager', controllerManagerArgs(shape, ground)))
-  if (index < shape.schedulers) children.push(own(`${machine}/scheduler`, 'scheduler', schedulerArgs(shape)))
+  if (index < shape.schedulers) children.push(own(`${machine}/scheduler`, 'scheduler', schedulerArgs(shape, ground)))
   const placed = shape.threads === 'one' ? children.map(child => ({ ...child, thread: `${machine}/main` })) : children
   const plugins = index < shape.schedulers ? shape.schedulerPlugins : []
-  const apiservers = apiserversOf(shape)
+  const apiservers = apiserversOf(shape, ground)
   // A user's code may hang, so it has its own thread in any case.
   return [...placed, ...plugins.map(({ url }, at) => own(`${machine}/scheduler-plugin-${at}`, `judge:${url}`, { apiservers }))]
 }
@@ -169,11 +169,11 @@ function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
     ...(ground.isAdvertised && { isAdvertised: true }),
     ...(ground.authority && { authority: ground.authority })
   }
-  return { apiservers: apiserversOf(shape), controllers: shape.controllers, options }
+  return { apiservers: apiserversOf(shape, ground), controllers: shape.controllers, options }
 }
 
-const schedulerArgs = (shape: ClusterShape) => ({
-  apiservers: apiserversOf(shape),
+const schedulerArgs = (shape: ClusterShape, ground: ClusterGround) => ({
+  apiservers: apiserversOf(shape, ground),
   ...(shape.schedulerConfiguration !== undefined && { configuration: shape.schedulerConfiguration }),
   ...(shape.schedulerPlugins.length > 0 && { plugins: shape.schedulerPlugins })
 })
@@ -185,7 +185,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
   const address = shape.apiservers === 1 ? apiHost(ground) : apiserverAddress(ground, index)
   const isRouted = ground.routed?.pods !== undefined
   return {
-    stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index)]).map(refTo),
+    stores: (shape.etcd === undefined ? storesOf(shape) : [etcdStorage(index, ground)]).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
     listen: { address, port: ground.apiPort, tls: ground.tls },
     advertised: shape.advertiseAddress ?? (isRouted ? apiserverAddress(ground, index) : apiserverName(shape.serviceCidr, address, index)),
@@ -199,7 +199,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
     ...(ground.controlSocket !== undefined && { controlSocket: ground.controlSocket }),
     ...(ground.history !== undefined && { history: refTo(ground.history) }),
-    nameServers: wiredNodes(shape, ground).map(node => ({ node: worker(node), address: nodeIp(shape, ground, node) })),
+    nameServers: wiredNodes(shape, ground).map(node => ({ node: worker(node, ground.member), address: nodeIp(shape, ground, node) })),
     listedTokens: shape.listedTokens,
     admissionPlugins: ground.isAdvertised ? [...shape.admissionPlugins, 'StandIns'] : shape.admissionPlugins,
     disabledAdmissionPlugins: shape.disabledAdmissionPlugins,
@@ -227,7 +227,7 @@ const nodeIp = (shape: ClusterShape, ground: ClusterGround, index: number): stri
   nodeAddressIn(prefixesOf(shape, ground, index)[0] as string)
 
 function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number): ChildSpec[] {
-  const machine = worker(index)
+  const machine = worker(index, ground.member)
   const mates = matesOf(shape, ground, index)
   const kubelet = shared(own(`${machine}/kubelet`, 'kubelet', kubeletArgs(shape, ground, index)), mates)
   if (shape.runtime === 'simulated') return [kubelet]
@@ -242,7 +242,7 @@ function workerMachine(shape: ClusterShape, ground: ClusterGround, index: number
 const containersArgs = ({ images }: ClusterShape) => ({ modules: images })
 
 function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
-  const machine = worker(index)
+  const machine = worker(index, ground.member)
   const [podPrefix = '', twinPrefix] = prefixesOf(shape, ground, index)
   const mates = matesOf(shape, ground, index)
   const leaseRenewMs = Math.min(leaseRenewMsMax, shape.nodeGraceMs / 4) // Several within the grace, as upstream.
@@ -254,7 +254,7 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
     podPrefix,
     twinPrefix,
     clusterDns: serviceAddress(ground, shape.serviceCidr, clusterDnsIndex),
-    apiservers: apiserversOf(shape),
+    apiservers: apiserversOf(shape, ground),
     runtime: shape.runtime,
     ...(ground.runc !== undefined && { runc: ground.runc }),
     ...(shape.podDelayMs > 0 && { podDelayMs: shape.podDelayMs }),
@@ -277,9 +277,9 @@ function kubeletArgs(shape: ClusterShape, ground: ClusterGround, index: number) 
 function kubeProxyArgs(shape: ClusterShape, ground: ClusterGround, index: number) {
   const own = nodeIp(shape, ground, index)
   return {
-    node: worker(index),
+    node: worker(index, ground.member),
     nodeAddresses: ground.manyLoopbacks ? ['127.0.0.1', own] : ['127.0.0.1'],
-    apiservers: apiserversOf(shape),
+    apiservers: apiserversOf(shape, ground),
     fabric: refTo('root/fabric'),
     names: { address: own, port: 53 },
     mode: shape.proxyMode
@@ -311,9 +311,9 @@ function dashboardArgs(shape: ClusterShape, ground: ClusterGround, { token, cont
     token,
     title: `kabuki up: ${count(shape.nodes, 'node')}, ${shape.etcd === undefined ? count(stores.length, 'store') : 'kept in etcd'}`,
     controlSocket,
-    stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(etcdStorage)).map(refTo),
+    stores: (shape.etcd === undefined ? stores : upTo(shape.apiservers).map(index => etcdStorage(index, ground))).map(refTo),
     ...(shape.etcd === undefined ? { supervisor: clusterSupervisor } : {}),
-    apiservers: apiserversOf(shape),
+    apiservers: apiserversOf(shape, ground),
     ...(client && {
       api: {
         address: apiHost(ground),
@@ -327,7 +327,7 @@ function dashboardArgs(shape: ClusterShape, ground: ClusterGround, { token, cont
 function fabricArgs(shape: ClusterShape, ground: ClusterGround) {
   return {
     nodes: wiredNodes(shape, ground).map(index => ({
-      proxy: refTo(`${worker(index)}/kube-proxy`),
+      proxy: refTo(`${worker(index, ground.member)}/kube-proxy`),
       prefix: prefixesOf(shape, ground, index)[0] as string
     })),
     ...(shape.apiservers === 1 ? {} : { api: apiListeners(shape, ground) }),
@@ -341,7 +341,7 @@ function apiListeners(shape: ClusterShape, ground: ClusterGround) {
     listen: { address: '127.0.0.1', port },
     ...(shape.advertiseAddress !== undefined && { advertised: { address: shape.advertiseAddress, port } }),
     apiservers: upTo(shape.apiservers).map(index => ({
-      actor: refTo(`${control(index)}/apiserver`),
+      actor: refTo(`${control(index, ground.member)}/apiserver`),
       at: { address: apiserverAddress(ground, index), port }
     }))
   }

@@ -134,7 +134,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: ['lib/runtime/std', ...of('kubernetes', 'gates names object usage cel')],
     packages: ['re2js']
   },
-  'lib/kubernetes/health': { imports: [...base, 'lib/kubernetes/object'], types: ['lib/runtime/trace'] },
+  'lib/kubernetes/health': { imports: [...base, ...of('kubernetes', 'names object')], types: ['lib/runtime/trace'] },
   'lib/kubernetes/volumes': { imports: ['lib/runtime/std', 'lib/kubernetes/object'], types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/devices': { imports: of('kubernetes', 'object cel'), types: ['lib/kubernetes/kinds'] },
   'lib/kubernetes/network': { imports: ports },
@@ -398,7 +398,8 @@ export const layout: Readonly<Record<string, Folder>> = {
     imports: [
       'lib/cluster/namespaces',
       ...realPorts,
-      ...of('store', 'wal member'),
+      'lib/runtime/protobuf',
+      ...of('store', 'wal member etcd-storage'),
       ...of('kubernetes', 'gates names health network network/ingress-router/node'),
       ...of('containers', 'registry program pod-network/node runc/node shell/node program/node module/node'),
       'lib/faults',
@@ -408,7 +409,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'lib/system/door', 'actors'],
     parts:
-      'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki start api faults control objects backup'.split(
+      'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki members start api faults control objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.

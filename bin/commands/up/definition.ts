@@ -118,6 +118,7 @@ function store(up: Command): void {
     .option('--etcd-cafile <file>', 'the authority that signed the certificates of that etcd; default: those of the system', filePath)
     .option('--etcd-certfile <file>', 'the certificate to show to that etcd', filePath)
     .option('--etcd-keyfile <file>', 'the key of that certificate', filePath)
+    .option('--member-keys <file>', 'join the cluster in that etcd, with what `kabuki member keys` wrote; needed once', filePath)
   settings(up, encryptionFlags)
 }
 

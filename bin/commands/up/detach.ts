@@ -15,6 +15,7 @@ import { etcdAccessOf, summary, type Where } from './where.js'
 
 interface Ready {
   readonly pid: number
+  readonly member: number
   readonly api: string
   readonly advertised?: string
   readonly page: string
@@ -48,8 +49,17 @@ export async function detach(options: UpOptions): Promise<void> {
     await ended
     throw signal.aborted ? new ClusterStopped() : new Error(reasonIn(log, before, child))
   }
-  const { api, advertised, page, kubeconfig, etcd, pid } = ready
-  const where: Where = { api, advertised, page, ...etcdAccessOf(etcd, dataDir), kubeconfig, logs: path.dirname(log), pid }
+  const { api, advertised, page, kubeconfig, etcd, pid, member } = ready
+  const where: Where = {
+    api,
+    advertised,
+    page,
+    ...etcdAccessOf(etcd, dataDir),
+    ...(member > 0 && { member }),
+    kubeconfig,
+    logs: path.dirname(log),
+    pid
+  }
   for (const line of linesIn(log, before)) if (line.startsWith('warning: ')) writeError(`${line}\n`)
   const taken = new URL(api).port === String(port) ? '' : `  port ${port} is taken: the API is on ${new URL(api).port}\n`
   print(options, where, taken + summary(`kabuki is up, in the background (pid ${pid})`, where, options))

@@ -10,6 +10,7 @@ export interface EtcdOptions {
   readonly etcdCafile?: string
   readonly etcdCertfile?: string
   readonly etcdKeyfile?: string
+  readonly memberKeys?: string
 }
 
 const serversMax = 16
@@ -30,6 +31,8 @@ export function etcdOf(options: EtcdOptions): ClusterShape['etcd'] {
   const { etcdServers, etcdPrefix, etcdCafile, etcdCertfile, etcdKeyfile } = options
   const hasTls = etcdCafile !== undefined || etcdCertfile !== undefined || etcdKeyfile !== undefined
   if (etcdServers === undefined) {
+    if (options.memberKeys !== undefined)
+      throw new Error('--member-keys joins a cluster that is kept in a real etcd: --etcd-servers says which')
     if (hasTls || etcdPrefix !== '/registry')
       throw new Error('--etcd-prefix and the certificates of etcd are for --etcd-servers: say which')
     return undefined

@@ -87,6 +87,7 @@ const shapeOf = (options: UpOptions): ClusterOptions => ({
   ...(options.zones === undefined ? {} : { zones: options.zones }),
   stores: options.stores,
   etcd: etcdOf(options),
+  ...(options.memberKeys === undefined ? {} : { memberKeys: options.memberKeys }),
   apiservers: options.apiservers,
   proxyMode: options.proxyMode,
   ...(options.enableAdmissionPlugins === undefined ? {} : { admissionPlugins: [options.enableAdmissionPlugins] }),

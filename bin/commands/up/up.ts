@@ -32,6 +32,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
     ...(cluster.pageUrl === undefined ? {} : { page: cluster.pageUrl }),
     ...etcdAccessOf(cluster.etcdUrls, cluster.dataDir),
     ...(cluster.keptIn === '' ? {} : { keptIn: cluster.keptIn }),
+    ...(cluster.member > 0 && { member: cluster.member }),
     kubeconfig: cluster.kubeconfig,
     logs: path.join(cluster.dataDir, 'logs'),
     pid: clusterPid()
@@ -39,6 +40,7 @@ export async function up(options: UpOptions, program: readonly string[] = []): P
   print(options, where, summary(`kabuki is up (${Math.round(performance.now() - startedMs)} ms)`, where, options))
   if (!quiet && options.story !== false) tellFaults(cluster, options)
   await cluster.ended
+  if (cluster.expelled !== undefined) throw new Error(cluster.expelled)
   process.exit(0)
 }
 

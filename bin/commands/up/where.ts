@@ -2,6 +2,7 @@
 
 import * as path from 'node:path'
 import { kabukiCommand, shellWord } from '../../../lib/cluster/index.js'
+import { control } from '../../../lib/plan/index.js'
 
 export interface Where {
   readonly api: string
@@ -10,6 +11,8 @@ export interface Where {
   readonly page?: string
   readonly etcd?: EtcdAccess
   readonly keptIn?: string
+  /** Its number, if it is not the first of its cluster. */
+  readonly member?: number
   readonly kubeconfig: string
   readonly logs: string
   readonly pid: number | undefined
@@ -51,9 +54,9 @@ function etcdLines(etcd: EtcdAccess | undefined): string[] {
 
 /** Each command on a line of its own, to be pasted as it is. */
 export function summary(headline: string, where: Where, { dataDir, ephemeral, etcdServers }: WhereOptions): string {
-  const { api, advertised, page, etcd, keptIn, kubeconfig, logs } = where
+  const { api, advertised, page, etcd, keptIn, member, kubeconfig, logs } = where
   const here = ephemeral === true ? path.dirname(kubeconfig) : dataDir
-  const victim = etcdServers === undefined ? 'control-0/store' : 'control-0/etcd-storage'
+  const victim = etcdServers === undefined ? 'control-0/store' : `${control(0, member)}/etcd-storage`
   return [
     headline,
     `  api         ${api}`,
@@ -61,6 +64,7 @@ export function summary(headline: string, where: Where, { dataDir, ephemeral, et
     ...(page === undefined ? [] : [`  page        ${page}`]),
     ...etcdLines(etcd),
     ...(keptIn === undefined ? [] : [`  kept in     ${keptIn}`]),
+    ...(member === undefined ? [] : [`  member      ${member}`]),
     `  kubeconfig  ${kubeconfig}`,
     `  logs        ${logs}`,
     'try, in another terminal:',

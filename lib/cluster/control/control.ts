@@ -59,9 +59,11 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
       cluster.remembered = await remember(cluster)
       return {}
     case 'reset':
+      await cluster.membership?.refuseUnlessAlone('`reset` could not take back what the others hold in their processes')
       if (cluster.remembered === undefined) throw new Error('nobody said what to go back to')
       return { revision: await reset(cluster, cluster.remembered, params as ResetOptions) }
     case 'settle':
+      await cluster.membership?.refuseUnlessAlone('`settled` sees only what this process is about to do')
       return (await import('./settle.js')).settle(cluster, params as SettleParams)
     case 'certify':
       return cluster.certify((params as { readonly client?: ClientName } | undefined)?.client)
@@ -84,7 +86,7 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
     case 'ready':
       await cluster.ready()
       return {
-        pid: clusterPid(),
+        pid: clusterPid(), member: cluster.member,
         api: cluster.apiUrl,
         advertised: cluster.advertisedUrl,
         page: cluster.pageUrl,
@@ -132,6 +134,10 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./controllers.js')).addController(cluster, params as NewController))
     case 'removeController':
       return cluster.inTurn(async () => (await import('./controllers.js')).removeController(cluster, params as { readonly name: string }))
+    case 'memberKeys':
+    case 'listMembers':
+    case 'removeMember':
+      return answerAboutMembers(cluster, method, params)
     case 'freshSnapshot':
       return freshSnapshot(cluster)
     case 'snapshotPart':
@@ -141,11 +147,18 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
   }
 }
 
+async function answerAboutMembers(cluster: Cluster, method: string, params: unknown): Promise<unknown> {
+  const { membershipOf, removeMember } = await import('./members.js')
+  if (method === 'removeMember') return removeMember(cluster, params as { readonly number: number })
+  return method === 'memberKeys' ? membershipOf(cluster).handOver() : membershipOf(cluster).list()
+}
+
 async function moveClock(cluster: Cluster, { advanceMs, stepMs, scale }: ClockParams): Promise<unknown> {
   const { runtime } = cluster
   if (scale !== undefined && !(scale > 0 && scale <= scaleMax)) throw new Error(`a scale lies above 0 and up to ${scaleMax}`)
-  if (scale !== undefined) await runtime.setClockScale(scale)
   if (stepMs !== undefined && !(stepMs > 0)) throw new Error('a step of the clock takes some time')
+  if ((scale ?? 1) !== 1 || (advanceMs ?? 0) > 0) await cluster.beforeClockMoves()
+  if (scale !== undefined) await runtime.setClockScale(scale)
   if (advanceMs !== undefined) await runtime.advanceClock(advanceMs, stepMs)
   cluster.keepFacts()
   return { clusterTime: new Date(runtime.clock.nowMs()).toISOString(), timeScale: runtime.clock.scale }

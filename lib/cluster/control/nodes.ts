@@ -2,6 +2,7 @@
 //
 // Guarantee: a request that is refused has changed nothing, and the pods of a removed node are deleted only once nothing runs on it.
 
+import { memberOf } from '../../kubernetes/names/index.js'
 import {
   type AddedNode,
   nextNodeName,
@@ -35,7 +36,7 @@ export interface NodeChanged {
   readonly done: string
 }
 
-interface Listed {
+export interface Listed {
   readonly items: readonly {
     readonly metadata: { readonly name: string; readonly namespace?: string; readonly uid: string }
     readonly status?: { readonly phase?: string }
@@ -70,7 +71,7 @@ export async function addNode(cluster: Cluster, options: NodeOptions): Promise<N
 
 export async function removeNode(cluster: Cluster, { name }: { readonly name: string }): Promise<NodeChanged> {
   const { shape, nodeChanges } = cluster
-  if (!nodeIndexes(shape, nodeChanges).includes(workerIndex(String(name))))
+  if (!runningNodes(cluster).includes(name))
     throw new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
   const path = `${nodesPath}/${name}`
   answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), `${name} was not removed`)
@@ -80,17 +81,20 @@ export async function removeNode(cluster: Cluster, { name }: { readonly name: st
   return { name, done: `removed ${name}${count === 0 ? '' : `, and deleted its ${count === 1 ? 'pod' : `${count} pods`}`}` }
 }
 
+const runningNodes = ({ shape, nodeChanges, member }: Cluster): string[] =>
+  nodeIndexes(shape, nodeChanges).map(index => worker(index, member))
+
 /** A Node that is left from an earlier start keeps its name: a kubelet would take it over as it is. */
 async function nameFor(cluster: Cluster, asked: string | undefined): Promise<string> {
-  const { shape, nodeChanges } = cluster
+  const { shape, member } = cluster
   const max = nodesMax[shape.runtime]
-  if (asked !== undefined && !(workerIndex(String(asked)) < max))
-    throw new Error(`${JSON.stringify(asked)} cannot be a node's name: they are worker-1 to ${worker(max - 1)}`)
-  const running = nodeIndexes(shape, nodeChanges).map(worker)
+  if (asked !== undefined && !(workerIndex(String(asked)) < max && memberOf(asked) === member))
+    throw new Error(`${JSON.stringify(asked)} cannot be a node's name: they are ${worker(0, member)} to ${worker(max - 1, member)}`)
+  const running = runningNodes(cluster)
   if (asked !== undefined && running.includes(asked)) throw new Error(`${asked} is a node already`)
   if (asked !== undefined) return asked
   const { items = [] } = answered(await askApi<Listed>(cluster, 'GET', nodesPath), 'no node was added')
-  const name = nextNodeName(shape, [...running, ...items.map(({ metadata }) => metadata.name)])
+  const name = nextNodeName(shape, [...running, ...items.map(({ metadata }) => metadata.name)], member)
   if (name === undefined) throw new Error(`there are addresses for ${max} nodes, and all are taken`)
   return name
 }
@@ -120,7 +124,7 @@ async function checked(cluster: Cluster, name: string, { labels = {}, taints = [
 }
 
 /** The pod garbage collector would do the same a minute later, and does it for a pod that fails here. Answers how many were deleted. */
-async function deletePods(cluster: Cluster, node: string): Promise<number> {
+export async function deletePods(cluster: Cluster, node: string): Promise<number> {
   const listed = await askApi<Listed>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${node}`)
   const lastTransitionTime = secondsText(cluster.runtime.clock.nowMs())
   const why = { reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' }

@@ -1,6 +1,7 @@
 // Past: what a cluster's store has become since a revision, as text that this process does not read.
 
 import type { ServerProtocol } from '../../kubernetes/apiserver/index.js'
+import { control } from '../../plan/index.js'
 import { ask, type Flow, open, type Ref } from '../../runtime/actor/index.js'
 import type { StoreEvent, StoreRef } from '../../store/storage/index.js'
 import type { Cluster } from '../cluster.js'
@@ -43,7 +44,6 @@ const root = '/registry/'
 /** Not only objects, so that every revision shows itself. */
 const everyKey = { key: '\0', end: '\0' }
 const decoder = new TextDecoder()
-const apiserver = 'control-0/apiserver' as Ref<ServerProtocol>
 
 export async function pastOf(cluster: Cluster, { after }: PastParams): Promise<PastReply> {
   const { remembered } = cluster
@@ -103,12 +103,12 @@ const encryptedHead = 'k8s:enc:'
 const isEncrypted = ({ value }: Change): boolean => decoder.decode(value?.subarray(0, encryptedHead.length)) === encryptedHead
 
 /** As text. What is encrypted in the store an apiserver decrypts. */
-async function revealed({ runtime }: Cluster, { changes, ...reply }: Changes): Promise<PastReply> {
+async function revealed({ runtime, member }: Cluster, { changes, ...reply }: Changes): Promise<PastReply> {
   const encrypted = changes.filter(isEncrypted)
   const values = new Map(changes.map(change => [change, change.value]))
   if (encrypted.length > 0) {
     const asked = encrypted.map(({ key, value }) => ({ key, value: value as Uint8Array }))
-    const answer = await runtime.call(apiserver, askMs, 'reveal', asked)
+    const answer = await runtime.call(`${control(0, member)}/apiserver` as Ref<ServerProtocol>, askMs, 'reveal', asked)
     if (!answer.ok) throw new Error(`what is encrypted cannot be judged: ${answer.error.detail}`)
     for (const [index, change] of encrypted.entries()) {
       const value = answer.value[index]

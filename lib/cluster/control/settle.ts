@@ -175,6 +175,7 @@ class Settler {
     if (isSkippable) await runtime.skipDelays(inMs + togetherMs)
     else if (isReal) await sleep(Math.min(inMs, silenceMsMax))
     else {
+      await this.#cluster.beforeClockMoves()
       await runtime.advanceClock(Math.max(0, inMs))
       this.#cluster.keepFacts()
     }

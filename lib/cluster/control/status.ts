@@ -2,6 +2,7 @@
 
 import type { SupervisorProtocol } from '../../../actors/roster.js'
 import type { ActorLine, ClusterStatus, MachineStatus } from '../../kubernetes/health/index.js'
+import { isOfOtherMember } from '../../kubernetes/names/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
@@ -12,7 +13,7 @@ const askMs = 500
 
 export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
   const { runtime } = cluster
-  const threads = await runtime.status()
+  const [threads, members] = await Promise.all([runtime.status(), cluster.membership?.keys && cluster.membership.list()])
   const actors = await withRemoved(cluster, actorsOf(cluster, threads))
   return {
     id: cluster.id,
@@ -22,6 +23,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
     api: cluster.apiUrl,
     etcd: cluster.etcdUrls,
     keptIn: cluster.keptIn,
+    ...(members && { members }),
     uptimeMs: performance.now() - cluster.startedMs,
     clusterTime: new Date(runtime.clock.nowMs()).toISOString(),
     timeScale: runtime.clock.scale,
@@ -114,6 +116,7 @@ async function withRemoved({ runtime }: Cluster, actors: readonly ActorLine[]): 
 
 function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
   const leaders: Record<string, string> = {}
+  for (const { actor, address, holder } of actors) if (isOfOtherMember(holder, address)) leaders[actor] = String(holder)
   for (const actor of actors) if (actor.role === 'leader' || actor.leader === true) leaders[actor.actor] = actor.address
   return leaders
 }

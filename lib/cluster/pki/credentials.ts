@@ -18,6 +18,11 @@ export interface BroughtCredentials {
   readonly hasAdministrator?: boolean
 }
 
+/** What all members of a cluster have alike. */
+export interface SharedKeys extends Pick<Pki, 'authority' | 'frontProxyAuthority'> {
+  readonly signingKeyPem: string
+}
+
 export interface Credentials {
   readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
   /** By which clients know the API. */
@@ -27,17 +32,22 @@ export interface Credentials {
   readonly pki: Pki | undefined
 }
 
-export async function credentialsOf(brought: BroughtCredentials, dataDir: string, hosts: readonly string[]): Promise<Credentials> {
+export async function credentialsOf(
+  brought: BroughtCredentials,
+  dataDir: string,
+  hosts: readonly string[],
+  shared?: SharedKeys
+): Promise<Credentials> {
   const { server, clientCaPem, tokens } = brought
   if (server !== undefined) checkPair(server)
   if (brought.hasAdministrator === false && server !== undefined && clientCaPem !== undefined && tokens !== undefined)
     return { tls: { ...server, clientCaPem }, rootCaPem: server.certPem, ...tokens, pki: undefined }
-  const pki = await ensurePki({ directory: path.join(dataDir, 'pki'), hosts, nowMs: Date.now() })
+  const pki = await ensurePki({ directory: path.join(dataDir, 'pki'), hosts, nowMs: Date.now(), shared })
   return {
     tls: { ...(server ?? pki.server), clientCaPem: joined(pki.caPem, clientCaPem) },
     // Go's clients trust a certificate that they are told to, whoever signed it.
     rootCaPem: joined(pki.caPem, server?.certPem),
-    signingKeyPem: tokens?.signingKeyPem ?? pki.server.keyPem,
+    signingKeyPem: tokens?.signingKeyPem ?? shared?.signingKeyPem ?? pki.server.keyPem,
     issuers: tokens?.issuers,
     pki
   }

@@ -14,6 +14,8 @@ export interface PkiOptions {
   /** Further names and addresses the apiserver is reached by: the first address of the service range, other machines'. */
   readonly hosts?: readonly string[]
   readonly nowMs: number
+  /** Those that several kabukis share: they are never made anew. */
+  readonly shared?: Pick<Pki, 'authority' | 'frontProxyAuthority'> | undefined
 }
 
 export interface Pki {
@@ -29,6 +31,7 @@ export interface Pki {
   readonly kubeletClient: Issued
   /** What apiservers show to servers of other API groups. Its authority signs nothing else: whoever has such a certificate may say who asks. */
   readonly frontProxy: Issued & { readonly caPem: string }
+  readonly frontProxyAuthority: Issued
 }
 
 const dayMs = 86_400_000
@@ -50,16 +53,17 @@ const serverNames = [
 const localNames = ['localhost', '127.0.0.1']
 const kubeletNames = ['kubelet', ...localNames]
 
-export function ensurePki({ directory, hosts = [], nowMs }: PkiOptions): Pki {
+export function ensurePki({ directory, hosts = [], nowMs, shared }: PkiOptions): Pki {
   mkdirSync(directory, { recursive: true, mode: 0o700 })
   chmodSync(directory, 0o700)
   const names = [...new Set([...serverNames, ...hosts])]
-  const signer = (file: string): Issued => {
+  const signer = (file: string, given: Issued | undefined): Issued => {
     const kept = read(directory, file)
+    if (given !== undefined) return kept?.certPem === given.certPem && kept.keyPem === given.keyPem ? kept : write(directory, file, given)
     if (kept !== undefined && isGood(kept, undefined, [], nowMs)) return kept
     return write(directory, file, makeAuthority(period(nowMs, authorityDays)))
   }
-  const authority = signer('ca')
+  const authority = signer('ca', shared?.authority)
   const leaf = (file: string, covered: readonly string[], subject: Subject, by = authority): Issued => {
     const found = read(directory, file)
     if (found !== undefined && isGood(found, by, covered, nowMs)) return found
@@ -70,10 +74,10 @@ export function ensurePki({ directory, hosts = [], nowMs }: PkiOptions): Pki {
   const kubelet = leaf('kubelet', kubeletNames, { commonName: 'kubelet', organizations: [], hosts: kubeletNames })
   const client = { commonName: 'kube-apiserver-kubelet-client', organizations: ['system:masters'], hosts: [] }
   const kubeletClient = leaf('apiserver-kubelet-client', [], client)
-  const proxyAuthority = signer('front-proxy-ca')
+  const proxyAuthority = signer('front-proxy-ca', shared?.frontProxyAuthority)
   const proxy = { commonName: 'front-proxy-client', organizations: [], hosts: [] }
   const frontProxy = { ...leaf('front-proxy-client', [], proxy, proxyAuthority), caPem: proxyAuthority.certPem }
-  return { caPem: authority.certPem, authority, server, admin, kubelet, kubeletClient, frontProxy }
+  return { caPem: authority.certPem, authority, server, admin, kubelet, kubeletClient, frontProxy, frontProxyAuthority: proxyAuthority }
 }
 
 /** For a server of its user's on this machine. */

@@ -2,6 +2,7 @@
 //
 // A change costs the same for three nodes and for thousands: of the kubelets only the one that changed is looked at.
 
+import { isOfOtherMember } from '../../kubernetes/names/index.js'
 import type { ChildSpec, ClusterPlan } from '../../plan/index.js'
 import { machineOf } from '../../runtime/actor/index.js'
 import type { FactsOf } from './obstacles.js'
@@ -73,8 +74,10 @@ export class Readiness {
     const isReady = (address: string): Need => ({ name: `${address} is ready`, isMet: this.#isReady(address) })
     const each = (actor: string): Need[] => children.filter(child => child.actor === actor).map(({ address }) => isReady(address))
     const leads = (actor: string): Need[] => {
-      const isMet = children.some(child => child.actor === actor && factsOf(child.address)?.leader === true)
-      return has(actor) ? [{ name: `the ${actor} leads`, isMet }] : []
+      const own = children.filter(child => child.actor === actor).map(({ address }) => address)
+      if (own.some(address => isOfOtherMember(factsOf(address)?.holder, address)))
+        return [{ name: `the ${actor} of another member leads`, isMet: true }]
+      return has(actor) ? [{ name: `the ${actor} leads`, isMet: own.some(address => factsOf(address)?.leader === true) }] : []
     }
     return [
       ...(has('store')

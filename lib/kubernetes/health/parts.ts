@@ -2,6 +2,7 @@
 
 import { type Facts, machineOf } from '../../runtime/actor/index.js'
 import { addTo } from '../../runtime/std/index.js'
+import { isOfOtherMember } from '../names/index.js'
 import type { ActorLine, Problem } from './status.js'
 
 export interface Part {
@@ -58,7 +59,10 @@ function problemsWith({ address, actor, state, facts }: Part, neighbours: readon
 
 export function leaderless(parts: readonly Part[], component: string): Problem[] {
   const all = parts.filter(({ actor }) => actor === component)
-  const isLed = all.some(({ state, facts }) => state === 'running' && (facts.role === 'leader' || facts.leader === true))
+  const isLed = all.some(
+    ({ address, state, facts }) =>
+      state === 'running' && (facts.role === 'leader' || facts.leader === true || isOfOtherMember(facts.holder, address))
+  )
   return all.length === 0 || isLed ? [] : [{ subject: component, level: 'waiting', text: `no ${component} leads` }]
 }
 

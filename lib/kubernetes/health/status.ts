@@ -10,6 +10,7 @@ export interface ClusterStatus {
   readonly api: string
   readonly etcd: readonly string[] // Where etcd's API is answered.
   readonly keptIn: string // The real etcd that keeps the cluster, and where in it; empty: stores of its own do.
+  readonly members?: readonly MemberLine[] // The kabukis that are this cluster. Absent: its keys were never handed over.
   readonly uptimeMs: number
   readonly clusterTime: string // RFC 3339
   readonly timeScale: number
@@ -23,6 +24,15 @@ export interface ClusterStatus {
   /** By `from>to`: the jitter of links, and the shares that they lose, double or reorder. Absent as `slowMs` is. */
   readonly noise?: Readonly<Record<string, Omit<LinkCondition, 'cut' | 'delayMs'>>>
   readonly slowMs?: Readonly<Record<string, number>> // By `from>to`. Absent: the cluster was started by an earlier release.
+}
+
+export interface MemberLine {
+  readonly number: number
+  readonly host: string
+  readonly address?: string // The one that it advertises.
+  readonly api: string
+  readonly state: 'running' | 'down' | 'unknown' // Unknown: etcd does not answer.
+  readonly isSelf: boolean
 }
 
 /** What the command prints: the cluster's own status, and the problems that `problemsOf` finds. */

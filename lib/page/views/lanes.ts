@@ -33,7 +33,8 @@ export function lanesOf(talk: Talk, kept: ReadonlySet<string>, lanesMax: number,
 const fromTop = (a: Lane, b: Lane): number =>
   machineRank(a.machine) - machineRank(b.machine) || byNumber(a.machine, b.machine) || actorRank(a) - actorRank(b) || byNumber(a.key, b.key)
 
-const machineRank = (machine: string): number => (isOutside(machine) ? 0 : machine === othersKey ? 2 : /^control-\d/.test(machine) ? 3 : 1)
+const machineRank = (machine: string): number =>
+  isOutside(machine) ? 0 : machine === othersKey ? 2 : /^(m\d-)?control-\d/.test(machine) ? 3 : 1
 
 const lastActors = ['apiserver:http', 'apiserver', 'store']
 

@@ -36,7 +36,7 @@ export interface EtcdMember {
 }
 
 /** A member without a leader turns such a call away, and ends such a stream, instead of saying nothing. */
-const requireLeader = { hasleader: 'true' }
+export const requireLeader = { hasleader: 'true' }
 
 const connectTimeoutMs = 5_000
 /** Of each call of a verification, where another member could be tried instead. */
@@ -45,7 +45,7 @@ const verifyTimeoutMs = 2_000
 const soleVerifyTimeoutMs = 7_000
 const retryMs = 200
 /** How long a start waits: an etcd that is started with us may not be there yet, and one that is there may be electing. */
-const startPatienceMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
+export const startPatienceMs = { absent: 5_000, busy: 20_000, unfit: 0, other: 0, restored: 0 } as const
 /** A member that holds still is passed over after this, if the read can wait for another. */
 const readPatienceMs = 1_000
 /** Who gave up on a call that was under way for so long takes the member for one that holds still. */

@@ -5,7 +5,7 @@
 
 import type { Failure, Flow, Outcome } from '../../runtime/actor/index.js'
 import { isOfTls, isSilence, refusalOf } from './failures.js'
-import { agrees, type History } from './history.js'
+import { agrees, History } from './history.js'
 import { everyKey, type KeyPrefix } from './key-prefix.js'
 import { type EtcdRangeResponse, type EtcdStatusResponse, etcdMethods } from './messages.js'
 import { misfitOfVersion } from './version.js'
@@ -67,6 +67,13 @@ export function* findRights(endpoint: string, call: Call, prefix: KeyPrefix): Fl
   if (!written.ok) return isDenial(written.error) ? denied(endpoint, 'write', prefix, written.error) : troubleOf(endpoint, written.error)
   const all = yield* call(etcdMethods.range, { key: everyKey.key, rangeEnd: everyKey.end, limit: 1, keysOnly: true })
   return all.ok || isDenial(all.error) ? { mayReadAll: all.ok } : troubleOf(endpoint, all.error)
+}
+
+/** For whoever has seen nothing of this etcd yet. Undefined: the member may be used. */
+export function* troubleAtStart(endpoint: string, call: Call, prefix: KeyPrefix): Flow<Trouble | undefined> {
+  const verified = yield* verify(endpoint, call, { prefix, clusterId: undefined, history: new History() })
+  const found = 'problem' in verified ? verified : yield* findRights(endpoint, call, prefix)
+  return 'problem' in found ? found : undefined
 }
 
 const isDenial = (error: Failure): boolean => refusalOf(error).code === 'denied'

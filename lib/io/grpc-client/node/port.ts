@@ -81,7 +81,10 @@ export const grpcClient = (): PortFactory => (_owner, post) => {
 }
 
 /** A text says what is wrong with the options. */
-function channelsOf({ endpoints, tls: { caPem: ca, certPem: cert, keyPem: key } = {} }: GrpcConnectOptions): Map<string, Channel> | string {
+export function channelsOf({
+  endpoints,
+  tls: { caPem: ca, certPem: cert, keyPem: key } = {}
+}: GrpcConnectOptions): Map<string, Channel> | string {
   const channelOf = (endpoint: string): Channel => {
     const { protocol, origin, hostname, port } = new URL(endpoint)
     if (protocol !== 'http:' && protocol !== 'https:') throw new Error(`${endpoint} is not http://host:port or https://host:port`)
@@ -115,7 +118,7 @@ const requestOf = (state: State, { method, message, metadata }: GrpcUnaryCall) =
   metadata: { ...state.metadata, ...metadata }
 })
 
-function refusalOf({ by, code, text, wasSent, httpStatus = 200 }: Ending): Refusal | undefined {
+export function refusalOf({ by, code, text, wasSent, httpStatus = 200 }: Ending): Refusal | undefined {
   if (code === grpcCodes.ok) return undefined
   const name = grpcCodeName(code)?.replace(/[A-Z]/g, '_$&').toUpperCase() ?? String(code)
   if (!wasSent) return refuse(name, by === 'connection' ? `No connection established. Last error: ${text}` : text)

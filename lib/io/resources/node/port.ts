@@ -24,6 +24,11 @@ function directory(): string {
   }
 }
 
+export function readResource(name: string, root = directory()): Uint8Array {
+  const file = join(root, name)
+  return existsSync(file) ? readFileSync(file) : gunzipSync(readFileSync(`${file}.gz`))
+}
+
 export const resources = (): PortFactory => () => {
   const root = directory()
   return portOf<ResourcesProtocol>({
@@ -32,8 +37,7 @@ export const resources = (): PortFactory => () => {
       read(_ctx, _state, { name }) {
         if (!named.test(name) || name.split('/').includes('..')) return refuse('invalid', `no name of a resource: ${name}`)
         try {
-          const file = join(root, name)
-          return existsSync(file) ? readFileSync(file) : gunzipSync(readFileSync(`${file}.gz`))
+          return readResource(name, root)
         } catch (error) {
           return refuse('not found', String(error))
         }

@@ -1,0 +1,47 @@
+// kabuki member: the kabukis that are one cluster on a real etcd.
+
+import * as fs from 'node:fs'
+import type { MemberRemoved } from '../../../lib/cluster/index.js'
+import type { MemberLine } from '../../../lib/kubernetes/health/index.js'
+import { table } from '../../format/table.js'
+import { type CommandOptions, call, print } from '../call.js'
+
+const timeoutMs = 60_000
+const removeTimeoutMs = 600_000 // Of thousands of nodes.
+
+/** The file is made first: the cluster is not changed for keys that cannot be written. */
+export async function handOver(file: string, options: CommandOptions): Promise<void> {
+  const descriptor = create(file)
+  try {
+    const keys = await call<{ readonly cluster: string }>(options, 'memberKeys', {}, timeoutMs)
+    fs.writeFileSync(descriptor, `${JSON.stringify(keys)}\n`)
+    const next =
+      'Copy it to the next machine, and give its `kabuki up` the same options as here, its own --advertise-address, and --member-keys FILE'
+    print(options, { file, cluster: keys.cluster }, `wrote ${file}: whoever has it may do anything to cluster ${keys.cluster}.\n${next}`)
+  } catch (error) {
+    fs.rmSync(file, { force: true })
+    throw error
+  } finally {
+    fs.closeSync(descriptor)
+  }
+}
+
+function create(file: string): number {
+  try {
+    return fs.openSync(file, 'wx', 0o600)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    throw new Error(`${file} ${code === 'EEXIST' ? 'exists' : `cannot be written (${code})`}: name another file`)
+  }
+}
+
+export async function list(options: CommandOptions): Promise<void> {
+  const members = await call<readonly MemberLine[]>(options, 'listMembers', {})
+  const rows = members.map(({ number, host, api, state, isSelf }) => [String(number), host, api, isSelf ? `${state} (this one)` : state])
+  print(options, { members }, table(['MEMBER', 'HOST', 'API', 'STATE'], rows))
+}
+
+export async function remove(number: number, options: CommandOptions): Promise<void> {
+  const removed = await call<MemberRemoved>(options, 'removeMember', { number }, removeTimeoutMs)
+  print(options, removed, removed.done)
+}

@@ -1,0 +1,40 @@
+// Members: `kabuki member keys`, `list` and `remove`.
+
+import { memberOf } from '../../kubernetes/names/index.js'
+import { workerIndex } from '../../plan/index.js'
+import { answered, askApi } from '../api.js'
+import type { Cluster } from '../cluster.js'
+import type { Membership } from '../members/membership.js'
+import { deletePods, type Listed } from './nodes.js'
+
+export interface MemberRemoved {
+  readonly number: number
+  readonly nodes: number
+  readonly done: string
+}
+
+/** Of nodes that are deleted at once. */
+const atOnceMax = 16
+
+export function membershipOf({ membership }: Cluster): Membership {
+  if (membership !== undefined) return membership
+  throw new Error('only a cluster that is kept in a real etcd has members: start one with `kabuki up --etcd-servers`')
+}
+
+export async function removeMember(cluster: Cluster, { number }: { readonly number: number }): Promise<MemberRemoved> {
+  const again = `member ${number} cannot start any more, but some of its nodes are left for another \`kabuki member remove ${number}\``
+  let nodes = 0
+  await membershipOf(cluster).remove(number, async () => {
+    const { items = [] } = answered(await askApi<Listed>(cluster, 'GET', '/api/v1/nodes'), again)
+    const names = items.map(({ metadata }) => metadata.name).filter(name => memberOf(name) === number && workerIndex(name) >= 0)
+    nodes = names.length
+    const deleteEach = async (): Promise<void> => {
+      for (let name = names.pop(); name !== undefined; name = names.pop()) {
+        answered(await askApi(cluster, 'DELETE', `/api/v1/nodes/${name}`), again)
+        await deletePods(cluster, name)
+      }
+    }
+    await Promise.all(Array.from({ length: atOnceMax }, deleteEach))
+  })
+  return { number, nodes, done: `removed member ${number}${nodes === 0 ? '' : `, with its ${nodes === 1 ? 'node' : `${nodes} nodes`}`}` }
+}

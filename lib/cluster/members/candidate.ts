@@ -1,0 +1,92 @@
+// Candidate: what a kabuki that starts on a real etcd says of itself to the record.
+
+import { hostname } from 'node:os'
+import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
+import { decideGates } from '../../kubernetes/gates/index.js'
+import { routedRanges } from '../../kubernetes/network/index.js'
+import type { ClusterShape } from '../../plan/index.js'
+import type { ClusterOptions } from '../cluster-options.js'
+import type { ClusterFacts } from '../data-dir.js'
+import { digestOf, keyDigest, type MemberKeys } from './keys.js'
+import { type Candidate, clockWasMoved, type Member, type Settings } from './record.js'
+
+export interface Start {
+  readonly shape: ClusterShape
+  readonly options: ClusterOptions
+  /** Undefined: the data directory is new. */
+  readonly facts: ClusterFacts | undefined
+  readonly keys: MemberKeys | undefined
+  readonly authority: string
+  readonly port: number
+}
+
+/** Of the API that this kabuki serves. */
+export const kubernetesMinor = 34
+/** Earlier releases did not note that the clock was moved. Less than this may come of a correction of the machine's clock. */
+const movedMsMin = 60_000
+
+export function candidateOf(start: Start): Candidate {
+  const { shape, options, facts, keys, authority, port } = start
+  const { advertiseAddress: address, settings } = shape
+  const isEphemeral = options.dataDir === undefined
+  return {
+    member: {
+      id: facts?.id ?? '',
+      host: hostname(),
+      address,
+      port,
+      kubernetesMinor,
+      isEphemeral,
+      encryption: keyDigests(settings.encryption)
+    },
+    authority,
+    keysOf: keys?.cluster,
+    memberOf: facts?.memberOf,
+    settings: settingsOf(start),
+    aloneBecause: aloneBecause(start)
+  }
+}
+
+const servicesOf = ({ serviceCidr, advertiseAddress }: ClusterShape): string =>
+  serviceCidr || (advertiseAddress === undefined ? '' : routedRanges.services)
+
+function aloneBecause({ shape, options, facts, keys }: Start): string | undefined {
+  const isAhead = keys === undefined && (facts?.clockOffsetMs ?? 0) > movedMsMin
+  if (shape.runtime === 'runc') return '--runtime runc keeps pods in a network of one process'
+  if (shape.zones.length > 0) return 'the cloud of --zones knows the nodes of one process'
+  if (facts?.isClockMoved === true || isAhead || (options.timeScale ?? 1) !== 1) return clockWasMoved
+  if (servicesOf(shape) !== '') return undefined
+  return `its Services have loopback addresses, which belong to one process. Start every member, from the first start on, with --advertise-address, or on one machine with --service-cluster-ip-range ${routedRanges.services}`
+}
+
+export function settingsOf({ shape, options, keys }: Pick<Start, 'shape' | 'options' | 'keys'>): Settings {
+  const { tokens } = options.credentials ?? {}
+  const signingKeyPem = tokens?.signingKeyPem ?? keys?.signingKeyPem
+  const listed = (names: Iterable<string>): string => [...names].sort().join(',')
+  const { leaderElection } = (shape.schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
+  return {
+    fixed: {
+      '--advertise-address': shape.advertiseAddress === undefined ? '' : 'one',
+      '--service-cluster-ip-range': servicesOf(shape),
+      'the issuers of tokens': tokens?.issuers.join(',') ?? '',
+      ...(signingKeyPem !== undefined && { 'the key for tokens': keyDigest(signingKeyPem).slice(0, 16) })
+    },
+    agreed: {
+      '--feature-gates and --runtime-config': listed(decideGates(shape).open),
+      '--node-grace': `${shape.nodeGraceMs / 1000}s`,
+      '--controllers': listed(shape.controllers),
+      'the authorizers': shape.allowsAll ? 'AlwaysAllow' : (shape.settings.authorizers?.map(({ type }) => type).join(',') ?? 'Node,RBAC'),
+      'the admission plugins': listed([...shape.admissionPlugins, ...shape.disabledAdmissionPlugins.map(name => `-${name}`)]),
+      "the scheduler's Lease": leaderElection?.resourceName ?? 'kube-scheduler'
+    }
+  }
+}
+
+function keyDigests(encryption: ApiserverSettings['encryption']): Member['encryption'] {
+  if (encryption?.file !== undefined) return undefined
+  const entries = (encryption?.sealings ?? []).map(({ name, providers }) => [
+    name,
+    providers.map(({ prefix, secret = '' }) => prefix && digestOf(prefix + secret))
+  ])
+  return Object.fromEntries(entries.reverse()) // The first entry of a resource counts.
+}

@@ -1,0 +1,68 @@
+// Keys: what members of one cluster share, and `kabuki member keys` hands over as a file. Whoever has it may do anything to the cluster.
+//
+// Each member keeps a copy beside its certificates, and signs its own certificates with these authorities.
+
+import { createHash, createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
+import type { SharedKeys } from '../pki/credentials.js'
+import { replace } from '../pki/pki.js'
+import { recordFormat } from './record.js'
+
+export interface MemberKeys extends SharedKeys {
+  readonly format: number
+  readonly cluster: string
+  /** For a member that names no --encryption-provider-config. */
+  readonly encryption?: ApiserverSettings['encryption']
+}
+
+const keptFile = (dataDir: string): string => path.join(dataDir, 'pki', 'member-keys.json')
+
+/** Throws an Error that says what to do. */
+export function readKeys(file: string): MemberKeys {
+  let keys: MemberKeys
+  let validFromMs: number
+  try {
+    keys = JSON.parse(fs.readFileSync(file, 'utf8'))
+    if (keys.format > recordFormat) throw Object.assign(new Error(), { isNewer: true })
+    const pairs = [keys.authority, keys.frontProxyAuthority]
+    const fits = pairs.every(({ certPem, keyPem }) => new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem)))
+    if (!fits || keys.format !== recordFormat || typeof keys.cluster !== 'string') throw new Error()
+    createPrivateKey(keys.signingKeyPem)
+    validFromMs = Date.parse(new X509Certificate(keys.authority.certPem).validFrom)
+  } catch (error) {
+    const { code, syscall, isNewer } = error as NodeJS.ErrnoException & { isNewer?: true }
+    if (isNewer) throw new Error(`${file} was written by a later kabuki: install the version that the other members run`)
+    throw new Error(
+      `${file} ${syscall === undefined ? 'does not hold the keys of a cluster' : `cannot be read (${code})`}: \`kabuki member keys FILE\` on a member writes them`
+    )
+  }
+  if (validFromMs > Date.now())
+    throw new Error(
+      `the authority in ${file} is valid from ${new Date(validFromMs).toISOString()}, which this machine's clock has not reached: set the clock`
+    )
+  return keys
+}
+
+export const keptKeys = (dataDir: string): MemberKeys | undefined =>
+  fs.existsSync(keptFile(dataDir)) ? readKeys(keptFile(dataDir)) : undefined
+
+export function keepKeys(dataDir: string, keys: MemberKeys): void {
+  fs.mkdirSync(path.dirname(keptFile(dataDir)), { recursive: true, mode: 0o700 })
+  replace(keptFile(dataDir), `${JSON.stringify(keys)}\n`)
+}
+
+/** Of the authority that the directory has; '': it has none. */
+export function authorityIn(dataDir: string): string {
+  try {
+    return keyDigest(fs.readFileSync(path.join(dataDir, 'pki', 'ca.crt'), 'utf8'))
+  } catch {
+    return ''
+  }
+}
+
+/** Of the public key in a certificate, or of a private key. */
+export const keyDigest = (pem: string): string => digestOf(createPublicKey(pem).export({ type: 'spki', format: 'der' }))
+
+export const digestOf = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex')

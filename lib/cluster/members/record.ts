@@ -1,0 +1,188 @@
+// Record: what etcd says of the cluster under a prefix and of its members, and whether a kabuki that starts may be one of them. Pure.
+//
+// Until its keys are handed over a cluster has one member, and whoever starts while that one does not run takes its place, with an authority of
+// its own: so `--ephemeral` and a lost data directory work on an old prefix. From then on only those with the keys get in.
+
+import { membersMax } from '../../kubernetes/network/index.js'
+
+/** Of the record, the file of keys, and all else that members must read alike. */
+export const recordFormat = 1
+
+export interface ClusterRecord {
+  readonly format: number
+  readonly id: string
+  /** The digest of its authority's public key. */
+  readonly authority: string
+  /** Its keys were handed over. */
+  readonly isShared: boolean
+  readonly settings: Settings
+  /** Why its only member cannot have others beside it. */
+  readonly aloneBecause?: string | undefined
+  readonly members: readonly Member[]
+}
+
+/** By the words for them in a refusal. */
+export interface Settings {
+  /** Objects and tokens depend on them: they cannot change while the cluster has several members. */
+  readonly fixed: Readonly<Record<string, string>>
+  /** A member may change them while no other runs. */
+  readonly agreed: Readonly<Record<string, string>>
+}
+
+export interface Member {
+  readonly number: number
+  /** Of its data directory. */
+  readonly id: string
+  readonly host: string
+  /** Absent: it serves only its own machine. */
+  readonly address?: string | undefined
+  readonly port: number
+  readonly kubernetesMinor: number
+  /** It will not come back: once it has ended, the next one gets its number and its nodes. */
+  readonly isEphemeral: boolean
+  /** Its nodes are being deleted. */
+  readonly isRemoved?: true
+  /** By resource, the digests of its keys: it writes with the first, and '' is no encryption. Absent: it reads its file again as it runs. */
+  readonly encryption?: Readonly<Record<string, readonly string[]>> | undefined
+}
+
+export interface Candidate extends Pick<ClusterRecord, 'settings' | 'aloneBecause'> {
+  readonly member: Omit<Member, 'number'>
+  /** '': it has none yet. */
+  readonly authority: string
+  /** The cluster whose keys it has, from a hand-over. */
+  readonly keysOf: string | undefined
+  /** The cluster that its data directory has been a member of. */
+  readonly memberOf: string | undefined
+}
+
+export interface Found {
+  readonly record: ClusterRecord | undefined
+  /** The numbers of the members that run. */
+  readonly running: ReadonlySet<number>
+}
+
+export interface Admitted {
+  readonly record: ClusterRecord
+  readonly number: number
+}
+
+export const clockWasMoved = 'its clock was moved or scaled, and members go by the clocks of their machines'
+/** As between kube-apiservers (kubernetes.io/releases/version-skew-policy). */
+const minorSkewMax = 1
+const elsewhere = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
+const howToJoin = 'run `kabuki member keys FILE` on a member, and start with --member-keys FILE and a new data directory'
+
+/** The record with the candidate in it. A text says why not, and what to do. */
+export function admit({ record, running }: Found, candidate: Candidate): Admitted | string {
+  const { keysOf, memberOf, authority } = candidate
+  if (record === undefined)
+    return keysOf === undefined
+      ? alone(memberOf ?? candidate.member.id, candidate)
+      : `no cluster is kept there, but the keys are those of cluster ${keysOf}: ${elsewhere}`
+  const known = keysOf ?? (authority === record.authority ? undefined : memberOf)
+  if (known !== undefined && known !== record.id)
+    return `cluster ${record.id} is kept there, but the ${keysOf === undefined ? 'data directory belongs' : 'keys belong'} to cluster ${known}: ${elsewhere}`
+  const own = record.members.find(({ id }) => id === candidate.member.id)
+  if (own !== undefined && running.has(own.number))
+    return `${titleOf(own)} runs already, from a copy of this data directory: end that one first. For a further member, ${howToJoin}`
+  if (record.isShared)
+    return authority === record.authority
+      ? join(record, running, candidate, own)
+      : `cluster ${record.id} has another authority. To join it, ${howToJoin}`
+  const runner = record.members.find(({ number }) => running.has(number))
+  if (runner !== undefined)
+    return `cluster ${record.id} runs there, on ${placeOf(runner)}, and has not handed over its authority. To join it, ${howToJoin}; for a cluster of your own, choose another --etcd-prefix`
+  return alone(record.id, candidate)
+}
+
+function alone(id: string, { authority, settings, aloneBecause, member }: Candidate): Admitted {
+  return {
+    record: { format: recordFormat, id, authority, isShared: false, settings, aloneBecause, members: [{ ...member, number: 0 }] },
+    number: 0
+  }
+}
+
+function join(record: ClusterRecord, running: Found['running'], candidate: Candidate, own: Member | undefined): Admitted | string {
+  if (own === undefined ? candidate.memberOf === record.id : own.isRemoved === true)
+    return `this data directory was removed from cluster ${record.id}. To join again, ${howToJoin}`
+  const others = othersOf({ record, running }, candidate.member.id)
+  const isFree = others.length === 0 && own !== undefined && (candidate.aloneBecause ?? clockWasMoved) === clockWasMoved
+  const misfit = isFree ? undefined : misfitOf(record, running, candidate, others, own === undefined)
+  if (misfit !== undefined) return misfit
+  const number = own?.number ?? Array.from({ length: membersMax }, (_, at) => at).find(at => !others.some(({ number }) => number === at))
+  if (number === undefined)
+    return `a cluster has at most ${membersMax} members: \`kabuki member remove\` frees the number of one that is gone`
+  const members = [...record.members.filter(one => one.number !== number), { ...candidate.member, number }].sort(
+    (a, b) => a.number - b.number
+  )
+  return { record: { ...record, settings: candidate.settings, aloneBecause: candidate.aloneBecause, members }, number }
+}
+
+/** Those that run, or may come back. */
+export const othersOf = ({ record, running }: Found, id: string): readonly Member[] =>
+  (record?.members ?? []).filter(one => one.id !== id && (running.has(one.number) || !one.isEphemeral || one.isRemoved === true))
+
+function misfitOf(
+  record: ClusterRecord,
+  running: Found['running'],
+  candidate: Candidate,
+  others: readonly Member[],
+  isNew: boolean
+): string | undefined {
+  const { member, settings, aloneBecause } = candidate
+  if (aloneBecause !== undefined) return `this kabuki cannot be one of several members: ${aloneBecause}`
+  if (isNew && record.aloneBecause !== undefined) return `cluster ${record.id} cannot have a second member: ${record.aloneBecause}`
+  const fixed = differences(record.settings.fixed, settings.fixed)
+  if (fixed !== '') return `all members must agree on ${fixed}`
+  const beside = isNew ? others : others.filter(({ number }) => running.has(number))
+  const agreed = beside.length === 0 && !isNew ? '' : differences(record.settings.agreed, settings.agreed)
+  if (agreed !== '') return `all members must agree on ${agreed}. To change that, stop all of them, and start each with the new setting`
+  for (const other of others)
+    if (
+      other.kubernetesMinor - member.kubernetesMinor > minorSkewMax ||
+      (running.has(other.number) && member.kubernetesMinor - other.kubernetesMinor > minorSkewMax)
+    )
+      return `${titleOf(other)} serves Kubernetes 1.${other.kubernetesMinor}, and this kabuki 1.${member.kubernetesMinor}: members may differ by one minor version`
+  for (const other of beside) {
+    if (member.address === undefined && other.host !== member.host)
+      return `${titleOf(other)} is another machine, which cannot reach this one: start every member with --advertise-address`
+    const resource = unreadable(member, other) ?? unreadable(other, member)
+    if (resource !== undefined)
+      return `this kabuki and ${titleOf(other)} could not read each other's ${resource}: the --encryption-provider-config of each must have the key that the other writes with`
+  }
+  return undefined
+}
+
+function differences(theirs: Settings['fixed'], ours: Settings['fixed']): string {
+  const names = Object.keys(ours).filter(name => name in theirs && theirs[name] !== ours[name])
+  return names.map(name => `${name}: the cluster has ${theirs[name] || 'none'}, this kabuki ${ours[name] || 'none'}`).join('; ')
+}
+
+function unreadable(
+  { encryption: reader }: Pick<Member, 'encryption'>,
+  { encryption: writer }: Pick<Member, 'encryption'>
+): string | undefined {
+  if (reader === undefined || writer === undefined) return undefined
+  return Object.keys({ ...reader, ...writer }).find(resource => !(reader[resource] ?? ['']).includes(writer[resource]?.[0] ?? ''))
+}
+
+/** Of the text in etcd. A text says why it cannot be used. */
+export function recordOf(text: string): ClusterRecord | string {
+  const damaged = 'its record of the cluster is damaged, or was not written by kabuki: restore etcd, or choose another --etcd-prefix'
+  let read: Partial<ClusterRecord> | null
+  try {
+    read = JSON.parse(text)
+  } catch {
+    return damaged
+  }
+  if (typeof read?.format !== 'number') return damaged
+  if (read.format !== recordFormat)
+    return `the cluster there has format ${read.format}, and this kabuki reads format ${recordFormat}: install the version of kabuki that its members run`
+  const { id, authority, settings, members } = read
+  const isWhole = typeof id === 'string' && typeof authority === 'string' && settings?.fixed && settings.agreed && Array.isArray(members)
+  return isWhole && members.every(member => Number.isInteger(member?.number)) ? (read as ClusterRecord) : damaged
+}
+
+const placeOf = ({ host, address = '127.0.0.1', port }: Member): string => `${host} (${address}:${port})`
+export const titleOf = (member: Member): string => `member ${member.number} on ${placeOf(member)}`

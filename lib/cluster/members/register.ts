@@ -1,0 +1,103 @@
+// Register: the keys in etcd that hold the record, `PREFIX/kabuki/cluster`, and the presence of each member that runs, `PREFIX/kabuki/running/N`.
+//
+// Guarantee: every change compares the record, and writes it. So what was decided on one reading happens only if no member came or went since,
+// but for presences that ran out.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { type EtcdRangeResponse, type EtcdTxnResponse, etcdMethods } from '../../store/etcd-storage/index.js'
+import type { EtcdClient } from './etcd-client.js'
+import { hasEnded, type Presence } from './presence.js'
+import { type ClusterRecord, type Found, recordOf } from './record.js'
+
+export interface Reading extends Found {
+  /** Of the record; 0: there is none. */
+  readonly revision: number
+  /** By number, of the members that run. */
+  readonly leases: ReadonlyMap<number, number>
+}
+
+/** A presence outlives its process by at most this. */
+export const leaseSeconds = 10
+const lookMs = 250
+/** A lease that neither runs out nor is seen renewed within this counts as held. */
+const watchMsMax = 3_000 * leaseSeconds
+const leaseMethod = (name: string): string => `/etcdserverpb.Lease/Lease${name}`
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()]
+
+export class Register {
+  readonly #etcd: EtcdClient
+  readonly #folder: string
+  readonly #keptIn: string
+
+  constructor(etcd: EtcdClient, keptIn: string) {
+    this.#etcd = etcd
+    this.#folder = etcd.prefix.toEtcd('/registry/kabuki') as string
+    this.#keptIn = keptIn
+  }
+
+  /** `own`: a presence that is known to have ended from there is left out. Throws an Error that says what to do. */
+  async read(own?: Presence, timeoutMs?: number): Promise<Reading> {
+    const range = { key: `${this.#folder}/`, rangeEnd: `${this.#folder}0` }
+    const { kvs } = await this.#etcd.call<EtcdRangeResponse>(etcdMethods.range, range, timeoutMs)
+    const kept = kvs.find(({ key }) => key === `${this.#folder}/cluster`)
+    const record = kept && recordOf(decoder.decode(kept.value))
+    if (typeof record === 'string') throw this.refusal(record)
+    const leases = new Map<number, number>()
+    for (const { number } of record?.members ?? []) {
+      const present = kvs.find(({ key }) => key === this.#presenceKey(number))
+      if (present && !(own && hasEnded(JSON.parse(decoder.decode(present.value)), own))) leases.set(number, present.lease)
+    }
+    return { record, revision: kept?.modRevision ?? 0, leases, running: new Set(leases.keys()) }
+  }
+
+  /** False: the record has changed since that reading. */
+  async write(
+    { revision }: Reading,
+    record: ClusterRecord,
+    present?: { number: number; presence: Presence; lease: number }
+  ): Promise<boolean> {
+    const put = (key: string, value: object, lease = 0) => ({ requestPut: { key, value: encoder.encode(JSON.stringify(value)), lease } })
+    const key = `${this.#folder}/cluster`
+    const success = [put(key, record), ...(present ? [put(this.#presenceKey(present.number), present.presence, present.lease)] : [])]
+    const compare = [{ key, target: 2, result: 0, modRevision: revision }] // MOD, EQUAL
+    return (await this.#etcd.call<EtcdTxnResponse>(etcdMethods.txn, { compare, success })).succeeded
+  }
+
+  /** Its id is of our choice, since those of etcd's are too large for a number. */
+  async grant(): Promise<number> {
+    const lease = 1 + Math.floor(Math.random() * 2 ** 52)
+    await this.#etcd.call(leaseMethod('Grant'), { TTL: leaseSeconds, ID: lease }).catch((error: Error) => {
+      if (!error.message.endsWith('lease already exists')) throw error // Else an attempt without an answer had made it.
+    })
+    return lease
+  }
+
+  /** False: it has run out. */
+  async renew(lease: number): Promise<boolean> {
+    return (await this.#etcd.call<{ TTL: number }>(leaseMethod('KeepAlive'), { ID: lease })).TTL > 0
+  }
+
+  async revoke(lease: number, timeoutMs: number): Promise<void> {
+    await this.#etcd.call(leaseMethod('Revoke'), { ID: lease }, timeoutMs)
+  }
+
+  /** Watches it until it is renewed (true) or has run out. */
+  async isHeld(lease: number, signal?: AbortSignal): Promise<boolean> {
+    let least = Number.POSITIVE_INFINITY
+    for (const untilMs = performance.now() + watchMsMax; performance.now() < untilMs; await sleep(lookMs, undefined, { signal })) {
+      const { TTL, grantedTTL } = await this.#etcd.call<{ TTL: number; grantedTTL: number }>(leaseMethod('TimeToLive'), { ID: lease })
+      if (grantedTTL <= 0) return false
+      if (TTL > least) return true
+      least = TTL
+    }
+    return true
+  }
+
+  refusal(why: string): Error {
+    return new Error(`etcd at ${this.#keptIn}: ${why}`)
+  }
+
+  #presenceKey(number: number): string {
+    return `${this.#folder}/running/${number}`
+  }
+}
