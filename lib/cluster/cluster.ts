@@ -1,45 +1,29 @@
 // Cluster: a whole cluster in this process: addresses, certificates, clock, plan and supervisors put together.
 
 import * as path from 'node:path'
-import { type ControlRequest, controlSocketPath } from '../io/control/node/index.js'
-import { decideGates } from '../kubernetes/gates/index.js'
-import {
-  type ClusterPlan,
-  type ClusterShape,
-  clusterSupervisor,
-  defaultShape,
-  type NodeChanges,
-  noNodeChanges,
-  plan,
-  supervisorSpec
-} from '../plan/index.js'
+import type { ControlRequest } from '../io/control/node/index.js'
+import { type ClusterPlan, type ClusterShape, clusterSupervisor, type NodeChanges, noNodeChanges, supervisorSpec } from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
-import { readAddedControllers } from './added-controllers.js'
-import { withAddedImages } from './added-images.js'
-import { type ClusterOptions, definedOf, etcdPortsOf, keptInOf } from './cluster-options.js'
+import { type ClusterOptions, etcdPortsOf, keptInOf } from './cluster-options.js'
 import { answerControl } from './control/control.js'
 import type { Experiments } from './control/experiments.js'
 import type { History } from './control/history.js'
-import { ActionLog, pageToken } from './control/page.js'
+import { ActionLog } from './control/page.js'
 import type { Remembered } from './control/reset.js'
 import { storesOf } from './control/store-members.js'
-import { type ClusterFacts, readFacts, resumeClusterMs, writeFacts } from './data-dir.js'
+import { type ClusterFacts, writeFacts } from './data-dir.js'
 import { makeDriverFolders } from './driver-folders.js'
 import type { FaultDriver } from './faults/driver.js'
 import { claimGround, type Ground } from './ground.js'
-import { ClusterRuntime } from './host.js'
-import { withFolders } from './image-folders.js'
+import type { ClusterRuntime } from './host.js'
 import type { Membership } from './members/membership.js'
-import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { clusterPid } from './namespaces/index.js'
-import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
 import type { Objects } from './objects/objects.js'
-import { credentialsOf } from './pki/credentials.js'
-import { writeKubeconfig } from './pki/kubeconfig.js'
 import { type ClientName, certifyClient, certifyServer, type Pki } from './pki/pki.js'
 import { Entrance } from './start/entrance.js'
+import { historyAddress, kubeconfigFile, type Parts, partsOf, portDefault, shapeOf } from './start/parts.js'
 import { untilReady } from './start/until-ready.js'
-import { nodeChangeLines, readStoredCluster, type StoredCluster, storeAdvice, withRuntime } from './stored-cluster.js'
+import { type StoredCluster, storeAdvice } from './stored-cluster.js'
 
 /** It was told to stop before it was ready. */
 export class ClusterStopped extends Error {
@@ -48,9 +32,6 @@ export class ClusterStopped extends Error {
   }
 }
 
-const portDefault = 6443
-const kubeconfigFile = 'kubeconfig'
-const historyAddress = 'root/history'
 const readyTimeoutMs = 60_000
 
 export class Cluster {
@@ -96,18 +77,7 @@ export class Cluster {
     this.#ended = resolve
   })
 
-  private constructor(parts: {
-    stored: StoredCluster
-    ground: Ground
-    pki: Pki | undefined
-    token: string
-    membership: Membership | undefined
-    runtime: ClusterRuntime
-    shape: ClusterShape
-    plan: ClusterPlan
-    planOf: (nodes: NodeChanges) => ClusterPlan
-    stopping: AbortController
-  }) {
+  private constructor(parts: Parts, stopping: AbortController) {
     const { dataDir, port, pagePort } = parts.ground
     this.id = parts.stored.facts.id
     this.#stored = parts.stored
@@ -125,9 +95,9 @@ export class Cluster {
     this.#planOf = parts.planOf
     this.#ground = parts.ground
     this.#pki = parts.pki
-    this.#stopping = parts.stopping
+    this.#stopping = stopping
     this.#entrance = new Entrance(parts.runtime, parts.plan)
-    parts.stopping.signal.addEventListener('abort', () => void this.stop())
+    stopping.signal.addEventListener('abort', () => void this.stop())
   }
 
   /** Loads what breaks a cluster at its first use, so that no start pays for it. */
@@ -170,13 +140,7 @@ export class Cluster {
     const stop = (): void => stopping.abort()
     if (options.signal?.aborted === true) stop()
     options.signal?.addEventListener('abort', stop, { once: true })
-    const given: ClusterShape = { ...defaultShape, ...definedOf(options) }
-    const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
-    const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
-    if (shape.stores !== given.stores)
-      options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
-    const { refused, idle } = decideGates(shape)
-    for (const why of [...refused, ...idle]) throw new Error(why)
+    const shape = shapeOf(options)
     let exists: (cluster: Cluster) => void = () => undefined
     const made = new Promise<Cluster>(resolve => {
       exists = resolve
@@ -195,7 +159,7 @@ export class Cluster {
         etcdPorts: etcdPortsOf(shape),
         answer: request => answerEarly(request, made, stop)
       })
-      cluster = await Cluster.#on(ground, membership?.shape ?? shape, options, stopping, membership)
+      cluster = new Cluster(await partsOf(ground, membership?.shape ?? shape, options, stopping.signal, membership), stopping)
       exists(cluster)
       if (options.keepsHistory === true) await cluster.#keepHistory()
       await cluster.#begin()
@@ -206,78 +170,6 @@ export class Cluster {
       await (cluster === undefined ? Promise.all([membership?.leave(), ground?.release()]) : cluster.stop())
       throw isStopped ? new ClusterStopped() : error
     }
-  }
-
-  static async #on(
-    ground: Ground,
-    shape: ClusterShape,
-    options: ClusterOptions,
-    stopping: AbortController,
-    membership?: Membership
-  ): Promise<Cluster> {
-    const { dataDir, port, pagePort } = ground
-    const progress = options.onProgress ?? (() => undefined)
-    if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
-    if (ground.addresses.loopback === 'one')
-      progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
-    await checkAdvertised(shape, port)
-    const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
-    const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
-    const addresses = { ...ground.addresses, routed: routedOf(stored.facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
-    const [credentials, kernel, runc] = await Promise.all([
-      credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape), membership?.keys),
-      openNetwork(addresses, shape),
-      shape.runtime === 'runc' ? import('./runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
-    ])
-    progress('certificates ready')
-    stopping.signal.throwIfAborted()
-    const { tls, rootCaPem, signingKeyPem, issuers, pki } = credentials
-    const facts = (await membership?.enter(dataDir, stored.facts, port, credentials)) ?? stored.facts
-    const token = pki === undefined ? '' : pageToken(pki)
-    const provided = {
-      clusterId: facts.id,
-      knownMembers: stored.knownMembers,
-      ...(membership && { member: membership.number }),
-      podOctet: addresses.podOctet,
-      serviceOctet: addresses.serviceOctet,
-      routed: addresses.routed,
-      isAdvertised: addresses.isAdvertised,
-      ...(runc !== undefined && { runc }),
-      manyLoopbacks: addresses.loopback === 'many',
-      hasThreads: true as const,
-      hasOneClock: true,
-      ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
-      apiPort: port,
-      controlSocket: controlSocketPath(dataDir),
-      ...(options.keepsHistory === true && { history: historyAddress }),
-      tls,
-      rootCaPem,
-      signingKeyPem,
-      issuers,
-      ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
-      page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
-    }
-    const planOf = (nodeChanges: NodeChanges): ClusterPlan =>
-      plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
-    const made = planOf(facts.nodes ?? noNodeChanges)
-    for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
-    makeDriverFolders(made, shape.kubeletRoot)
-    if (pki !== undefined)
-      writeKubeconfig(path.join(dataDir, kubeconfigFile), {
-        cluster: 'kabuki',
-        user: 'kubernetes-admin',
-        server: `https://127.0.0.1:${port}`,
-        caPem: rootCaPem,
-        client: pki.admin
-      })
-    const runtime = await startRuntime(ground, shape, options, facts)
-    if (addresses.loopback === 'one') runtime.addresses.confine()
-    if (kernel !== undefined) runtime.useKernel(kernel)
-    for (const place of made.places) runtime.addresses.place(place)
-    // No pod takes it, and pods may reach it.
-    for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
-      if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
-    return new Cluster({ stored: { ...stored, facts }, ground, pki, token, membership, runtime, shape, plan: made, planOf, stopping })
   }
 
   async #keepHistory(): Promise<void> {
@@ -399,24 +291,6 @@ export class Cluster {
     await this.#ground.release()
     this.#ended()
   }
-}
-
-function startRuntime(
-  { dataDir, pagePort }: Ground,
-  shape: ClusterShape,
-  options: ClusterOptions,
-  facts: ClusterFacts
-): Promise<ClusterRuntime> {
-  return ClusterRuntime.start({
-    dataDir,
-    rosterUrl: options.rosterUrl ?? rosterUrl,
-    workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
-    busyActors: ['apiserver', 'scheduler', 'dashboard'],
-    clusterMs: resumeClusterMs(facts, Date.now()),
-    scale: options.timeScale ?? 1,
-    isTraced: pagePort !== undefined, // Who else would read it?
-    ...(options.seed === undefined ? {} : { seed: options.seed })
-  })
 }
 
 /** Before there is a cluster, it can be told to stop; all else waits for it. */

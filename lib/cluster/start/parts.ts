@@ -1,0 +1,148 @@
+// Parts: what a cluster is made of before any of its actors runs: shape, certificates, its place among members, plan and runtime.
+
+import * as path from 'node:path'
+import { controlSocketPath } from '../../io/control/node/index.js'
+import { decideGates } from '../../kubernetes/gates/index.js'
+import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../../plan/index.js'
+import { readAddedControllers } from '../added-controllers.js'
+import { withAddedImages } from '../added-images.js'
+import { type ClusterOptions, definedOf } from '../cluster-options.js'
+import { pageToken } from '../control/page.js'
+import { type ClusterFacts, readFacts, resumeClusterMs } from '../data-dir.js'
+import { makeDriverFolders } from '../driver-folders.js'
+import type { Ground } from '../ground.js'
+import { ClusterRuntime } from '../host.js'
+import { withFolders } from '../image-folders.js'
+import type { Membership } from '../members/membership.js'
+import { rosterUrl, sharedWorkerUrl, workerUrl } from '../modules.js'
+import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from '../network.js'
+import { type Credentials, credentialsOf } from '../pki/credentials.js'
+import { writeKubeconfig } from '../pki/kubeconfig.js'
+import type { Pki } from '../pki/pki.js'
+import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from '../stored-cluster.js'
+
+export interface Parts {
+  readonly stored: StoredCluster
+  readonly ground: Ground
+  readonly pki: Pki | undefined
+  readonly token: string
+  readonly membership: Membership | undefined
+  readonly runtime: ClusterRuntime
+  readonly shape: ClusterShape
+  readonly plan: ClusterPlan
+  readonly planOf: (nodes: NodeChanges) => ClusterPlan
+}
+
+export const portDefault = 6443
+export const kubeconfigFile = 'kubeconfig'
+export const historyAddress = 'root/history'
+
+/** Throws an Error that says what to do. */
+export function shapeOf(options: ClusterOptions): ClusterShape {
+  const given: ClusterShape = { ...defaultShape, ...definedOf(options) }
+  const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
+  const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
+  if (shape.stores !== given.stores)
+    options.onProgress?.(`this store was founded with --stores ${founded}, which stays: \`kabuki store\` adds and removes members`)
+  const { refused, idle } = decideGates(shape)
+  for (const why of [...refused, ...idle]) throw new Error(why)
+  return shape
+}
+
+/** Throws an Error that says what to do. */
+export async function partsOf(
+  ground: Ground,
+  shape: ClusterShape,
+  options: ClusterOptions,
+  signal: AbortSignal,
+  membership?: Membership
+): Promise<Parts> {
+  const { dataDir, port } = ground
+  const progress = options.onProgress ?? (() => undefined)
+  if (port !== (options.port ?? portDefault)) progress(`port ${options.port ?? portDefault} is taken: the API is on ${port}`)
+  if (ground.addresses.loopback === 'one')
+    progress('this system has no loopback address but 127.0.0.1: NodePorts are there, and events say where pods and services are')
+  await checkAdvertised(shape, port)
+  const read = readStoredCluster(dataDir, shape.etcd === undefined ? shape.stores : 0)
+  const stored = withRuntime(withServiceRange(read, shape), shape, dataDir)
+  const addresses = { ...ground.addresses, routed: routedOf(stored.facts, shape), isAdvertised: shape.advertiseAddress !== undefined }
+  const [credentials, kernel, runc] = await Promise.all([
+    credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape), membership?.keys),
+    openNetwork(addresses, shape),
+    shape.runtime === 'runc' ? import('../runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
+  ])
+  progress('certificates ready')
+  signal.throwIfAborted()
+  const { rootCaPem, pki } = credentials
+  const facts = (await membership?.enter(dataDir, stored.facts, port, credentials)) ?? stored.facts
+  const token = pki === undefined ? '' : pageToken(pki)
+  const provided = {
+    ...providedBy(ground, options, credentials, token),
+    clusterId: facts.id,
+    knownMembers: stored.knownMembers,
+    ...(membership && { member: membership.number }),
+    routed: addresses.routed,
+    isAdvertised: addresses.isAdvertised,
+    ...(runc !== undefined && { runc })
+  }
+  const planOf = (nodeChanges: NodeChanges): ClusterPlan =>
+    plan(withAddedImages(shape, dataDir), { ...provided, nodeChanges, controllers: readAddedControllers(dataDir) })
+  const made = planOf(facts.nodes ?? noNodeChanges)
+  for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
+  makeDriverFolders(made, shape.kubeletRoot)
+  if (pki !== undefined)
+    writeKubeconfig(path.join(dataDir, kubeconfigFile), {
+      cluster: 'kabuki',
+      user: 'kubernetes-admin',
+      server: `https://127.0.0.1:${port}`,
+      caPem: rootCaPem,
+      client: pki.admin
+    })
+  const runtime = await startRuntime(ground, shape, options, facts)
+  if (addresses.loopback === 'one') runtime.addresses.confine()
+  if (kernel !== undefined) runtime.useKernel(kernel)
+  for (const place of made.places) runtime.addresses.place(place)
+  // No pod takes it, and pods may reach it.
+  for (const host of [options.apiHost === undefined ? '127.0.0.1' : undefined, shape.advertiseAddress])
+    if (host !== undefined) runtime.addresses.note('TCP', host, port, port)
+  return { stored: { ...stored, facts }, ground, pki, token, membership, runtime, shape, plan: made, planOf }
+}
+
+function providedBy({ dataDir, port, pagePort, addresses }: Ground, options: ClusterOptions, credentials: Credentials, token: string) {
+  const { tls, rootCaPem, signingKeyPem, issuers, pki } = credentials
+  return {
+    podOctet: addresses.podOctet,
+    serviceOctet: addresses.serviceOctet,
+    manyLoopbacks: addresses.loopback === 'many',
+    hasThreads: true as const,
+    hasOneClock: true,
+    ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
+    apiPort: port,
+    controlSocket: controlSocketPath(dataDir),
+    ...(options.keepsHistory === true && { history: historyAddress }),
+    tls,
+    rootCaPem,
+    signingKeyPem,
+    issuers,
+    ...(pki && { authority: pki.authority, kubelets: { server: pki.kubelet, client: pki.kubeletClient }, frontProxy: pki.frontProxy }),
+    page: pagePort === undefined ? undefined : { port: pagePort, token, controlSocket: controlSocketPath(dataDir), client: pki?.admin }
+  }
+}
+
+function startRuntime(
+  { dataDir, pagePort }: Ground,
+  shape: ClusterShape,
+  options: ClusterOptions,
+  facts: ClusterFacts
+): Promise<ClusterRuntime> {
+  return ClusterRuntime.start({
+    dataDir,
+    rosterUrl: options.rosterUrl ?? rosterUrl,
+    workerUrl: options.workerUrl ?? (shape.threads === 'one' ? sharedWorkerUrl : workerUrl),
+    busyActors: ['apiserver', 'scheduler', 'dashboard'],
+    clusterMs: resumeClusterMs(facts, Date.now()),
+    scale: options.timeScale ?? 1,
+    isTraced: pagePort !== undefined, // Who else would read it?
+    ...(options.seed === undefined ? {} : { seed: options.seed })
+  })
+}
