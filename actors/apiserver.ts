@@ -179,7 +179,14 @@ function* listen(
 ): Flow<{ readonly address: string; readonly port: number } | undefined> {
   for (let tries = 1; ; tries++) {
     const proxied = proxyCaPem === undefined ? tls : tls && { ...tls, proxyCaPem }
-    const options = { address, port, bodyBytesMax, upgrades: true as const, ...(proxied === undefined ? {} : { tls: proxied }) }
+    const options = {
+      address,
+      port,
+      bodyBytesMax,
+      upgrades: true as const,
+      awaitsProof: true as const,
+      ...(proxied === undefined ? {} : { tls: proxied })
+    }
     const listened = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', options)
     if (listened.ok) {
       ctx.log('listening', { address, port: listened.value.port })

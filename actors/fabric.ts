@@ -10,6 +10,7 @@
 import {
   type Destination,
   decisionTimeoutMs,
+  type Exposure,
   type Firewall,
   type Listener,
   type SocketAddress,
@@ -38,6 +39,8 @@ export interface FabricArgs {
   readonly nodes: readonly FabricNode[]
   /** Absent: the apiserver listens where its clients look for it. */
   readonly api?: { readonly listen: SocketAddress; readonly advertised?: SocketAddress; readonly apiservers: readonly FabricApiserver[] }
+  /** The addresses of this machine's nodes and pods, which other machines are to reach. */
+  readonly exposed?: string
   /** Where browsers look for the page, and who is started to serve it when one comes. */
   readonly page?: {
     readonly listen: SocketAddress
@@ -65,6 +68,7 @@ interface FabricState {
   readonly moved: Map<string, string> // By name: where the host finds it, if elsewhere.
   readonly failing: Set<string> // Could not be opened, by name.
   readonly silentUntilMs: Map<string, number> // kube-proxies and apiservers that did not answer.
+  exposure: Exposure | undefined
   nextNode: number
   nextApi: number
   updating: boolean
@@ -78,6 +82,7 @@ const listenMs = 5_000
 const pageMs = decisionTimeoutMs - 100 // The port waits no longer.
 const pageRetryMs = 20
 const retryMs = 1_000
+const exposeEveryMs = 500
 const relearnMs = 5_000 // What a kube-proxy told may have been lost on the way.
 const silentMs = 2_000 // One that did not answer is passed over so long, by clients who may use another.
 const silencesMax = 3
@@ -96,12 +101,14 @@ export const fabric: Actor<FabricProtocol, FabricArgs, FabricState, 'retry'> = {
       moved: new Map(),
       failing: new Set(),
       silentUntilMs: new Map(),
+      exposure: undefined,
       nextNode: 0,
       nextApi: 0,
       updating: false
     }
     followNodes(ctx, state)
     if (args.api !== undefined || args.page !== undefined) ctx.run(keepListening(ctx, state))
+    if (args.exposed !== undefined) ctx.run(expose(ctx, state, args.exposed))
     return state
   },
   on: {
@@ -255,10 +262,27 @@ function* keepListening(ctx: FabricContext, state: FabricState): Flow<void> {
 }
 
 /** `moved`: what `kabuki status` says of ports, as `127.9.0.5:8080 at 127.9.0.5:58080, …`. */
-function show(ctx: FabricContext, { open, failing, moved }: FabricState): void {
+function show(ctx: FabricContext, { open, failing, moved, exposure }: FabricState): void {
   const shown = [...moved].slice(0, movedShownMax).map(([name, at]) => `${name} at ${at}`)
   if (moved.size > movedShownMax) shown.push(`${moved.size - movedShownMax} more`)
-  ctx.show({ listeners: open.size, failing: failing.size, ...(moved.size > 0 && { moved: shown.join(', ') }) })
+  ctx.show({
+    listeners: open.size,
+    failing: failing.size,
+    ...(moved.size > 0 && { moved: shown.join(', ') }),
+    ...(exposure && { isRouted: exposure.isRouted, unexposed: exposure.failing.join(', ') })
+  })
+}
+
+/** An administrator may add the route at any time. */
+function* expose(ctx: FabricContext, state: FabricState, range: string): Flow<void> {
+  for (;;) {
+    const answer = yield* ask(ctx.port(socketsPort), listenMs, 'expose', { range })
+    if (answer.ok && JSON.stringify(answer.value) !== JSON.stringify(state.exposure)) {
+      state.exposure = answer.value
+      show(ctx, state)
+    }
+    yield* sleep('real', exposeEveryMs)
+  }
 }
 
 /** Takes out of what is wanted where nobody is to listen, and has it refused: to no node has it an endpoint. */

@@ -20,7 +20,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
   const wrong = wrongLines(status.problems, width - labelWidth, dataDir)
   const lines: [label: string, words: readonly string[]][] = [
     ['cluster', [id, `up ${formatDuration(uptimeMs)}`, `pid ${pid}`, `${Math.round(memory.rssBytes / mib)} MiB`]],
-    ['api', [api]],
+    ['api', status.advertised === undefined ? [api] : [api, status.advertised]],
     ['etcd', etcd.length === 0 ? [] : [etcd.join(',')]], // One word, to be copied.
     ['kept in', keptIn === '' ? [] : [keptIn]],
     ['members', memberWords(status)],
@@ -33,6 +33,7 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ...lines.filter(([, words]) => words.length > 0).map(([label, words]) => listed(label.padEnd(labelWidth), words, width)),
     ...faultLines(status, width - labelWidth).map((text, at) => (at === 0 ? 'faults' : '').padEnd(labelWidth) + text),
     ...(wrong.length === 0 ? ['wrong        nothing'] : wrong.map((text, at) => (at === 0 ? 'wrong' : '').padEnd(labelWidth) + text)),
+    ...missingLines(status, width - labelWidth, dataDir).map((text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text),
     '',
     ...machineLines(status, width)
   ].join('\n')
@@ -66,6 +67,15 @@ function wrongLines(problems: readonly Problem[], width: number, dataDir: string
     return [first, ...[...rest, ...why].map(line => indent + line)]
   })
   return problems.length <= wrongMax ? lines : [...lines, `and ${problems.length - wrongMax} more: \`kabuki status --all\``]
+}
+
+function missingLines({ missing = [] }: JudgedStatus, width: number, dataDir: string): string[] {
+  const gaps = wrongLines(
+    missing.map(text => ({ subject: 'network', level: 'bad', text })),
+    width,
+    dataDir
+  )
+  return missing.length === 0 ? [] : [...gaps, `\`${kabukiCommand('node routes', dataDir)}\` prints what to run`]
 }
 
 // What runs where ------------------------------------------------------------------------------------

@@ -13,7 +13,7 @@ export function renderStatus(status: JudgedStatus): string {
   const sections = [
     [
       `cluster      ${status.id}   pid ${status.pid}   up ${formatDuration(status.uptimeMs)}   ${Math.round(status.memory.rssBytes / mib)} MiB`,
-      `api          ${status.api}`,
+      `api          ${status.api}${status.advertised === undefined ? '' : `   ${status.advertised}`}`,
       ...(status.etcd.length === 0 ? [] : [`etcd         ${status.etcd.join(',')}`]),
       ...(status.keptIn === '' ? [] : [`kept in      ${status.keptIn}`]),
       ...(status.members === undefined ? [] : [`members      ${memberWords(status).join(', ')}`]),
@@ -56,6 +56,7 @@ export function renderStatus(status: JudgedStatus): string {
   if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
   const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
   if (wrong.length > 0) sections.push(`WRONG\n${wrong.join('\n')}`)
+  if (status.missing?.length) sections.push(`MISSING\n${status.missing.map(printableLine).join('\n')}`)
   return sections.join('\n\n')
 }
 

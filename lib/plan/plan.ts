@@ -14,9 +14,11 @@ import {
   nodePrefix,
   nodePrefixes,
   rangePlaces,
+  realNodesMax,
   serviceAddress,
   serviceRanges,
-  simulatedPrefix
+  simulatedPrefix,
+  standInRange
 } from '../kubernetes/network/index.js'
 import type { Ref } from '../runtime/actor/index.js'
 import { familyOf } from '../runtime/std/index.js'
@@ -164,6 +166,7 @@ function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
     ...nodeTiming(shape),
     nodeRangeFamilies: hasNodes(shape, ground) || ground.isAdvertised ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
     ...(hasFabric && { fabric: refTo('root/fabric'), balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
+    ...(ground.isAdvertised === true && { nodeRangesMax: realNodesMax }),
     rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
     ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
     ...(ground.isAdvertised && { isAdvertised: true }),
@@ -331,6 +334,7 @@ function fabricArgs(shape: ClusterShape, ground: ClusterGround) {
       prefix: prefixesOf(shape, ground, index)[0] as string
     })),
     ...(shape.apiservers === 1 ? {} : { api: apiListeners(shape, ground) }),
+    ...(ground.isAdvertised === true && { exposed: standInRange(ground.member ?? 0) }),
     ...(ground.page && { page: { listen: { address: '127.0.0.1', port: ground.page.port }, dashboard, supervisor: rootSupervisor } })
   }
 }

@@ -1,7 +1,7 @@
 // The commands of `kabuki node`, with their arguments and options.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import type { NodeChanged, NodeOptions } from '../../../lib/cluster/index.js'
+import type { NodeChanged, NodeOptions, Routes } from '../../../lib/cluster/index.js'
 import { dataDir, duration, length, output, timerMsMax } from '../../arguments.js'
 import type { CommandOptions } from '../call.js'
 
@@ -45,6 +45,19 @@ export function define(node: Command): void {
     .addOption(dataDir())
     .addOption(output())
     .action((name, options) => change('removeNode', { name }, options))
+  node
+    .command('routes')
+    .description('print the routes that each machine needs, so that the pods of all of them reach each other')
+    .argument('[machine]', 'a name or an address: only its commands, to be piped into a shell')
+    .addOption(dataDir())
+    .addOption(output())
+    .action(printRoutes)
+}
+
+async function printRoutes(machine: string | undefined, options: CommandOptions): Promise<void> {
+  const { call, print } = await import('../call.js')
+  const { machines, lines } = await call<Routes>(options, 'routes', { machine })
+  print(options, { machines }, lines.length === 0 ? '# no routes are needed yet' : lines.join('\n'))
 }
 
 async function change(method: string, params: object, options: CommandOptions): Promise<void> {

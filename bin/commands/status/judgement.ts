@@ -2,8 +2,12 @@
 
 import type { ClusterStatus, JudgedStatus } from '../../../lib/kubernetes/health/index.js'
 import { problemsOf, type Seen } from '../../../lib/kubernetes/health/index.js'
+import { networkGaps, type RoutedNode } from '../../../lib/kubernetes/network/index.js'
 
 export function judged(status: ClusterStatus, objects: Seen['objects']): JudgedStatus {
   const parts = status.actors.map(line => ({ address: line.address, actor: line.actor, state: line.state, facts: line }))
-  return { ...status, problems: problemsOf({ parts, cuts: status.cuts, slowMs: status.slowMs ?? {}, objects }) }
+  const problems = problemsOf({ parts, cuts: status.cuts, slowMs: status.slowMs ?? {}, objects })
+  if (status.network === undefined || typeof objects === 'string') return { ...status, problems }
+  const nodes = objects.flatMap(({ object }) => (object?.kind === 'Node' ? [object as RoutedNode] : []))
+  return { ...status, problems, missing: networkGaps(status.network, nodes) }
 }

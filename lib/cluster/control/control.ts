@@ -17,6 +17,7 @@ import { openPage } from './page.js'
 import { type PastParams, pastOf } from './past.js'
 import { type ResetOptions, remember, reset } from './reset.js'
 import { explainRoute } from './route.js'
+import { routesOf } from './routes.js'
 import type { SettleParams } from './settle.js'
 import { statusOf } from './status.js'
 import { changeMembers, type MembersParams, type ReplaceParams, replaceMembers } from './store-members.js'
@@ -124,6 +125,8 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./nodes.js')).removeNode(cluster, params as { readonly name: string }))
     case 'joinCommand':
       return cluster.inTurn(async () => (await import('./join.js')).joinCommand(cluster, params as JoinParams))
+    case 'routes':
+      return routesOf(cluster, params as { readonly machine?: string })
     case 'addProgram':
       return cluster.inTurn(async () => (await import('./images.js')).addProgram(cluster, params as NamedProgram))
     case 'removeProgram':

@@ -8,6 +8,7 @@ import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { ThreadStatus } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
 import { clusterPid } from '../namespaces/index.js'
+import { networkOf } from './routes.js'
 
 const askMs = 500
 
@@ -21,6 +22,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
     dataDir: cluster.dataDir,
     kubeconfig: cluster.kubeconfig,
     api: cluster.apiUrl,
+    ...(cluster.advertisedUrl !== undefined && { advertised: cluster.advertisedUrl, network: await networkOf(cluster) }),
     etcd: cluster.etcdUrls,
     keptIn: cluster.keptIn,
     ...(members && { members }),

@@ -35,7 +35,7 @@ export interface DnsAnswer {
   readonly authority?: readonly DnsRecord[]
   /** What its client would ask next. */
   readonly additional: readonly DnsRecord[]
-  /** The name, or the alias that the records end with, is not the owner's. Where pods are real, the port asks `worldNameserver`. */
+  /** The name, or the alias that the records end with, is not the owner's. Where pods are real, the port asks `worldNameserver`; for other machines, the host's. */
   readonly isForeign?: true
 }
 

@@ -91,6 +91,11 @@ export class AddressTable {
     return Atomics.load(this.#words, guestRangeAt) !== 0
   }
 
+  /** Whether a client of that name is on another machine. */
+  isGuest(name: string): boolean {
+    return this.hasGuests && !isLoopback(name) && !this.isPlaced(name)
+  }
+
   /** Grows with every note. */
   get changes(): number {
     return Atomics.load(this.#words, changesAt)

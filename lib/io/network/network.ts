@@ -73,7 +73,7 @@ export class Network {
     const { firewall, addresses } = this
     if (firewall !== noFirewall) {
       const [client, known] = [from && addresses.nameOf(from), { address: addresses.nameOf(to.address), port: to.port }]
-      if (isKeptOut(firewall, transport, client, known)) return 'dropped'
+      if (isKeptOut(firewall, transport, client, known, client !== undefined && addresses.isGuest(client))) return 'dropped'
     }
     // An administrator who names 127.0.0.1 means the program that has the port, not a pod that asked for it and was moved.
     const { address: host, port } = allowsHost && to.address === loopback ? to : this.locate(transport, to)

@@ -41,17 +41,17 @@ export interface PortSpan {
 
 export const noFirewall: Firewall = { gates: [], pods: {}, services: {} }
 
-/** Only pods are kept in: what has another address is a node, or a client from outside, unless a rule names its block. */
-export function isKeptOut(firewall: Firewall, transport: Transport, from: string | undefined, to: SocketAddress): boolean {
+/** Only pods are kept in: what has another address is a node, or a client from outside, unless a rule names its block. A guest is on another machine, and passes for no node. */
+export function isKeptOut(firewall: Firewall, transport: Transport, from: string | undefined, to: SocketAddress, isGuest = false): boolean {
   const { pods, services } = firewall
   if (pods === noFirewall.pods) return false
   const behind = services[`${transport} ${to.address}:${to.port}`]
   if (behind !== undefined)
-    return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...firewall, services: {} }, transport, from, endpoint))
+    return behind.length > 0 && behind.every(endpoint => isKeptOut({ ...firewall, services: {} }, transport, from, endpoint, isGuest))
   if (from === to.address) return false
   const out = from === undefined ? undefined : pods[from]?.out
   // Nodes always reach the pods on them (upstream's documentation of network policies); here, those on others, too.
-  const into = from === undefined || isGateway(from) ? undefined : pods[to.address]?.into
+  const into = from === undefined || (isGateway(from) && !isGuest) ? undefined : pods[to.address]?.into
   return !isAllowed(firewall, out, transport, to.address, to.port) || !isAllowed(firewall, into, transport, from ?? '', to.port)
 }
 

@@ -84,6 +84,11 @@ export interface SocketsProtocol {
   place(place: RangePlace): void
   /** From now on, all who dial in this cluster keep to this firewall. */
   fence(firewall: Firewall): void
+  /**
+   * From now on, while this machine has that range, other machines reach whoever listens in it. To be asked again and again: each time it looks for
+   * the range, and tries the ports that it could not get.
+   */
+  expose(addresses: { readonly range: string }): Exposure
   /** Opens and closes a TCP connection. Refused with `ECONNREFUSED`, `ETIMEDOUT`, ... */
   dial(options: Destination & { readonly from?: string; readonly timeoutMs: number }): void
   /**
@@ -99,6 +104,12 @@ export interface SocketsProtocol {
   /** Breaks open connections between these two addresses (null: any), in either direction: what a cut cable does. */
   sever(between: { readonly from: string | null; readonly to: string | null }): number
   metrics(): SocketsMetrics
+}
+
+export interface Exposure {
+  readonly isRouted: boolean
+  /** The first few, each with the system's code: `UDP 10.208.1.1:53 EACCES`. */
+  readonly failing: readonly string[]
 }
 
 export interface ListenOptions extends Listener {

@@ -101,6 +101,7 @@ export class SimulatedSockets {
         },
         place: () => undefined, // The world knows where everything is.
         fence: () => refuse('not supported', 'nobody is kept out of a simulated network'),
+        expose: () => refuse('not supported', 'a simulated network has no other machines'),
         dial: (_ctx, _mine, { address, port, from = '127.0.0.1', timeoutMs }) =>
           this.#go({ transport: 'TCP', address, port }, { kind: 'dial' }, from, timeoutMs) as Flow<undefined | Refusal>,
         fetch: (_ctx, _mine, request) =>

@@ -10,7 +10,8 @@ import { errors } from '../object/index.js'
 import { Availability } from './aggregation/availability.js'
 import { assemble, type Parts } from './assembly.js'
 import { repairAddresses } from './bootstrap/address-repair.js'
-import { bootstrap, ensureClusterDns, type Surroundings } from './bootstrap/bootstrap.js'
+import { bootstrap, type Surroundings } from './bootstrap/bootstrap.js'
+import { ensureClusterDns, followNameServers } from './bootstrap/cluster-dns.js'
 import { DefaultObjects } from './bootstrap/default-objects.js'
 import { keepOwnService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
@@ -125,6 +126,7 @@ export class ApiServer {
     this.#surroundings = surroundings
     yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, this.#surroundings as Surroundings))
     yield* repairAddresses(this.parts.bootstrap, this.#send)
+    if (surroundings.member !== undefined) this.#ctx.run(followNameServers(this.parts.bootstrap, this.#send))
     this.#loaded.hasBegun = true
   }
 
@@ -133,7 +135,8 @@ export class ApiServer {
     const before = this.#surroundings
     if (before === undefined || !this.#loaded.hasBegun) return false
     const after = { ...before, ...nodes }
-    if (before.nameServers.length > 0) yield* ensureClusterDns(this.#send, this.parts.bootstrap.serviceCidrs[0] ?? '', nodes.nameServers)
+    if (before.nameServers.length > 0)
+      yield* ensureClusterDns(this.#send, this.parts.bootstrap.serviceCidrs[0] ?? '', nodes.nameServers, before.member)
     else yield* bootstrap(this.parts.bootstrap, this.#send, after)
     this.#surroundings = after
     return true

@@ -15,6 +15,7 @@ export interface ControllerOptions {
   readonly nodeMonitorPeriodMs: number
   readonly nodeMonitorGracePeriodMs: number
   readonly nodeStartupGracePeriodMs: number
+  readonly nodeRangesMax: number // As the size of --cluster-cidr decides it.
   readonly nodeRangeFamilies: readonly IpFamily[] // --allocate-node-cidrs, and of which families --cluster-cidr has ranges; none: nodes get none.
   readonly nodeEvictionPerSecond: number // --node-eviction-rate: nodes whose pods may be evicted, by zone.
   readonly secondaryNodeEvictionPerSecond: number // In a zone that is partly down and large.
@@ -43,6 +44,7 @@ export const controllerDefaults: ControllerOptions = {
   nodeMonitorGracePeriodMs: 50_000, // Since Kubernetes 1.32.
   nodeStartupGracePeriodMs: 60_000,
   nodeRangeFamilies: [],
+  nodeRangesMax: 256,
   nodeEvictionPerSecond: 0.1,
   secondaryNodeEvictionPerSecond: 0.01,
   largeClusterNodes: 50,

@@ -1,6 +1,7 @@
 // Status: the state of a running cluster's parts, and its problems, as `kabuki status -o json` prints them.
 
 import type { LinkCondition } from '../../runtime/actor/index.js'
+import type { NetworkStatus } from '../network/index.js'
 
 export interface ClusterStatus {
   readonly id: string
@@ -8,6 +9,9 @@ export interface ClusterStatus {
   readonly dataDir: string
   readonly kubeconfig: string
   readonly api: string
+  /** Where other machines find the API, and what this one has of the routes between them. Absent: the cluster is on one machine. */
+  readonly advertised?: string
+  readonly network?: NetworkStatus | undefined
   readonly etcd: readonly string[] // Where etcd's API is answered.
   readonly keptIn: string // The real etcd that keeps the cluster, and where in it; empty: stores of its own do.
   readonly members?: readonly MemberLine[] // The kabukis that are this cluster. Absent: its keys were never handed over.
@@ -38,6 +42,8 @@ export interface MemberLine {
 /** What the command prints: the cluster's own status, and the problems that `problemsOf` finds. */
 export interface JudgedStatus extends ClusterStatus {
   readonly problems: readonly Problem[]
+  /** What traffic between machines lacks. The cluster works by itself without it. */
+  readonly missing?: readonly string[]
 }
 
 export interface Problem {

@@ -20,6 +20,7 @@ const belowServices = 4 // So many members have their simulated nodes below 10.9
 
 /** The first two numbers of the addresses of that member's nodes and stand-ins. */
 export const standInPrefix = (member: number): string => `10.${standInOctetFirst + member}`
+export const allStandInsRange = `${standInPrefix(0)}.0.0/13`
 export const standInRange = (member: number): string => `${standInPrefix(member)}.0.0/16`
 
 /** `index`: of the node among its member's, from 0. */
@@ -62,6 +63,6 @@ export function advertisedFault(address: string, services: readonly string[]): s
       return `the Services' range ${range} overlaps ${clusterPodRange}, which is for pods: ${otherRange}`
     if (overlaps(range, address)) return `it is in ${range}, which is for Services: choose another range with --service-cluster-ip-range`
   }
-  const pods = [`${standInPrefix(0)}.0.0/13`, '10.244.0.0/16'].find(range => overlaps(range, address))
+  const pods = [allStandInsRange, '10.244.0.0/16'].find(range => overlaps(range, address))
   return pods && `it is in ${pods}, which is for pods: give an address of another network`
 }

@@ -71,8 +71,8 @@ export class ModuleListens {
       this.hasAsked = true
       return
     }
-    // An IPv6 address of its pod is a name, and the system has the address behind it.
-    const own = typeof host === 'string' && net.isIPv6(host) ? this.#addresses.standIn(host) : host
+    // An IPv6 or routable address of its pod is a name, and the system has the address behind it.
+    const own = typeof host === 'string' && (net.isIPv6(host) || this.#addresses.hasGuests) ? this.#addresses.standIn(host) : host
     if (own === host) listen(...args)
     else if (options === undefined) listen(first, own, ...rest)
     else listen({ ...options, host: own }, ...args.slice(1))

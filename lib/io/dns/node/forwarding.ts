@@ -1,13 +1,16 @@
 // Forwarding: asks another name server what the cluster does not know.
 
 import * as dgram from 'node:dgram'
-import { Resolver } from 'node:dns/promises'
+import { getServers, Resolver } from 'node:dns/promises'
 import * as net from 'node:net'
 import type { Transport } from '../../sockets/index.js'
 import type { DnsAnswer, DnsQuestion } from '../index.js'
 
 const forwardMs = 4_000 // Resolvers ask again after 5 s.
 const namesPort = 53
+
+/** The first of this machine's that has an IPv4 address and the usual port. */
+export const hostNameserver = (): string | undefined => getServers().find(server => net.isIPv4(server))
 
 /** The response to that very message. `unreachable`: no route leads to the server. */
 export function forward(message: Buffer, transport: Transport, server: string): Promise<Buffer | 'unreachable' | 'silent'> {

@@ -8,7 +8,7 @@ import { AddressTable, bind, refusalOf } from '../../network/index.js'
 import type { SocketAddress, Transport } from '../../sockets/index.js'
 import { openTcp, openUdp } from '../../sockets/node/index.js'
 import { type DnsAnswer, type DnsOwner, type DnsProtocol, type DnsQuestion, worldNameserver } from '../index.js'
-import { forward, framed, withAddresses } from './forwarding.js'
+import { forward, framed, hostNameserver, withAddresses } from './forwarding.js'
 import { datagramBytesOf, messageBytesMax, readQuery, responseTo } from './message.js'
 
 const answerMs = 2_000 // Resolvers ask again after 5 s.
@@ -24,7 +24,7 @@ interface Asked {
 }
 
 /** Sends the response to a query, at once or later. False: there will be none. */
-type Answering = (message: Buffer, transport: Transport, send: (response: Buffer) => void) => boolean
+type Answering = (message: Buffer, transport: Transport, client: string, send: (response: Buffer) => void) => boolean
 
 interface DnsEvents {
   asked(asked: Asked): void
@@ -36,7 +36,7 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
   let waiting = 0
   let forwarded = 0
   const addresses = new AddressTable(services.portMemory)
-  const answering: Answering = (message, transport, send) => {
+  const answering: Answering = (message, transport, client, send) => {
     const query = readQuery(message)
     if (query === undefined || waiting >= waitingMax) return false
     const { asked } = query
@@ -47,10 +47,12 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
       return true
     }
     const reply: Asked['reply'] = answer => {
-      if (answer === 'SERVFAIL' || answer.isForeign !== true || !addresses.isRouted) return respond(answer)
+      if (answer === 'SERVFAIL' || answer.isForeign !== true) return respond(answer)
+      const server = worldServerFor(addresses, client)
+      if (server === undefined) return respond(answer)
       if (forwarded >= forwardedMax) return respond('SERVFAIL')
       forwarded++
-      void askWorld(message, transport, asked, answer).then(found => {
+      void askWorld(message, transport, asked, answer, server).then(found => {
         forwarded--
         if (servers.size > 0) respond(found)
       })
@@ -85,10 +87,16 @@ export const loadDns: PortLoader = async () => services => (owner, post) => {
   })
 }
 
+/** Who is asked for other names. Only real pods reach the world, and so does whoever is on another machine. */
+function worldServerFor(addresses: AddressTable, client: string): string | undefined {
+  if (addresses.isRouted) return worldNameserver
+  return addresses.isGuest(addresses.nameOf(client)) ? hostNameserver() : undefined
+}
+
 /** A cluster without a way out keeps to its own answer. */
-async function askWorld(message: Buffer, transport: Transport, question: DnsQuestion, own: DnsAnswer) {
-  if (own.records.length > 0) return withAddresses(own, question, worldNameserver)
-  const response = await forward(message, transport, worldNameserver)
+async function askWorld(message: Buffer, transport: Transport, question: DnsQuestion, own: DnsAnswer, server: string) {
+  if (own.records.length > 0) return withAddresses(own, question, server)
+  const response = await forward(message, transport, server)
   return response === 'unreachable' ? own : response === 'silent' ? 'SERVFAIL' : response
 }
 
@@ -119,7 +127,8 @@ const closing = (socket: { close(): unknown }, closed: () => void) => ({
 })
 
 function datagram(bytes: Buffer, client: dgram.RemoteInfo, socket: dgram.Socket, answering: Answering): void {
-  if (client.port !== 0) answering(bytes, 'UDP', response => socket.send(response, client.port, client.address, () => undefined))
+  if (client.port !== 0)
+    answering(bytes, 'UDP', client.address, response => socket.send(response, client.port, client.address, () => undefined))
 }
 
 /** Messages with their length before them (RFC 1035, 4.2.2). A client that has said all still gets its answers, and one that reads none waits. */
@@ -138,7 +147,7 @@ function connection(socket: net.Socket, answering: Answering): void {
       if (bytes === null) break
       const isWhole = bytes.length === (length ?? 2) // At the end Node gives what there is.
       if (isWhole && length === undefined && bytes.readUInt16BE(0) > 0) length = bytes.readUInt16BE(0)
-      else if (isWhole && length !== undefined && answering(bytes, 'TCP', send)) {
+      else if (isWhole && length !== undefined && answering(bytes, 'TCP', socket.remoteAddress ?? '', send)) {
         length = undefined
         unanswered++
       } else socket.destroy()

@@ -15,6 +15,7 @@ import { type Bytes, Parts, pieceBytesMax } from './parts.js'
 export interface ExchangeEvents {
   /** Resets the connection. False: there is none any more. */
   reset?(): boolean
+  vouch?(): void
   complete(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined): void
   closed(exchange: Exchange): void
 }
@@ -80,6 +81,10 @@ export abstract class Exchange implements Guest {
   abstract abort(): void
   abstract get bufferedBytes(): number
   abstract onDrained(drained: () => void): void
+
+  vouch(): void {
+    this.#events.vouch?.()
+  }
 
   resetConnection(): void {
     if (this.#events.reset?.() !== true) this.abort()

@@ -14,12 +14,15 @@ import { isIssuedBy } from './certificate-chain.js'
 import { type BodyBudget, type Exchange, type ExchangeEvents, Http1Exchange } from './exchange.js'
 import { Http2Connection, type Http2Host } from './http2/connection.js'
 import { IdleGc } from './idle-gc.js'
+import { clientAt, Porter } from './porter.js'
 import { UpgradeExchange } from './streams/upgrade-exchange.js'
 import { offeringRequest } from './upgrade-offer.js'
 
 export interface ListenerEvents {
   /** By which the cluster knows who has that address. */
   nameOf(address: string): string
+  /** Whether who has that name is on another machine. Absent: nobody is. */
+  readonly isGuest?: (name: string) => boolean
   /** The next exchange's id. */
   exchangeId(): number
   request(exchange: Exchange, request: HttpRequest): void
@@ -70,12 +73,15 @@ export class HttpListener {
   readonly #bodies: BodyBudget = { leftBytes: bodiesBytesMax, queue: new BodyQueue(largeBodiesBytesMax), idleGc: this.#idleGc }
   readonly #peers = new WeakMap<object, Peer>()
   readonly #sweep: NodeJS.Timeout
+  readonly #porter: Porter | undefined
 
   constructor(options: HttpListenOptions, events: ListenerEvents) {
     this.#options = options
     this.#events = events
     this.server = options.tls === undefined ? createServer({ IncomingMessage: offeringRequest() }) : secureServer(options.tls)
     this.#sockets = acceptedBy(this.server)
+    const { nameOf, isGuest } = events
+    this.#porter = options.awaitsProof && isGuest && new Porter(this.server, nameOf, isGuest)
     this.#prepare()
     this.#sweep = setInterval(() => {
       this.#endSlow()
@@ -93,6 +99,7 @@ export class HttpListener {
   close(): void {
     closed(this)
     clearInterval(this.#sweep)
+    this.#porter?.close()
     this.server.close()
     // GOAWAY tells a client which requests it may send again. These connections end by themselves, when that has left.
     for (const connection of this.#http2Connections.keys()) connection.close()
@@ -112,6 +119,7 @@ export class HttpListener {
     const [http1] = server.listeners('secureConnection') as ((socket: TLSSocket) => void)[]
     server.removeAllListeners('secureConnection')
     server.on('secureConnection', (socket: TLSSocket) => {
+      if (socket.authorized) this.#porter?.vouch(socket)
       if (socket.alpnProtocol === 'h2') this.#http2(socket)
       else http1?.call(server, socket)
     })
@@ -134,14 +142,17 @@ export class HttpListener {
   #http2(socket: TLSSocket): void {
     const { exchangeId } = this.#events
     const peer = this.#peer(socket)
+    const bodies = (): BodyBudget => this.#bodiesOf(socket)
     const host: Http2Host = {
       headBytesMax,
       bodyBytesMax: this.#options.bodyBytesMax,
-      bodies: this.#bodies,
+      get bodies() {
+        return bodies()
+      },
       exchangeId,
       began: exchange => {
         peer.exchanges++
-        this.#began(exchange)
+        this.#began(exchange, socket)
       }
     }
     const connection = new Http2Connection(socket, host, peer.events)
@@ -156,7 +167,8 @@ export class HttpListener {
     const peer = this.#peer(request.socket)
     peer.exchanges++
     const { events } = peer
-    this.#began(new Http1Exchange(this.#events.exchangeId(), request, response, this.#options.bodyBytesMax, this.#bodies, events))
+    const bodies = this.#bodiesOf(request.socket)
+    this.#began(new Http1Exchange(this.#events.exchangeId(), request, response, this.#options.bodyBytesMax, bodies, events), request.socket)
   }
 
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
@@ -165,7 +177,12 @@ export class HttpListener {
     new UpgradeExchange(this.#events.exchangeId(), request, socket, head, peer.events)
   }
 
-  #began(exchange: Exchange): void {
+  #bodiesOf(socket: Socket): BodyBudget {
+    return this.#porter?.bodiesOf(socket) ?? this.#bodies
+  }
+
+  #began(exchange: Exchange, socket: Socket): void {
+    this.#porter?.began(socket, exchange.asked)
     if (!exchange.complete && !exchange.closed) this.#incomplete.add(exchange)
   }
 
@@ -173,9 +190,11 @@ export class HttpListener {
     return {
       // Only the socket below TLS can send a reset.
       reset: () => [...this.#sockets].find(below => clientAt(below) === clientAt(socket))?.resetAndDestroy() !== undefined,
+      vouch: () => this.#porter?.vouch(socket),
       complete: (exchange, body, fault) => {
         this.#incomplete.delete(exchange)
-        this.#events.request(exchange, requestOf(exchange, body, fault, peer()))
+        const request = requestOf(exchange, body, fault, peer())
+        this.#events.request(exchange, this.#porter?.isStranger(socket) === true ? { ...request, isOfStranger: true } : request)
       },
       closed: exchange => {
         peer().exchanges--
@@ -209,8 +228,6 @@ export class HttpListener {
     for (const exchange of this.#incomplete) if (exchange.startedMs < byMs && !exchange.isHeld) exchange.abort()
   }
 }
-
-const clientAt = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddress} ${remotePort}`
 
 function requestOf(exchange: Exchange, body: Uint8Array, fault: 'too large' | undefined, peer: Peer): HttpRequest {
   const { method, path, headers, repeated } = exchange.asked

@@ -59,6 +59,7 @@ export const http =
     const streams = httpStreams(services, machineOf(owner), exchanges, settled => post('settled', settled))
     const events = {
       nameOf: (address: string) => addresses?.nameOf(address) ?? address,
+      ...(addresses?.hasGuests === true && { isGuest: (name: string) => addresses.isGuest(name) }),
       exchangeId: () => ++idLast,
       request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
       closed: (exchange: Exchange) => (exchanges.has(exchange.id) ? post('gone', exchange) : undefined)
@@ -96,6 +97,7 @@ export const http =
         abort(_ctx, state, { ids }) {
           for (const id of ids) take(state, id)?.abort()
         },
+        vouch: (_ctx, state, { id }) => state.exchanges.get(id)?.vouch(),
         resetConnection: (_ctx, state, { id }) => take(state, id)?.resetConnection(),
         began(ctx, state, { exchange, request }) {
           if (exchange.closed) return

@@ -2,5 +2,5 @@
 
 export { exchange, fetchOnce, type Work } from './client.js'
 export { Pipe } from './pipe.js'
-export { openTcp } from './port.js'
+export { openTcp } from './tcp.js'
 export { openUdp } from './udp.js'

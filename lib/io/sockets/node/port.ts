@@ -4,7 +4,7 @@
 
 import * as net from 'node:net'
 import { type AnyActor, ask, type Context, type Flow, type Later, machineOf, type Ref, refuse } from '../../../runtime/actor/index.js'
-import { joinHostPort } from '../../../runtime/std/index.js'
+import { type IpRange, joinHostPort, parseIpRange } from '../../../runtime/std/index.js'
 import type { PortLoader, PortServices } from '../../../runtime/threads/index.js'
 import { bind, isCut, loopback, movedName, Network, refusalOf, serveOnHost, setFirewall } from '../../network/index.js'
 import {
@@ -12,6 +12,7 @@ import {
   type Destination,
   decisionTimeoutMs,
   type ExchangeRequest,
+  type Exposure,
   type FetchRequest,
   type Firewall,
   type HeardPiece,
@@ -26,8 +27,10 @@ import {
   type Transport
 } from '../index.js'
 import { dial, exchange, fetchOnce, type Work } from './client.js'
+import { Gateway } from './gateway.js'
 import { Hearing } from './hearing.js'
 import { Pipe } from './pipe.js'
+import { openTcp } from './tcp.js'
 import { openUdp, UdpListener, type UdpSession } from './udp.js'
 
 export const loadSockets: PortLoader = async () => services => (owner, post) => socketsActor(new Sockets(services, owner, post), owner)
@@ -63,6 +66,7 @@ function socketsActor(sockets: Sockets, owner: string): AnyActor {
     moved: (_, __, { from, to }) => void sockets.network.addresses.note(from.transport, from.address, from.port, to),
     place: (_, __, place) => void sockets.network.addresses.place(place),
     fence: (ctx, _, firewall) => sockets.begin(ctx, sockets.fence(firewall)),
+    expose: (ctx, _, { range }) => sockets.begin(ctx, sockets.expose(range)),
     dial: (ctx, _, options) => sockets.begin(ctx, dial(sockets.network, sockets.machine, options)),
     fetch: (ctx, _, request: FetchRequest) => sockets.begin(ctx, fetchOnce(sockets.network, sockets.machine, request)),
     exchange: (ctx, _, request: ExchangeRequest) => sockets.begin(ctx, exchange(sockets.network, sockets.machine, request)),
@@ -101,6 +105,7 @@ class Sockets {
   readonly #owner: string
   readonly #moved = new Map<string, MovedListener>()
   readonly #unsubscribe: () => void
+  #gateway: Gateway | undefined
   #accepted = 0
   #refused = 0
   #broken = 0
@@ -157,6 +162,13 @@ class Sockets {
     return fromPromise(() => setFirewall(this.network.services.directory, firewall))
   }
 
+  expose(range: string): Work<Exposure> {
+    return fromPromise(() => {
+      this.#gateway ??= new Gateway(this.network, this.hearing, parseIpRange(range) as IpRange)
+      return this.#gateway.check()
+    })
+  }
+
   closeListener(listener: Listener): void {
     const key = listenerKey(listener)
     this.#servers.get(key)?.close()
@@ -202,6 +214,7 @@ class Sockets {
   close(): void {
     this.#closed = true
     this.#unsubscribe()
+    this.#gateway?.close()
     for (const { cancel } of this.#works.values()) cancel()
     for (const server of [...this.#servers.values()]) server.close()
     for (const pipe of [...this.#pipes.values()]) pipe.break()
@@ -342,14 +355,3 @@ function fromPromise<T>(start: () => Promise<T>): Work<T> {
     return () => undefined
   }
 }
-
-export const openTcp = (address: string, port: number) =>
-  new Promise<{ socket: net.Server; port: number }>((resolve, reject) => {
-    const server = net.createServer({ allowHalfOpen: true, pauseOnConnect: false })
-    server.once('error', reject)
-    server.listen({ host: address, port, exclusive: true, backlog: 1024 }, () => {
-      server.removeAllListeners('error')
-      server.on('error', () => undefined) // EMFILE on accept: the client waits in the backlog.
-      resolve({ socket: server, port: (server.address() as net.AddressInfo).port })
-    })
-  })

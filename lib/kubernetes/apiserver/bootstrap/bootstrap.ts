@@ -1,16 +1,18 @@
 // Bootstrap: what a cluster has before anybody made anything: upstream's system namespaces and priority classes, a class of
 // volumes, and the Service by which the API is reached from inside. Made by whichever apiserver comes first; the others find them there.
 
-import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import type { Flow } from '../../../runtime/actor/index.js'
 import { familyOf, joinHostPort } from '../../../runtime/std/index.js'
 import { standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
-import { clusterDnsIndex, firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
+import { firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
 import { addressAt, parseCidr } from '../admission/services/cidr.js'
 import type { NameServer } from '../context/context.js'
 import type { Send } from '../context/loopback.js'
 import type { Storage } from '../storage/storage.js'
 import type { ClientTrust } from './authentication-info.js'
+import { ensureClusterDns } from './cluster-dns.js'
+import { ensure } from './ensure.js'
 
 export interface BootstrapContext extends Storage {
   readonly serviceCidrs: readonly string[]
@@ -20,9 +22,6 @@ export interface BootstrapContext extends Storage {
 }
 
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
-
-const retryMs = 200
-const triesMax = 150 // Half a minute of a store that does not answer; each apiserver's start tries again.
 
 /** What it is made for. */
 export interface Surroundings {
@@ -41,8 +40,6 @@ export interface Surroundings {
   /** The handlers that get a RuntimeClass of their name. */
   readonly runtimeClasses?: readonly string[] | undefined
 }
-
-const dnsPort = 53
 
 export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
   const [serviceCidr = ''] = serviceCidrs
@@ -90,7 +87,7 @@ export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Se
     metadata: { name: 'kubernetes', labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
     subsets: [{ addresses: [{ ip: advertised }], ports: [{ name: 'https', port: endpoint.port, protocol: 'TCP' }] }]
   })
-  if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers)
+  if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers, member)
   // Of several kabukis, only the first names itself there.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return
   if (member === undefined) return yield* ensure(send, 'PATCH', `${clusterInfoPath}&force=true`, clusterInfo(endpoint, rootCaPem))
@@ -135,48 +132,3 @@ export const firstRange = (cidrs: readonly string[], nowMs: number, isPlain = fa
     ]
   }
 })
-
-/** The names of services. A node asks its own server: `internalTrafficPolicy: Local`. */
-export function* ensureClusterDns(send: Send, serviceCidr: string, nameServers: readonly NameServer[]): Flow<void> {
-  const clusterIP = addressAt(parseCidr(serviceCidr), clusterDnsIndex)
-  const namespace = 'kube-system'
-  yield* ensure(send, 'POST', `/api/v1/namespaces/${namespace}/services`, {
-    apiVersion: 'v1',
-    kind: 'Service',
-    metadata: {
-      name: 'kube-dns',
-      labels: { 'k8s-app': 'kube-dns', 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' }
-    },
-    spec: {
-      type: 'ClusterIP',
-      clusterIP,
-      clusterIPs: [clusterIP],
-      internalTrafficPolicy: 'Local',
-      ports: [
-        { name: 'dns', port: dnsPort, protocol: 'UDP', targetPort: dnsPort },
-        { name: 'dns-tcp', port: dnsPort, protocol: 'TCP', targetPort: dnsPort }
-      ],
-      sessionAffinity: 'None'
-    }
-  })
-  const slice = `/apis/discovery.k8s.io/v1/namespaces/${namespace}/endpointslices/kube-dns?fieldManager=kube-apiserver&force=true`
-  yield* ensure(send, 'PATCH', slice, {
-    apiVersion: 'discovery.k8s.io/v1',
-    kind: 'EndpointSlice',
-    metadata: { name: 'kube-dns', labels: { 'kubernetes.io/service-name': 'kube-dns' } },
-    addressType: familyOf(serviceCidr),
-    endpoints: nameServers.map(({ node, address }) => ({ addresses: [address], nodeName: node, conditions: { ready: true } })),
-    ports: [
-      { name: 'dns', port: dnsPort, protocol: 'UDP' },
-      { name: 'dns-tcp', port: dnsPort, protocol: 'TCP' }
-    ]
-  })
-}
-
-function* ensure(send: Send, method: 'POST' | 'PATCH', path: string, object: object): Flow<void> {
-  for (let tries = 0; tries < triesMax; tries++) {
-    const status = yield* send(method, path, object)
-    if (status < 500 && status !== 404) return // Made, or there already, or refused for good.
-    yield* sleep('real', retryMs)
-  }
-}

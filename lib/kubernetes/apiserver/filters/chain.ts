@@ -15,6 +15,7 @@ import { metrics } from './metrics.js'
 import { readiness } from './readiness.js'
 import { requestInfo } from './request-info.js'
 import { routing } from './routing.js'
+import { vouching } from './vouching.js'
 
 const clients = ['http', 'message', 'watch'] as const
 const all = [...clients, 'loopback'] as const
@@ -23,6 +24,7 @@ const all = [...clients, 'loopback'] as const
 export const filters = [
   [readiness, ['http']],
   [authentication, all], // 1. Authenticate.
+  [vouching, ['http']],
   [audit, clients],
   [impersonation, ['http']],
   [requestInfo, all],

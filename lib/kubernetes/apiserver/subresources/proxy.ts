@@ -3,7 +3,7 @@
 //
 // Answers pass through it whole, since links in them are changed; a connection that is upgraded goes past it.
 
-import { endToEnd, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
+import { clusterPodRange, contains, endToEnd, type FetchResponse, socketsPort } from '../../../io/sockets/index.js'
 import { ask, type Flow } from '../../../runtime/actor/index.js'
 import { joinHostPort, parseIp, utf8Text } from '../../../runtime/std/index.js'
 import { type Node, nodeKind, type Pod } from '../../kinds/index.js'
@@ -95,17 +95,22 @@ const notAllowed = (): StatusError => errors.badRequest('address not allowed')
 
 /**
  * Whoever may write the status of a pod or the endpoints of a service could lead this server anywhere. It goes only where pods are: each node has the
- * addresses that begin as its own.
+ * addresses that begin as its own. A real node's neighbours are other machines: it has its own address, and pods where its CNI puts them.
  */
 function checkInside(registry: Registry, address: string): void {
-  if (!entriesOf(registry, nodeKind).some(node => networksOf(node).includes(prefixOf(address)))) throw notAllowed()
+  const wanted = [prefixOf(address), address, ...(contains(clusterPodRange, address) ? [clusterPodRange] : [])]
+  if (!entriesOf(registry, nodeKind).some(node => networksOf(node).some(network => wanted.includes(network)))) throw notAllowed()
 }
 
-const networksOf = oncePerEntry(entry =>
-  ((entry.object() as Node).status?.addresses ?? []).flatMap(({ type, address }) =>
-    type === 'InternalIP' && parseIp(address) !== undefined ? prefixOf(address) : []
-  )
-)
+const networksOf = oncePerEntry(entry => {
+  const { spec, status } = entry.object() as Node
+  const [first = ''] = (spec?.podCIDR ?? '').split('/')
+  return (status?.addresses ?? []).flatMap(({ type, address }) => {
+    if (type !== 'InternalIP' || parseIp(address) === undefined) return []
+    const isReal = contains(clusterPodRange, first) && !contains(clusterPodRange, address) && !contains('127.0.0.0/8', address)
+    return isReal ? [address, clusterPodRange] : [prefixOf(address)]
+  })
+})
 
 // There and back -----------------------------------------------------------------------------------------
 

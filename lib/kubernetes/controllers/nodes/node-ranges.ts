@@ -4,21 +4,22 @@
 import type { IpFamily } from '../../../runtime/std/index.js'
 import { type Informer, resources } from '../../client/index.js'
 import type { Node } from '../../kinds/index.js'
+import { realNodeRange } from '../../network/index.js'
 import { isBeingDeleted } from '../../object/index.js'
 import { type ControllerScope, doneIf } from '../controller.js'
 
 // As kubeadm's users have them: of 10.244.0.0/16 a /24 for each node, and of a /56 beside that of our own nodes a /64.
 const rangeAt: Readonly<Record<IpFamily, (index: number) => string>> = {
-  IPv4: index => `10.244.${index}.0/24`,
+  IPv4: realNodeRange,
   IPv6: index => (index === 0 ? 'fd00:10:245::/64' : `fd00:10:245:${index.toString(16)}::/64`)
 }
-const ranges = 256
 const triesMax = 3 // As upstream.
 
 /** The lowest that no node has. Undefined: all are taken. */
-export function freeRange(nodes: Iterable<Node>, family: IpFamily): string | undefined {
+export function freeRange(nodes: Iterable<Node>, family: IpFamily, rangesMax = 256): string | undefined {
   const taken = new Set([...nodes].flatMap(({ spec }) => spec?.podCIDRs ?? spec?.podCIDR))
-  return Array.from({ length: ranges }, (_, index) => rangeAt[family](index)).find(range => !taken.has(range))
+  for (let index = 0; index < rangesMax; index++) if (!taken.has(rangeAt[family](index))) return rangeAt[family](index)
+  return undefined
 }
 
 export function keepRanges(scope: ControllerScope, nodes: Informer<Node>): void {
@@ -28,7 +29,7 @@ export function keepRanges(scope: ControllerScope, nodes: Informer<Node>): void 
     *reconcile(name) {
       const node = nodes.store.get(name)
       if (node === undefined || hasRange(node) || isBeingDeleted(node)) return 'done'
-      const podCIDRs = scope.options.nodeRangeFamilies.map(family => freeRange(nodes.store.values(), family))
+      const podCIDRs = scope.options.nodeRangeFamilies.map(family => freeRange(nodes.store.values(), family, scope.options.nodeRangesMax))
       if (!podCIDRs.every(range => range !== undefined)) {
         recorder.event(node, 'Normal', 'CIDRNotAvailable', `Node ${name} status is now: CIDRNotAvailable`)
         return 'retry'

@@ -19,7 +19,14 @@ export function* listenAsKubelet(
   for (;;) {
     const place = yield* ask(ctx.port(socketsPort), listenTimeoutMs, 'reserve', { ...asked, promised: true })
     if (place.ok) {
-      const options = { address: place.value.address, port: place.value.port, tls, bodyBytesMax, upgrades: true as const }
+      const options = {
+        address: place.value.address,
+        port: place.value.port,
+        tls,
+        bodyBytesMax,
+        upgrades: true as const,
+        awaitsProof: true as const
+      }
       const listening = yield* ask(ctx.port(httpPort), listenTimeoutMs, 'listen', options)
       if (listening.ok) return
       ctx.tell(ctx.port(socketsPort), 'moved', { from: asked, to: null })

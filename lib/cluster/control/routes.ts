@@ -1,0 +1,82 @@
+// Routes: what this machine has of the routes between machines, and the commands that make them on each.
+
+import * as fs from 'node:fs'
+import type { Node } from '../../kubernetes/kinds/index.js'
+import { lowPortsCommand, type NetworkStatus, routeCommands, routedMachines } from '../../kubernetes/network/index.js'
+import { askApi } from '../api.js'
+import type { Cluster } from '../cluster.js'
+
+export interface Routes {
+  readonly machines: readonly { readonly name: string; readonly address: string; readonly commands: readonly string[] }[]
+  /** For people: all of it, with a comment for each machine. With one machine asked for, only its commands. */
+  readonly lines: readonly string[]
+}
+
+/** Each has a line for every other, so more are only listed one at a time. */
+const machinesShownMax = 32
+
+/** `machine`: a name or an address. Throws an Error that says what to do. */
+export async function routesOf(cluster: Cluster, { machine }: { readonly machine?: string | undefined } = {}): Promise<Routes> {
+  const network = await networkOf(cluster)
+  if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
+  const { status, body } = await askApi<{ items: Node[] }>(cluster, 'GET', '/api/v1/nodes')
+  if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
+  const all = routedMachines(network, body.items ?? [])
+  const asked = all.filter(({ name, address }) => machine === undefined || machine === name || machine === address)
+  if (asked.length === 0) throw new Error(`no machine ${machine} has joined: \`kabuki node routes\` lists those that have`)
+  const machines = asked.slice(0, machinesShownMax).map(one => {
+    const needsPorts = one.address === network.address && one.range !== undefined && one.isKabuki && lacksLowPorts()
+    return { name: one.name, address: one.address, commands: [...routeCommands(one, all), ...(needsPorts ? [lowPortsCommand] : [])] }
+  })
+  if (machine !== undefined) return { machines, lines: machines.flatMap(({ commands }) => commands) }
+  const block = (where: string, commands: readonly string[]): string[] =>
+    commands.length === 0 ? [] : [`# on ${where}, as root:`, ...commands]
+  const hidden = asked.length - machines.length
+  const lines = [
+    ...machines.flatMap(({ name, address, commands }) => block(`${name} (${address})`, commands)),
+    ...(hidden > 0 ? [`# ${hidden} more machines: \`kabuki node routes NAME\``] : []),
+    ...(all.some(({ isKabuki }) => !isKabuki)
+      ? []
+      : block('a node that joins', routeCommands({ name: '', address: '', isKabuki: false }, all)))
+  ]
+  return { machines, lines }
+}
+
+/** Undefined: it has no advertised address. */
+export async function networkOf(cluster: Cluster): Promise<NetworkStatus | undefined> {
+  const address = cluster.shape.advertiseAddress
+  if (address === undefined) return undefined
+  const { isRouted, unexposed } = cluster.runtime.facts.of('root/fabric') ?? {}
+  return {
+    address,
+    kabukis: [{ number: 0, address }],
+    isRouted: isRouted === true,
+    failing: typeof unexposed === 'string' && unexposed !== '' ? unexposed.split(', ') : [],
+    routes: routesHere()
+  }
+}
+
+/** `eth0  0001F40A  020012C6  0003  0  0  0  00FFFFFF …`: the destination and the mask, with their bytes reversed. */
+function routesHere(): readonly string[] | undefined {
+  const rows = systemText('/proc/net/route')?.trim().split('\n').slice(1)
+  return rows?.flatMap(row => {
+    const [, destination = '', , , , , , mask = '0'] = row.split('\t')
+    const bits = Number.parseInt(mask, 16).toString(2).replaceAll('0', '').length
+    return bits === 0 ? [] : `${Buffer.from(destination, 'hex').reverse().join('.')}/${bits}`
+  })
+}
+
+const netBindService = 1n << 10n
+
+function lacksLowPorts(): boolean {
+  const [, capabilities = '0'] = /^CapEff:\s*(\w+)/m.exec(systemText('/proc/self/status') ?? '') ?? []
+  return (BigInt(`0x${capabilities}`) & netBindService) === 0n && Number(systemText('/proc/sys/net/ipv4/ip_unprivileged_port_start')) > 0
+}
+
+function systemText(file: string): string | undefined {
+  try {
+    return fs.readFileSync(file, 'latin1')
+  } catch {
+    return undefined // Not Linux.
+  }
+}

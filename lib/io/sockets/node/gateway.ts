@@ -1,0 +1,134 @@
+// Gateway: how other machines reach pods, nodes and load balancers. These listen on loopback, and their routable addresses are names for it
+// (lib/io/network/address-table.ts). Once this machine has those addresses, the gateway listens at each of their ports too, and passes clients on.
+//
+// Guarantee: it listens only in its range, and only where the cluster does. Servers see the true address of a client, and network policies hold.
+// Routes may come and go while it runs.
+
+import type * as net from 'node:net'
+import { formatIp, type IpRange, ipAt, joinHostPort } from '../../../runtime/std/index.js'
+import type { Network } from '../../network/index.js'
+import type { Exposure, Listener } from '../index.js'
+import type { Hearing } from './hearing.js'
+import { Pipe } from './pipe.js'
+import { openTcp } from './tcp.js'
+import { openUdp, UdpListener, type UdpSession } from './udp.js'
+
+/** Of TCP, and as many sessions of UDP: half of what the fabric takes, which NodePorts lead to. */
+const connectionsMax = 4096
+/** So that one client cannot take them all. */
+const connectionsOfOneMax = 1024
+/** A session holds a socket for 30 s, and every question to DNS makes one. */
+const sessionsOfOneMax = 256
+const lookMs = 50
+const failingShownMax = 8
+
+export class Gateway {
+  readonly #network: Network
+  readonly #hearing: Hearing
+  readonly #range: IpRange
+  readonly #open = new Map<string, { close(): unknown }>()
+  readonly #failing = new Map<string, string>() // With the system's code.
+  readonly #pipes = new Clients<Pipe>()
+  readonly #sessions = new Clients<UdpSession>()
+  readonly #timer: NodeJS.Timeout
+  #seen = -1
+  #isBusy = false
+  #isClosed = false
+
+  constructor(network: Network, hearing: Hearing, range: IpRange) {
+    this.#network = network
+    this.#hearing = hearing
+    this.#range = range
+    this.#timer = setInterval(() => void this.#follow(), lookMs).unref()
+  }
+
+  /** Looks whether the machine has its range, and tries again what has failed. */
+  async check(): Promise<Exposure> {
+    const isRouted = await openUdp(formatIp(ipAt(this.#range, 1)), 0).then(
+      ({ socket }) => Boolean(socket.close()),
+      ({ code }) => code !== 'EADDRNOTAVAIL' && this.#network.addresses.isExposed
+    )
+    if (isRouted !== this.#network.addresses.isExposed || this.#failing.size > 0) this.#seen = -1
+    this.#network.addresses.isExposed = isRouted
+    await this.#follow()
+    return { isRouted, failing: [...this.#failing].slice(0, failingShownMax).map(([name, code]) => `${name} ${code}`) }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    clearInterval(this.#timer)
+    for (const server of this.#open.values()) server.close()
+    for (const pipe of [...this.#pipes.all]) pipe.break()
+  }
+
+  async #follow(): Promise<void> {
+    const { addresses } = this.#network
+    if (this.#isBusy || this.#isClosed || this.#seen === addresses.changes) return
+    this.#isBusy = true
+    this.#seen = addresses.changes
+    const wanted = new Map((addresses.isExposed ? addresses.listenersIn(this.#range) : []).map(one => [nameOf(one), one]))
+    for (const name of this.#failing.keys()) if (!wanted.has(name)) this.#failing.delete(name)
+    for (const [name, server] of this.#open) if (!wanted.has(name) && this.#open.delete(name)) server.close()
+    for (const [name, listener] of wanted) {
+      if (this.#open.has(name)) continue
+      try {
+        const server = await (listener.transport === 'TCP' ? this.#listenTcp(listener) : this.#listenUdp(listener))
+        this.#failing.delete(name)
+        if (this.#isClosed) server.close()
+        else this.#open.set(name, server)
+      } catch (error) {
+        this.#failing.set(name, (error as NodeJS.ErrnoException).code ?? 'failed')
+      }
+    }
+    this.#isBusy = false
+  }
+
+  async #listenTcp({ address, port }: Listener): Promise<net.Server> {
+    const { socket: server } = await openTcp(address, port)
+    return server.on('connection', socket => {
+      const client = this.#network.clientOf(socket)
+      if (this.#pipes.all.size >= connectionsMax || this.#pipes.of(client.address).size >= connectionsOfOneMax) return void socket.destroy()
+      const pipe: Pipe = new Pipe(socket, { address, port }, client, () => this.#pipes.delete(pipe))
+      this.#pipes.add(pipe)
+      pipe.connect(this.#network, [{ address, port }], client.address, undefined)
+    })
+  }
+
+  async #listenUdp({ address, port }: Listener): Promise<UdpListener> {
+    const { socket } = await openUdp(address, port)
+    const begun = (session: UdpSession): boolean => {
+      // Most sessions are over long before they end, so the oldest makes room.
+      const own = this.#sessions.of(session.client.address)
+      const [oldest] = own.size >= sessionsOfOneMax ? own : this.#sessions.all.size >= connectionsMax ? this.#sessions.all : []
+      oldest?.end()
+      this.#sessions.add(session)
+      session.connect(this.#network, { address, port }, session.client.address, undefined)
+      return true
+    }
+    return new UdpListener(socket, { address, port }, undefined, this.#hearing, begun, session => this.#sessions.delete(session))
+  }
+}
+
+const nameOf = ({ transport, address, port }: Listener): string => `${transport} ${joinHostPort(address, port)}`
+
+/** Connections in the order in which they came, also by the address of their client. */
+class Clients<C extends { readonly client: { readonly address: string } }> {
+  readonly all = new Set<C>()
+  readonly #byAddress = new Map<string, Set<C>>()
+
+  of(address: string): Set<C> {
+    return this.#byAddress.get(address) ?? new Set()
+  }
+
+  add(one: C): void {
+    this.all.add(one)
+    this.#byAddress.set(one.client.address, this.of(one.client.address).add(one))
+  }
+
+  delete(one: C): void {
+    const own = this.of(one.client.address)
+    this.all.delete(one)
+    own.delete(one)
+    if (own.size === 0) this.#byAddress.delete(one.client.address)
+  }
+}
