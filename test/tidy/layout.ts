@@ -409,7 +409,7 @@ export const layout: Readonly<Record<string, Folder>> = {
     ],
     types: ['lib/runtime/trace', 'lib/store/storage', ...of('kubernetes', 'client apiserver kubelet proxy'), 'lib/system/door', 'actors'],
     parts:
-      'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki members start api faults control objects backup'.split(
+      'command-line modules claim addresses free-port data-dir added-controllers added-images stored-cluster ground pki cluster-options members start api faults control objects backup'.split(
         ' '
       ),
     partsShareTypes: true, // What answers on the control socket is handed the `Cluster`.

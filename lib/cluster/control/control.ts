@@ -87,7 +87,8 @@ export async function answerControl(cluster: Cluster, { method, params }: Contro
     case 'ready':
       await cluster.ready()
       return {
-        pid: clusterPid(), member: cluster.member,
+        pid: clusterPid(),
+        member: cluster.member,
         api: cluster.apiUrl,
         advertised: cluster.advertisedUrl,
         page: cluster.pageUrl,

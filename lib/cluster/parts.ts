@@ -1,25 +1,25 @@
 // Parts: what a cluster is made of before any of its actors runs: shape, certificates, its place among members, plan and runtime.
 
 import * as path from 'node:path'
-import { controlSocketPath } from '../../io/control/node/index.js'
-import { decideGates } from '../../kubernetes/gates/index.js'
-import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../../plan/index.js'
-import { readAddedControllers } from '../added-controllers.js'
-import { withAddedImages } from '../added-images.js'
-import { type ClusterOptions, definedOf } from '../cluster-options.js'
-import { pageToken } from '../control/page.js'
-import { type ClusterFacts, readFacts, resumeClusterMs } from '../data-dir.js'
-import { makeDriverFolders } from '../driver-folders.js'
-import type { Ground } from '../ground.js'
-import { ClusterRuntime } from '../host.js'
-import { withFolders } from '../image-folders.js'
-import type { Membership } from '../members/membership.js'
-import { rosterUrl, sharedWorkerUrl, workerUrl } from '../modules.js'
-import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from '../network.js'
-import { type Credentials, credentialsOf } from '../pki/credentials.js'
-import { writeKubeconfig } from '../pki/kubeconfig.js'
-import type { Pki } from '../pki/pki.js'
-import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from '../stored-cluster.js'
+import { controlSocketPath } from '../io/control/node/index.js'
+import { decideGates } from '../kubernetes/gates/index.js'
+import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../plan/index.js'
+import { readAddedControllers } from './added-controllers.js'
+import { withAddedImages } from './added-images.js'
+import { type ClusterOptions, definedOf } from './cluster-options.js'
+import { pageToken } from './control/page.js'
+import { type ClusterFacts, readFacts, resumeClusterMs } from './data-dir.js'
+import { makeDriverFolders } from './driver-folders.js'
+import type { Ground } from './ground.js'
+import { ClusterRuntime } from './host.js'
+import { withFolders } from './image-folders.js'
+import type { Membership } from './members/membership.js'
+import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
+import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
+import { type Credentials, credentialsOf } from './pki/credentials.js'
+import { writeKubeconfig } from './pki/kubeconfig.js'
+import type { Pki } from './pki/pki.js'
+import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from './stored-cluster.js'
 
 export interface Parts {
   readonly stored: StoredCluster
@@ -69,7 +69,7 @@ export async function partsOf(
   const [credentials, kernel, runc] = await Promise.all([
     credentialsOf(options.credentials ?? {}, dataDir, apiAddressesOf(addresses, shape), membership?.keys),
     openNetwork(addresses, shape),
-    shape.runtime === 'runc' ? import('../runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
+    shape.runtime === 'runc' ? import('./runc-facts.js').then(({ runcFacts }) => runcFacts()) : undefined
   ])
   progress('certificates ready')
   signal.throwIfAborted()
