@@ -198,7 +198,9 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     hasNodes: hasNodes(shape, ground),
     ...(shape.runtime === 'runc' && { runtimeClasses: ['runc', 'stand-in'] }),
     ...(ground.rootCaPem !== undefined && { rootCaPem: ground.rootCaPem }),
-    ...(ground.kubelets && { kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem } }),
+    ...(ground.kubelets && {
+      kubeletClient: { ...ground.kubelets.client, caPem: ground.tls.clientCaPem, isAdvertised: shape.advertiseAddress !== undefined }
+    }),
     ...(ground.frontProxy && { frontProxy: ground.frontProxy }),
     ...(ground.controlSocket !== undefined && { controlSocket: ground.controlSocket }),
     ...(ground.history !== undefined && { history: refTo(ground.history) }),

@@ -8,6 +8,7 @@ export {
   type Heard,
   type HttpForward,
   type HttpRelay,
+  type HttpRelayed,
   type HttpStreamsProtocol,
   heardBytesMax,
   type WantedStreams

@@ -13,7 +13,7 @@ export interface HttpStreamsProtocol {
    * nothing more to do with it, and gets `httpClosed` when it is over. Refused with the system's code if nobody answers there: then it is still the
    * owner's to answer.
    */
-  relay(way: HttpRelay): { readonly status: number }
+  relay(way: HttpRelay): HttpRelayed
   /** Begins a conversation, once the client has opened its streams. `invalid`: it speaks none of these protocols; it was told so. */
   converse(wanted: WantedStreams): void
   /** What the client sends next. */
@@ -48,6 +48,22 @@ export interface HttpRelay extends Destination {
   readonly marks?: Readonly<Record<string, string>>
   /** For the other server to begin its answer. */
   readonly timeoutMs: number
+  /**
+   * Only the body of a 200 is wanted, which the client gets under this head, also over WebSocket. Any other answer is the owner's: see
+   * `HttpRelayed`.
+   */
+  readonly bodyUnder?: SentHeaders
+  /**
+   * The other server is upstream's kubelet, and this a remote command with these streams, or forwarded ports. What clients speak over WebSocket
+   * and the kubelet does not is translated to SPDY. An answer that is neither an upgrade nor an error is the owner's.
+   */
+  readonly translates?: Omit<WantedStreams, 'id'> | 'ports'
+}
+
+export interface HttpRelayed {
+  readonly status: number
+  /** The beginning of an answer that was not passed on: the request is still the owner's to answer. */
+  readonly withheld?: string
 }
 
 export interface WantedStreams {

@@ -12,19 +12,25 @@ export function trusting(trust: Trust | undefined): RequestOptions & { readonly 
   return {
     servername: isIP(serverName) === 0 ? serverName : '',
     ...(client !== undefined && { cert: client.certPem, key: client.keyPem }),
-    ...(caPem === undefined ? { rejectUnauthorized: false } : checking(serverName, caPem))
+    ...(caPem === undefined ? { rejectUnauthorized: false } : checking(trust, caPem))
   }
 }
 
-const checking = (serverName: string, caPem: string) => ({
+const checking = ({ serverName, commonNames }: Trust, caPem: string) => ({
   ...(caPem !== '' && { ca: caPem }),
   allowPartialTrustChain: true,
-  // As Go: the common name counts for nothing.
+  // As Go: the common name never stands in for the server's name.
   checkServerIdentity: (_host: string, certificate: PeerCertificate) =>
     certificate.subjectaltname === undefined
       ? Object.assign(new Error('certificate relies on legacy Common Name field, use SANs instead'), { code: nameFault })
-      : checkServerIdentity(serverName, certificate)
+      : (checkServerIdentity(serverName, certificate) ?? checkCommonName(commonNames, certificate))
 })
+
+function checkCommonName(names: Trust['commonNames'], { subject }: PeerCertificate): Error | undefined {
+  const shown = String(subject?.CN ?? '')
+  if (names === undefined || names.includes(shown)) return undefined
+  return Object.assign(new Error(`certificate is that of ${JSON.stringify(shown)}, not of ${names[0]}`), { code: nameFault })
+}
 
 const nameFault = 'ERR_TLS_CERT_ALTNAME_INVALID'
 /** Codes of OpenSSL for a certificate that is not good; all others are of the connection. */

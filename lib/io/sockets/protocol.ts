@@ -156,6 +156,8 @@ export interface Trust {
   readonly serverName: string
   /** Who signed the certificate, or the certificate itself. Empty: those whom the system trusts. Absent: nobody has to, and any name will do. */
   readonly caPem?: string
+  /** With `caPem`: the common name of its certificate must also be one of these. */
+  readonly commonNames?: readonly string[]
   /** What to show if a certificate is asked for. */
   readonly client?: { readonly certPem: string; readonly keyPem: string }
 }

@@ -10,7 +10,7 @@ import type { AuthenticatorSettings } from './authentication/token-authenticator
 import type { ListedToken } from './authentication/token-file.js'
 import type { AuthorizerSettings } from './authorization/authorizers.js'
 import type { HistoryProtocol } from './context/history-entry.js'
-import type { KubeletClient } from './remote/call.js'
+import type { KubeletAccess, KubeletClient } from './remote/call.js'
 import type { EncryptionSettings } from './storage/encryption/configuration.js'
 import type { FindStores } from './storage/store-client.js'
 
@@ -27,7 +27,7 @@ export interface ServerOptions {
   /** Service account tokens are issued by the first, and accepted from all. Default: upstream's usual address of the API. */
   readonly issuers?: readonly string[] | undefined
   /** The client certificate that it presents to kubelets. */
-  readonly kubeletClient?: KubeletClient | undefined
+  readonly kubeletClient?: KubeletAccess | undefined
   /** The client certificate that it presents to aggregated API servers. */
   readonly frontProxy?: KubeletClient | undefined
   /** The authority of client certificates. */

@@ -5,6 +5,7 @@ import { credit, doubt, type Flow, type Sink } from '../../../runtime/actor/inde
 import { type Aggregating, relayRemote } from '../aggregation/forwarding.js'
 import type { ServerContext } from '../context/context.js'
 import type { FlowControl } from '../flowcontrol/flow-control.js'
+import { headersOf } from '../request/heads.js'
 import { jsonType, protobufType } from '../request/negotiation.js'
 import { respond } from '../request/replies.js'
 import type { ResourceRequest } from '../request/request-info.js'
@@ -74,9 +75,20 @@ function httpChannel(
   const { request, stream } = origin
   const contentType = response === 'log' ? 'text/plain' : call?.accepted.form === 'protobuf' ? `${protobufType};stream=watch` : jsonType
   const text = `GET ${incoming.url} by ${incoming.agent.split(/[/\s]/)[0] || 'somebody'} (${request.id})`
-  const begin = (status = 200): void => {
+  const note = (status: number): void => {
     incoming.audited?.begins(status)
     incoming.record?.begins(status)
+  }
+  const direct: LogChannel['direct'] = {
+    id: request.id,
+    head: () => headersOf({ contentType }, call?.warnings ?? [], marks),
+    begun() {
+      note(200)
+      stream.isRelayed = true
+    }
+  }
+  const begin = (status = 200): void => {
+    note(status)
     stream.begin({ status, contentType }, call?.warnings ?? [], marks)
   }
   const listener = { id: request.id }
@@ -84,7 +96,7 @@ function httpChannel(
     stream[how]()
     ctx.tell(ctx.self, 'httpClosed', listener) // This ends its flow.
   }
-  return { asked: { from: `${ctx.self}:http`, text }, listener, begin, joined, tell: stream.tell, send: stream.send, close }
+  return { asked: { from: `${ctx.self}:http`, text }, listener, begin, joined, tell: stream.tell, send: stream.send, close, direct }
 }
 
 /** The stream is opened when it is first used: until then the request can be refused. */

@@ -15,7 +15,7 @@ import { authorityOf, cleanPath, isSameServer, parseUrl, type Url } from './url.
 
 /** What a call needs: the cache, for the endpoints of Services, and the certificate that kubelets know. */
 export interface Egress extends CacheReader {
-  readonly kubeletClient: KubeletClient | undefined
+  readonly kubeletClient: KubeletAccess | undefined
 }
 
 /** A client certificate, and the authority of the servers that it is presented to. */
@@ -23,6 +23,12 @@ export interface KubeletClient {
   readonly certPem: string
   readonly keyPem: string
   readonly caPem: string
+}
+
+/** The certificate that kubelets know, and where they may be. */
+export interface KubeletAccess extends KubeletClient {
+  /** Other machines reach the API, so no kubelet of another process is on the loopback of this one. */
+  readonly isAdvertised?: boolean
 }
 
 /** As webhooks and APIServices say whom to ask. */
@@ -48,7 +54,7 @@ export interface RemoteRequest {
 
 export type Called = { readonly ok: true; readonly response: FetchResponse } | { readonly ok: false; readonly why: string }
 
-/** In every kubelet's certificate. */
+/** In the certificate that all of kabuki's kubelets share. */
 export const kubeletName = 'kubelet'
 export const answerBytesMax = 16 << 20
 const httpsPort = 443

@@ -10,6 +10,8 @@ const writeTimeoutMs = 60_000 // For a client to take a piece of a watch or a lo
 
 export class StreamedAnswer {
   hasBegun = false
+  /** The port sends it from another server, and ends it. */
+  isRelayed = false
   readonly #ctx: ServerContext
   readonly #ids: readonly [number]
 
@@ -34,7 +36,7 @@ export class StreamedAnswer {
   readonly send = (bytes: Uint8Array): Flow<boolean> => sent(this.#ctx, this.#ids, bytes)
 
   end(): void {
-    this.#ctx.tell(this.#ctx.port(httpPort), 'end', { ids: this.#ids })
+    if (!this.isRelayed) this.#ctx.tell(this.#ctx.port(httpPort), 'end', { ids: this.#ids })
   }
 
   abort(): void {

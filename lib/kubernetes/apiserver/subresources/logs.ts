@@ -1,14 +1,18 @@
-// Logs: pods/log, proxied from the kubelet of the pod's node.
+// Logs: pods/log, proxied from the kubelet of the pod's node: by message, or by HTTPS if the node is foreign.
 
+import type { SentHeaders } from '../../../io/sockets/index.js'
 import { type Failure, type Flow, open } from '../../../runtime/actor/index.js'
+import { joinHostPort } from '../../../runtime/std/index.js'
 import type { KubeletRef, KubeletRefusal, LogRequest } from '../../client/index.js'
 import type { Pod } from '../../kinds/index.js'
 import { errors, type StatusError } from '../../object/index.js'
 import type { Call } from '../request/call.js'
+import { flag } from '../request/request-info.js'
 import { keyOf } from '../resources/catalogue.js'
-import type { Storage } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
+import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
+import { isForeign, kubeletOf, send } from './kubelets.js'
 import { containerOf, logOptionsOf } from './log-options.js'
 
 const openTimeoutMs = 10_000
@@ -18,19 +22,22 @@ export interface LogChannel {
   begin(status?: 204): void
   /** False: the client is gone. */
   send(bytes: Uint8Array): Flow<boolean>
+  /** Of a client over HTTP: its request, the head of its answer, and what to call once the port is sending that answer by itself. */
+  readonly direct?: { readonly id: number; head(): SentHeaders; begun(): void }
 }
 
 /** Throws a StatusError only before `begin`. */
-export function* logs(storage: Storage, call: Call, channel: LogChannel): Flow<void> {
+export function* logs(registry: Registry, call: Call, channel: LogChannel): Flow<void> {
   const { resource, target } = call
   const options = logOptionsOf(call)
-  yield* awaitRevision(storage, '', call.deadlineMs)
+  yield* awaitRevision(registry, '', call.deadlineMs)
   const entry = call.cacher.get(keyOf(resource, target.namespace, target.name))
   if (entry === undefined) throw errors.notFound(resource.groupResource, target.name)
   const pod = entry.object() as Pod
   const request: LogRequest = { ...options, namespace: target.namespace, pod: target.name, container: containerOf(pod, options.container) }
   const node = pod.spec.nodeName
   if (!node) return channel.begin(204) // As upstream: nobody has written anything yet.
+  if (isForeign(registry, node)) return yield* relayLog(registry, call, node, request, channel)
   const opened = yield* open(`${node}/kubelet` as KubeletRef, openTimeoutMs, 'logs', request, windowItems)
   if (!opened.ok) throw logRefusal(opened.error, target.name, node)
   const source = opened.value
@@ -45,6 +52,24 @@ export function* logs(storage: Storage, call: Call, channel: LogChannel): Flow<v
   } finally {
     source.close()
   }
+}
+
+const refusals: Readonly<Record<number, KubeletRefusal>> = { 400: 'bad request', 404: 'not found' }
+const alwaysVerified = '; kabuki verifies a kubelet also with insecureSkipTLSVerifyBackend'
+
+function* relayLog(registry: Registry, call: Call, node: string, request: LogRequest, { direct }: LogChannel): Flow<void> {
+  const kubelet = kubeletOf(registry, node)
+  if (direct === undefined) throw errors.badRequest(`node ${node} runs elsewhere: ask for its logs over HTTPS`)
+  const { namespace, pod, container, ...options } = request
+  const query = Object.entries(options).flatMap(([name, value]) => (value === false ? [] : `${name}=${encodeURIComponent(value)}`))
+  const path = `/containerLogs/${namespace}/${pod}/${container}?${query.join('&')}`
+  const asked = { method: 'GET', path, headers: { host: joinHostPort(kubelet.address, kubelet.port) }, body: new Uint8Array(0) }
+  const advice = flag(call.query, 'insecureSkipTLSVerifyBackend') ? alwaysVerified : ''
+  const { status, withheld } = yield* send(registry, { ...kubelet, ...asked, id: direct.id, bodyUnder: direct.head() }, advice)
+  if (withheld === undefined) return direct.begun()
+  const [code, detail] = [refusals[status], withheld.trim()]
+  if (code !== undefined) throw logRefusal({ code, detail, definite: true }, pod, node)
+  throw errors.internalError(`the kubelet of node ${node} answered ${status}: ${detail}`)
 }
 
 /** What a kubelet refuses is answered as upstream answers what its kubelet does (GenericHttpResponseChecker); all else is no answer. */

@@ -1,13 +1,15 @@
 // Streaming: pods/exec, pods/attach and pods/portforward: the path at the kubelet of the pod's node that a request goes on to
 // (registry/core/pod/strategy.go, streamLocation).
 
+import type { WantedStreams } from '../../../io/http/index.js'
 import type { Flow } from '../../../runtime/actor/index.js'
 import type { Pod } from '../../kinds/index.js'
+import { isOwnNodeName } from '../../names/index.js'
 import { errors } from '../../object/index.js'
 import type { Call } from '../request/call.js'
 import type { Incoming } from '../request/incoming.js'
 import { isUpgrade } from '../request/negotiation.js'
-import { flag } from '../request/request-info.js'
+import { flag, type Query } from '../request/request-info.js'
 import { keyOf } from '../resources/catalogue.js'
 import type { Registry } from '../verbs/registry.js'
 import { awaitRevision } from '../verbs/revision.js'
@@ -40,5 +42,12 @@ export function* streamed(registry: Registry, call: Call, incoming: Incoming): F
       ]
   const text = wanted.map(([name = '', value = '']) => `${name}=${encodeURIComponent(value)}`).join('&')
   const path = `/${isForwarding ? 'portForward' : target.subresource}/${target.namespace}/${target.name}${container && `/${container}`}`
-  return { ...kubelet, path: text === '' ? path : `${path}?${text}` }
+  const way = { ...kubelet, path: text === '' ? path : `${path}?${text}` }
+  // kabuki's kubelets speak all protocols themselves.
+  return isOwnNodeName(nodeName) ? way : { ...way, translates: isForwarding ? 'ports' : wantedStreams(query) }
+}
+
+function wantedStreams(query: Query): Omit<WantedStreams, 'id'> {
+  const [stdin, stdout, stderr, tty] = [flag(query, 'stdin'), flag(query, 'stdout'), flag(query, 'stderr'), flag(query, 'tty')]
+  return { stdin, stdout, stderr: stderr && !tty, tty }
 }

@@ -3,47 +3,57 @@
 // Nothing is stored: each kubelet is asked when somebody asks. One that does not answer is left out, as upstream leaves out what it could not scrape.
 
 import { ask, type Flow } from '../../../runtime/actor/index.js'
-import type { ContainerUsage, KubeletRef, NodeUsage, PodUsage, Usage } from '../../client/index.js'
+import type { KubeletRef } from '../../client/index.js'
 import type { Node, Pod } from '../../kinds/index.js'
 import { type ApiObject, errors, formatTime, matchesLabels, parseLabelSelector } from '../../object/index.js'
 import type { Query, ResourceRequest } from '../request/request-info.js'
 import { entriesOf } from '../storage/lookup.js'
 import type { CacheReader } from '../storage/storage.js'
+import { type Amounts, foreignUsages, type Measured, type Scraping } from './foreign-usage.js'
 
 const usageTimeoutMs = 5_000
 const apiVersion = 'metrics.k8s.io/v1beta1'
 
-const amounts = ({ cpuCores, memoryBytes }: Usage): object => ({
+const amounts = ({ cpuCores, memoryBytes }: Amounts): object => ({
   cpu: `${Math.round(cpuCores * 1e9)}n`,
   memory: `${Math.ceil(memoryBytes / 1024)}Ki`
 })
 
-const timesOf = ({ atMs, windowMs }: NodeUsage): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
+const timesOf = ({ atMs, windowMs }: Measured): object => ({ timestamp: formatTime(atMs), window: `${windowMs / 1000}s` })
 
 /** NodeMetrics: one, or those whose labels are selected. */
-export function* nodeMetrics(reader: CacheReader, { name }: ResourceRequest, query: Query): Flow<object> {
+export function* nodeMetrics(reader: Scraping, { name }: ResourceRequest, query: Query): Flow<object> {
   const nodes = selected<Node>(reader, 'nodes', '', name, query)
   const items: object[] = []
+  const foreign = yield* foreignUsages(
+    reader,
+    nodes.map(({ metadata }) => metadata.name ?? '')
+  )
   for (const { metadata } of nodes) {
-    const usage = yield* usageOf(metadata.name ?? '')
+    const { name: node = '' } = metadata
+    const usage = foreign.has(node) ? foreign.get(node) : yield* usageOf(node)
     if (usage !== undefined) items.push({ metadata: shown(metadata), ...timesOf(usage), usage: amounts(usage) })
   }
   return answered('NodeMetrics', 'nodes', name, items)
 }
 
 /** PodMetrics: one, or those of a namespace, or all. */
-export function* podMetrics(reader: CacheReader, { name, namespace }: ResourceRequest, query: Query): Flow<object> {
+export function* podMetrics(reader: Scraping, { name, namespace }: ResourceRequest, query: Query): Flow<object> {
   const pods = selected<Pod>(reader, 'pods', namespace, name, query)
-  const usages = new Map<string, NodeUsage | undefined>()
+  const usages = yield* foreignUsages(
+    reader,
+    pods.flatMap(({ spec }) => spec.nodeName || [])
+  )
   const items: object[] = []
   for (const { metadata, spec } of pods) {
     const { nodeName = '' } = spec
     if (nodeName === '') continue
     if (!usages.has(nodeName)) usages.set(nodeName, yield* usageOf(nodeName))
     const usage = usages.get(nodeName)
-    const used: PodUsage | undefined = usage?.pods.find(({ uid }) => uid === metadata.uid)
+    // Upstream's kubelet knows a static pod by another uid than its mirror has.
+    const used = usage?.pods.find(({ uid }) => uid === metadata.uid || uid === metadata.annotations?.['kubernetes.io/config.mirror'])
     if (usage === undefined || used === undefined) continue
-    const containers = used.containers.map((one: ContainerUsage) => ({ name: one.name, usage: amounts(one) }))
+    const containers = used.containers.map(one => ({ name: one.name, usage: amounts(one) }))
     items.push({ metadata: shown(metadata), ...timesOf(usage), containers })
   }
   return answered('PodMetrics', 'pods', name, items)
@@ -74,7 +84,7 @@ function selected<T extends ApiObject>(reader: CacheReader, plural: string, name
     .filter(({ metadata }) => matchesLabels(parsed.selector, metadata.labels ?? {}))
 }
 
-function* usageOf(node: string): Flow<NodeUsage | undefined> {
+function* usageOf(node: string): Flow<Measured | undefined> {
   const asked = yield* ask(`${node}/kubelet` as KubeletRef, usageTimeoutMs, 'usage')
   return asked.ok ? asked.value : undefined
 }

@@ -12,13 +12,13 @@ import type { Incoming } from '../request/incoming.js'
 import { isShapedOnly, jsonType } from '../request/negotiation.js'
 import { jsonReply } from '../request/presentation.js'
 import type { Query, RequestTarget, ResourceRequest } from '../request/request-info.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { Scraping } from './foreign-usage.js'
 import { type OwnContext, ownCallOf } from './own/asking.js'
 import { answerOwn } from './own/verbs.js'
 import { nodeMetrics, podMetrics } from './resource-metrics.js'
 import { reviewAccess, reviewLocalSubject, reviewRules, reviewSelf, reviewSubject, reviewToken } from './reviews.js'
 
-export interface VirtualContext extends CacheReader, OwnContext {
+export interface VirtualContext extends Scraping, OwnContext {
   readonly resources: readonly VirtualResource[]
   readonly authentication: Authenticating
   readonly authenticator: RequestAuthenticator

@@ -16,10 +16,16 @@ import {
   trusting
 } from '../../../network/index.js'
 import { endToEnd } from '../../../sockets/index.js'
-import type { HttpRelay } from '../../index.js'
+import type { HttpRelay, HttpRelayed } from '../../index.js'
 import type { Exchange } from '../exchange.js'
 import { join } from './forwarding.js'
+import { translationOf } from './translation.js'
 import { UpgradeExchange } from './upgrade-exchange.js'
+
+/** As much as upstream reads of a kubelet's refusal. */
+const withheldBytesMax = 50_000
+/** A server on another machine may vanish without a word while its answer goes on. */
+const keepAliveMs = 30_000
 
 /** `done` is called once: the other server has begun to answer, or cannot be reached. */
 export function relay(
@@ -27,9 +33,12 @@ export function relay(
   way: HttpRelay,
   network: Network,
   machine: string,
-  done: (outcome: Error | { readonly status: number }) => void
+  done: (outcome: Error | HttpRelayed) => void
 ): void {
-  const { scheme, method, path, headers, body, trust, marks, timeoutMs } = way
+  const { scheme, path, body, trust, marks, bodyUnder, timeoutMs } = way
+  const upgrade = exchange instanceof UpgradeExchange && bodyUnder === undefined ? exchange : undefined
+  const translation = upgrade && translationOf(upgrade, way)
+  const { method, headers } = translation ?? way
   const to = network.wayTo('TCP', way, undefined, machine)
   if (to === 'dropped') return void setTimeout(() => done(faultOf(to, way)), Math.min(timeoutMs, connectTimeoutMs)).unref()
   if (typeof to === 'string') return done(faultOf(to, way))
@@ -37,14 +46,18 @@ export function relay(
     ...connectionOf(to, scheme === 'https'),
     method,
     path,
-    headers: { ...encoded(headers), ...connectionHeaders(exchange), ...(body.length > 0 && { 'content-length': body.length }) },
+    headers: {
+      ...encoded(headers),
+      ...connectionHeaders(translation?.upgrade ?? upgrade?.request.headers.upgrade),
+      ...(body.length > 0 && { 'content-length': body.length })
+    },
     located: true,
     ...(scheme === 'https' && trusting(trust))
   }
   const call = (scheme === 'https' ? https : http).request(options)
-  call.once('socket', socket => network.carry(socket, way, undefined, machine))
+  call.once('socket', socket => network.carry(socket.setKeepAlive(true, keepAliveMs), way, undefined, machine))
   let begun = false
-  const answered = (outcome: Error | { readonly status: number }): void => {
+  const answered = (outcome: Error | HttpRelayed): void => {
     if (begun) return
     begun = true
     clearTimeout(timer)
@@ -53,34 +66,47 @@ export function relay(
   const timer = setTimeout(() => call.destroy(socketError('ETIMEDOUT', `no answer within ${timeoutMs} ms`)), timeoutMs)
   call.on('error', error => answered(distrustOf(error)))
   call.on('upgrade', (response: http.IncomingMessage, socket: Duplex, head: Buffer) => {
-    if (!(exchange instanceof UpgradeExchange)) {
+    if (upgrade === undefined) {
       socket.destroy()
       return answered(noFinalStatus(101))
     }
     answered({ status: 101 })
-    const client = exchange.take(response.rawHeaders)
-    exchange.answered = false // Its owner hears when it is over, as of any other that is relayed.
     if (head.length > 0) socket.unshift(head)
-    join(client, socket)
+    if (translation === undefined) join(upgrade.take(response.rawHeaders), socket)
+    else translation.carry(socket)
+    exchange.answered = false // Its owner hears when it is over, as of any other that is relayed.
   })
   call.on('response', (response: http.IncomingMessage) => {
     const { statusCode: status = 0 } = response
     if (status < 200) return void call.destroy(noFinalStatus(status))
+    const isWanted = bodyUnder === undefined ? way.translates === undefined || status >= 400 : status === 200
+    if (!isWanted) return withhold(response, withheld => answered({ status, withheld }))
     answered({ status })
-    exchange.begin(status, { ...endToEnd(fieldsOf(response)), ...marks })
-    response.on('data', (chunk: Buffer) => {
-      if (exchange.write(chunk)) return
-      response.pause()
-      exchange.onDrained(() => response.resume())
-    })
-    response.on('end', () => exchange.end())
-    response.on('error', () => exchange.abort())
+    exchange.begin(status, { ...(bodyUnder ?? endToEnd(fieldsOf(response))), ...marks })
+    passOn(response, exchange)
   })
   exchange.onGone(() => call.destroy())
   call.end(body)
 }
 
-const connectionHeaders = (exchange: Exchange): http.OutgoingHttpHeaders =>
-  exchange instanceof UpgradeExchange
-    ? { connection: 'Upgrade', upgrade: String(exchange.request.headers.upgrade) }
-    : { connection: 'close' }
+const connectionHeaders = (upgrade: string | undefined): http.OutgoingHttpHeaders =>
+  upgrade === undefined ? { connection: 'close' } : { connection: 'Upgrade', upgrade }
+
+function passOn(response: http.IncomingMessage, exchange: Exchange): void {
+  response.on('data', (chunk: Buffer) => {
+    if (exchange.write(chunk)) return
+    response.pause()
+    exchange.onDrained(() => response.resume())
+  })
+  response.on('end', () => exchange.end())
+  response.on('error', () => exchange.abort())
+}
+
+function withhold(response: http.IncomingMessage, done: (text: string) => void): void {
+  let text = ''
+  response.setEncoding('utf8').on('data', (piece: string) => {
+    text += piece
+    if (text.length >= withheldBytesMax) response.destroy()
+  })
+  response.on('error', () => undefined).on('close', () => done(text.slice(0, withheldBytesMax)))
+}

@@ -84,7 +84,7 @@ export class SpdyConversation implements Conversation {
 }
 
 /** Which streams the client opens: in the first two versions there is no size of a terminal. */
-function wantedTypes(protocol: string, { stdin, stdout, stderr, tty }: WantedStreams): string[] {
+export function wantedTypes(protocol: string, { stdin, stdout, stderr, tty }: WantedStreams): string[] {
   const hasResize = tty && /^v[3-5]\./.test(protocol)
   const wanted = { error: true, stdin, stdout, stderr: stderr && !tty, resize: hasResize }
   return Object.entries(wanted).flatMap(([name, isWanted]) => (isWanted ? [name] : []))

@@ -1,4 +1,4 @@
-// Spdy: the server's side of a SPDY/3.1 connection, as far as Kubernetes' clients use it: streams that they open, each both ways.
+// Spdy: either end of a SPDY/3.1 connection, as far as Kubernetes uses it: streams that the client opens, each both ways.
 //
 // There are no windows: clients of Kubernetes neither send nor heed them. Who does not read a stream holds up its connection, and no other.
 // Bounds: frames, streams, headers before and after they are inflated, and answers that are not read. Beyond them the connection ends.
@@ -92,7 +92,10 @@ export class SpdySession {
   #headers: Buffer[] = []
   #headersBytes = 0
   #unreadBytes = 0
-  #isFirstReply = true
+  #isFirstBlock = true
+  /** The streams that this end has opened, each with who waits for its acceptance. */
+  readonly #own = new Map<number, () => void>()
+  #isOver = false
 
   /** `closed`: once, when the connection is over. */
   constructor(wire: Duplex, opened: (stream: SpdyStream) => void, closed: () => void) {
@@ -110,9 +113,22 @@ export class SpdySession {
       .then(() => {
         wire.destroy()
         this.#inflate.close()
-        for (const stream of this.#streams.values()) stream.destroy()
+        this.#isOver = true
+        for (const id of [...this.#streams.keys()]) this.#endedByPeer(id)
         closed()
       })
+  }
+
+  /** As a client. It resolves when the server has accepted the stream, before which Go drops its data, or when the stream has ended. */
+  open(headers: Readonly<Record<string, string>>): Promise<SpdyStream> {
+    const id = 2 * this.#own.size + 1
+    const stream = new SpdyStream(this, id, new Map(Object.entries(headers)))
+    this.#streams.set(id, stream)
+    return new Promise(resolve => {
+      this.#own.set(id, () => resolve(stream))
+      if (this.#isOver) this.#endedByPeer(id)
+      else this.#wire.write(control(frameTypes.synStream, 0, uint32(id), uint32(0), Buffer.alloc(2), this.#block(headers)))
+    })
   }
 
   /** Nothing more is said; what was written still arrives. */
@@ -176,8 +192,12 @@ export class SpdySession {
     switch (head.readUInt16BE(2)) {
       case frameTypes.synStream:
         return this.#open(body, isLast)
+      case frameTypes.synReply:
+        await this.#headersOf(body.subarray(4))
+        this.#own.get(body.readUInt32BE(0))?.()
+        return this.#received(body.readUInt32BE(0), Buffer.alloc(0), isLast)
       case frameTypes.reset:
-        this.#resetByClient(body.readUInt32BE(0))
+        this.#endedByPeer(body.readUInt32BE(0))
         return
       case frameTypes.ping:
         if (body.length !== 4) throw new Error('a ping of another length')
@@ -189,11 +209,14 @@ export class SpdySession {
     }
   }
 
-  /** It is told of nothing that it has ended itself. */
-  #resetByClient(id: number): void {
+  /** The peer is told of nothing that it has ended itself. A kubelet resets all streams after its last word, which must still be read. */
+  #endedByPeer(id: number): void {
     const stream = this.#streams.get(id)
+    const accepted = this.#own.get(id)
     this.#streams.delete(id)
-    stream?.destroy()
+    if (accepted === undefined) stream?.destroy()
+    else stream?.received(null)
+    accepted?.()
   }
 
   async #received(id: number, body: Buffer, isLast: boolean): Promise<void> {
@@ -208,7 +231,7 @@ export class SpdySession {
     if (this.#streams.size >= streamsMax || this.#streams.has(id)) throw new Error('too many streams')
     const stream = new SpdyStream(this, id, headers)
     this.#streams.set(id, stream)
-    this.#answer(control(frameTypes.synReply, 0, uint32(id), this.#noHeaders()))
+    this.#answer(control(frameTypes.synReply, 0, uint32(id), this.#block({})))
     this.#opened(stream)
     if (isLast) stream.received(null)
   }
@@ -237,11 +260,14 @@ export class SpdySession {
     return headers
   }
 
-  /** A list of no headers, uncompressed: a stored block of deflate, and an empty one that flushes it. */
-  #noHeaders(): Buffer {
-    const start = this.#isFirstReply ? [0x78, 0x01] : []
-    this.#isFirstReply = false
-    return Buffer.from([...start, 0, 4, 0, 0xfb, 0xff, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff])
+  /** A list of headers, uncompressed: a stored block of deflate, and an empty one that flushes it. */
+  #block(headers: Readonly<Record<string, string>>): Buffer {
+    const start = this.#isFirstBlock ? [0x78, 0x01] : []
+    this.#isFirstBlock = false
+    const texts = Object.entries(headers).flat()
+    const list = Buffer.concat([uint32(texts.length / 2), ...texts.flatMap(text => [uint32(Buffer.byteLength(text)), Buffer.from(text)])])
+    const [low, high] = [list.length & 0xff, list.length >> 8]
+    return Buffer.from([...start, 0, low, high, low ^ 0xff, high ^ 0xff, ...list, 0, 0, 0, 0xff, 0xff])
   }
 }
 

@@ -10,11 +10,11 @@ import type { UpgradeExchange } from './upgrade-exchange.js'
 import { webSocket } from './web-socket.js'
 import { WebSocketConversation } from './web-socket-conversation.js'
 
-const portProtocol = 'portforward.k8s.io'
-const tunnelProtocol = `SPDY/3.1+${portProtocol}` // What kubectl says since 1.31.
-const versionHeader = 'X-Stream-Protocol-Version'
+export const portProtocol = 'portforward.k8s.io'
+export const tunnelProtocol = `SPDY/3.1+${portProtocol}` // What kubectl says since 1.31.
+export const versionHeader = 'X-Stream-Protocol-Version'
 
-const isWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === 'websocket'
+export const isWebSocket = ({ headers }: IncomingMessage): boolean => headers.upgrade?.toLowerCase() === 'websocket'
 
 /** Undefined: the client speaks none of our protocols, or gave up; it was told. */
 export async function converse(exchange: UpgradeExchange, wanted: WantedStreams): Promise<Conversation | undefined> {

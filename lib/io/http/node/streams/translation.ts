@@ -1,0 +1,101 @@
+// Translation: what kubectl speaks over WebSocket, for a kubelet that takes it only over SPDY: version 5 of remote commands, and forwarded ports
+// in a tunnel (apiserver's util/proxy, StreamTranslatorHandler and TunnelingHandler). All other protocols pass as they are.
+//
+// Guarantee: the client is upgraded only after the kubelet was, so it gets the kubelet's refusal. A command whose end was not heard is no success.
+
+import type { Duplex } from 'node:stream'
+import type { SentHeaders } from '../../../sockets/index.js'
+import { conclusionOf, type HttpRelay, type WantedStreams } from '../../index.js'
+import type { Conversation } from './conversation.js'
+import { join } from './forwarding.js'
+import { SpdySession, type SpdyStream } from './spdy.js'
+import { wantedTypes } from './spdy-conversation.js'
+import type { UpgradeExchange } from './upgrade-exchange.js'
+import { isWebSocket, portProtocol, tunnelProtocol, versionHeader } from './upgrades.js'
+import { webSocket } from './web-socket.js'
+import { WebSocketConversation } from './web-socket-conversation.js'
+
+/** How the kubelet is asked, and what is done with its connection once it has agreed. */
+export interface Translation {
+  readonly method: string
+  readonly upgrade: string
+  readonly headers: SentHeaders
+  carry(kubelet: Duplex): void
+}
+
+const clientProtocol = 'v5.channel.k8s.io'
+/** SPDY closes streams by itself, which is all that version 5 adds. */
+const kubeletProtocol = 'v4.channel.k8s.io'
+const statusBytesMax = 64 << 10
+
+/** Undefined: the kubelet speaks what the client asks for. */
+export function translationOf(exchange: UpgradeExchange, { translates, headers, id }: HttpRelay): Translation | undefined {
+  if (translates === undefined || !isWebSocket(exchange.request)) return undefined
+  const asked = (exchange.request.headers['sec-websocket-protocol'] ?? '').split(',').map(name => name.trim())
+  if (!asked.includes(translates === 'ports' ? tunnelProtocol : clientProtocol)) return undefined
+  const kept = Object.fromEntries(Object.entries(headers).filter(([name]) => !name.startsWith('sec-websocket-')))
+  return {
+    method: 'POST',
+    upgrade: 'SPDY/3.1',
+    headers: { ...kept, [versionHeader.toLowerCase()]: translates === 'ports' ? portProtocol : kubeletProtocol },
+    carry(kubelet) {
+      const client = exchange.bare()
+      kubelet.on('error', () => undefined)
+      exchange.onGone(() => kubelet.destroy())
+      const carried = translates === 'ports' ? tunnel(exchange, client, kubelet) : command(exchange, client, kubelet, { ...translates, id })
+      carried.catch(() => client.destroy())
+    }
+  }
+}
+
+async function tunnel({ request }: UpgradeExchange, client: Duplex, kubelet: Duplex): Promise<void> {
+  const { createWebSocketStream } = await import('ws') // First: what a client says at once would find nobody.
+  const stream = createWebSocketStream(await webSocket(request, client, [tunnelProtocol]))
+  if (kubelet.destroyed) stream.destroy()
+  else join(stream, kubelet)
+}
+
+async function command({ request }: UpgradeExchange, connection: Duplex, kubelet: Duplex, wanted: WantedStreams): Promise<void> {
+  const client = new WebSocketConversation(await webSocket(request, connection, [clientProtocol]), wanted)
+  const session = new SpdySession(
+    kubelet,
+    stream => stream.destroy(),
+    () => undefined
+  )
+  const streams = new Map(wantedTypes(kubeletProtocol, wanted).map(type => [type, session.open({ streamtype: type })]))
+  void sendInput(client, streams)
+  const outputs = (['stdout', 'stderr'] as const).map(async name => {
+    for await (const chunk of (await streams.get(name)) ?? []) await client.say(name, chunk as Buffer)
+  })
+  const [status] = await Promise.all([statusOf(streams.get('error')), Promise.allSettled(outputs)])
+  client.conclude(status ?? conclusionOf('the connection to the kubelet ended before the command did').status, '')
+  session.close()
+}
+
+async function sendInput({ inbox }: Conversation, streams: ReadonlyMap<string, Promise<SpdyStream>>): Promise<void> {
+  const [stdin, resize] = await Promise.all([streams.get('stdin'), streams.get('resize')])
+  const write = (stream: SpdyStream | undefined, data: Uint8Array | string): Promise<unknown> | undefined =>
+    stream?.writable ? new Promise(resolve => stream.write(data, resolve)) : undefined
+  for (let heard = await inbox.take(); heard.kind !== 'gone'; heard = await inbox.take()) {
+    if (heard.kind === 'bytes') await write(stdin, heard.bytes)
+    else if (heard.kind === 'resize') await write(resize, `${JSON.stringify({ Width: heard.columns, Height: heard.rows })}\n`)
+    else if (stdin?.writable) stdin.end()
+  }
+}
+
+/** Undefined: the kubelet told none. */
+async function statusOf(errors: Promise<SpdyStream> | undefined): Promise<object | undefined> {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  try {
+    for await (const chunk of (await errors) ?? []) {
+      bytes += (chunk as Buffer).length
+      if (bytes > statusBytesMax) return undefined
+      chunks.push(chunk as Buffer)
+    }
+    const status: unknown = JSON.parse(Buffer.concat(chunks).toString())
+    return typeof status === 'object' && status !== null ? status : undefined
+  } catch {
+    return undefined
+  }
+}

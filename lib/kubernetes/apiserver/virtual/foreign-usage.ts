@@ -1,0 +1,113 @@
+// Foreign usage: what the nodes use whose kubelets are no actors of this process, read from their servers.
+//
+// It reads /stats/summary, where a kubelet says the rate of processor time. /metrics/resource has only counters, which move every 10 to 15 s: a
+// first question would have no answer for that long.
+// Guarantee: whatever the kubelets do, it takes `scrapeTimeoutMs` at most. What a kubelet says counts only for its own node.
+
+import { socketsPort } from '../../../io/sockets/index.js'
+import { ask, type Flow, type Joins } from '../../../runtime/actor/index.js'
+import { utf8Text } from '../../../runtime/std/index.js'
+import type { Usage } from '../../client/index.js'
+import { type Node, nodeKind } from '../../kinds/index.js'
+import { findCondition, parseTime, StatusError } from '../../object/index.js'
+import type { Egress } from '../remote/call.js'
+import { cachedEntry, oncePerEntry } from '../storage/lookup.js'
+import { isForeign, kubeletOf } from '../subresources/kubelets.js'
+
+export interface Scraping extends Egress {
+  readonly joins: Joins
+}
+
+export type Amounts = Pick<Usage, 'cpuCores' | 'memoryBytes'>
+
+/** What the metrics API needs of a `NodeUsage`. */
+export interface Measured extends Amounts {
+  readonly atMs: number
+  readonly windowMs: number
+  readonly pods: readonly { readonly uid: string; readonly containers: readonly (Amounts & { readonly name: string })[] }[]
+}
+
+const scrapeTimeoutMs = 3_000
+const scrapesMax = 128 // At a time, for one request.
+const summaryBytesMax = 4 << 20
+/** Autoscalers ask one after the other, and a kubelet measures no more often. A failure is kept as long, so that only the first waits. */
+const keptMs = 5_000
+const windowMs = 10_000 // cAdvisor's housekeeping interval.
+
+const lastScrape = oncePerEntry((): { untilMs: number; usage?: Measured | undefined } => ({ untilMs: 0 }))
+
+/** Has a key for each of these nodes that is foreign; its value is undefined if the node did not answer. */
+export function* foreignUsages(context: Scraping, names: Iterable<string>): Flow<Map<string, Measured | undefined>> {
+  const usages = new Map<string, Measured | undefined>()
+  for (const name of names) if (isForeign(context, name)) usages.set(name, undefined)
+  const left = [...usages.keys()]
+  const untilMs = context.ctx.nowMs + scrapeTimeoutMs
+  function* lane(): Flow<void> {
+    for (let name = left.pop(); name !== undefined; name = left.pop()) usages.set(name, yield* usageOf(context, name, untilMs))
+  }
+  yield* context.joins.all(left.slice(0, scrapesMax).map(lane))
+  return usages
+}
+
+function* usageOf(context: Scraping, name: string, untilMs: number): Flow<Measured | undefined> {
+  const { ctx } = context
+  const entry = cachedEntry(context, nodeKind, name)
+  if (entry === undefined || findCondition((entry.object() as Node).status?.conditions, 'Ready')?.status === 'Unknown') return undefined
+  const last = lastScrape(entry)
+  if (last.untilMs > ctx.nowMs) return last.usage
+  const timeoutMs = untilMs - ctx.nowMs
+  if (timeoutMs <= 0) return undefined
+  last.usage = yield* scrape(context, name, timeoutMs)
+  last.untilMs = ctx.nowMs + keptMs
+  return last.usage
+}
+
+function* scrape(context: Scraping, name: string, timeoutMs: number): Flow<Measured | undefined> {
+  const asked = { method: 'GET', path: '/stats/summary?only_cpu_and_memory=true', headers: {}, timeoutMs, bodyBytesMax: summaryBytesMax }
+  try {
+    const fetched = yield* ask(context.ctx.port(socketsPort), timeoutMs, 'fetch', { ...kubeletOf(context, name), ...asked })
+    return fetched.ok && fetched.value.status === 200 ? readSummary(utf8Text(fetched.value.body)) : undefined
+  } catch (error) {
+    if (error instanceof StatusError) return undefined
+    throw error
+  }
+}
+
+// The summary (kubelet's apis/stats/v1alpha1) -------------------------------------------------------------
+
+interface Stats {
+  readonly name?: string
+  readonly cpu?: { readonly time?: string; readonly usageNanoCores?: number }
+  readonly memory?: { readonly workingSetBytes?: number }
+}
+
+interface Summary {
+  readonly node: Stats
+  readonly pods?: readonly { readonly podRef: { readonly uid: string }; readonly containers?: readonly Stats[] }[]
+}
+
+/** Undefined: it is no summary. As in metrics-server, a pod is left out until all its containers are measured. */
+function readSummary(text: string): Measured | undefined {
+  try {
+    const { node, pods } = JSON.parse(text) as Summary
+    const [amounts, atMs] = [amountsOf(node), parseTime(node.cpu?.time ?? '')]
+    if (amounts === undefined || atMs === undefined) return undefined
+    const measured = (pods ?? []).flatMap(({ podRef, containers: all }) => {
+      const containers = (all ?? []).flatMap(one => {
+        const its = amountsOf(one)
+        return its === undefined ? [] : { name: String(one.name), ...its }
+      })
+      return containers.length > 0 && containers.length === all?.length ? { uid: podRef.uid, containers } : []
+    })
+    return { ...amounts, atMs, windowMs, pods: measured }
+  } catch {
+    return undefined // A kubelet may say anything.
+  }
+}
+
+const isAmount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
+
+function amountsOf({ cpu, memory }: Stats): Amounts | undefined {
+  const [nanoCores, memoryBytes] = [cpu?.usageNanoCores, memory?.workingSetBytes]
+  return isAmount(nanoCores) && isAmount(memoryBytes) ? { cpuCores: nanoCores / 1e9, memoryBytes } : undefined
+}
