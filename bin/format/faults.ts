@@ -23,13 +23,23 @@ export function renderFaults({ faults, ended }: FaultList, topology: Topology, n
 const some = (words: readonly string[]): readonly string[] =>
   words.length <= shownMax ? words : [...words.slice(0, shownMax), `and ${words.length - shownMax} more (-o json)`]
 
-function targetLines({ machines, parts, pods, podsProblem }: Topology): (readonly [label: string, words: readonly string[]])[] {
+function targetLines({
+  machines,
+  parts,
+  pods,
+  podsProblem,
+  foreign = []
+}: Topology): (readonly [label: string, words: readonly string[]])[] {
   const own = parts.filter(({ address }) => machineOf(address) !== 'root')
   const rolesOf = (its: readonly PartInfo[]): string[] => [...new Set(its.map(({ role }) => role))]
   const components = own.filter(({ manager, role }) => manager === undefined && role !== 'container')
-  const podNames = pods.map(({ namespace, name }) => `pod/${namespace === 'default' ? '' : `${namespace}/`}${name}`)
+  const real = foreign.filter(({ isOfKabuki }) => !isOfKabuki).map(({ name }) => name)
+  const podNames = pods
+    .filter(({ isForeign }) => isForeign !== true)
+    .map(({ namespace, name }) => `pod/${namespace === 'default' ? '' : `${namespace}/`}${name}`)
   return [
     ['machines', some(machines.map(({ name }) => name))],
+    ['real nodes', real.length === 0 ? [] : [...some(real), 'only for `cut` (from the API) and `api`']],
     ['zones', [...new Set(machines.flatMap(({ zone }) => (zone === undefined ? [] : [`zone/${zone}`])))]],
     ['roles', rolesOf(components).flatMap(role => roleWords(components.filter(part => part.role === role)))],
     ['controllers', rolesOf(own.filter(({ manager }) => manager !== undefined)).sort()],

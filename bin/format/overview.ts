@@ -4,6 +4,7 @@ import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
 import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
 import { fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
+import { renderForeignNodes } from './foreign-nodes.js'
 
 const labelWidth = 13
 const machinesMax = 12 // Of more, those that are alike share a line.
@@ -35,7 +36,8 @@ export function renderOverview(status: JudgedStatus, width = 80, dataDir = dataD
     ...(wrong.length === 0 ? ['wrong        nothing'] : wrong.map((text, at) => (at === 0 ? 'wrong' : '').padEnd(labelWidth) + text)),
     ...missingLines(status, width - labelWidth, dataDir).map((text, at) => (at === 0 ? 'missing' : '').padEnd(labelWidth) + text),
     '',
-    ...machineLines(status, width)
+    ...machineLines(status, width),
+    ...(status.foreignNodes === undefined ? [] : ['', renderForeignNodes(status.foreignNodes, machinesMax)])
   ].join('\n')
 }
 

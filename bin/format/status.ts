@@ -2,6 +2,7 @@
 
 import type { ActorLine, JudgedStatus } from '../../lib/kubernetes/health/index.js'
 import { formatDuration, printableLine } from '../../lib/runtime/std/index.js'
+import { renderForeignNodes } from './foreign-nodes.js'
 import { memberWords } from './overview.js'
 import { table } from './table.js'
 
@@ -53,6 +54,7 @@ export function renderStatus(status: JudgedStatus): string {
       ])
     )
   ]
+  if (status.foreignNodes !== undefined) sections.push(renderForeignNodes(status.foreignNodes))
   if (cuts.length > 0) sections.push(`CUT\n${cuts.join('\n')}`)
   const wrong = status.problems.map(({ text, detail }) => printableLine(detail === undefined ? text : `${text}: ${detail}`))
   if (wrong.length > 0) sections.push(`WRONG\n${wrong.join('\n')}`)

@@ -28,6 +28,8 @@ export interface FaultKind<Name extends string = string, Options = object> {
   readonly options: { readonly [Field in keyof Options]-?: FaultOption }
   /** It ends faults and is none: it needs no target, and takes no time. */
   readonly mends?: true
+  /** It can hit a node whose kubelet is no actor of this process, by that node's link to the API. */
+  readonly reachesForeign?: true
   /** The host counts how often it fires. */
   readonly counts?: true
   /** Its refusal guards against a second of its kind, so a host takes one at a time. */

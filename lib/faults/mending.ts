@@ -53,7 +53,7 @@ export function aimedMending(fault: Fault, inForce: readonly InForce[], topology
     return { ...nothing, hit, acts: hit.parts.map(({ name }) => ({ act: 'resume', target: name })) }
   }
   const [ones = [], others = []] = targets.map(
-    text => aim({ takes: 'machine', mends: true }, { action, targets: [text] }, topology).machines
+    text => aim({ takes: 'machine', mends: true, reachesForeign: true }, { action, targets: [text] }, topology).machines
   )
   const [inOnes, inOthers] = [new Set(ones), new Set(others)]
   const isBetween = (a = '', b = ''): boolean => inOnes.has(a) && (others.length === 0 || inOthers.has(b))

@@ -281,7 +281,7 @@ export const layout: Readonly<Record<string, Folder>> = {
   },
 
   'lib/page/chronicle': { imports: [...of('runtime', 'std trace'), 'lib/store/storage'] },
-  'lib/page/actions': { imports: ['lib/faults'] },
+  'lib/page/actions': { imports: ['lib/faults', 'lib/kubernetes/names'] },
   'lib/page/manifests': { imports: ['lib/runtime/actor', ...of('kubernetes', 'object client yaml'), 'lib/page/actions'] },
   'lib/page/stream': { imports: ['lib/runtime/std', 'lib/runtime/trace'] },
   'lib/page/live': {

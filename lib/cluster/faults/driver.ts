@@ -10,6 +10,8 @@ import {
   Injector,
   kindOf,
   NobodyLeads,
+  namesIn,
+  namesOf,
   readFault,
   type Steps,
   type Topology,
@@ -23,15 +25,18 @@ const lookMs = 20
 /** The kernel's rules can only drop a packet. */
 const sparingActions = ['slow', 'duplicate', 'reorder']
 const spared = "real containers feel this only through a Service's address, not where they dial a pod's: `lose` and `cut` hit both"
+const thisKabukiOnly = 'this holds in this kabuki only: tell each other kabuki of the cluster, too'
 
 export class FaultDriver {
   readonly injector: Injector
   readonly host: ClusterHost
   readonly #latest = new Map<string, Promise<unknown>>() // By action.
   readonly #hasRealPods: boolean
+  readonly #isOnEtcd: boolean
 
   constructor(cluster: Cluster) {
     this.#hasRealPods = cluster.runtime.kernel !== undefined
+    this.#isOnEtcd = cluster.shape.etcd !== undefined
     this.host = new ClusterHost(cluster, () => this.injector.review())
     this.injector = new Injector(this.host)
     this.injector.listen(({ type, record }) => {
@@ -54,8 +59,15 @@ export class FaultDriver {
   }
 
   /** What that fault does not hit in this cluster, though its user would think so. */
-  caveatsOf({ action }: { readonly action: string }): readonly string[] {
-    return this.#hasRealPods && sparingActions.includes(action) ? [spared] : []
+  caveatsOf({ action, targets = [] }: { readonly action: string; readonly targets?: readonly string[] }): readonly string[] {
+    const foreign = ['cut', 'api'].includes(action) ? namesIn({ targets }).filter(name => this.host.isForeign(name)) : []
+    return [
+      ...(this.#hasRealPods && sparingActions.includes(action) ? [spared] : []),
+      ...(foreign.length > 0 && action === 'cut'
+        ? [`of ${namesOf(foreign)} only the link to the API is cut: pods go on, and reach each other`]
+        : []),
+      ...(foreign.length > 0 && this.#isOnEtcd ? [thisKabukiOnly] : [])
+    ]
   }
 
   /** Refuses a fault as `inject` would, and does nothing. */

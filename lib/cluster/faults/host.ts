@@ -31,6 +31,11 @@ export class ClusterHost extends ThreadsHost {
     return this.#survey.topology(wanted)
   }
 
+  /** Of a name that a fault was aimed at. */
+  isForeign(name: string): boolean {
+    return this.#survey.foreign.has(name) && !this.#cluster.plan.machines.some(machine => machine.name === name)
+  }
+
   protected override async refuse(act: Act): Promise<void> {
     const refusal = this.#nodeRefusal(act)
     if (refusal !== undefined) throw new Error(refusal)
@@ -76,7 +81,7 @@ export class ClusterHost extends ThreadsHost {
     return {
       ...super.imposers(),
       api: rules => this.#rules.enforce(rules),
-      links: links => setLinks(cluster, links),
+      links: links => setLinks(cluster, links, this.#survey.foreign.hitBy(Object.keys(links))),
       disks: disks => imposeDisks(cluster.runtime, disks),
       pods: pods => imposePods(cluster, pods),
       exhausted: exhausted => this.nodes.exhaust(exhausted)

@@ -1,14 +1,19 @@
 // Links: hands the conditions of the links between machines to all threads, for their messages and for the traffic of pods.
 
-import { loopback, placeServers } from '../../io/network/index.js'
+import { loopback, placeForeign, placeServers } from '../../io/network/index.js'
 import type { PlannedArgs } from '../../plan/index.js'
 import { type LinkCondition, machineOf } from '../../runtime/actor/index.js'
 import { joinHostPort } from '../../runtime/std/index.js'
 import { networkFaultsOf } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
+import type { Node } from './foreign-nodes.js'
 
-/** `links`: by `from>to`. */
-export async function setLinks({ runtime, plan }: Cluster, links: Readonly<Record<string, LinkCondition>>): Promise<void> {
+/** `links`: by `from>to`. `foreign`: the nodes among their ends that run elsewhere. */
+export async function setLinks(
+  { runtime, plan }: Cluster,
+  links: Readonly<Record<string, LinkCondition>>,
+  foreign: readonly Node[]
+): Promise<void> {
   const apiservers = plan.machines.flatMap(({ children }) => children).filter(({ actor }) => actor === 'apiserver')
   const servers = apiservers.flatMap(({ address, args }) => {
     const { listen, advertised } = args as PlannedArgs['apiserver']
@@ -16,6 +21,21 @@ export async function setLinks({ runtime, plan }: Cluster, links: Readonly<Recor
     const hosts = apiservers.length === 1 ? [listen.address, loopback, advertised] : [listen.address]
     return hosts.map(host => [joinHostPort(host, listen.port), machineOf(address)])
   })
-  // Each thread takes the two in this order.
-  await Promise.all([placeServers(runtime, Object.fromEntries(servers)), runtime.setFaults(networkFaultsOf(links))])
+  // A kubelet may be on this machine, where only its port tells it apart.
+  const kubelets = foreign.flatMap(node =>
+    addressesOf(node).map(address => [joinHostPort(address, node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0), node.metadata.name])
+  )
+  const machines = foreign.map(node => {
+    const { name } = node.metadata
+    return { name, commonName: `system:node:${name}`, ranges: [...addressesOf(node), ...(node.spec?.podCIDRs ?? [])] }
+  })
+  // Each thread takes the three in this order.
+  await Promise.all([
+    placeServers(runtime, Object.fromEntries([...kubelets, ...servers])),
+    placeForeign(runtime, machines),
+    runtime.setFaults(networkFaultsOf(links))
+  ])
 }
+
+const addressesOf = ({ status }: Node): string[] =>
+  (status?.addresses ?? []).flatMap(({ type, address }) => (type.endsWith('IP') ? address : []))

@@ -2,17 +2,14 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ControllerManagerProtocol, SupervisorProtocol } from '../../../actors/roster.js'
-import { type PartInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
+import { isStrange, type PartInfo, type PodInfo, podInfoOf, type Topology, type Wanted } from '../../faults/index.js'
 import type { Chaos, Targets } from '../../faults/threads/index.js'
 import type { ApiRef } from '../../kubernetes/client/index.js'
 import { clusterSupervisor } from '../../plan/index.js'
 import { machineOf, type Ref } from '../../runtime/actor/index.js'
 import type { Part } from '../../runtime/threads/index.js'
 import type { Cluster } from '../cluster.js'
-
-interface Node {
-  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
-}
+import { ForeignNodes, type Node } from './foreign-nodes.js'
 
 const managerActor = 'controller-manager'
 const elected = ['store', 'scheduler', managerActor]
@@ -23,6 +20,7 @@ const lookMs = 5
 const decoder = new TextDecoder()
 
 export class Survey {
+  readonly foreign = new ForeignNodes()
   readonly #cluster: Cluster
   readonly #chaos: Chaos
   readonly #targets: Targets
@@ -52,7 +50,18 @@ export class Survey {
       const zone = zones.get(name)
       return { name, isNode: kubelets.has(name), ...(zone !== undefined && { zone }), ...(this.#isGone(name) && { isGone: true }) }
     })
-    return typeof pods === 'string' ? { machines, parts, pods: [], podsProblem: pods } : { machines, parts, pods: pods.map(podInfoOf) }
+    const names = new Set(machines.map(({ name }) => name))
+    const placed = (pod: PodInfo): PodInfo => (pod.node === '' || names.has(pod.node) ? pod : { ...pod, isForeign: true })
+    const own = {
+      machines,
+      parts,
+      ...(typeof pods === 'string' ? { pods: [], podsProblem: pods } : { pods: pods.map(podInfoOf).map(placed) })
+    }
+    if (wanted.zones !== true && wanted.names?.some(name => isStrange(name, own)) !== true) return own
+    const listed = wanted.zones === true ? nodes : await this.#list('nodes')
+    if (typeof listed !== 'string') this.foreign.learn((listed as Node[]).filter(({ metadata }) => !names.has(metadata.name)))
+    const foreign = this.foreign.all(this.#cluster.plan.machines[0]?.name ?? '')
+    return foreign.length === 0 ? own : { ...own, foreign }
   }
 
   /** Whether it is a controller that nothing has needed yet, under a manager that can start it. */

@@ -65,6 +65,7 @@ export const api: FaultKind<'api', ApiOptions> = {
   summary: 'fail, lose, delay or hold the requests or watches of one client',
   takes: 'part or nothing',
   counts: true,
+  reachesForeign: true,
   options: {
     user: text('user', 'only what this user asks'),
     group: text('group', 'only what users of this group ask'),

@@ -8,6 +8,7 @@ export const cut: FaultKind<'cut', { readonly oneWay?: boolean }> = {
   name: 'cut',
   summary: 'cut the links between machines, or between groups of them',
   takes: 'link',
+  reachesForeign: true,
   options: { oneWay },
   impose({ links }, { hit }) {
     for (const way of hit.ways) links[way] = { ...links[way], cut: true }

@@ -9,6 +9,7 @@ export const heal: FaultKind<'heal', { readonly all?: boolean }> = {
   summary: 'end faults; what is down or paused only by its id, or with --all',
   takes: 'link',
   mends: true,
+  reachesForeign: true,
   options: { all: { type: 'flag', flag: 'all', help: 'end every fault: also start what is down, and let go on what is paused' } },
   check({ all, targets }) {
     if (all === true && targets.length > 0) throw new FaultError('heal takes a target or --all, not both', ['all'])

@@ -5,6 +5,7 @@ import { integerBelow, seededRandom } from '../../runtime/std/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import { type FaultKind, type Hit, noHit } from '../kind.js'
 import { namesOf } from '../words.js'
+import { linkTest, namesIn, withForeign } from './foreign.js'
 import { partsNamed } from './parts.js'
 import { podsNamed, selectionOf } from './pods.js'
 import { isGlob, type PodTerm, parseTarget } from './syntax.js'
@@ -14,16 +15,18 @@ import type { Topology, Wanted } from './topology.js'
 export const waysMax = 100_000
 
 type Aiming = FaultBase & { readonly oneWay?: boolean }
-type Taking = Pick<FaultKind, 'takes' | 'mends'>
+type Taking = Pick<FaultKind, 'takes' | 'mends' | 'reachesForeign'>
 
 export const wantedFor = ({ targets }: FaultBase): Wanted => ({
   pods: targets.some(text => parseTarget(text).of === 'pods'),
-  zones: targets.some(text => /(^|,)zone\//.test(text))
+  zones: targets.some(text => /(^|,)zone\//.test(text)),
+  names: namesIn({ targets })
 })
 
 /** Throws a FaultError. */
-export function aim(kind: Taking, fault: Aiming, topology: Topology): Hit {
+export function aim(kind: Taking, fault: Aiming, own: Topology): Hit {
   if (fault.targets.length === 0) return noHit
+  const topology = withForeign(kind, fault, own)
   const machinesAt = (at: number): string[] => atTarget(at, () => machinesNamed(kind, fault, at, topology))
   if (kind.takes === 'link') return linkBetween(fault, machinesAt(0), fault.targets.length > 1 ? machinesAt(1) : [], topology)
   if (kind.takes === 'machine' || kind.takes === 'node') return { ...noHit, machines: machinesAt(0) }
@@ -78,13 +81,17 @@ function machinesNamed({ takes, mends }: Taking, fault: Aiming, at: number, topo
   return isPicked ? picked(fault, fit, name => name) : fit
 }
 
-function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readonly string[], { machines }: Topology): Hit {
+function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readonly string[], topology: Topology): Hit {
+  const { machines } = topology
   const inside = new Set(ones)
   const ends = others.length > 0 ? others : machines.map(({ name }) => name).filter(name => !inside.has(name))
   const count = ones.length * ends.length * (oneWay === true ? 1 : 2)
   if (count > waysMax)
     throw new FaultError(`that is ${count} ways between machines, and one fault takes ${waysMax}: name fewer`, ['targets'])
-  const ways = ones.flatMap(a => ends.flatMap(b => (a === b ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`])))
+  const isLinked = linkTest(topology, ones, others)
+  const ways = ones.flatMap(a =>
+    ends.flatMap(b => (a === b || !isLinked(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]))
+  )
   if (ways.length > 0) return { ...noHit, ways: [...new Set(ways)], sides: [ones, others] }
   const why =
     others.length > 0

@@ -38,6 +38,13 @@ export function partsNamed(names: readonly string[], topology: Topology, search:
 export const isOwnName = (name: string, { machines, parts }: Topology): boolean =>
   machines.some(machine => machine.name === name) || parts.some(({ address, thread }) => address === name || thread === name)
 
+/** Whether it can only be the name of something that the topology lacks, or of a part of that. */
+export function isStrange(name: string, { machines, parts }: Topology): boolean {
+  const first = machineOf(name)
+  if (isGlob(name) || /:|^(zone|leader|follower|root)$/.test(first)) return false
+  return !machines.some(machine => machine.name === first) && !parts.some(({ role }) => role === first || `kube-${role}` === first)
+}
+
 function standsFor(name: string, topology: Topology, search: Search): string[] {
   if (isOwnName(name, topology)) return [name]
   if (name.startsWith(zonePrefix)) return inZone(name.slice(zonePrefix.length), topology, search)

@@ -4,6 +4,7 @@ import { matchesLabels } from '../../kubernetes/object/index.js'
 import { matchesGlob } from '../../runtime/std/index.js'
 import { FaultError } from '../fault.js'
 import type { PodSelection } from '../kind.js'
+import { podRefusal } from './foreign.js'
 import { nearestInWords } from './nearest.js'
 import { isGlob, type PodTerm } from './syntax.js'
 import type { PodInfo, Topology } from './topology.js'
@@ -13,11 +14,13 @@ export interface PodsNamed {
   readonly selections: readonly PodSelection[]
 }
 
-/** Throws a FaultError if a term matches none, unless that pod `mayCome` later. */
+/** Passes over the pods of foreign nodes. Throws a FaultError if a term matches only those; or none, unless that pod `mayCome` later. */
 export function podsNamed(terms: readonly PodTerm[], { pods, podsProblem }: Topology, mayCome: boolean): PodsNamed {
   if (podsProblem !== undefined) throw new FaultError(`the pods are not known: ${podsProblem}`)
   const found = terms.map(term => {
-    const its = pods.filter(pod => isMeant(term, pod))
+    const meant = pods.filter(pod => isMeant(term, pod))
+    const its = meant.filter(({ isForeign }) => isForeign !== true)
+    if (its.length === 0 && meant[0] !== undefined) throw podRefusal(meant[0])
     const isPattern = 'name' in term && isGlob(term.name)
     if (its.length === 0 && (!mayCome || isPattern)) throw unknown(term, pods)
     return { its, selections: isPattern ? its.map(selectionOf) : [selectionOf(term)] }

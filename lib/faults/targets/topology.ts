@@ -9,12 +9,22 @@ export interface Topology {
   readonly pods: readonly PodInfo[]
   /** Why the pods that were wanted are not known. */
   readonly podsProblem?: string
+  /** Nodes whose kubelet is no actor of this process. Absent unless there are some, and zones or one of their names were wanted. */
+  readonly foreign?: readonly ForeignNode[]
 }
 
 /** What has to be read through the API, and so is left out unless a target needs it. */
 export interface Wanted {
   readonly pods: boolean
   readonly zones?: boolean
+  /** The names in the targets. One that the host does not know may be a foreign node's. */
+  readonly names?: readonly string[]
+}
+
+export interface ForeignNode {
+  readonly name: string
+  /** It is a node of another kabuki of the cluster. */
+  readonly isOfKabuki: boolean
 }
 
 export interface MachineInfo {
@@ -51,6 +61,8 @@ export interface PodInfo {
   readonly containers: readonly ContainerInfo[]
   /** It has succeeded or failed. */
   readonly hasEnded?: true
+  /** Its node is none of this process. */
+  readonly isForeign?: true
 }
 
 export interface ContainerInfo {

@@ -1,6 +1,6 @@
 // FaultyTraffic: what the faults of a link between two machines do to the connections and datagrams that cross it.
 //
-// All is done at the end that dialled, for both directions. A socket is not touched until a fault hits it.
+// All is done at the end that dialled, for both directions, unless that is another process. A socket is not touched until a fault hits it.
 // TCP hides what is doubled or reordered, and turns a loss into a wait. Guarantee: bytes arrive whole and in order, or the connection ends.
 
 import type * as net from 'node:net'
@@ -55,6 +55,24 @@ export function carryConnection(socket: net.Socket, routeNow: () => Route | unde
   }
   socket.once('close', services.onFaults(changed))
   return handshakeMs
+}
+
+/** The same for a connection that another process dialled. `out` is the link to it. Its handshake is over by now. */
+export function carryAccepted(socket: net.Socket, routeNow: () => Route | undefined, services: Pick<PortServices, 'onFaults'>): void {
+  let reroute: ((route: Route) => void) | undefined
+  const changed = (): void => {
+    const route = routeNow()
+    if (reroute !== undefined) return reroute(route ?? whole)
+    if (route === undefined) return
+    // Node's parser of HTTP/1 reads past the stream until somebody else listens.
+    if ((socket as { parser?: unknown }).parser) socket.on('data', () => undefined)
+    reroute = holdBack(socket, route, 0)
+    // What a client has given up during a cut never arrives. Otherwise each of its retries would, at the end of the cut.
+    const { push } = socket
+    socket.push = chunk => (chunk === null && passesNothing(routeNow()?.back ?? {}) ? socket.destroy().readable : push(chunk))
+  }
+  changed()
+  socket.once('close', services.onFaults(changed))
 }
 
 /** How long a segment takes, with the times that it is sent again. */

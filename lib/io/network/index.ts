@@ -3,6 +3,7 @@
 export { AddressTable, addressTableBytes, loopback } from './address-table.js'
 export { bind, type TryBind } from './bind.js'
 export { carryDatagram, type Route } from './faulty-traffic.js'
+export { placeForeign } from './foreign-machines.js'
 export { octetFirst, octetLast } from './host-addresses.js'
 export {
   dialHost,

@@ -20,7 +20,8 @@ import {
   type Transport
 } from '../sockets/index.js'
 import { AddressTable, isLoopback, loopback } from './address-table.js'
-import { carryConnection, passesNothing, type Route } from './faulty-traffic.js'
+import { carryAccepted, carryConnection, passesNothing, type Route } from './faulty-traffic.js'
+import { foreignAt } from './foreign-machines.js'
 import { isClaimed, isHostAddress, isLocalhost } from './host-addresses.js'
 import { connectToHost, hasOwnNetwork } from './host-relay.js'
 import { isTakenEverywhere } from './wildcard.js'
@@ -158,7 +159,11 @@ export class Network {
     const servers = published.get(serversName) as Readonly<Record<string, string>> | undefined
     const here = this.machineOf(from) ?? machine
     const there = this.machineOf(address) ?? servers?.[joinHostPort(this.addresses.twinOf(address), port)]
-    const links = linksOf(faults)
+    return this.#between(here, there ?? foreignAt(this.services, address))
+  }
+
+  #between(here: string | undefined, there: string | undefined): Route | undefined {
+    const links = linksOf(this.services.faults)
     const [out, back] = [links.get(`${here}>${there}`), links.get(`${there}>${here}`)]
     return out === undefined && back === undefined ? undefined : { out: out ?? {}, back: back ?? {} }
   }
@@ -166,6 +171,15 @@ export class Network {
   /** To be called by whoever dials a way: the socket then feels the faults of its route. Answers how long they delay its handshake. */
   carry(socket: net.Socket, to: SocketAddress, from: string | undefined, machine?: string): number {
     return carryConnection(socket, () => this.routeTo(to, from, machine), this.services)
+  }
+
+  /** To be called by a server of `machine` for each connection. That of a foreign machine then feels the faults of their link. */
+  accept(socket: net.Socket, commonName: string | undefined, machine: string): void {
+    const { services } = this
+    const { remoteAddress = '' } = socket
+    const routeNow = (): Route | undefined =>
+      services.faults === noFaults ? undefined : this.#between(machine, foreignAt(services, remoteAddress, commonName))
+    carryAccepted(socket, routeNow, services)
   }
 
   /** Opens a connection from `from`, through the table; `machine` is where the dialler is if its address does not say. */

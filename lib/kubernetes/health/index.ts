@@ -1,8 +1,9 @@
 // health: what is wrong with a cluster, for `kabuki status` and for the page. Pure.
 
+export { foreignNodesOf } from './foreign-nodes.js'
 export { containerHealth, type Health, healthOf, type Level } from './health.js'
 export { linksInWords } from './links.js'
 export { type Item, isWorkload, itemOf, itemsOf, troubleOf } from './owners.js'
 export type { Part } from './parts.js'
 export { problemsOf, quorum, type Seen, workloadProblem } from './problems.js'
-export type { ActorLine, ClusterStatus, JudgedStatus, MachineStatus, MemberLine, Problem } from './status.js'
+export type { ActorLine, ClusterStatus, ForeignNodeLine, JudgedStatus, MachineStatus, MemberLine, Problem } from './status.js'

@@ -5,7 +5,9 @@ export function linksInWords(machines: readonly string[], ways: readonly string[
   const pairs = new Set(ways.map(way => way.split('>').sort().join(' and ')))
   const byMachine = new Map<string, string[]>()
   for (const pair of pairs) for (const name of pair.split(' and ')) byMachine.set(name, [...(byMachine.get(name) ?? []), pair])
-  const of = (name: string): readonly string[] => byMachine.get(name) ?? []
+  const known = new Set(machines) // A foreign node is none of "all others".
+  const of = (name: string): readonly string[] =>
+    (byMachine.get(name) ?? []).filter(pair => pair.split(' and ').every(end => known.has(end)))
   const alone = machines.filter(name => machines.length > 2 && of(name).length >= machines.length - 1)
   for (const name of alone) for (const pair of of(name)) pairs.delete(pair)
   return [...alone.map(name => `${name} is ${how} all others`), ...[...pairs].map(pair => `${pair} are ${how} each other`)]

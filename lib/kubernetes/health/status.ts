@@ -44,6 +44,21 @@ export interface JudgedStatus extends ClusterStatus {
   readonly problems: readonly Problem[]
   /** What traffic between machines lacks. The cluster works by itself without it. */
   readonly missing?: readonly string[]
+  /** Absent: there are none, or the API does not list them. */
+  readonly foreignNodes?: readonly ForeignNodeLine[]
+}
+
+/** A node whose kubelet is no actor of this process: a real one, or one of another kabuki. */
+export interface ForeignNodeLine {
+  readonly name: string
+  readonly isReady: boolean
+  readonly isOfKabuki: boolean
+  /** These three are empty until its kubelet has reported them. */
+  readonly address: string
+  readonly kubeletVersion: string
+  readonly containerRuntime: string
+  /** Those that have not ended. */
+  readonly pods: number
 }
 
 export interface Problem {

@@ -1,6 +1,7 @@
 // Choices: the faults that have a button at a machine or an actor as it is now, each with its healing and a word on what will happen.
 
 import type { Fault } from '../../faults/index.js'
+import { isOwnNodeName } from '../../kubernetes/names/index.js'
 import type { Victim } from './offers.js'
 
 export interface Choice {
@@ -72,6 +73,19 @@ export function choicesFor(subject: Subject, manner: Manner): Choice[] {
           isHarm: true
         }
   return isMachine ? [power, kill, pause, ...linkChoices(subject, manner)] : [kill, pause]
+}
+
+/** Of a node that runs elsewhere. Undefined: it is another kabuki's, and only that one can break it. */
+export function apiLinkChoice({ target, isHindered }: Subject): Choice | undefined {
+  if (isOwnNodeName(target)) return undefined
+  return isHindered
+    ? { title: 'Heal its link', hint: 'It reaches the API as usual.', fault: { action: 'heal', targets: [target] }, isHarm: false }
+    : {
+        title: 'Cut from the API',
+        hint: 'It and the API hear nothing of each other, until you heal it. Its pods go on.',
+        fault: { action: 'cut', targets: [target] },
+        isHarm: true
+      }
 }
 
 function linkChoices({ target, isHindered }: Subject, { other, delayMs }: Manner): Choice[] {

@@ -1,7 +1,7 @@
 // actions: what somebody who looks at a cluster may do to it.
 
 export { type Action, isActionName, isFault, readAction, sentenceOf } from './action.js'
-export { type Choice, choicesFor, type Subject } from './choices.js'
+export { apiLinkChoice, type Choice, choicesFor, type Subject } from './choices.js'
 export { isObjectActionName, type ObjectAction, replicasMax, restartedKinds, scaledKinds, textLengthMax } from './object-action.js'
 export { faultsFor, type Victim } from './offers.js'
 export { isRaftAction, type RaftAction } from './raft-action.js'

@@ -76,7 +76,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
     addTo(byMachine, machine, actor)
   }
   const pods = podsAt(chronicle, us)
-  const troubles = networkTroubles(chronicle, us, byMachine.size)
+  const troubles = networkTroubles(chronicle, us, new Set(byMachine.keys()))
   const machines = [...byMachine].map(([name, those]): Machine => {
     const node = chronicle.objectAt(`minions/${name}`, us)
     const shown = those.flatMap(actor => partOf(actor, leaders)).sort((a, b) => parts.indexOf(a.name) - parts.indexOf(b.name))
@@ -94,7 +94,7 @@ export function stageAt(chronicle: Chronicle, us: number): StageModel {
     const { name } = node.metadata
     if (byMachine.has(name)) continue
     const plain = { name, state: 'running', parts: [], controllers: [], isElsewhere: true } as const
-    machines.push({ ...plain, troubles: nodeTroubles(node), pods: pods.get(name) ?? [] })
+    machines.push({ ...plain, troubles: [...(troubles.get(name) ?? []), ...nodeTroubles(node)], pods: pods.get(name) ?? [] })
   }
   machines.sort((a, b) => byNumber(a.name, b.name))
   const isWorker = ({ parts: those, isElsewhere }: Machine): boolean => isElsewhere || those.some(({ name }) => name === 'kubelet')
@@ -155,13 +155,20 @@ function podState(pod: TracedObject): Pod['state'] | undefined {
 }
 
 /** For each machine from whom it is cut off, and which of its links are slow. */
-function networkTroubles(chronicle: Chronicle, us: number, machines: number): Map<string, string[]> {
+function networkTroubles(chronicle: Chronicle, us: number, machines: ReadonlySet<string>): Map<string, string[]> {
   const { cuts, slowMs } = chronicle.networkAt(us)
   const troubles = new Map<string, string[]>()
   const tell = (ways: readonly string[], text: (name: string, others: readonly string[]) => string): void => {
-    for (const [name, others] of troubledBy(ways, machines)) troubles.set(name, [...(troubles.get(name) ?? []), text(name, others)])
+    for (const [name, others] of troubledBy(ways, machines.size)) troubles.set(name, [...(troubles.get(name) ?? []), text(name, others)])
   }
-  tell(cuts, (_, others) => (others.length === 0 ? 'cut off' : `cut off from ${listed(others)}`))
+  // A node that runs elsewhere has only its link to the API.
+  const elsewhere = (way: string): string | undefined =>
+    way.split('>').find(name => !machines.has(name) && chronicle.objectAt(`minions/${name}`, us))
+  for (const name of cuts.flatMap(way => elsewhere(way) ?? [])) troubles.set(name, ['cut off from the API'])
+  tell(
+    cuts.filter(way => elsewhere(way) === undefined),
+    (_, others) => (others.length === 0 ? 'cut off' : `cut off from ${listed(others)}`)
+  )
   const ways = Object.entries(slowMs)
   tell(Object.keys(slowMs), (name, others) => {
     const isMeant = (ends: readonly string[]): boolean =>

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { ActorRecord } from '../../runtime/trace/index.js'
-import { type Choice, choicesFor, type Subject } from '../actions/index.js'
+import { apiLinkChoice, type Choice, choicesFor, type Subject } from '../actions/index.js'
 import { byNumber, isOutside, isOwn, type Machine, machineOf, stageAt } from '../views/index.js'
 import { MoreFaults } from './more-faults.js'
 import type { Play } from './play.js'
@@ -56,6 +56,23 @@ export function Breaking({ play, subject: seen }: { readonly play: Play; readonl
       )}
       {victim !== undefined && (
         <MoreFaults play={play} victim={victim} target={isMachine ? target : undefined} other={other || undefined} />
+      )}
+    </div>
+  )
+}
+
+/** What can be done to a node whose kubelet is no actor of this cluster. */
+export function Elsewhere({ play, machine }: { readonly play: Play; readonly machine: Machine }) {
+  const choice = apiLinkChoice(machineSubject(machine))
+  if (choice === undefined) return <p class="soft">This node is not of this kabuki: it can be watched here, and not broken.</p>
+  const isLive = play.source.perform !== undefined && play.source.pace === undefined
+  return (
+    <div class="breaking">
+      <p class="soft">This node's kubelet runs outside kabuki. Only its link to the API can be broken.</p>
+      {isLive && (
+        <ul class="plain">
+          <Button play={play} choice={choice} />
+        </ul>
       )}
     </div>
   )

@@ -14,7 +14,7 @@ import {
   spoken,
   stageAt
 } from '../views/index.js'
-import { actorSubject, Breaking, machineSubject } from './breaking.js'
+import { actorSubject, Breaking, Elsewhere, machineSubject } from './breaking.js'
 import { useCalm } from './calm.js'
 import { moment } from './clock.js'
 import type { Play } from './play.js'
@@ -66,11 +66,7 @@ function AboutMachine({ play, name }: { readonly play: Play; readonly name: stri
     <Panel play={play} title={name}>
       <p class={state === 'running' && troubles.length === 0 ? 'soft' : 'bad'}>{[state, ...troubles].join(', ')}</p>
       {pods.length > 0 && <p>{podsInWords(pods)}</p>}
-      {isElsewhere ? (
-        <p class="soft">This node runs elsewhere: it can be watched here, and not broken.</p>
-      ) : (
-        <Own play={play} machine={machine} />
-      )}
+      {isElsewhere ? <Elsewhere play={play} machine={machine} /> : <Own play={play} machine={machine} />}
     </Panel>
   )
 }

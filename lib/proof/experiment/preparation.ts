@@ -50,7 +50,7 @@ export function* prepare(experiment: Experiment, crew: Crew): Task<void> {
 
 function* checkTargets(host: ExperimentHost, steps: readonly Single[], ofPods: boolean): Task<void> {
   const topology = yield* answerOf(host.topology({ pods: ofPods, zones: true }))
-  const nodes = topology.machines.filter(({ isNode }) => isNode).map(({ name }) => name)
+  const nodes = [...topology.machines.filter(({ isNode }) => isNode), ...(topology.foreign ?? [])].map(({ name }) => name)
   const ids = steps.flatMap(step => (step.verb === 'fault' ? (step.fault.id ?? []) : []))
   for (const step of steps) {
     if (step.verb === 'drain' && !nodes.includes(step.node))

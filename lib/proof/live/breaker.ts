@@ -99,8 +99,10 @@ export class Breaker {
 
   async #podAt(share: number, { action }: Fault): Promise<string> {
     const { pods } = (await this.#target.call({ method: 'targets', params: { pods: true } })) as Topology
-    const running = pods.filter(({ containers }) =>
-      containers.some(({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness')))
+    const running = pods.filter(
+      ({ containers, isForeign }) =>
+        isForeign !== true &&
+        containers.some(({ isRunning, probes }) => isRunning && (action !== 'fail-probe' || probes.includes('readiness')))
     )
     const name = running.map(pod => `pod/${pod.namespace}/${pod.name}`).sort()[Math.floor(share * running.length)]
     if (name === undefined) throw new Error('no pod runs')

@@ -23,6 +23,8 @@ export interface ListenerEvents {
   nameOf(address: string): string
   /** Whether who has that name is on another machine. Absent: nobody is. */
   readonly isGuest?: (name: string) => boolean
+  /** A connection over TLS has begun, and nothing of it was read yet. `commonName`: of its verified certificate. */
+  secured?(socket: TLSSocket, commonName: string | undefined): void
   /** The next exchange's id. */
   exchangeId(): number
   request(exchange: Exchange, request: HttpRequest): void
@@ -122,6 +124,7 @@ export class HttpListener {
       if (socket.authorized) this.#porter?.vouch(socket)
       if (socket.alpnProtocol === 'h2') this.#http2(socket)
       else http1?.call(server, socket)
+      this.#events.secured?.(socket, this.#peer(socket).client?.commonName)
     })
   }
 

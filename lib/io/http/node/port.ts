@@ -11,7 +11,7 @@ import {
   type Refusal
 } from '../../../runtime/actor/index.js'
 import type { PortServices } from '../../../runtime/threads/index.js'
-import { AddressTable, Listeners } from '../../network/index.js'
+import { Listeners, Network } from '../../network/index.js'
 import {
   bufferedBytesMax,
   type HttpOwner,
@@ -22,7 +22,7 @@ import {
 } from '../index.js'
 import type { Exchange } from './exchange.js'
 import { GzippedBody } from './gzipped-body.js'
-import { HttpListener } from './listener.js'
+import { HttpListener, type ListenerEvents } from './listener.js'
 import { bytesOf } from './parts.js'
 import { httpStreams } from './streams/http-streams.js'
 
@@ -53,13 +53,14 @@ interface State {
 export const http =
   (services?: PortServices): PortFactory =>
   (owner, post) => {
-    const addresses = services && new AddressTable(services.portMemory)
+    const network = services && new Network(services)
     let idLast = 0
     const exchanges = new Map<number, Exchange>()
-    const streams = httpStreams(services, machineOf(owner), exchanges, settled => post('settled', settled))
-    const events = {
-      nameOf: (address: string) => addresses?.nameOf(address) ?? address,
-      ...(addresses?.hasGuests === true && { isGuest: (name: string) => addresses.isGuest(name) }),
+    const streams = httpStreams(network, machineOf(owner), exchanges, settled => post('settled', settled))
+    const events: ListenerEvents = {
+      nameOf: (address: string) => network?.addresses.nameOf(address) ?? address,
+      secured: (socket, commonName) => network?.accept(socket, commonName, machineOf(owner)),
+      ...(network?.addresses.hasGuests === true && { isGuest: (name: string) => network.addresses.isGuest(name) }),
       exchangeId: () => ++idLast,
       request: (exchange: Exchange, request: HttpRequest) => post('began', { exchange, request }),
       closed: (exchange: Exchange) => (exchanges.has(exchange.id) ? post('gone', exchange) : undefined)

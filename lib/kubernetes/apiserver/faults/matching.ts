@@ -25,12 +25,16 @@ export function matches(rule: ApiRule, { user, from, attributes }: Asked): boole
   if (attributes.path !== undefined || attributes.group === ownGroup) return false
   if (rule.user === undefined ? user.name === toolsUser : rule.user !== user.name) return false
   if (rule.group !== undefined && !user.groups.includes(rule.group)) return false
-  if (rule.from !== undefined && (from === undefined || !(rule.from.includes(from) || rule.from.includes(machineOf(from))))) return false
+  if (rule.from !== undefined && !isFrom(rule.from, from, user)) return false
   if (rule.verbs !== undefined && !rule.verbs.includes(attributes.verb)) return false
   if (rule.namespace !== undefined && rule.namespace !== attributes.namespace) return false
   if (rule.name !== undefined && !matchesGlob(rule.name, attributes.name)) return false
   return rule.resource === undefined || isAmong(rule.resource.split(','), attributes)
 }
+
+/** Over HTTP a machine is known by the user of its kubelet. */
+const isFrom = (names: readonly string[], from: string | undefined, user: User): boolean =>
+  from === undefined ? names.some(name => user.name === `system:node:${name}`) : names.includes(from) || names.includes(machineOf(from))
 
 function isAmong(resources: readonly string[], attributes: Attributes): boolean {
   if (resources.some(text => text.startsWith('-') && isResource(text.slice(1), attributes))) return false

@@ -2,8 +2,7 @@
 
 import type { Socket } from 'node:net'
 import { type Later, type Refusal, refuse } from '../../../../runtime/actor/index.js'
-import type { PortServices } from '../../../../runtime/threads/index.js'
-import { Network, refusalOf } from '../../../network/index.js'
+import { type Network, refusalOf } from '../../../network/index.js'
 import type { SocketAddress } from '../../../sockets/index.js'
 import type { HttpForward, HttpStreamsProtocol } from '../../index.js'
 import type { Exchange } from '../exchange.js'
@@ -24,12 +23,11 @@ const notThere = (id: number): Refusal => refuse('not found', `no request ${id}`
 
 /** `settle`: answers what was deferred. */
 export function httpStreams(
-  services: PortServices | undefined,
+  network: Network | undefined,
   machine: string,
   exchanges: ReadonlyMap<number, Exchange>,
   settle: (settled: { readonly later: Later<unknown>; readonly outcome: unknown }) => void
 ): Handlers {
-  const network = services && new Network(services)
   const conversations = new Map<number, Conversation>()
   const later = (ctx: Turn, work: Promise<unknown>): unknown => {
     const answer = ctx.defer()

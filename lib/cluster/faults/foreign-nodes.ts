@@ -1,0 +1,41 @@
+// ForeignNodes: the nodes whose kubelets are no actors of this process, as the API last listed them.
+//
+// One whose link has a fault is remembered as it was, so that it stays cut off and can be healed while the API is down or its Node is deleted.
+
+import type { Topology } from '../../faults/index.js'
+import { isOwnNodeName, memberOf } from '../../kubernetes/names/index.js'
+
+export interface Node {
+  readonly metadata: { readonly name: string; readonly labels?: Readonly<Record<string, string>> }
+  readonly spec?: { readonly podCIDRs?: readonly string[] }
+  readonly status?: {
+    readonly addresses?: readonly { readonly type: string; readonly address: string }[]
+    readonly daemonEndpoints?: { readonly kubeletEndpoint?: { readonly Port: number } }
+  }
+}
+
+export class ForeignNodes {
+  #nodes = new Map<string, Node>()
+  #hit: readonly Node[] = []
+
+  learn(nodes: readonly Node[]): void {
+    this.#nodes = new Map([...this.#hit, ...nodes].map(node => [node.metadata.name, node]))
+  }
+
+  has(name: string): boolean {
+    return this.#nodes.has(name)
+  }
+
+  /** `machine`: any of this process. A Node that is left of one of its own is not among them. */
+  all(machine: string): NonNullable<Topology['foreign']> {
+    const names = [...this.#nodes.keys()].filter(name => !isOwnNodeName(name) || memberOf(name) !== memberOf(machine))
+    return names.map(name => ({ name, isOfKabuki: isOwnNodeName(name) }))
+  }
+
+  /** Those at an end of these ways, `from>to`, which are all that have a fault from now on. */
+  hitBy(ways: readonly string[]): readonly Node[] {
+    const ends = new Set(this.#nodes.size === 0 ? [] : ways.flatMap(way => way.split('>')))
+    this.#hit = [...this.#nodes.values()].filter(({ metadata: { name } }) => ends.has(name) && !isOwnNodeName(name))
+    return this.#hit
+  }
+}

@@ -1,0 +1,32 @@
+// Foreign machines: those whose links have a fault, though nothing of them runs in this process. Their connections are known by address or by
+// certificate.
+
+import { isInRange, parseIp, parseIpRange } from '../../runtime/std/index.js'
+import type { PortServices } from '../../runtime/threads/index.js'
+import { isHostAddress } from './host-addresses.js'
+
+export interface ForeignMachine {
+  readonly name: string
+  /** Of its client certificate. */
+  readonly commonName: string
+  /** Its addresses, and the ranges of its pods. */
+  readonly ranges: readonly string[]
+}
+
+const publishedName = 'foreign machines'
+
+/** An address of this machine is left out: other programs have it, too. */
+export function placeForeign(directory: PortServices['directory'], machines: readonly ForeignMachine[]): Promise<void> {
+  const placed = machines.map(one => ({ ...one, ranges: one.ranges.filter(range => range.includes('/') || !isHostAddress(range)) }))
+  return directory.publish(publishedName, placed.length === 0 ? undefined : placed)
+}
+
+export function foreignAt({ published }: PortServices, address: string, commonName?: string): string | undefined {
+  const machines = published.get(publishedName) as readonly ForeignMachine[] | undefined
+  const ip = machines && parseIp(address)
+  const has = (text: string): boolean => {
+    const range = parseIpRange(text)
+    return ip !== undefined && range !== undefined && isInRange(range, ip)
+  }
+  return (machines?.find(one => one.commonName === commonName) ?? machines?.find(({ ranges }) => ranges.some(has)))?.name
+}

@@ -1,0 +1,31 @@
+// Foreign nodes: those that run on no machine of this process, as their Nodes and pods say.
+
+import { isOwnNodeName, memberOf } from '../names/index.js'
+import { findCondition } from '../object/index.js'
+import type { Stored } from './owners.js'
+import type { ClusterStatus, ForeignNodeLine } from './status.js'
+
+/** A Node that is left of one of this kabuki's own is not among them. */
+export function foreignNodesOf({ machines }: Pick<ClusterStatus, 'machines'>, objects: readonly Stored[]): ForeignNodeLine[] {
+  const members = new Set(machines.filter(({ name }) => name !== 'root').map(({ name }) => memberOf(name)))
+  const pods = new Map<string, number>()
+  for (const { object } of objects) {
+    if (object?.kind !== 'Pod' || ['Succeeded', 'Failed'].includes(object.status?.phase)) continue
+    pods.set(object.spec?.nodeName, (pods.get(object.spec?.nodeName) ?? 0) + 1)
+  }
+  return objects.flatMap(({ object }) => {
+    if (object?.kind !== 'Node') return []
+    const { name } = object.metadata
+    if (isOwnNodeName(name) && members.has(memberOf(name))) return []
+    const { conditions = [], addresses = [], nodeInfo = {} } = object.status ?? {}
+    return {
+      name,
+      isReady: findCondition(conditions, 'Ready')?.status === 'True',
+      isOfKabuki: isOwnNodeName(name),
+      address: addresses.find(({ type }: { readonly type: string }) => type.endsWith('IP'))?.address ?? '',
+      kubeletVersion: nodeInfo.kubeletVersion ?? '',
+      containerRuntime: nodeInfo.containerRuntimeVersion ?? '',
+      pods: pods.get(name) ?? 0
+    }
+  })
+}
