@@ -27,8 +27,10 @@ t.test('a cluster with a workload', { skip, timeout: 600_000 }, async t => {
   })
 
   await t.test('--wait writes by itself, and a full store refuses that too', async t => {
-    const { said } = await chaos('fill-disk control-0,control-1,control-2 --for 1s --wait')
-    t.ok(said.firstWriteAfterMs >= 900, 'not while the disks are full')
+    await chaos('fill-disk control-0,control-1,control-2') // Before: a write that is under way as the disks fill may still pass.
+    const { said } = await chaos('pause worker-1/kube-proxy --wait --timeout 1s')
+    t.equal(said.firstWriteAfterMs, null, 'not while the disks are full')
+    t.type((await chaos('heal --all --wait')).said.firstWriteAfterMs, 'number', 'but afterwards')
   })
 
   await t.test('--wait is bounded, and leaves the fault in force', async t => {
