@@ -10,12 +10,16 @@ interface Connection {
   session?: ClientHttp2Session
   /** Calls that wait for it; undefined once it is ready. */
   waiting: Set<Call> | undefined
+  /** Set when a ping was due while no call was under way. The next call takes it along. */
+  ping?: (() => void) | undefined
 }
 
 const retryMs = 50
 // Pings find a server that fell silent. etcd takes them for an attack if they come closer than 5 s, or while no call is under way.
 const pingEveryMs = 10_000
 const pingTimeoutMs = 5_000
+// The kernel tries to connect for minutes, at ever longer intervals: a server that is back would be found late.
+const connectTimeoutMs = 10_000
 const streamIdMax = 2 ** 30 // A connection that has used up its 31 bits carries no more calls.
 
 export class Channel {
@@ -65,9 +69,10 @@ export class Channel {
   #place(call: Call): void {
     if (call.isOver) return
     const known = this.#connection
-    const { session, waiting } = known === undefined || known.session?.closed || known.session?.destroyed ? this.#connect() : known
+    const { session, waiting, ping } = known === undefined || known.session?.closed || known.session?.destroyed ? this.#connect() : known
     if (waiting !== undefined) waiting.add(call)
     else if (session !== undefined && call.start(session) > streamIdMax) session.close()
+    else ping?.()
   }
 
   #connect(): Connection {
@@ -97,11 +102,14 @@ export class Channel {
     }
     session.on('error', fail)
     socket.on('error', fail) // Where a server refuses our certificate, Node's session tells nothing, and leaves the socket open.
+    const late = this.#pings ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref() : undefined
+    socket.once('close', () => clearTimeout(late))
     session.once('remoteSettings', () => {
+      clearTimeout(late)
       const { waiting = [] } = connection
       connection.waiting = undefined
       if (this.#connection === connection) this.state = 'ready'
-      if (this.#pings) this.#keepAlive(session, socket)
+      if (this.#pings) this.#keepAlive(connection, session, socket)
       for (const call of waiting) this.#place(call)
     })
     socket.once('close', () => this.#lost(connection, reason ?? 'the server closed the connection'))
@@ -118,12 +126,15 @@ export class Channel {
     }
   }
 
-  #keepAlive(session: ClientHttp2Session, socket: Socket): void {
-    const timer = setInterval(() => {
+  #keepAlive(connection: Connection, session: ClientHttp2Session, socket: Socket): void {
+    const ping = (): void => {
+      connection.ping = this.calls === 0 ? ping : undefined
       if (this.calls === 0 || session.destroyed) return
+      timer.refresh()
       const late = setTimeout(() => socket.destroy(), pingTimeoutMs).unref()
       session.ping(() => clearTimeout(late))
-    }, pingEveryMs).unref()
-    socket.once('close', () => clearInterval(timer))
+    }
+    const timer = setTimeout(ping, pingEveryMs).unref()
+    socket.once('close', () => clearTimeout(timer))
   }
 }
