@@ -97,6 +97,7 @@ export const apiserver: Actor<ServerProtocol, ApiserverArgs, State, ServerTimer>
     *revise(_ctx, { server }, { nameServers = [], hasNodes = true }) {
       return (yield* server.followNodes({ nameServers, hasNodes })) ? {} : refuse('unavailable', 'it is starting')
     },
+    leave: (_ctx, { server }) => server.leave(),
     fresh(ctx, { server }) {
       const later = ctx.defer()
       server.feed.awaitFresh(later)

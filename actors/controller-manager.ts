@@ -3,12 +3,13 @@
 // Guarantee: controllers run only while this manager holds the Lease `kube-system/kube-controller-manager`; on its loss they are
 // stopped, and it campaigns again once they are gone. Until a controller is needed it costs one metadata watch for each kind it
 // names, shared with the others. A controller that dies is started again, after a back-off, unless chaos keeps it down.
+// Where several processes are one cluster, the controllers that set up a process's own network need no Lease, and run all the time.
 //
 // All controllers run in their manager's thread. Most watch the same kinds: a change comes once to a thread, and is read once for all who watch there
 // (lib/runtime/threads/links/codec.ts), each with rights of its own. And a manager that hangs, and loses its Lease, has no controllers that go on.
 
 import { cryptoPort } from '../lib/io/crypto/index.js'
-import { ApiClient, type ApiRef, BackOff, Elector, electionDefaults } from '../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, BackOff, Elector, electionDefaults, identityOf } from '../lib/kubernetes/client/index.js'
 import {
   type ControllerDefinition,
   type ControllerOptions,
@@ -36,6 +37,8 @@ export interface ControllerManagerArgs {
   readonly controllers?: readonly string[]
   /** Addresses of controllers; set by its supervisor. */
   readonly keptDown?: readonly string[]
+  /** Of its process, where several may be one cluster. */
+  readonly startId?: string
   readonly election?: { readonly leaseDurationMs: number; readonly renewDeadlineMs: number; readonly retryPeriodMs: number }
 }
 
@@ -44,6 +47,8 @@ interface ManagerState {
   readonly elector: Elector
   readonly lazyStart: LazyStart
   readonly selected: readonly ControllerDefinition[]
+  /** Those of them that run whoever leads. */
+  readonly unelected: readonly ControllerDefinition[]
   readonly children: Map<string, ControllerDefinition> // By address; there until its death is told.
   readonly restarts: Map<string, BackOff>
   readonly needed: Set<ControllerDefinition> // Since it leads.
@@ -61,16 +66,20 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     const client = new ApiClient(ctx, { apiservers: args.apiservers, fieldManager: 'kube-controller-manager' })
     const selection = controllersOf(args.controllers ?? ['*'])
     const selected = selection.ok ? selection.selected : []
+    const hasOwnNetwork = args.options?.isShared === true && args.options.fabric !== undefined
+    const unelected = selected.filter(({ isOfProcess }) => hasOwnNetwork && isOfProcess === true)
+    const elected = selected.filter(definition => !unelected.includes(definition))
     const state: ManagerState = {
       args,
       selected,
-      lazyStart: new LazyStart(ctx, client, selected, definition => start(ctx, state, definition)),
+      unelected,
+      lazyStart: new LazyStart(ctx, client, elected, definition => start(ctx, state, definition)),
       elector: new Elector(ctx, client, {
         ...electionDefaults,
         ...args.election,
         namespace: 'kube-system',
         name: 'kube-controller-manager',
-        identity: ctx.self, // Of all its lives, of which there is one at a time: the next need not wait for the Lease to run out.
+        identity: identityOf(ctx.self, args.startId),
         started: follows => lead(ctx, state, follows),
         stopped: reason => resign(ctx, state, reason),
         observed: holder => observe(ctx, state, holder)
@@ -83,6 +92,7 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     // Whoever asked for what there is not is told, and waits for nothing.
     ctx.show(selection.ok ? { leader: false } : { leader: false, fatal: true, problem: selection.problem })
     if (selection.ok) state.elector.start()
+    for (const definition of unelected) start(ctx, state, definition)
     return state
   },
   on: {
@@ -111,8 +121,8 @@ export const controllerManager: Actor<ControllerManagerProtocol, ControllerManag
     state.children.delete(address)
     ctx.log('controller ended', { controller: definition.name, reason })
     show(ctx, state)
-    if (state.elector.leading) ctx.run(restart(ctx, state, definition))
-    else if (state.children.size === 0) state.elector.start()
+    if (mayRun(state, definition)) ctx.run(restart(ctx, state, definition))
+    else if (ofLeader(state).length === 0) state.elector.start()
   },
   settled: (_, { lazyStart }) => lazyStart.settled(),
   delays: (_, { lazyStart }) => lazyStart.delays(),
@@ -134,10 +144,10 @@ function resign(ctx: ManagerContext, state: ManagerState, reason: string): void 
   ctx.log('stopped leading', { reason })
   state.lazyStart.stop()
   state.restarts.clear()
-  state.needed.clear()
+  for (const definition of state.needed) if (!state.unelected.includes(definition)) state.needed.delete(definition)
   show(ctx, state)
-  for (const address of state.children.keys()) ctx.stopActor(address, 'leadership lost')
-  if (state.children.size === 0) state.elector.start()
+  for (const address of ofLeader(state)) ctx.stopActor(address, 'leadership lost')
+  if (ofLeader(state).length === 0) state.elector.start()
 }
 
 function observe(ctx: ManagerContext, state: ManagerState, leader: string): void {
@@ -146,6 +156,13 @@ function observe(ctx: ManagerContext, state: ManagerState, leader: string): void
   state.holder = holder
   show(ctx, state)
 }
+
+const mayRun = ({ elector, unelected }: ManagerState, definition: ControllerDefinition): boolean =>
+  elector.leading || unelected.includes(definition)
+
+/** The addresses of the running controllers that only a leader may have. */
+const ofLeader = ({ children, unelected }: ManagerState): string[] =>
+  [...children].flatMap(([address, definition]) => (unelected.includes(definition) ? [] : address))
 
 /** `down`: the controllers that are kept down, or wait for their restart. */
 function show(ctx: ManagerContext, { elector, children, needed, held, holder }: ManagerState): void {
@@ -161,9 +178,9 @@ function show(ctx: ManagerContext, { elector, children, needed, held, holder }: 
 
 /** Starts a controller and those it will need, unless they run. */
 function start(ctx: ManagerContext, state: ManagerState, definition: ControllerDefinition): void {
-  const { args, children, elector } = state
+  const { args, children } = state
   const address = addressOf(ctx, definition)
-  if (!elector.leading || children.has(address)) return
+  if (!mayRun(state, definition) || children.has(address)) return
   state.needed.add(definition)
   if (state.held.includes(address)) return
   children.set(address, definition)

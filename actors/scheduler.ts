@@ -5,7 +5,7 @@
 // a pod or a node decides. Losing the lease ends it, as it ends upstream's process; its supervisor starts it again.
 
 import { socketsPort } from '../lib/io/sockets/index.js'
-import { ApiClient, type ApiRef, Elector, isNotFound, Recorder, resources } from '../lib/kubernetes/client/index.js'
+import { ApiClient, type ApiRef, Elector, identityOf, isNotFound, Recorder, resources } from '../lib/kubernetes/client/index.js'
 import type { Pod } from '../lib/kubernetes/kinds/index.js'
 import { type Condition, setCondition } from '../lib/kubernetes/object/index.js'
 import {
@@ -42,6 +42,8 @@ export interface SchedulerArgs {
   readonly plugins?: readonly UserPlugin[]
   /** Goes before the configuration's; schedulers with leases of their own lead at once. */
   readonly election?: ElectionSettings
+  /** Of its process, where several may be one cluster. */
+  readonly startId?: string
 }
 
 export interface SchedulerProtocol {
@@ -102,7 +104,7 @@ export const scheduler: Actor<SchedulerProtocol, SchedulerArgs, SchedulerState, 
         ...election,
         ...args.election,
         namespace: 'kube-system',
-        identity: ctx.self,
+        identity: identityOf(ctx.self, args.startId),
         started: () => ctx.show({ leader: true, holder: ctx.self }),
         stopped: reason => ctx.stop(`leadership lost: ${reason}`),
         observed: holder => ctx.show({ leader: state.elector.leading, holder })

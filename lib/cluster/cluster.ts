@@ -2,7 +2,15 @@
 
 import * as path from 'node:path'
 import type { ControlRequest } from '../io/control/node/index.js'
-import { type ClusterPlan, type ClusterShape, clusterSupervisor, type NodeChanges, noNodeChanges, supervisorSpec } from '../plan/index.js'
+import {
+  type ClusterPlan,
+  type ClusterShape,
+  clusterSupervisor,
+  isShared,
+  type NodeChanges,
+  noNodeChanges,
+  supervisorSpec
+} from '../plan/index.js'
 import { machineOf } from '../runtime/actor/index.js'
 import { type ClusterOptions, etcdPortsOf, keptInOf } from './cluster-options.js'
 import { answerControl } from './control/control.js'
@@ -16,6 +24,7 @@ import { makeDriverFolders } from './driver-folders.js'
 import type { FaultDriver } from './faults/driver.js'
 import { claimGround, type Ground } from './ground.js'
 import type { ClusterRuntime } from './host.js'
+import { giveLeasesBack } from './leaving.js'
 import type { Membership } from './members/membership.js'
 import { clusterPid } from './namespaces/index.js'
 import type { Objects } from './objects/objects.js'
@@ -285,6 +294,7 @@ export class Cluster {
     this.#faults?.host.stop()
     this.#entrance.close()
     this.#tryToKeepFacts()
+    if (isShared(this.shape)) await giveLeasesBack(this)
     await this.runtime.stopActor(clusterSupervisor, 'the cluster stops')
     await this.runtime.stop()
     await this.membership?.leave()

@@ -116,6 +116,7 @@ function providedBy({ dataDir, port, pagePort, addresses }: Ground, options: Clu
     manyLoopbacks: addresses.loopback === 'many',
     hasThreads: true as const,
     hasOneClock: true,
+    startId: crypto.randomUUID().slice(0, 8),
     ...(options.apiHost === undefined ? {} : { apiHost: options.apiHost }),
     apiPort: port,
     controlSocket: controlSocketPath(dataDir),

@@ -17,5 +17,5 @@ export {
   zoneLabel
 } from './nodes.js'
 export type { ChildSpec, ClusterPlan, MachinePlan, PlannedArgs } from './plan.js'
-export { clusterSupervisor, dashboard, plan, rootSupervisor, supervisorSpec } from './plan.js'
+export { clusterSupervisor, dashboard, isShared, plan, rootSupervisor, supervisorSpec } from './plan.js'
 export { type ClusterShape, defaultShape } from './shape.js'

@@ -160,23 +160,33 @@ const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: 
   listen: { address: '127.0.0.1', firstPort: etcdPort, ...(etcdInsecure ? {} : { tls }) }
 })
 
+/** Other kabukis may be members of this cluster, now or later. They cannot share Services that are on this one's loopback addresses. */
+export const isShared = ({ etcd, advertiseAddress, serviceCidr }: ClusterShape): boolean =>
+  etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
+const startIdOf = (shape: ClusterShape, { startId }: ClusterGround) => (isShared(shape) && startId !== undefined ? { startId } : {})
+
 function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
   const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
+  // Whoever leads does so for the nodes of other machines too.
+  const hasPods = hasNodes(shape, ground) || ground.isAdvertised === true || isShared(shape)
   const options: Partial<ControllerOptions> = {
     ...nodeTiming(shape),
-    nodeRangeFamilies: hasNodes(shape, ground) || ground.isAdvertised ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
-    ...(hasFabric && { fabric: refTo('root/fabric'), balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
+    nodeRangeFamilies: hasPods ? shape.serviceCidr.split(',').map(familyOf) : [], // Without nodes pods have no network.
+    ...(hasFabric && { fabric: refTo('root/fabric') }),
+    ...((hasFabric || isShared(shape)) && { balancerPrefixes: balancerPrefixes(ground, shape.serviceCidr) }),
+    ...(isShared(shape) && { isShared: true }),
     ...(ground.isAdvertised === true && { nodeRangesMax: realNodesMax }),
     rootCaPem: ground.rootCaPem ?? ground.tls.clientCaPem,
     ...(shape.zones.length > 0 && { cloud: { zones: zonesOf(shape) } }),
     ...(ground.isAdvertised && { isAdvertised: true }),
     ...(ground.authority && { authority: ground.authority })
   }
-  return { apiservers: apiserversOf(shape, ground), controllers: shape.controllers, options }
+  return { apiservers: apiserversOf(shape, ground), controllers: shape.controllers, options, ...startIdOf(shape, ground) }
 }
 
 const schedulerArgs = (shape: ClusterShape, ground: ClusterGround) => ({
   apiservers: apiserversOf(shape, ground),
+  ...startIdOf(shape, ground),
   ...(shape.schedulerConfiguration !== undefined && { configuration: shape.schedulerConfiguration }),
   ...(shape.schedulerPlugins.length > 0 && { plugins: shape.schedulerPlugins })
 })
@@ -193,6 +203,7 @@ function apiserverArgs(shape: ClusterShape, ground: ClusterGround, index: number
     listen: { address, port: ground.apiPort, tls: ground.tls },
     advertised: shape.advertiseAddress ?? (isRouted ? apiserverAddress(ground, index) : apiserverName(shape.serviceCidr, address, index)),
     isRouted,
+    ...(isShared(shape) && { isShared: true }),
     ...(shape.advertiseAddress !== undefined && { network: { isListening: shape.apiservers === 1, member: ground.member ?? 0 } }),
     ranges: { serviceCidrs: serviceRanges(ground, shape.serviceCidr), nodePortFirst: 30000, nodePortLast: 32767 },
     hasNodes: hasNodes(shape, ground),

@@ -27,6 +27,7 @@ import { Catalogue } from './resources/catalogue.js'
 import { ServedSchemas } from './resources/schemas.js'
 import { EncryptionTransformer } from './storage/encryption/encryption-transformer.js'
 import { KeyedQueue } from './storage/keyed-queue.js'
+import { RevisionAges } from './storage/revision-ages.js'
 import type { CacheReader, Storage } from './storage/storage.js'
 import { StoreClient } from './storage/store-client.js'
 import { WatchCache } from './storage/watch-cache/watch-cache.js'
@@ -36,7 +37,7 @@ import { type VirtualContext, virtualsOf } from './virtual/virtual-resources.js'
 export type Parts = ReturnType<typeof assemble>
 
 export function assemble(ctx: ServerContext, options: ServerOptions) {
-  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, signingKeyPem, controlSocket, settings = {} } = options
+  const { gates, ranges, kubeletClient, frontProxy, clientCaPem, signingKeyPem, controlSocket, isShared = false, settings = {} } = options
   const { isPlain = false, schedulerLease = 'kube-scheduler', proxies } = settings
 
   const catalogue: Catalogue = new Catalogue(options.kinds, { get: name => schemas.schemas.get(name) })
@@ -47,12 +48,12 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
   const transformer = new EncryptionTransformer(ctx, catalogue, settings.encryption?.sealings)
   const store = new StoreClient(options.stores, ctx, options.findStores, transformer)
   const metrics = new Metrics()
-  const storage: Storage = { ...reader, store, transformer, metrics }
+  const storage: Storage = { ...reader, store, transformer, metrics, ages: isShared ? new RevisionAges() : undefined }
   const scheme: Scheme = { ...reader, kubeletClient, schemas: schemas.schemas, decoders, definitions: new CrdRegistry(catalogue) }
 
   const signingKey = signingKeyPem === undefined ? undefined : new SigningKey(ctx, signingKeyPem)
   const listedTokens = new Map(options.listedTokens?.map(({ token, user }) => [token, user]))
-  const authentication: Authenticating = { ...reader, signingKey, issuers: options.issuers ?? [issuerDefault], listedTokens }
+  const authentication: Authenticating = { ...reader, signingKey, issuers: options.issuers ?? [issuerDefault], listedTokens, isShared }
   const authenticator = new RequestAuthenticator(ctx, settings)
   const authorizers = authorizersOf(ctx, options)
   const authorization: Authorizing = { authorizers, roles: new RoleIndex(cache), relations: new PodRelations(cache) }
@@ -94,7 +95,8 @@ export function assemble(ctx: ServerContext, options: ServerOptions) {
     ...storage,
     serviceCidrs: ranges.serviceCidrs,
     trust: { clientCaPem, frontProxy, proxies },
-    isPlain
+    isPlain,
+    isShared
   }
 
   const forFilters = { authenticator, authentication, authorization, audit, flowControl, metrics, aggregation, registry, virtual, paths }

@@ -21,6 +21,8 @@ export interface ServerOptions {
   readonly stores: readonly StoreRef[]
   /** Finds the current members of the store; none if they are not known. */
   readonly findStores?: FindStores | undefined
+  /** Servers of other processes, with other clocks, may use the same store. */
+  readonly isShared?: boolean | undefined
   readonly ranges: ServiceRanges
   /** Signs the tokens of accounts; without it there are none. */
   readonly signingKeyPem?: string | undefined

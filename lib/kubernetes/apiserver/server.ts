@@ -15,6 +15,7 @@ import { ensureClusterDns, followNameServers } from './bootstrap/cluster-dns.js'
 import { DefaultObjects } from './bootstrap/default-objects.js'
 import { keepOwnService } from './bootstrap/kubernetes-service.js'
 import { bootstrapRoles } from './bootstrap/rbac-bootstrap.js'
+import { ServerLeases } from './bootstrap/server-leases.js'
 import type { ApiFaults, ApiRule } from './context/api-rule.js'
 import type { ServerContext, ServerProtocol, ServerTimer } from './context/context.js'
 import type { Send } from './context/loopback.js'
@@ -64,6 +65,7 @@ export class ApiServer {
   readonly #watches = new OpenWatches()
   #rules: readonly ApiRule[] = []
   #surroundings: Surroundings | undefined
+  #lease: { readonly leases: ServerLeases; readonly keeping: Running } | undefined
 
   constructor(ctx: ServerContext, options: ServerOptions) {
     this.#ctx = ctx
@@ -127,7 +129,20 @@ export class ApiServer {
     yield* keepOwnService(this.parts.bootstrap, () => bootstrap(this.parts.bootstrap, this.#send, this.#surroundings as Surroundings))
     yield* repairAddresses(this.parts.bootstrap, this.#send)
     if (surroundings.member !== undefined) this.#ctx.run(followNameServers(this.parts.bootstrap, this.#send))
+    if (this.parts.bootstrap.isShared) yield* this.#takeLease(surroundings)
     this.#loaded.hasBegun = true
+  }
+
+  *#takeLease({ endpoint, advertised = endpoint.address }: Surroundings): Flow<void> {
+    const leases = new ServerLeases(this.parts.storage, this.#send, { address: advertised, port: endpoint.port })
+    yield* leases.renew()
+    // As upstream, when it has lost etcd: a watch that tells nothing would keep its client from the servers that know more.
+    this.#lease = { leases, keeping: this.#ctx.run(leases.keep(() => this.#dropWatches())) }
+  }
+
+  *leave(): Flow<void> {
+    this.#lease?.keeping.cancel()
+    if (this.#lease !== undefined) yield* this.#lease.leases.release()
   }
 
   /** The cluster's DNS follows the nodes, and the first node gets all that nodes need. False: this server has not begun yet. */
@@ -235,6 +250,12 @@ export class ApiServer {
     const { status } = errors.tooOldForCache('0', String(this.parts.storage.cache.revision))
     for (const audience of this.broadcast.audiences())
       this.broadcast.end(audience, this.#outlet, audience.presentation.eventOf('ERROR', status))
+  }
+
+  /** Their clients go on where they were, here or at another server. */
+  #dropWatches(): void {
+    this.#ctx.log('the store does not answer: all watches end')
+    for (const audience of this.broadcast.audiences()) this.broadcast.end(audience, this.#outlet)
   }
 
   /** As upstream: a watch of a kind that goes or changes ends; whoever still wants it asks again. */

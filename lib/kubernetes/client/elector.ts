@@ -29,6 +29,13 @@ export interface ElectorOptions {
 
 export const electionDefaults = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 } as const
 
+/**
+ * The same for all lives of an actor, of which there is one at a time: the next need not wait for the Lease to run out. Nobody can promise
+ * that of processes, so each adds its `startId`, as upstream's components add a uuid to the name of their host.
+ */
+export const identityOf = (address: string, startId: string | undefined): string =>
+  startId === undefined ? address : `${address}_${startId}`
+
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()
 const failureMs = 20

@@ -45,6 +45,8 @@ export interface ControllerDefinition {
    * see, such as a rule that was aggregated from a ClusterRole that is gone.
    */
   readonly startsOnFailover?: true
+  /** It sets up the network of its own process. Where several processes are one cluster it runs in each, whoever leads. */
+  readonly isOfProcess?: true
   readonly start: (scope: ControllerScope) => void
 }
 

@@ -28,6 +28,8 @@ export interface ControllerOptions {
   readonly rootCaPem: string // --root-ca-file; '': it is not published.
   /** By which certificates are made: --cluster-signing-cert-file and --cluster-signing-key-file. Absent: none are. */
   readonly authority?: { readonly certPem: string; readonly keyPem: string }
+  /** Several processes may be this cluster, each with a fabric of its own. */
+  readonly isShared?: boolean
   /** Absent where containers are simulated. */
   readonly fabric?: Ref<Network>
   /** Other machines can join: a node that has none of kabuki's names is a real one. */

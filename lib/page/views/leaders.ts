@@ -28,7 +28,7 @@ function isOutdated({ address, actor, facts }: ActorRecord, claims: readonly Act
   if (typeof facts.term === 'number') return rivals.some(other => Number(other.facts.term) > Number(facts.term))
   const lease = leases[actor]
   if (rivals.length === 0 || lease === undefined) return false
-  return rivals.some(other => other.address === chronicle.objectAt(lease, us)?.spec?.holderIdentity)
+  return rivals.some(other => other.address === chronicle.objectAt(lease, us)?.spec?.holderIdentity?.split('_')[0])
 }
 
 /** It is down because it is no member of the store any more, or a user's controller that was removed: nobody misses it. */

@@ -15,6 +15,8 @@ export interface Authenticating extends CacheReader {
   /** Signs the tokens of service accounts; undefined: there are none. */
   readonly signingKey: SigningKey | undefined
   readonly issuers: readonly string[]
+  /** Servers with other clocks sign by the same key. */
+  readonly isShared?: boolean
   readonly listedTokens: ReadonlyMap<string, User>
 }
 

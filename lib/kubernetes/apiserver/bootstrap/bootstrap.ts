@@ -2,7 +2,7 @@
 // volumes, and the Service by which the API is reached from inside. Made by whichever apiserver comes first; the others find them there.
 
 import type { Flow } from '../../../runtime/actor/index.js'
-import { familyOf, joinHostPort } from '../../../runtime/std/index.js'
+import { joinHostPort } from '../../../runtime/std/index.js'
 import { standardStorageClass, systemPriorityClasses } from '../../kinds/index.js'
 import { firstServiceRange, serviceRangeFinalizer, serviceRangeReady } from '../../names/index.js'
 import { formatTime } from '../../object/index.js'
@@ -13,12 +13,15 @@ import type { Storage } from '../storage/storage.js'
 import type { ClientTrust } from './authentication-info.js'
 import { ensureClusterDns } from './cluster-dns.js'
 import { ensure } from './ensure.js'
+import { ownEndpoints } from './own-endpoints.js'
 
 export interface BootstrapContext extends Storage {
   readonly serviceCidrs: readonly string[]
   readonly trust: ClientTrust
   /** The server runs alone: what it makes is as kube-apiserver leaves it, not as a controller would. */
   readonly isPlain: boolean
+  /** Servers of other processes may use its store. */
+  readonly isShared: boolean
 }
 
 export const systemNamespaces = ['default', 'kube-node-lease', 'kube-public', 'kube-system']
@@ -41,7 +44,7 @@ export interface Surroundings {
   readonly runtimeClasses?: readonly string[] | undefined
 }
 
-export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
+export function* bootstrap({ serviceCidrs, isPlain, isShared }: BootstrapContext, send: Send, around: Surroundings): Flow<void> {
   const [serviceCidr = ''] = serviceCidrs
   const { nowMs, endpoint, advertised = endpoint.address, rootCaPem, nameServers, hasNodes, member } = around
   for (const name of systemNamespaces)
@@ -71,22 +74,8 @@ export function* bootstrap({ serviceCidrs, isPlain }: BootstrapContext, send: Se
       sessionAffinity: 'None'
     }
   })
-  // Applied, since the address may be another than at the last start. Of several apiservers the last to start is named.
-  const slice = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes?fieldManager=kube-apiserver&force=true'
-  yield* ensure(send, 'PATCH', slice, {
-    apiVersion: 'discovery.k8s.io/v1',
-    kind: 'EndpointSlice',
-    metadata: { name: 'kubernetes', labels: { 'kubernetes.io/service-name': 'kubernetes' } },
-    addressType: familyOf(advertised),
-    endpoints: [{ addresses: [advertised], conditions: { ready: true } }],
-    ports: [{ name: 'https', port: endpoint.port, protocol: 'TCP' }]
-  })
-  yield* ensure(send, 'PATCH', '/api/v1/namespaces/default/endpoints/kubernetes?fieldManager=kube-apiserver&force=true', {
-    apiVersion: 'v1',
-    kind: 'Endpoints',
-    metadata: { name: 'kubernetes', labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
-    subsets: [{ addresses: [{ ip: advertised }], ports: [{ name: 'https', port: endpoint.port, protocol: 'TCP' }] }]
-  })
+  // Applied, since the address may be another than at the last start. Of several apiservers the last to start is named, unless they keep leases.
+  if (!isShared) for (const { path, object } of ownEndpoints([advertised], endpoint.port)) yield* ensure(send, 'PATCH', path, object)
   if (nameServers.length > 0) yield* ensureClusterDns(send, serviceCidr, nameServers, member)
   // Of several kabukis, only the first names itself there.
   if (rootCaPem === undefined || (member === undefined ? !hasNodes : member > 0)) return

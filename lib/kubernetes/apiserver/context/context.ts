@@ -14,6 +14,8 @@ export interface ServerProtocol extends ApiProtocol, HttpOwner, JoinProtocol {
   reach(target: Reached): Reached
   /** Its supervisor tells it that nodes have come or gone. Refused while it starts. */
   revise(args: { readonly nameServers?: readonly NameServer[]; readonly hasNodes?: boolean }): Record<string, never>
+  /** Its process is about to stop. Answered when the Service `kubernetes` leads to the other servers only. */
+  leave(): void
   /** Who watches what, and up to where all of them have been told. */
   watches(): { readonly revision: number; readonly watches: readonly AskedWatch[] }
   /** The requests that it serves now, if the cluster keeps a history. Answered when that has all the others. */

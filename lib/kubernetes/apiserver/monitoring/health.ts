@@ -3,6 +3,7 @@
 // What upstream's server starts in hooks of its own is here part of one start. It ends when the watch cache has every object, and what every
 // cluster has is stored: whoever waited for `/healthz` or `/readyz` finds the namespace `default`. So these checks fail and pass together.
 // `/livez` passes before, as upstream's does within its grace period: the components ask it whether a server answers at all.
+// A real etcd is asked at each `/healthz` and `/readyz`, so that a load balancer leaves a server that is cut off from it.
 // There is no check of what is not here: identities of apiservers, tracking of legacy tokens.
 
 import type { Flow } from '../../../runtime/actor/index.js'
@@ -10,6 +11,7 @@ import { expositionType, type Family, formatFamilies, type Sample } from '../../
 import { errors } from '../../object/index.js'
 import type { Reply } from '../request/call.js'
 import type { Query } from '../request/request-info.js'
+import { failureText } from '../storage/store-client.js'
 import type { Monitoring } from './metrics.js'
 
 const hooks = [
@@ -27,6 +29,7 @@ const lastHooks = [
   'poststarthook/apiservice-openapiv3-controller'
 ]
 const always = ['ping', 'log', 'etcd', 'shutdown'] // Who answers has these.
+const etcdTimeoutMs = 2_000 // As upstream's --etcd-healthcheck-timeout.
 
 const probes = ['healthz', 'livez', 'readyz'] as const
 type Probe = (typeof probes)[number]
@@ -77,7 +80,10 @@ export function* answerSlis(monitoring: Monitoring, hasBegun: boolean): Flow<Rep
 function* checksOf(monitoring: Monitoring, probe: Probe, hasBegun: boolean): Flow<readonly Check[]> {
   const services = yield* monitoring.transformer.health()
   const isStarted = hasBegun || probe === 'livez'
+  const { ctx, store } = monitoring
+  const read = probe !== 'livez' && store.isWaitedFor ? yield* store.revision(ctx.nowMs + etcdTimeoutMs) : undefined
   const whyNot = (name: string): string => {
+    if (name.startsWith('etcd') && read?.ok === false) return `error getting data from etcd: ${failureText(read.error)}`
     if (name === 'kms-providers') return services?.join(', ') ?? ''
     return isStarted || always.includes(name) ? '' : 'not finished'
   }

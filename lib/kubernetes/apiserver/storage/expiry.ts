@@ -9,14 +9,16 @@ const deadlineMs = 10_000
 
 /** One round: deletes what was last written longer ago than its kind lives. */
 export function* expireEvents(storage: Storage): Flow<void> {
-  const { ctx, cache, store } = storage
+  const { ctx, cache, store, ages } = storage
   for (const cacher of cache.cachers) {
     const { ttlSeconds } = cacher.format.kind
     if (ttlSeconds === undefined) continue
     const beforeMs = ctx.clusterMs - ttlSeconds * 1000
+    const oldRevision = ages?.revisionBefore(beforeMs)
     const old: { key: string; revision: number }[] = []
     cacher.visit(cacher.prefix, '', entry => {
-      if (lastTimeMs(entry.object()) < beforeMs) old.push({ key: entry.key, revision: entry.revision })
+      const isOld = oldRevision === undefined ? lastTimeMs(entry.object()) < beforeMs : entry.revision <= oldRevision
+      if (isOld) old.push({ key: entry.key, revision: entry.revision })
       return old.length < deletionsPerRound
     })
     for (const { key, revision } of old) {

@@ -3,6 +3,7 @@
 import type { ServerContext } from '../context/context.js'
 import type { Catalogue, Resource } from '../resources/catalogue.js'
 import type { EncryptionTransformer } from './encryption/encryption-transformer.js'
+import type { RevisionAges } from './revision-ages.js'
 import type { StoreClient } from './store-client.js'
 import type { WatchCache } from './watch-cache/watch-cache.js'
 
@@ -17,6 +18,8 @@ export interface Storage extends CacheReader {
   readonly store: StoreClient
   /** Knows which objects cannot be decrypted, and which have an old key. */
   readonly transformer: EncryptionTransformer
+  /** Present where others write by other clocks: then times in objects do not tell how old these are. */
+  readonly ages?: RevisionAges | undefined
   readonly metrics: {
     stored(operation: string, resource: Resource, ms: number): void
     watchEvents(resource: Resource, count: number): void

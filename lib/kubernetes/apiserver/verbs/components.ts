@@ -6,7 +6,7 @@ import { type ApiObject, errors, parseTime } from '../../object/index.js'
 import type { Call, Reply } from '../request/call.js'
 import { Presentation } from '../request/presentation.js'
 import { cachedEntry } from '../storage/lookup.js'
-import type { CacheReader } from '../storage/storage.js'
+import type { Storage } from '../storage/storage.js'
 import { failureText } from '../storage/store-client.js'
 import { Entry } from '../storage/watch-cache/entry.js'
 import { entryReply, listReply } from './reading.js'
@@ -33,10 +33,12 @@ export function* readComponents(registry: Registry, call: Call): Flow<Reply> {
 }
 
 /** Undefined: somebody leads. */
-function faultOf(reader: CacheReader, name: string): string | undefined {
-  const { spec } = (cachedEntry(reader, leaseKind, name, 'kube-system')?.object() ?? {}) as Partial<Lease>
+function faultOf(storage: Storage, name: string): string | undefined {
+  const entry = cachedEntry(storage, leaseKind, name, 'kube-system')
+  const { spec } = (entry?.object() ?? {}) as Partial<Lease>
   const renewedMs = parseTime(spec?.renewTime ?? '')
-  if (renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
-  const silentMs = reader.ctx.clusterMs - renewedMs
+  if (entry === undefined || renewedMs === undefined || !spec?.holderIdentity) return `no ${name} leads`
+  const { clusterMs } = storage.ctx
+  const silentMs = storage.ages?.ageMs(entry.revision, clusterMs) ?? clusterMs - renewedMs
   return silentMs > (spec.leaseDurationSeconds ?? 0) * 1000 ? `no ${name} has led for ${Math.round(silentMs / 1000)} s` : undefined
 }

@@ -17,6 +17,7 @@ export const ingressController: ControllerDefinition = {
   interests: [{ resource: resources.ingresses }],
   needs: [],
   startsOnFailover: true,
+  isOfProcess: true,
   start: scope => new IngressController(scope)
 }
 
@@ -86,6 +87,8 @@ class IngressController {
   *#locate(ingress: Ingress, ip: string): Flow<boolean> {
     const status = { loadBalancer: { ingress: [{ ip }] } }
     if (semanticEqual(ingress.status, status)) return true
+    // Members on one machine have a router each, and would overwrite each other without end.
+    if (this.#scope.options.isShared === true && (ingress.status?.loadBalancer?.ingress?.length ?? 0) > 0) return true
     const written = yield* this.#scope.client.updateStatus(resources.ingresses, { ...ingress, status })
     return written.ok || written.error.reason === 'NotFound'
   }

@@ -12,6 +12,7 @@ export const networkPolicyController: ControllerDefinition = {
   interests: [{ resource: resources.networkPolicies }],
   needs: [],
   startsOnFailover: true,
+  isOfProcess: true,
   start: scope => new NetworkPolicyController(scope)
 }
 
@@ -30,13 +31,17 @@ class NetworkPolicyController {
     this.#scope = scope
     const queue = scope.loop({ workers: 1, reconcile: () => this.#tell() })
     const changed = (): void => queue.add(everything)
-    const handler = { add: changed, update: changed, delete: changed }
+    // Where it runs all the time, most clusters have no policy: then one look at the start is enough.
+    const isAlwaysOn = scope.options.isShared === true
+    if (isAlwaysOn) changed()
+    const otherChanged = (): void => (isAlwaysOn && this.#policies.store.size === 0 ? undefined : changed())
+    const handler = { add: otherChanged, update: otherChanged, delete: otherChanged }
     this.#policies = scope.informer({ resource: resources.networkPolicies })
     this.#pods = scope.informer({ resource: resources.pods })
     this.#namespaces = scope.informer({ resource: resources.namespaces })
     this.#services = scope.informer({ resource: resources.services })
     this.#slices = scope.informer({ resource: resources.endpointSlices })
-    this.#policies.addHandler(handler)
+    this.#policies.addHandler({ add: changed, update: changed, delete: changed })
     this.#pods.addHandler(handler)
     this.#namespaces.addHandler(handler)
     this.#services.addHandler(handler)

@@ -73,16 +73,18 @@ export const accountTokens: TokenAuthenticator = {
     if (signingKey === undefined || token.length > tokenLengthMax || !form.test(token)) return undefined
     if (!(yield* signingKey.isGenuine(token))) return undefined
     const claims = jwtPartOf<Claims>(token.split('.')[1] ?? '')
-    if (claims === undefined || !isCurrent(claims, authentication.issuers, ctx.clusterMs / 1000)) return undefined
+    if (claims === undefined || !isCurrent(claims, authentication, ctx.clusterMs / 1000)) return undefined
     const meant = audiences.filter(one => claims.aud.includes(one))
     if (meant.length === 0 || !(yield* stands(authentication, claims['kubernetes.io']))) return undefined
     return { ...accountOf(claims), audiences: meant }
   }
 }
 
-/** What its signer wrote is an account's, and for now. */
-const isCurrent = ({ iss, exp, nbf, 'kubernetes.io': own }: Claims, issuers: readonly string[], now: number): boolean =>
-  issuers.includes(iss) && own?.serviceaccount !== undefined && exp + leewaySeconds > now && nbf <= now + leewaySeconds
+/** What its signer wrote is an account's, and for now. A token that was good when it was issued is so now, whatever its issuer's clock said. */
+function isCurrent({ iss, exp, iat, nbf, 'kubernetes.io': own }: Claims, { issuers, isShared }: Authenticating, now: number): boolean {
+  const hasBegun = nbf <= now + leewaySeconds || (isShared === true && nbf <= iat)
+  return issuers.includes(iss) && own?.serviceaccount !== undefined && exp + leewaySeconds > now && hasBegun
+}
 
 function accountOf({ jti, 'kubernetes.io': { namespace, serviceaccount: account, pod, node } }: Claims): User {
   const extra: Record<string, readonly string[]> = { 'authentication.kubernetes.io/credential-id': [`JTI=${jti}`] }

@@ -1,0 +1,50 @@
+// Own endpoints: the Endpoints and the EndpointSlice of the Service `kubernetes`.
+
+import type { Flow } from '../../../runtime/actor/index.js'
+import { familyOf } from '../../../runtime/std/index.js'
+import { endpointSliceKind, endpointsKind, type Kind } from '../../kinds/index.js'
+import { type ApiObject, semanticEqual } from '../../object/index.js'
+import type { Send } from '../context/loopback.js'
+import { cachedEntry } from '../storage/lookup.js'
+import type { CacheReader } from '../storage/storage.js'
+
+const name = 'kubernetes'
+const applied = `${name}?fieldManager=kube-apiserver&force=true`
+
+/** Each with the path to apply it to. There is at least one address. */
+export function ownEndpoints(addresses: readonly string[], port: number) {
+  const ports = [{ name: 'https', port, protocol: 'TCP' }]
+  return [
+    {
+      kind: endpointSliceKind as unknown as Kind,
+      path: `/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/${applied}`,
+      object: {
+        apiVersion: 'discovery.k8s.io/v1',
+        kind: 'EndpointSlice',
+        metadata: { name, labels: { 'kubernetes.io/service-name': name } },
+        addressType: familyOf(addresses[0] as string),
+        endpoints: addresses.map(address => ({ addresses: [address], conditions: { ready: true } })),
+        ports
+      }
+    },
+    {
+      kind: endpointsKind as unknown as Kind,
+      path: `/api/v1/namespaces/default/endpoints/${applied}`,
+      object: {
+        apiVersion: 'v1',
+        kind: 'Endpoints',
+        metadata: { name, labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
+        subsets: [{ addresses: addresses.map(ip => ({ ip })), ports }]
+      }
+    }
+  ]
+}
+
+/** Writes only what differs from the cache, and once: whoever calls it does so again. */
+export function* reconcileEndpoints(reader: CacheReader, send: Send, addresses: readonly string[], port: number): Flow<void> {
+  for (const { kind, path, object } of ownEndpoints(addresses, port)) {
+    const stored = cachedEntry(reader, kind, name, 'default')?.object() as (ApiObject & Record<string, unknown>) | undefined
+    const { metadata: _, apiVersion: __, kind: ___, ...wanted } = object
+    if (!Object.entries(wanted).every(([field, value]) => semanticEqual(stored?.[field], value))) yield* send('PATCH', path, object)
+  }
+}

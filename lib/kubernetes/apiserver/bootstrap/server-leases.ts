@@ -1,0 +1,117 @@
+// Server leases: which apiservers of a shared store live, so that the Service `kubernetes` leads to all of them and to no other
+// (upstream's lease reconciler, pkg/controlplane/reconcilers/lease.go).
+//
+// Each server writes a key of its own again and again. Upstream lets etcd expire it; a storage has no leases, so here a server deletes a key
+// that it has seen unchanged for the whole duration. No two clocks are compared.
+// Guarantee: only time in which the store answered this server counts against another, so an outage of the store removes nobody.
+
+import { type Flow, sleep } from '../../../runtime/actor/index.js'
+import { joinHostPort } from '../../../runtime/std/index.js'
+import type { StoreKeyValue, StoreOp } from '../../../store/storage/index.js'
+import type { Send } from '../context/loopback.js'
+import type { Storage } from '../storage/storage.js'
+import { prefixEnd } from '../storage/watch-cache/watch-cache.js'
+import { reconcileEndpoints } from './own-endpoints.js'
+
+interface Place {
+  readonly address: string
+  readonly port: number
+}
+
+/** Not `masterleases`: a kube-apiserver that reads this etcd later would take a key without a lease for a server that lives. */
+const prefix = '/registry/apiserver-leases/'
+const leaseDurationMs = 15_000 // As upstream.
+const renewEveryMs = 3_000
+const renewTimeoutMs = 3_000
+
+export class ServerLeases {
+  readonly #storage: Storage
+  readonly #send: Send
+  readonly #own: Place
+  readonly #key: string
+  /** Since when each key has had its revision, on the real clock. */
+  #seen = new Map<string, { readonly revision: number; readonly sinceMs: number }>()
+
+  constructor(storage: Storage, send: Send, own: Place) {
+    this.#storage = storage
+    this.#send = send
+    this.#own = own
+    this.#key = prefix + joinHostPort(own.address, own.port)
+  }
+
+  /** After a first `renew`. `lapsed` is called each time that this server's own lease has gone a whole duration without a renewal. */
+  *keep(lapsed: () => void): Flow<void> {
+    const { ctx } = this.#storage
+    for (let sinceMs = ctx.nowMs; ; ) {
+      yield* sleep('real', renewEveryMs)
+      const isRenewed = yield* this.renew()
+      if (!isRenewed && ctx.nowMs - sinceMs < leaseDurationMs) continue
+      if (!isRenewed) lapsed()
+      sinceMs = ctx.nowMs
+    }
+  }
+
+  /** False: the store does not answer. */
+  renew(): Flow<boolean> {
+    return this.#round({ type: 'put', key: this.#key, value: new TextEncoder().encode(JSON.stringify(this.#own)) })
+  }
+
+  /** The last server stays in the Endpoints, as upstream's does. */
+  release(): Flow<boolean> {
+    return this.#round({ type: 'delete', key: this.#key })
+  }
+
+  /** Changes its own lease, reads all, and has the Endpoints follow. */
+  *#round(change: StoreOp): Flow<boolean> {
+    const { ctx, store, ages } = this.#storage
+    const success: StoreOp[] = [change, { type: 'range', key: prefix, end: prefixEnd(prefix) }]
+    const { outcome } = yield* store.txn({ compares: [], success, failure: [] }, ctx.nowMs + renewTimeoutMs, true)
+    const read = outcome.ok ? outcome.value.results[1] : undefined
+    if (!outcome.ok || read?.type !== 'range') {
+      this.#seen.clear()
+      return false
+    }
+    ages?.saw(outcome.value.revision, ctx.clusterMs)
+    const { addresses, port } = endpointsOf(yield* this.#living(read.kvs))
+    if (addresses.length > 0) yield* reconcileEndpoints(this.#storage, this.#send, addresses, port)
+    return true
+  }
+
+  /** Deletes the leases that have run out. */
+  *#living(leases: readonly StoreKeyValue[]): Flow<StoreKeyValue[]> {
+    const { ctx, store } = this.#storage
+    const { nowMs } = ctx
+    const before = this.#seen
+    this.#seen = new Map()
+    const living: StoreKeyValue[] = []
+    for (const lease of leases) {
+      const { key, modRevision: revision } = lease
+      const known = before.get(key)
+      const sinceMs = known?.revision === revision ? known.sinceMs : nowMs
+      this.#seen.set(key, { revision, sinceMs })
+      if (nowMs - sinceMs >= leaseDurationMs) {
+        const compares = [{ key, target: 'mod', result: 'equal', operand: revision } as const]
+        yield* store.txn({ compares, success: [{ type: 'delete', key }], failure: [] }, ctx.nowMs + renewTimeoutMs, true)
+        ctx.log('the lease of an apiserver ran out', { server: key.slice(prefix.length) })
+      } else living.push(lease)
+    }
+    return living
+  }
+}
+
+/** An EndpointSlice has one port for all its addresses: that of the oldest lease. Servers on another port wait for their turn. */
+function endpointsOf(leases: readonly StoreKeyValue[]): { readonly addresses: readonly string[]; readonly port: number } {
+  const places = leases.toSorted((a, b) => a.createRevision - b.createRevision).flatMap(placeOf)
+  const port = places[0]?.port ?? 0
+  return { addresses: places.flatMap(place => (place.port === port ? place.address : [])).sort(), port }
+}
+
+/** None: somebody else wrote that key. */
+function placeOf({ value }: StoreKeyValue): Place[] {
+  try {
+    const { address, port } = JSON.parse(new TextDecoder().decode(value)) as Place
+    return typeof address === 'string' && Number.isInteger(port) ? [{ address, port }] : []
+  } catch {
+    return []
+  }
+}

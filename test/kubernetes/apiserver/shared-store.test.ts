@@ -1,0 +1,158 @@
+// Apiservers of several machines on one store, with clocks that differ by hours, under virtual time.
+
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { apiserver } from '../../../actors/apiserver.js'
+import { clusterPorts } from '../../../lib/io/simulated/index.js'
+import type { ServerProtocol } from '../../../lib/kubernetes/apiserver/index.js'
+import type { ApiRequest } from '../../../lib/kubernetes/client/index.js'
+import { formatMicroTime } from '../../../lib/kubernetes/object/index.js'
+import { ask, type Flow, open, type Ref } from '../../../lib/runtime/actor/index.js'
+import { inject, World } from '../../../lib/runtime/sim/index.js'
+import { MemoryStore, memberActor } from './fixture-store.js'
+
+const resources = new Map([['schemas.json', new Uint8Array(readFileSync(new URL('../../../resources/schemas.json', import.meta.url)))]])
+const hourMs = 3_600_000
+const skewsMs = [0, 2 * hourMs, -2 * hourMs]
+const server = (index: number) => `m${index}/apiserver` as Ref<ServerProtocol>
+
+class Servers {
+  readonly world = new World({ seed: 1, ports: clusterPorts(resources) })
+
+  constructor(ports = [6443, 6443, 6443]) {
+    const { world } = this
+    world.start('etcd/store', memberActor, new MemoryStore())
+    for (const [index, port] of ports.entries()) {
+      const args = { stores: ['etcd/store' as Ref<never>], isShared: true, advertised: `192.0.2.${index + 1}`, signingKeyPem: 'key' }
+      world.start(server(index), apiserver, { ...args, listen: { address: `127.0.0.${index + 1}`, port } })
+      inject(world, { fault: 'skew', machine: `m${index}`, byMs: skewsMs[index] as number })
+      this.pass(500)
+    }
+  }
+
+  pass(ms: number): void {
+    this.world.run(this.world.nowMs + ms)
+  }
+
+  run<R>(flow: () => Flow<R>): R {
+    const pending = this.world.client.run(flow)
+    this.world.runUntil(() => pending.done, this.world.nowMs + 120_000)
+    return pending.value as R
+  }
+
+  ask(index: number, method: ApiRequest['method'], path: string, sent?: object): { status: number; body: any } {
+    const request = { method, path, ...(sent && { body: Buffer.from(JSON.stringify(sent)) }) }
+    const answer = this.run(() => ask(server(index), 60_000, 'request', request))
+    if (!answer.ok) throw new Error(answer.error.code)
+    const text = Buffer.from(answer.value.body).toString()
+    return { status: answer.value.status, body: text.startsWith('{') ? JSON.parse(text) : text }
+  }
+
+  /** Of the Service `kubernetes`: what its Endpoints say, if its slice says the same. */
+  endpoints(index = 0): string {
+    const [{ addresses, ports }] = this.ask(index, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.subsets
+    const slice = this.ask(index, 'GET', '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/kubernetes').body
+    const old = `${addresses.map(({ ip }: any) => ip.at(-1))} at ${ports[0].port}`
+    const sliced = `${slice.endpoints.map(({ addresses }: any) => addresses[0].at(-1))} at ${slice.ports[0].port}`
+    return old === sliced ? old : `${old}, but ${sliced}`
+  }
+
+  link(fault: 'cut' | 'heal', ...indexes: number[]): void {
+    for (const index of indexes)
+      for (const [from, to] of [
+        [`m${index}`, 'etcd'],
+        ['etcd', `m${index}`]
+      ] as const)
+        inject(this.world, { fault, from, to })
+  }
+}
+
+t.test('the Service kubernetes leads to the servers that live', async t => {
+  const servers = new Servers()
+  const { world } = servers
+  const version = (): string => servers.ask(0, 'GET', '/api/v1/namespaces/default/endpoints/kubernetes').body.metadata.resourceVersion
+  t.equal(servers.endpoints(), '1,2,3 at 6443')
+  const before = version()
+  servers.pass(60_000)
+  servers.link('cut', 0, 1, 2)
+  servers.pass(60_000)
+  servers.link('heal', 0)
+  servers.pass(8_000)
+  servers.link('heal', 1, 2)
+  servers.pass(30_000)
+  t.equal(version(), before, 'neither the clocks nor an outage of the store remove anybody')
+
+  inject(world, { fault: 'crashMachine', machine: 'm1', power: true })
+  servers.pass(22_000)
+  t.equal(servers.endpoints(), '1,3 at 6443')
+  inject(world, { fault: 'restartMachine', machine: 'm1' })
+  servers.pass(1_000)
+  t.equal(servers.endpoints(), '1,2,3 at 6443')
+
+  servers.ask(0, 'DELETE', '/api/v1/namespaces/default/endpoints/kubernetes')
+  servers.pass(4_000)
+  t.equal(servers.endpoints(), '1,2,3 at 6443', 'they come back')
+  servers.run(() => ask(server(2), 1_000, 'leave'))
+  t.equal(servers.endpoints(), '1,2 at 6443', 'one that stops is gone at once')
+  servers.pass(10_000)
+  t.equal(servers.endpoints(), '1,2 at 6443')
+})
+
+t.test('of servers on different ports, those of the oldest are named', async t => {
+  const servers = new Servers([7001, 7002, 7001])
+  t.equal(servers.endpoints(), '1,3 at 7001')
+  inject(servers.world, { fault: 'crashMachine', machine: 'm0', power: true })
+  servers.pass(22_000)
+  t.equal(servers.endpoints(1), '2 at 7002')
+})
+
+t.test('a server that is cut off from the store is not ready, ends its watches, and recovers', async t => {
+  const servers = new Servers()
+  const probes = (): number[] => ['livez', 'readyz', 'healthz'].map(probe => servers.ask(1, 'GET', `/${probe}`).status)
+  const watching = servers.world.client.run(function* () {
+    const opened = yield* open(server(1), 1_000, 'watch', { method: 'GET', path: '/api/v1/secrets?watch=1' }, 16)
+    return opened.ok ? (yield* opened.value.next()).kind : opened.error.code
+  })
+  servers.pass(100)
+  servers.link('cut', 1)
+  t.same(probes(), [200, 500, 500])
+  t.match(servers.ask(1, 'GET', '/readyz?verbose').body, '[-]etcd failed')
+  servers.pass(18_000)
+  t.equal(watching.value, 'end')
+  t.equal(servers.endpoints(), '1,3 at 6443')
+  servers.link('heal', 1)
+  servers.pass(7_000)
+  t.same(probes(), [200, 200, 200])
+  t.equal(servers.endpoints(1), '1,2,3 at 6443')
+})
+
+t.test('an Event lives for an hour, whatever the clocks say', async t => {
+  const servers = new Servers()
+  const events = '/api/v1/namespaces/default/events'
+  const names = (): string[] => servers.ask(0, 'GET', events).body.items.map(({ metadata }: any) => metadata.name)
+  const involvedObject = { kind: 'Pod', namespace: 'default', name: 'p' }
+  for (const index of [1, 2]) servers.ask(index, 'POST', events, { metadata: { name: `by-${index}` }, involvedObject })
+  servers.pass(hourMs - 60_000)
+  t.same(names(), ['by-1', 'by-2'])
+  servers.pass(180_000)
+  t.same(names(), [])
+})
+
+t.test('a token of a server whose clock is ahead is good at once', async t => {
+  const servers = new Servers()
+  const accounts = '/api/v1/namespaces/default/serviceaccounts'
+  servers.ask(1, 'POST', accounts, { metadata: { name: 'robot' } })
+  const { token } = servers.ask(1, 'POST', `${accounts}/robot/token`, { spec: {} }).body.status
+  t.equal(servers.ask(0, 'POST', '/apis/authentication.k8s.io/v1/tokenreviews', { spec: { token } }).body.status.authenticated, true)
+})
+
+t.test('a scheduler is healthy while its Lease changes, whatever time that names', async t => {
+  const servers = new Servers()
+  const spec = { holderIdentity: 'm0/scheduler', leaseDurationSeconds: 15, renewTime: formatMicroTime(servers.world.cluster.at(0)) }
+  servers.ask(0, 'POST', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases', { metadata: { name: 'kube-scheduler' }, spec })
+  const health = (): string[] =>
+    [1, 2].map(index => servers.ask(index, 'GET', '/api/v1/componentstatuses/scheduler').body.conditions[0].status)
+  t.same(health(), ['True', 'True'])
+  servers.pass(20_000)
+  t.same(health(), ['False', 'False'])
+})

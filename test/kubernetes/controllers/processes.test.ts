@@ -1,0 +1,53 @@
+// Controller managers of several processes that are one cluster.
+
+import t from 'tap'
+import { controllerManager } from '../../../actors/controller-manager.js'
+import { resources } from '../../../lib/kubernetes/client/index.js'
+import type { Lease } from '../../../lib/kubernetes/kinds/index.js'
+import { inject } from '../../../lib/runtime/sim/index.js'
+import { Cluster } from './cluster.js'
+
+const holderOf = (cluster: Cluster): string | undefined =>
+  cluster.all<Lease>(resources.leases).find(({ metadata }) => metadata.name === 'kube-controller-manager')?.spec?.holderIdentity
+
+t.test('a new process waits for the Lease of the one before it, which may still run', async t => {
+  const cluster = new Cluster({ seed: 1, manager: { startId: 'first' } })
+  const { world, apiservers } = cluster
+  const address = 'control-0/controller-manager'
+  const old = cluster.all<Lease>(resources.leases).find(({ metadata }) => metadata.name === 'kube-controller-manager') as Lease
+  t.equal(old.spec?.holderIdentity, `${address}_first`)
+  inject(world, { fault: 'crashActor', actor: address })
+  world.start(address, controllerManager, { apiservers, startId: 'second' })
+  world.run(world.nowMs + 9_000)
+  t.equal(holderOf(cluster), `${address}_first`)
+  cluster.until('it leads', () => holderOf(cluster) === `${address}_second`)
+})
+
+t.test('each tells its own network of policies, whether it leads or not, and after it has led', async t => {
+  const told = new Set<string>()
+  const optionsOf = (machine: string) => ({ isShared: true, fabric: `${machine}/fabric` as never })
+  const cluster = new Cluster({ seed: 1, manager: { options: optionsOf('a') } })
+  const { world, apiservers } = cluster
+  const fence = (ctx: { self: string }): void => void told.add(ctx.self)
+  for (const machine of ['a', 'b'])
+    world.start(`${machine}/fabric`, { name: 'fabric', init: () => ({}), on: { fence } } as never, {} as never)
+  world.start('b/controller-manager', controllerManager, { apiservers, options: optionsOf('b') })
+  const hearsOfPolicy = (name: string): boolean[] => {
+    world.run(world.nowMs + 20_000)
+    told.clear()
+    cluster.call(client =>
+      client.create(resources.networkPolicies, { metadata: { namespace: 'default', name }, spec: { podSelector: {} } })
+    )
+    world.run(world.nowMs + 1_000)
+    return ['a/fabric', 'b/fabric'].map(fabric => told.has(fabric))
+  }
+  t.same(hearsOfPolicy('one'), [true, true])
+  t.notOk(world.lives('b/serviceaccount-controller'), 'the others run only where it leads')
+
+  inject(world, { fault: 'pauseActor', actor: 'control-0/controller-manager' })
+  cluster.until('the other leads', () => holderOf(cluster) === 'b/controller-manager')
+  inject(world, { fault: 'resumeActor', actor: 'control-0/controller-manager' })
+  t.same(hearsOfPolicy('two'), [true, true])
+  inject(world, { fault: 'crashActor', actor: 'b/controller-manager' })
+  cluster.until('the first leads again', () => holderOf(cluster) === 'control-0/controller-manager')
+})
