@@ -1,5 +1,6 @@
 // Lab: other machines for tests and benchmarks, made of namespaces.
 
+export { ControlPlane, type Member } from './control-plane.js'
 export { Lab, rerunInOwnNetwork } from './lab.js'
 export type { Machine, Ran, RunOptions } from './machine.js'
 export { nodeImage, nodeRepository } from './node.js'

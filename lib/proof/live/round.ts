@@ -16,7 +16,11 @@ export interface RoundOptions {
   readonly seed: number
   readonly nodes: number
   readonly isStopped: () => boolean
+  /** Default: a connection to the server of `credentials`. */
+  readonly connect?: (protocol: Protocol) => Client
 }
+
+type Client = Pick<Connection, 'request' | 'watch' | 'close'>
 
 const users = 4
 const thinkMs = 40
@@ -41,7 +45,7 @@ export class Round {
   isQuiet = false
   readonly #options: RoundOptions
   readonly #random: Random
-  readonly #connections: Connection[] = []
+  readonly #connections: Client[] = []
   readonly #running: Promise<void>[] = []
   #usersStop = false
   #watchersStop = false
@@ -175,8 +179,12 @@ export class Round {
     this.#running.push(run())
   }
 
-  #connect(protocol: Protocol): Connection {
-    const connection = new Connection(this.#options.credentials, protocol)
+  #open(protocol: Protocol): Client {
+    return this.#options.connect?.(protocol) ?? new Connection(this.#options.credentials, protocol)
+  }
+
+  #connect(protocol: Protocol): Client {
+    const connection = this.#open(protocol)
     this.#connections.push(connection)
     return connection
   }
@@ -223,10 +231,10 @@ export class Round {
   }
 
   #ask(method: string, path: string, body?: object, contentType?: string): ReturnType<Connection['request']> {
-    this.#asking ??= new Connection(this.#options.credentials, 'HTTP/2')
+    this.#asking ??= this.#open('HTTP/2')
     return this.#asking.request({ method, path, body, contentType }, timeoutMs)
   }
-  #asking: Connection | undefined
+  #asking: Client | undefined
 
   /** Until there is nothing more to say; rejects with what was said last. */
   async #until(what: string, withinMs: number, missing: () => Promise<string>): Promise<undefined> {

@@ -1,0 +1,110 @@
+// Control plane: several kabukis that are one cluster, each on a machine of a lab beside a member of etcd.
+//
+// They are started as an administrator would. All name the members of etcd in the same order, so most use one of another machine.
+
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import type { Lab } from './lab.js'
+import type { Machine } from './machine.js'
+import type { Program } from './program.js'
+
+export interface Member {
+  readonly machine: Machine
+  readonly dataDir: string
+  /** Of its API. */
+  readonly url: string
+  /** How far its time of day is ahead. */
+  readonly skewMs: number
+  /** Its latest `kabuki up`. */
+  kabuki?: Program
+}
+
+interface Options {
+  /** One for each machine. Default: three whose clocks agree. */
+  readonly skewsMs?: readonly number[]
+  /** More words for each `kabuki up`. Its working directory is the machine's. */
+  readonly words?: readonly string[]
+}
+
+const bundle = fileURLToPath(new URL('../../bundle/kabuki.js', import.meta.url))
+const apiPort = 6443
+const keysFile = 'member.keys'
+const etcdMsMax = 120_000
+const pollMs = 200
+
+/** A time namespace leaves the time of day alone, so a module that every thread loads first moves it. OpenSSL still sees the true time. */
+const skewing = (ms: number): string => `--import=data:text/javascript,${encodeURIComponent(`const{now}=Date;Date.now=()=>now()+${ms}`)}`
+
+export class ControlPlane {
+  readonly members: readonly Member[]
+  readonly #words: readonly string[]
+
+  private constructor(members: readonly Member[], words: readonly string[]) {
+    this.members = members
+    this.#words = words
+  }
+
+  /** Resolves when all are ready. They end with the lab. Needs `etcd` and `etcdctl` on the PATH. */
+  static async start(lab: Lab, { skewsMs = [0, 0, 0], words = [] }: Options = {}): Promise<ControlPlane> {
+    const members: Member[] = []
+    for (const [index, skewMs] of skewsMs.entries()) {
+      const machine = await lab.machine(`plane-${index}`)
+      members.push({ machine, dataDir: path.join(machine.directory, 'data'), url: `https://${machine.address}:${apiPort}`, skewMs })
+    }
+    const plane = new ControlPlane(members, words)
+    const [first, ...others] = members as [Member, ...Member[]]
+    for (const member of members) plane.#startEtcd(member)
+    await plane.#etcdAnswers(first)
+    await plane.startKabuki(first)
+    await first.machine.run(plane.command(first, 'member', 'keys', keysFile))
+    for (const member of others) {
+      fs.copyFileSync(path.join(first.machine.directory, keysFile), path.join(member.machine.directory, keysFile))
+      await plane.startKabuki(member, '--member-keys', keysFile)
+    }
+    return plane
+  }
+
+  get etcdUrls(): string[] {
+    return this.members.map(({ machine }) => `http://${machine.address}:2379`)
+  }
+
+  /** After `machine.kill()`: starts its etcd and its kabuki again, and resolves when that is ready. */
+  async boot(member: Member): Promise<void> {
+    this.#startEtcd(member)
+    await this.startKabuki(member)
+  }
+
+  async startKabuki(member: Member, ...more: string[]): Promise<void> {
+    const { machine, skewMs } = member
+    const words = ['up', '--etcd-servers', this.etcdUrls.join(), '--advertise-address', machine.address, '--port', String(apiPort)]
+    const env = skewMs === 0 ? {} : { NODE_OPTIONS: skewing(skewMs) }
+    member.kabuki = machine.start(this.command(member, ...words, ...this.#words, ...more), { env })
+    await member.kabuki.printed(/kabuki is up/)
+  }
+
+  /** The words that run a command of kabuki for that member. */
+  command({ dataDir }: Member, ...words: string[]): string[] {
+    return [process.execPath, bundle, ...words, '--data-dir', dataDir]
+  }
+
+  #startEtcd({ machine }: Member): void {
+    const peer = ({ address }: Machine): string => `http://${address}:2380`
+    const client = `http://${machine.address}:2379`
+    machine.start([
+      ...['etcd', '--name', machine.name, '--data-dir', 'etcd', '--logger', 'zap', '--log-level', 'error'],
+      ...['--listen-client-urls', client, '--advertise-client-urls', client],
+      ...['--listen-peer-urls', peer(machine), '--initial-advertise-peer-urls', peer(machine)],
+      ...['--initial-cluster', this.members.map(one => `${one.machine.name}=${peer(one.machine)}`).join()]
+    ])
+  }
+
+  async #etcdAnswers({ machine }: Member): Promise<void> {
+    for (const endMs = performance.now() + etcdMsMax; ; await sleep(pollMs)) {
+      const { status, stderr } = await machine.attempt(['etcdctl', '--endpoints', this.etcdUrls.join(), 'endpoint', 'health'])
+      if (status === 0) return
+      if (performance.now() > endMs) throw new Error(`etcd does not answer: ${stderr}`)
+    }
+  }
+}
