@@ -1,6 +1,7 @@
 // Routes: what this machine has of the routes between machines, and the commands that make them on each.
 
 import * as fs from 'node:fs'
+import type { ClusterStatus } from '../../kubernetes/health/index.js'
 import type { Node } from '../../kubernetes/kinds/index.js'
 import { lowPortsCommand, type NetworkStatus, routeCommands, routedMachines } from '../../kubernetes/network/index.js'
 import { askApi } from '../api.js'
@@ -17,7 +18,7 @@ const machinesShownMax = 32
 
 /** `machine`: a name or an address. Throws an Error that says what to do. */
 export async function routesOf(cluster: Cluster, { machine }: { readonly machine?: string | undefined } = {}): Promise<Routes> {
-  const network = await networkOf(cluster)
+  const network = networkOf(cluster, await cluster.membership?.list())
   if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
   const { status, body } = await askApi<{ items: Node[] }>(cluster, 'GET', '/api/v1/nodes')
   if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
@@ -43,13 +44,15 @@ export async function routesOf(cluster: Cluster, { machine }: { readonly machine
 }
 
 /** Undefined: it has no advertised address. */
-export async function networkOf(cluster: Cluster): Promise<NetworkStatus | undefined> {
+export function networkOf(cluster: Cluster, members: ClusterStatus['members']): NetworkStatus | undefined {
   const address = cluster.shape.advertiseAddress
   if (address === undefined) return undefined
   const { isRouted, unexposed } = cluster.runtime.facts.of('root/fabric') ?? {}
   return {
     address,
-    kabukis: [{ number: 0, address }],
+    kabukis: members?.flatMap(({ number, address }) => (address === undefined ? [] : { number, address })) ?? [
+      { number: cluster.member, address }
+    ],
     isRouted: isRouted === true,
     failing: typeof unexposed === 'string' && unexposed !== '' ? unexposed.split(', ') : [],
     routes: routesHere()

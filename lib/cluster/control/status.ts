@@ -22,7 +22,7 @@ export async function statusOf(cluster: Cluster): Promise<ClusterStatus> {
     dataDir: cluster.dataDir,
     kubeconfig: cluster.kubeconfig,
     api: cluster.apiUrl,
-    ...(cluster.advertisedUrl !== undefined && { advertised: cluster.advertisedUrl, network: await networkOf(cluster) }),
+    ...(cluster.advertisedUrl !== undefined && { advertised: cluster.advertisedUrl, network: networkOf(cluster, members) }),
     etcd: cluster.etcdUrls,
     keptIn: cluster.keptIn,
     ...(members && { members }),

@@ -1,0 +1,180 @@
+// Advertised: two kabukis on machines of a lab, before and after their routes, and what the network gets from them. This process is on the LAN too.
+
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import * as http2 from 'node:http2'
+import * as net from 'node:net'
+import * as path from 'node:path'
+import t from 'tap'
+import { Lab, type Machine, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { strangerLimits } from '../../lib/io/http/node/strangers.js'
+import { command, run, until } from './cluster.js'
+import { isReady, pod, service } from './real-nodes/site.js'
+
+const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['etcd', 'kubectl', 'curl', 'ss']) : 'only with KABUKI_LONG'
+if (obstacle !== undefined) {
+  t.plan(0, obstacle)
+  process.exit()
+}
+rerunInOwnNetwork()
+
+const timeout = 300_000
+const port = 6443
+const self = '198.18.0.253'
+const token = 'a-token-of-the-test'
+t.setTimeout(0)
+const lab = await Lab.start()
+t.teardown(() => lab.stop())
+lab.attachSelf()
+const [a, b] = [await lab.machine('a'), await lab.machine('b')]
+const soon = <T>(what: string, ask: () => Promise<T | undefined | false>) => until(what, ask, 60_000)
+
+const dataOf = (machine: Machine): string => path.join(machine.directory, 'data')
+const words = (machine: Machine, ...args: string[]): string[] => [process.execPath, command, ...args, '--data-dir', dataOf(machine)]
+const kabuki = (machine: Machine, ...args: string[]): Promise<string> => machine.run(words(machine, ...args))
+const kubectlWords = ['kubectl', `--kubeconfig=${dataOf(a)}/kubeconfig`]
+const kubectl = (...args: string[]): Promise<string> => a.run([...kubectlWords, ...args])
+const get = async (...args: string[]): Promise<any> => JSON.parse(await kubectl('get', ...args, '-o', 'json'))
+const apply = (...items: object[]) =>
+  a.run([...kubectlWords, 'apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) })
+const addressOf = (name: string): Promise<string> =>
+  soon(`${name} is Ready`, async () => {
+    const found = await get('pod', name)
+    return isReady(found) && found.status.podIP
+  })
+/** Each shell is asked through the kabuki that it runs in. */
+const fetchFrom = (machine: Machine, host: string): Promise<string> =>
+  machine.run(['kubectl', `--kubeconfig=${dataOf(machine)}/kubeconfig`, 'exec', `shell-${machine.name}`, '--', 'wget', '-T3', '-qO-', host])
+const seenAs = (answer: string): string | undefined => /^RemoteAddr: ([\d.]+)/m.exec(answer)?.[1]
+const curl = async (...args: string[]): Promise<string> => (await run('curl', ['-sSm5', ...args], {})).stdout
+
+t.test('an address that will not do is refused', { timeout }, async t => {
+  for (const [why, ...args] of [
+    [/does not have that address/, b.address],
+    [/unspecified/, '0.0.0.0'],
+    [/loopback/, '127.0.0.1'],
+    [/no IP address/, 'a.example'],
+    [/cannot reach Services/, a.address, '--service-cluster-ip-range', '127.30.0.0/16']
+  ] as const)
+    t.match(await a.attempt(words(a, 'up', '--ephemeral', '--advertise-address', ...args)), { status: 1, stderr: why })
+  const old = [process.execPath, command, 'up', '--nodes', '0', '--stores', '1', '--data-dir', 'old']
+  await a.run([...old, '--', 'true'])
+  t.match(await a.attempt([...old, '--advertise-address', a.address]), { status: 1, stderr: /have loopback addresses/ })
+})
+
+t.test('two start without a route, and each works by itself', { timeout }, async t => {
+  const etcd = `http://${a.address}:2379`
+  a.start(['etcd', '--data-dir=etcd', `--listen-client-urls=${etcd}`, `--advertise-client-urls=${etcd}`])
+  await soon('etcd answers', async () => (await curl(`${etcd}/health`)).includes('true'))
+  const [keys, tokens] = [path.join(a.directory, 'keys'), path.join(a.directory, 'tokens')]
+  fs.writeFileSync(tokens, `${token},tester,1,system:masters\n`)
+  const up = (machine: Machine, ...more: string[]) => {
+    const flags = ['--etcd-servers', etcd, '--advertise-address', machine.address, '--nodes', '1', '--token-auth-file', tokens]
+    return machine.start(words(machine, 'up', ...flags, '--node-grace', '10s', ...more)).printed(/kabuki is up/)
+  }
+  await up(a)
+  await kabuki(a, 'member', 'keys', keys)
+  await up(b, '--member-keys', keys, '--apiservers', '2')
+  for (const [machine, nodeName, range] of [
+    [a, 'worker-1', '10.208'],
+    [b, 'm1-worker-1', '10.209']
+  ] as const) {
+    const [who, shell] = [`who-${machine.name}`, `shell-${machine.name}`]
+    await apply(
+      pod(who, { image: 'traefik/whoami' }, { nodeName }),
+      service(who, { type: 'NodePort' }),
+      pod(shell, { image: 'busybox', command: ['sleep', 'infinity'] }, { nodeName })
+    )
+    t.ok((await addressOf(who)).startsWith(`${range}.1.`))
+    const client = await addressOf(shell)
+    t.equal(seenAs(await soon('its own Service answers', () => fetchFrom(machine, who))), client)
+    t.match(await kabuki(machine, 'status'), new RegExp(`^missing +the local route ${range}.0.0/16`, 'm'))
+    const trust = ['--cacert', path.join(dataOf(a), 'pki/ca.crt')]
+    t.match(await curl(...trust, `https://${machine.address}:${port}/version`), /gitVersion/, 'its certificate names its address')
+  }
+  await t.rejects(fetchFrom(a, await addressOf('who-b')), /route to host|unreachable/i)
+  t.match((await get('-n', 'kube-public', 'configmap', 'cluster-info')).data.kubeconfig, `server: https://${a.address}:${port}`)
+})
+
+t.test('with the printed routes their pods reach each other, without a restart', { timeout }, async t => {
+  for (const machine of [a, b]) await machine.run(await kabuki(a, 'node', 'routes', machine.address))
+  for (const [from, to] of [
+    [a, b],
+    [b, a]
+  ] as const) {
+    for (const host of [await addressOf(`who-${to.name}`), `who-${to.name}`])
+      t.equal(seenAs(await soon(`${host} answers`, () => fetchFrom(from, host))), await addressOf(`shell-${from.name}`), host)
+    t.notMatch(await kabuki(from, 'status'), /^missing/m)
+  }
+  t.match(await kubectl('get', '--raw', '/api/v1/namespaces/default/services/who-b:80/proxy/'), `RemoteAddr: ${a.address}`)
+
+  await run('ip', ['route', 'add', '10.208.0.0/16', 'via', a.address], {})
+  const { nodePort } = (await get('service', 'who-a')).spec.ports[0]
+  for (const host of [await addressOf('who-a'), `10.208.1.1:${nodePort}`]) t.equal(seenAs(await curl(`http://${host}/`)), self, host)
+})
+
+t.test('a network policy holds for clients of other machines', { timeout }, async t => {
+  const from = [{ podSelector: { matchLabels: { app: 'shell-a' } } }]
+  const spec = { podSelector: { matchLabels: { app: 'who-b' } }, ingress: [{ from }] }
+  await apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'only' }, spec })
+  // The address of `a` ends in .1, as those of nodes do.
+  const direct = ['curl', '-sSm2', `http://${await addressOf('who-b')}/`]
+  t.ok(await soon('the machine is kept out', async () => (await a.attempt(direct)).status !== 0))
+  t.match(await fetchFrom(a, 'who-b'), /Hostname: who-b/)
+})
+
+t.test('only the API listens at the address, and only pods and nodes in their range', { timeout }, async t => {
+  const listeners = (await b.run('ss -Hlntu')).split('\n').map(line => line.split(/\s+/)[4] ?? '')
+  const nodePorts = (await get('services')).items.flatMap(({ spec }: any) => spec.ports[0].nodePort ?? [])
+  const onNode = [53, 53, 10249, 10250, 10256, ...nodePorts].map(one => `10.209.1.1:${one}`)
+  t.strictSame(
+    listeners.filter(address => !/^(127\.|$)/.test(address)).sort(),
+    [`${b.address}:${port}`, `${await addressOf('who-b')}:80`, ...onNode].sort()
+  )
+})
+
+async function connect({ address }: Machine): Promise<http2.ClientHttp2Session> {
+  const ca = fs.readFileSync(path.join(dataOf(a), 'pki/ca.crt'))
+  const session = http2.connect(`https://${address}:${port}`, { ca }).on('error', () => undefined)
+  await once(session, 'connect')
+  return session
+}
+
+function statusOf(session: http2.ClientHttp2Session, url: string, headers = {}): Promise<number> {
+  return new Promise((resolve, reject) => {
+    const stream = session.request({ ':path': url, ...headers })
+    stream.on('error', reject).on('close', () => reject(new Error('closed')))
+    stream.on('response', head => resolve(Number(head[':status']))).resume()
+  })
+}
+
+t.test('strangers hold up nobody, and are sent away', { timeout }, async t => {
+  const bearer = { authorization: `Bearer ${token}` }
+  const visits = [a, b].map(async machine => {
+    const known = await connect(machine)
+    t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200)
+    const silent = Array.from({ length: strangerLimits.connectionsOfOneMax + 64 }, () => net.connect(port, machine.address))
+    for (const socket of silent) socket.on('error', () => undefined).resume()
+    await soon('the oldest are ended', async () => silent.filter(({ closed }) => closed).length >= 64)
+    const [anonymous, greedy, late] = [await connect(machine), await connect(machine), await connect(machine)]
+    t.equal(await statusOf(late, '/api/v1/secrets', bearer), 200, 'a client at the same address gets in')
+    t.equal(await statusOf(anonymous, '/api/v1/secrets'), 403)
+    const askOften = async (session: http2.ClientHttp2Session, headers = {}) => {
+      for (let count = 0; count < 400; count++) await statusOf(session, '/version', headers)
+    }
+    await t.rejects(askOften(greedy), 'what one stranger may ask is bounded')
+    await askOften(late, bearer)
+    await soon('all strangers are gone', async () => anonymous.destroyed && silent.every(({ closed }) => closed))
+    t.equal(await statusOf(known, '/api/v1/secrets', bearer), 200, 'who has shown a token stays')
+    for (const session of [known, late]) session.destroy()
+  })
+  await Promise.all(visits)
+})
+
+t.test('the name servers of a kabuki that is gone are no longer ready', { timeout }, async t => {
+  const isServing = async (name: string) => (await get('-n', 'kube-system', 'endpointslice', name)).endpoints[0].conditions.ready
+  t.strictSame([await isServing('kube-dns'), await isServing('kube-dns-m1')], [true, true])
+  await b.kill()
+  await soon('it is noticed', async () => !(await isServing('kube-dns-m1')))
+  t.ok(await isServing('kube-dns'))
+})
