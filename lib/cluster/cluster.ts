@@ -88,7 +88,7 @@ export class Cluster {
 
   private constructor(parts: Parts, stopping: AbortController) {
     const { dataDir, port, pagePort } = parts.ground
-    this.id = parts.stored.facts.id
+    this.id = parts.membership?.keys?.cluster ?? parts.stored.facts.id
     this.#stored = parts.stored
     this.dataDir = dataDir
     this.apiUrl = `https://127.0.0.1:${port}`

@@ -1,5 +1,6 @@
 // Parts: what a cluster is made of before any of its actors runs: shape, certificates, its place among members, plan and runtime.
 
+import { existsSync } from 'node:fs'
 import * as path from 'node:path'
 import { controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
@@ -16,7 +17,7 @@ import { withFolders } from './image-folders.js'
 import type { Membership } from './members/membership.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
-import { type Credentials, credentialsOf } from './pki/credentials.js'
+import { type Credentials, credentialsOf, sharedKeysFile } from './pki/credentials.js'
 import { writeKubeconfig } from './pki/kubeconfig.js'
 import type { Pki } from './pki/pki.js'
 import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from './stored-cluster.js'
@@ -40,6 +41,8 @@ export const historyAddress = 'root/history'
 /** Throws an Error that says what to do. */
 export function shapeOf(options: ClusterOptions): ClusterShape {
   const given: ClusterShape = { ...defaultShape, ...definedOf(options) }
+  if (given.etcd === undefined && options.dataDir !== undefined && existsSync(sharedKeysFile(options.dataDir)))
+    throw new Error(`${options.dataDir} is of a member of a cluster in a real etcd: give its --etcd-servers, or choose another --data-dir`)
   const founded = options.dataDir === undefined || given.etcd !== undefined ? 0 : (readFacts(options.dataDir)?.stores ?? 0)
   const shape: ClusterShape = { ...given, stores: founded || given.stores, images: withFolders(given.images) }
   if (shape.stores !== given.stores)

@@ -1,5 +1,5 @@
 // A cluster on a real etcd, as a user has it: a deployment rolls out, the leader of etcd dies, writes go on and a watch misses and repeats
-// nothing; an etcd that wants certificates; what is said of an etcd that cannot be used.
+// nothing; an etcd that wants certificates; several kabukis on one prefix; what is said of an etcd that cannot be used.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
@@ -10,6 +10,7 @@ import { ensurePki } from '../../lib/cluster/pki/pki.js'
 import { findEtcd, RealEtcd } from '../store/storage/real-etcd.js'
 import { command, portStart, runNode, TestCluster, until } from './cluster.js'
 import { findGears, makeGears } from './gears.js'
+import { oneMember, severalMembers } from './members.js'
 import { connectHttp2, overHttp2 } from './requests.js'
 
 const found = findEtcd()
@@ -65,6 +66,7 @@ const mistakes: readonly (readonly [args: string[], says: RegExp])[] = [
   [['--etcd-servers', 'https://127.0.0.1:1', '--etcd-certfile', 'x'], /--etcd-certfile and --etcd-keyfile are needed together/],
   [['--etcd-servers', 'https://127.0.0.1:1', '--etcd-cafile', '/nowhere'], /\/nowhere does not exist/],
   [['--etcd-cafile', '/nowhere'], /are for --etcd-servers/],
+  [['--member-keys', '/nowhere'], /--etcd-servers says which/],
   [['--etcd-servers', 'http://127.0.0.1:1'], /cannot reach etcd at http:\/\/127\.0\.0\.1:1: .*ECONNREFUSED/]
 ]
 
@@ -197,6 +199,14 @@ else {
     t.teardown(() => cluster.end())
     t.notMatch(cluster.output, /DEP0123/, 'an address is not sent as the name of the server, which Node 25 refuses')
     t.match(await cluster.kubectlOk('get', 'nodes', '--no-headers'), /^worker-1 +Ready/m)
+  })
+
+  t.test('members', { timeout: timeoutMs }, async t => {
+    const etcd = await RealEtcd.start(found.etcd, 1)
+    t.teardown(() => etcd.stop())
+    const url = await etcd.leader()
+    await t.test('several are one cluster', { timeout: timeoutMs }, t => severalMembers(t, url))
+    await t.test('one alone', { timeout: timeoutMs }, t => oneMember(t, url))
   })
 
   t.test('wrong use: what is wrong, and what to do', { timeout: timeoutMs }, async t => {

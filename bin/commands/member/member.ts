@@ -16,7 +16,7 @@ export async function handOver(file: string, options: CommandOptions): Promise<v
     const keys = await call<{ readonly cluster: string }>(options, 'memberKeys', {}, timeoutMs)
     fs.writeFileSync(descriptor, `${JSON.stringify(keys)}\n`)
     const next =
-      'Copy it to the next machine, and give its `kabuki up` the same options as here, its own --advertise-address, and --member-keys FILE'
+      'Copy it to the next machine, and start kabuki there with the same options as here, its own --advertise-address, and --member-keys FILE'
     print(options, { file, cluster: keys.cluster }, `wrote ${file}: whoever has it may do anything to cluster ${keys.cluster}.\n${next}`)
   } catch (error) {
     fs.rmSync(file, { force: true })

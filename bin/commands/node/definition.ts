@@ -16,7 +16,7 @@ export function define(node: Command): void {
   node
     .command('add')
     .description('start another node, and wait until it is ready; it stays when the cluster restarts')
-    .argument('[name]', 'worker-N; default: the one after the highest')
+    .argument('[name]', 'worker-N, on member 2 m2-worker-N; default: the one after the highest')
     .option('--label <key=value>', 'a label; repeat it, or put commas between', labels)
     .option('--taint <key=value:effect>', 'a taint, as `kubectl taint` takes it; repeat it, or put commas between', taints)
     .option('--zone <name>', 'its zone; default: the next of `up --zones`')

@@ -48,6 +48,15 @@ export async function addController(cluster: Cluster, asked: NewController): Pro
   const isReplaced = names.includes(name)
   if (!isReplaced && names.length >= controllersMax)
     throw new Error(`a cluster takes ${controllersMax} controllers at most: \`kabuki controller remove NAME\` removes one`)
+  // They elect no leader.
+  if (
+    !isReplaced &&
+    cluster.membership?.keys !== undefined &&
+    (await askApi(cluster, 'GET', `/apis/${rbac}/v1/clusterroles/${userOf(name)}`)).status === 200
+  )
+    throw new Error(
+      `another member runs a controller ${name}: remove it there. If that member is gone: \`kubectl delete clusterrole ${userOf(name)}\``
+    )
   const watched = await Promise.all([asked.for, ...owns].map(kind => resourceOf(cluster, kind)))
   const reads = watched.map(({ group, plural }) => ({ apiGroups: [group], resources: [plural], verbs: ['get', 'list', 'watch'] }))
   await grant(cluster, userOf(name), [...reads, ...rules])

@@ -3,12 +3,13 @@
 import { hostname } from 'node:os'
 import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
 import { decideGates } from '../../kubernetes/gates/index.js'
+import { serverVersion } from '../../kubernetes/names/index.js'
 import { routedRanges } from '../../kubernetes/network/index.js'
 import type { ClusterShape } from '../../plan/index.js'
 import type { ClusterOptions } from '../cluster-options.js'
 import type { ClusterFacts } from '../data-dir.js'
 import { digestOf, keyDigest, type MemberKeys } from './keys.js'
-import { type Candidate, clockWasMoved, type Member, type Settings } from './record.js'
+import { type Candidate, clockWasMoved, type Member, type Settings, servicesSetting } from './record.js'
 
 export interface Start {
   readonly shape: ClusterShape
@@ -20,8 +21,7 @@ export interface Start {
   readonly port: number
 }
 
-/** Of the API that this kabuki serves. */
-export const kubernetesMinor = 34
+const kubernetesMinor = Number(serverVersion.minor)
 /** Earlier releases did not note that the clock was moved. Less than this may come of a correction of the machine's clock. */
 const movedMsMin = 60_000
 
@@ -47,8 +47,8 @@ export function candidateOf(start: Start): Candidate {
   }
 }
 
-const servicesOf = ({ serviceCidr, advertiseAddress }: ClusterShape): string =>
-  serviceCidr || (advertiseAddress === undefined ? '' : routedRanges.services)
+const servicesOf = ({ serviceCidr, advertiseAddress, runtime }: ClusterShape): string =>
+  serviceCidr || (advertiseAddress === undefined && runtime !== 'runc' ? '' : routedRanges.services)
 
 function aloneBecause({ shape, options, facts, keys }: Start): string | undefined {
   const isAhead = keys === undefined && (facts?.clockOffsetMs ?? 0) > movedMsMin
@@ -61,18 +61,20 @@ function aloneBecause({ shape, options, facts, keys }: Start): string | undefine
 
 export function settingsOf({ shape, options, keys }: Pick<Start, 'shape' | 'options' | 'keys'>): Settings {
   const { tokens } = options.credentials ?? {}
+  const { authentication } = shape.settings // One that is read again as it runs cannot be compared.
   const signingKeyPem = tokens?.signingKeyPem ?? keys?.signingKeyPem
   const listed = (names: Iterable<string>): string => [...names].sort().join(',')
   const { leaderElection } = (shape.schedulerConfiguration ?? {}) as { readonly leaderElection?: { readonly resourceName?: string } | null }
   return {
     fixed: {
       '--advertise-address': shape.advertiseAddress === undefined ? '' : 'one',
-      '--service-cluster-ip-range': servicesOf(shape),
+      [servicesSetting]: servicesOf(shape),
       'the issuers of tokens': tokens?.issuers.join(',') ?? '',
       ...(signingKeyPem !== undefined && { 'the key for tokens': keyDigest(signingKeyPem).slice(0, 16) })
     },
     agreed: {
       '--feature-gates and --runtime-config': listed(decideGates(shape).open),
+      ...(authentication?.file === undefined && { 'the OIDC issuers': listed(authentication?.issuers.map(({ url }) => url) ?? []) }),
       '--node-grace': `${shape.nodeGraceMs / 1000}s`,
       '--controllers': listed(shape.controllers),
       'the authorizers': shape.allowsAll ? 'AlwaysAllow' : (shape.settings.authorizers?.map(({ type }) => type).join(',') ?? 'Node,RBAC'),

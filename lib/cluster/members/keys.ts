@@ -6,7 +6,7 @@ import { createHash, createPrivateKey, createPublicKey, X509Certificate } from '
 import * as fs from 'node:fs'
 import * as path from 'node:path'
 import type { ApiserverSettings } from '../../kubernetes/apiserver/index.js'
-import type { SharedKeys } from '../pki/credentials.js'
+import { type SharedKeys, sharedKeysFile } from '../pki/credentials.js'
 import { replace } from '../pki/pki.js'
 import { recordFormat } from './record.js'
 
@@ -16,8 +16,6 @@ export interface MemberKeys extends SharedKeys {
   /** For a member that names no --encryption-provider-config. */
   readonly encryption?: ApiserverSettings['encryption']
 }
-
-const keptFile = (dataDir: string): string => path.join(dataDir, 'pki', 'member-keys.json')
 
 /** Throws an Error that says what to do. */
 export function readKeys(file: string): MemberKeys {
@@ -46,11 +44,11 @@ export function readKeys(file: string): MemberKeys {
 }
 
 export const keptKeys = (dataDir: string): MemberKeys | undefined =>
-  fs.existsSync(keptFile(dataDir)) ? readKeys(keptFile(dataDir)) : undefined
+  fs.existsSync(sharedKeysFile(dataDir)) ? readKeys(sharedKeysFile(dataDir)) : undefined
 
 export function keepKeys(dataDir: string, keys: MemberKeys): void {
-  fs.mkdirSync(path.dirname(keptFile(dataDir)), { recursive: true, mode: 0o700 })
-  replace(keptFile(dataDir), `${JSON.stringify(keys)}\n`)
+  fs.mkdirSync(path.dirname(sharedKeysFile(dataDir)), { recursive: true, mode: 0o700 })
+  replace(sharedKeysFile(dataDir), `${JSON.stringify(keys)}\n`)
 }
 
 /** Of the authority that the directory has; '': it has none. */

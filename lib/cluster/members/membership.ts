@@ -14,7 +14,7 @@ import { candidateOf, type Start, settingsOf } from './candidate.js'
 import { EtcdClient } from './etcd-client.js'
 import { authorityIn, keepKeys, keptKeys, keyDigest, type MemberKeys, readKeys } from './keys.js'
 import { ownPresence, type Presence } from './presence.js'
-import { type Admitted, admit, type Candidate, type ClusterRecord, clockWasMoved, othersOf, recordFormat, titleOf } from './record.js'
+import { type Admitted, admit, type ClusterRecord, clockWasMoved, othersOf, recordFormat, titleOf } from './record.js'
 import { leaseSeconds, type Reading, Register } from './register.js'
 
 const beatMs = 2_000
@@ -54,13 +54,13 @@ export class Membership {
     this.#register = new Register(this.#etcd, keptInOf(shape))
   }
 
-  /** Only reads. Throws an Error that says what to do, if this kabuki would not get in. */
+  /** Only reads, here and in etcd. Throws an Error that says what to do, if this kabuki would not get in. */
   static async apply(etcd: EtcdStorageArgs, shape: ClusterShape, options: ClusterOptions, signal: AbortSignal): Promise<Membership> {
     const membership = new Membership(etcd, shape, options)
     signal.addEventListener('abort', () => membership.#ending.abort())
     try {
       await membership.#etcd.open(signal)
-      await membership.#retried(() => membership.#judged(candidateOf(membership.#start)))
+      await membership.#retried(() => membership.#admitted())
       return membership
     } catch (error) {
       await membership.leave()
@@ -81,12 +81,12 @@ export class Membership {
     if (this.keys !== undefined) keepKeys(dataDir, this.keys)
     const presence = ownPresence(dataDir)
     const { record, number } = await this.#retried(async () => {
-      const { reading, ...admitted } = await this.#judged(candidateOf(this.#start))
+      const { reading, ...admitted } = await this.#admitted()
       return (await this.#present(reading, admitted, presence)) ? admitted : undefined
     })
     this.number = number
     this.#entered = { credentials, presence, cluster: record.id }
-    return { ...facts, memberOf: record.id, ...((this.#start.options.timeScale ?? 1) !== 1 && { isClockMoved: true }) }
+    return this.#note({ memberOf: record.id, ...((this.#start.options.timeScale ?? 1) !== 1 && { isClockMoved: true }) })
   }
 
   /** Renews its presence until it leaves. Resolves with the reason if it is a member no more. */
@@ -128,7 +128,8 @@ export class Membership {
     if (pki === undefined) throw new Error('this cluster has no authority of its own')
     const keys = { format: recordFormat, cluster, authority: pki.authority, frontProxyAuthority: pki.frontProxyAuthority, signingKeyPem }
     await this.#change(({ record }) => {
-      if (record.aloneBecause !== undefined) throw new Error(`this cluster cannot have a second member: ${record.aloneBecause}`)
+      const { aloneBecause } = candidateOf(this.#start)
+      if (aloneBecause !== undefined) throw new Error(`this cluster cannot have a second member: ${aloneBecause}`)
       if (this.keys === undefined) keepKeys(this.#dataDir as string, keys)
       this.#start = { ...this.#start, keys: this.keys ?? keys }
       return record.isShared ? undefined : { ...record, isShared: true, settings: settingsOf(this.#start) }
@@ -140,14 +141,12 @@ export class Membership {
 
   /** `clean` deletes what the member leaves behind. Meanwhile it cannot start, and nobody gets its number. */
   async remove(number: number, clean: () => Promise<void>): Promise<void> {
-    if (number === this.number)
-      throw new Error(`this is member ${number}: end it with \`kabuki down\`, and remove it through another member`)
+    if (number === this.number) throw new Error(`this is member ${number}: stop it, and remove it through another member`)
     await this.#change(async ({ record, leases }) => {
       const member = record.members.find(one => one.number === number)
       if (member === undefined) throw new Error(`there is no member ${number}: \`kabuki member list\` lists them`)
       const lease = leases.get(number)
-      if (lease !== undefined && (await this.#register.isHeld(lease)))
-        throw new Error(`${titleOf(member)} runs: end it first, with \`kabuki down\` there`)
+      if (lease !== undefined && (await this.#register.isHeld(lease))) throw new Error(`${titleOf(member)} runs: stop it first`)
       return { ...record, members: record.members.map(one => (one === member ? { ...one, isRemoved: true } : one)) }
     })
     await clean()
@@ -164,11 +163,19 @@ export class Membership {
 
   /** To be called before the clock is moved: nobody joins from then on. Throws an Error if somebody has. */
   async moveClock(): Promise<void> {
-    if (this.#last?.record?.aloneBecause === clockWasMoved) return
-    await this.#change(reading => {
-      this.#checkAlone(reading, 'each goes by the clock of its machine, which kabuki does not move or scale')
-      return { ...reading.record, aloneBecause: clockWasMoved }
-    })
+    // Nobody joins a cluster whose keys were never handed over, so its clock moves while etcd is down, too.
+    if (this.keys !== undefined && this.#start.facts?.isClockMoved !== true)
+      await this.#change(reading => {
+        this.#checkAlone(reading, 'each goes by the clock of its machine, which kabuki does not move or scale')
+        return { ...reading.record, aloneBecause: clockWasMoved }
+      })
+    this.#note({ isClockMoved: true })
+  }
+
+  #note(news: Partial<ClusterFacts>): ClusterFacts {
+    const facts = { ...(this.#start.facts as ClusterFacts), ...news }
+    this.#start = { ...this.#start, facts }
+    return facts
   }
 
   #checkAlone(reading: Reading, why: string): void {
@@ -181,22 +188,26 @@ export class Membership {
     return this.#last
   }
 
-  /** Where a presence stands in the way, it may be of a process that has just died: that is waited for. */
-  async #judged(candidate: Candidate): Promise<Admitted & { readonly reading: Reading }> {
-    const read = await this.#register.read(ownPresence(this.#dataDir))
-    const running = new Set([...read.leases].flatMap(([number, lease]) => (lease === this.#lease ? [] : [number])))
-    const reading = { ...read, running }
-    let admitted = admit(reading, candidate)
-    if (typeof admitted === 'string' && typeof admit({ ...reading, running: new Set() }, candidate) !== 'string') {
-      this.#start.options.onProgress?.(`waiting up to ${leaseSeconds} s to see whether the kabuki that etcd knows still runs`)
-      const watched = [...running].map(async number => {
-        if (!(await this.#register.isHeld(read.leases.get(number) as number, this.#ending.signal))) running.delete(number)
-      })
-      await Promise.all(watched)
-      admitted = admit(reading, candidate)
-    }
+  /** Throws an Error that says what to do. */
+  async #admitted(): Promise<Admitted & { readonly reading: Reading }> {
+    const reading = await this.#register.read(ownPresence(this.#dataDir))
+    const admitted = await this.#judged(reading, this.#start.options.onProgress)
     if (typeof admitted === 'string') throw this.#register.refusal(admitted)
     return { ...admitted, reading }
+  }
+
+  /** Where a presence stands in the way, it may be of a process that has just died: that is waited for. */
+  async #judged({ record, leases }: Reading, tell?: (step: string) => void): Promise<Admitted | string> {
+    const candidate = candidateOf(this.#start)
+    const running = new Set([...leases].flatMap(([number, lease]) => (lease === this.#lease ? [] : [number])))
+    const admitted = admit({ record, running }, candidate)
+    if (typeof admitted !== 'string' || typeof admit({ record, running: new Set() }, candidate) === 'string') return admitted
+    tell?.(`waiting up to ${leaseSeconds} s to see whether the kabuki that etcd knows still runs`)
+    const watched = [...running].map(async number => {
+      if (!(await this.#register.isHeld(leases.get(number) as number, this.#ending.signal))) running.delete(number)
+    })
+    await Promise.all(watched)
+    return admit({ record, running }, candidate)
   }
 
   async #present(reading: Reading, { record, number }: Admitted, presence: Presence): Promise<boolean> {
@@ -213,11 +224,10 @@ export class Membership {
     const { record, leases } = reading
     // An etcd that was replaced is refused by the storage, with advice.
     if (record?.id !== cluster || leases.get(this.number) === this.#lease) return undefined
-    const member = record.members.find(({ number }) => number === this.number)
-    if (member === undefined || member.isRemoved === true) return `member ${this.number} was removed from cluster ${cluster}`
-    if (member.id !== this.#start.facts?.id || leases.has(this.number))
-      return `another kabuki has taken this one's place, as ${titleOf(member)}`
-    if (!this.#ending.signal.aborted) await this.#present(reading, { record, number: this.number }, presence)
+    const admitted = await this.#judged(reading)
+    if (typeof admitted === 'string') return admitted
+    if (admitted.number !== this.number) return `its number, ${this.number}, was given to another`
+    if (!this.#ending.signal.aborted) await this.#present(reading, admitted, presence)
     return undefined
   }
 

@@ -68,6 +68,8 @@ export interface Admitted {
 }
 
 export const clockWasMoved = 'its clock was moved or scaled, and members go by the clocks of their machines'
+/** Of the fixed ones; '': loopback addresses. */
+export const servicesSetting = '--service-cluster-ip-range'
 /** As between kube-apiservers (kubernetes.io/releases/version-skew-policy). */
 const minorSkewMax = 1
 const elsewhere = 'correct --etcd-servers and --etcd-prefix, or choose another --data-dir'
@@ -86,6 +88,8 @@ export function admit({ record, running }: Found, candidate: Candidate): Admitte
   const own = record.members.find(({ id }) => id === candidate.member.id)
   if (own !== undefined && running.has(own.number))
     return `${titleOf(own)} runs already, from a copy of this data directory: end that one first. For a further member, ${howToJoin}`
+  if (candidate.member.address !== undefined && record.settings.fixed[servicesSetting] === '')
+    return `the Services of cluster ${record.id} have loopback addresses, which other machines cannot reach, and keep them: leave out --advertise-address, or choose another --etcd-prefix`
   if (record.isShared)
     return authority === record.authority
       ? join(record, running, candidate, own)

@@ -23,6 +23,9 @@ export interface SharedKeys extends Pick<Pki, 'authority' | 'frontProxyAuthority
   readonly signingKeyPem: string
 }
 
+/** Where a member keeps them. */
+export const sharedKeysFile = (dataDir: string): string => path.join(dataDir, 'pki', 'member-keys.json')
+
 export interface Credentials {
   readonly tls: { readonly certPem: string; readonly keyPem: string; readonly clientCaPem: string }
   /** By which clients know the API. */

@@ -1,0 +1,172 @@
+// Several kabukis on one real etcd, on this machine: they are one cluster; who may start there, and that a refusal changes nothing.
+
+import { createHash } from 'node:crypto'
+import * as fs from 'node:fs'
+import * as path from 'node:path'
+import type { Test } from 'tap'
+import { readKubeconfig } from '../../lib/cluster/pki/kubeconfig.js'
+import { command, portStart, runNode, TestCluster, until } from './cluster.js'
+import { connectHttp2, overHttp2 } from './requests.js'
+
+const services = ['--service-cluster-ip-range', '10.96.0.0/16']
+
+/** A prefix of one etcd, and data directories for it. */
+class Site {
+  readonly #t: Test
+  readonly #url: string
+  readonly #prefix: string
+  readonly #directory: string
+  #port: number
+
+  constructor(t: Test, url: string, prefix: string, port: number) {
+    this.#t = t
+    this.#url = url
+    this.#prefix = prefix
+    this.#directory = t.testdir()
+    this.#port = port
+  }
+
+  path(name: string): string {
+    return path.join(this.#directory, name)
+  }
+
+  async up(name: string, ...args: string[]): Promise<TestCluster> {
+    const cluster = await TestCluster.up({ dataDir: this.path(name), port: this.#port++, args: [...this.#args, ...args] })
+    this.#t.teardown(() => cluster.end())
+    return cluster
+  }
+
+  async refuses(says: RegExp, name: string, ...args: string[]): Promise<void> {
+    const state = async () => [filesIn(this.path(name)), await this.etcd('range', 'cluster').then(({ kvs }) => kvs)]
+    const before = await state()
+    const { code, stderr } = await runNode([
+      command,
+      'up',
+      '--data-dir',
+      this.path(name),
+      '--port',
+      String(this.#port),
+      ...this.#args,
+      ...args
+    ])
+    this.#t.match({ code, stderr }, { code: 1, stderr: says })
+    this.#t.strictSame(await state(), before, 'and nothing has changed')
+  }
+
+  /** Through etcd's JSON gateway. */
+  async etcd(verb: 'range' | 'put' | 'deleterange', name: string, value?: string): Promise<{ kvs?: { value: string }[] }> {
+    const body = JSON.stringify({ key: btoa(`${this.#prefix}/kabuki/${name}`), value: value && btoa(value) })
+    return (await fetch(`${this.#url}/v3/kv/${verb}`, { method: 'POST', body })).json() as never
+  }
+
+  get #args(): string[] {
+    return ['--nodes', '1', '--etcd-servers', this.#url, '--etcd-prefix', this.#prefix]
+  }
+}
+
+function filesIn(directory: string): string[] | undefined {
+  if (!fs.existsSync(directory)) return undefined
+  const files = fs.readdirSync(directory, { recursive: true, encoding: 'utf8' }).map(name => path.join(directory, name))
+  return files.map(file => `${file} ${fs.statSync(file).isFile() && createHash('sha256').update(fs.readFileSync(file)).digest('hex')}`)
+}
+
+const copy = (from: string, to: string): void => fs.cpSync(from, to, { recursive: true, filter: file => !fs.lstatSync(file).isSocket() })
+const nodesOf = async (cluster: TestCluster): Promise<string[]> =>
+  (await cluster.get('nodes')).items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)
+const numberOf = async (cluster: TestCluster) => (await cluster.status()).members?.find(({ isSelf }) => isSelf)?.number
+const exit = ({ process }: TestCluster) => until('it has stopped', async () => process.exitCode !== null && { code: process.exitCode })
+
+function encryption(file: string, secret: string): string[] {
+  const providers = [{ aesgcm: { keys: [{ name: 'one', secret: btoa(secret.repeat(32)) }] } }]
+  const head = { apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration' }
+  fs.writeFileSync(file, JSON.stringify({ ...head, resources: [{ resources: ['secrets'], providers }] }))
+  return ['--encryption-provider-config', file]
+}
+
+export async function severalMembers(t: Test, url: string): Promise<void> {
+  const site = new Site(t, url, '/several', portStart + 60)
+  const first = await site.up('a', ...services, ...encryption(site.path('encryption'), 'a'))
+  await first.kubectlOk('create', 'secret', 'generic', 'early', '--from-literal=a=b')
+  const token = (await first.kubectlOk('create', 'token', 'default')).trim()
+  await site.refuses(/has not handed over its authority/, 'new', ...services)
+  await first.kabukiOk('member', 'keys', site.path('keys'))
+  t.equal(fs.statSync(site.path('keys')).mode & 0o777, 0o600)
+  const joining = [...services, '--member-keys', site.path('keys')]
+  const joined = await Promise.all(['b', 'c'].map(name => site.up(name, ...joining)))
+  const numbers = await Promise.all(joined.map(numberOf))
+  t.strictSame(numbers.toSorted(), [1, 2], 'two that start together')
+  const [second, third] = (numbers[0] === 1 ? joined : joined.toReversed()) as [TestCluster, TestCluster]
+  await isOneCluster(t, first, second, token)
+
+  copy(second.dataDir, site.path('copy'))
+  await Promise.all([
+    site.refuses(/member 1 on .* runs already, from a copy of this data directory/, 'copy', ...services),
+    site.refuses(/has another authority/, 'new', ...services),
+    site.refuses(
+      /--service-cluster-ip-range: the cluster has 10.96.0.0\/16, this kabuki 10.97/,
+      'new',
+      ...joining,
+      services[0] as string,
+      '10.97.0.0/16'
+    ),
+    site.refuses(/could not read each other's secrets/, 'new', ...joining, ...encryption(site.path('other'), 'b')),
+    site.refuses(/no cluster is kept there/, 'new', ...joining, '--etcd-prefix', '/typo'),
+    site.refuses(/does not hold the keys of a cluster/, 'new', '--member-keys', first.kubeconfig)
+  ])
+  t.match((await second.kabuki('clock', 'advance', '1m')).stderr, /this cluster has 3 members: each goes by the clock of its machine/)
+  t.match((await first.kabuki('member', 'remove', '2')).stderr, /member 2 on .* runs: stop it first/)
+
+  await Promise.all([first.end(), third.end()])
+  await until('the one that is left leads', async () => (await second.status()).leaders.scheduler?.startsWith('m1-control-0/scheduler'))
+  t.equal(await second.kabukiOk('member', 'remove', '2'), 'removed member 2, with its node\n')
+  t.strictSame(await nodesOf(second), ['m1-worker-1', 'm1-worker-2', 'worker-1'])
+  await site.refuses(/this data directory was removed from cluster/, path.basename(third.dataDir), ...services)
+  await second.end('SIGKILL')
+  const again = await site.up(path.basename(second.dataDir), ...services)
+  t.equal(await numberOf(again), 1)
+  t.notMatch(again.output, /waiting up to/, 'its own crash is not waited for')
+}
+
+async function isOneCluster(t: Test, first: TestCluster, second: TestCluster, token: string): Promise<void> {
+  t.match(await second.kabukiOk('node', 'add'), /^added m1-worker-2/)
+  t.strictSame(await nodesOf(first), ['m1-worker-1', 'm1-worker-2', 'm2-worker-1', 'worker-1'])
+  const { server } = readKubeconfig(second.kubeconfig)
+  const secret = await first.kubectlOk('get', 'secret', 'early', '-o', 'jsonpath={.data.a}', `--server=${server.origin}`)
+  t.equal(secret, btoa('b'), 'the kubeconfig of one works at another, which has the keys of the encryption')
+  const session = connectHttp2(readKubeconfig(second.kubeconfig))
+  const review = { method: 'POST', path: '/apis/authentication.k8s.io/v1/tokenreviews', headers: { 'content-type': 'application/json' } }
+  t.match(JSON.parse((await overHttp2(session, { ...review, body: JSON.stringify({ spec: { token } }) })).text).status, {
+    authenticated: true
+  })
+  session.destroy()
+  const pki = (name: string) => new Set([first, second].map(({ dataDir }) => fs.readFileSync(path.join(dataDir, 'pki', name), 'utf8'))).size
+  t.strictSame(['ca.crt', 'front-proxy-ca.crt', 'apiserver.key'].map(pki), [1, 1, 2])
+  const status = await second.kabukiOk('status')
+  t.match(status, /^members +0 \S+ running, 1 \S+ \(this one\), 2 \S+ running$/m)
+  t.match(status, /^leaders +controller-manager control-0, scheduler control-0$/m)
+}
+
+export async function oneMember(t: Test, url: string): Promise<void> {
+  const site = new Site(t, url, '/one', portStart + 80)
+  const first = await site.up('a', '--nodes', '0', ...services)
+  await first.kubectlOk('create', 'configmap', 'kept')
+  await first.kabukiOk('clock', 'advance', '1s')
+  t.match((await first.kabuki('member', 'keys', site.path('keys'))).stderr, /cannot have a second member: its clock was moved/)
+  t.notOk(fs.existsSync(site.path('keys')))
+  await first.end('SIGKILL')
+  const second = await site.up('b', '--nodes', '0', ...services)
+  t.match(await second.kubectlOk('get', 'configmaps'), 'kept', 'a lost data directory')
+
+  // As after a long pause, or a cut.
+  const record = JSON.parse(atob((await site.etcd('range', 'cluster')).kvs?.[0]?.value ?? ''))
+  await site.etcd('put', 'cluster', JSON.stringify({ ...record, authority: 'other', isShared: true }))
+  await site.etcd('deleterange', 'running/0')
+  t.strictSame(await exit(second), { code: 1 })
+  t.match(second.output, /this kabuki has stopped: cluster \S+ has another authority/)
+
+  await site.etcd('put', 'cluster', JSON.stringify({ format: 2 }))
+  await site.refuses(/has format 2, and this kabuki reads format 1/, 'a')
+  await site.etcd('deleterange', 'cluster')
+  const third = await site.up('a', '--nodes', '0', ...services)
+  t.match(await third.kubectlOk('get', 'configmaps'), 'kept', 'a prefix without a record')
+}
