@@ -9,6 +9,7 @@ export { dataDirDefault, kabukiCommand, located, shellWord } from './command-lin
 export { advance } from './control/advance.js'
 export { answerControl, type ClockParams, clusterStops } from './control/control.js'
 export type { ControllerChanged, NewController } from './control/controllers.js'
+export type { Drained } from './control/drain.js'
 export type { HistoryOptions, Whose } from './control/history.js'
 export type { ListedProgram, NamedProgram, ProgramOptions } from './control/images.js'
 export type { JoinCommand, JoinParams } from './control/join.js'

@@ -1,7 +1,6 @@
 // Parts: what a cluster is made of before any of its actors runs: shape, certificates, its place among members, plan and runtime.
 
 import { existsSync } from 'node:fs'
-import * as path from 'node:path'
 import { controlSocketPath } from '../io/control/node/index.js'
 import { decideGates } from '../kubernetes/gates/index.js'
 import { type ClusterPlan, type ClusterShape, defaultShape, type NodeChanges, noNodeChanges, plan } from '../plan/index.js'
@@ -18,7 +17,7 @@ import type { Membership } from './members/membership.js'
 import { rosterUrl, sharedWorkerUrl, workerUrl } from './modules.js'
 import { apiAddressesOf, checkAdvertised, openNetwork, routedOf, withServiceRange } from './network.js'
 import { type Credentials, credentialsOf, sharedKeysFile } from './pki/credentials.js'
-import { writeKubeconfig } from './pki/kubeconfig.js'
+import { writeKubeconfigs } from './pki/kubeconfig.js'
 import type { Pki } from './pki/pki.js'
 import { nodeChangeLines, readStoredCluster, type StoredCluster, withRuntime } from './stored-cluster.js'
 
@@ -35,7 +34,6 @@ export interface Parts {
 }
 
 export const portDefault = 6443
-export const kubeconfigFile = 'kubeconfig'
 export const historyAddress = 'root/history'
 
 /** Throws an Error that says what to do. */
@@ -76,7 +74,7 @@ export async function partsOf(
   ])
   progress('certificates ready')
   signal.throwIfAborted()
-  const { rootCaPem, pki } = credentials
+  const { pki } = credentials
   const facts = (await membership?.enter(dataDir, stored.facts, port, credentials)) ?? stored.facts
   const token = pki === undefined ? '' : pageToken(pki)
   const provided = {
@@ -93,14 +91,7 @@ export async function partsOf(
   const made = planOf(facts.nodes ?? noNodeChanges)
   for (const line of nodeChangeLines(shape, facts.nodes)) progress(line)
   makeDriverFolders(made, shape.kubeletRoot)
-  if (pki !== undefined)
-    writeKubeconfig(path.join(dataDir, kubeconfigFile), {
-      cluster: 'kabuki',
-      user: 'kubernetes-admin',
-      server: `https://127.0.0.1:${port}`,
-      caPem: rootCaPem,
-      client: pki.admin
-    })
+  writeKubeconfigs(dataDir, `https://127.0.0.1:${port}`, credentials, shape)
   const runtime = await startRuntime(ground, shape, options, facts)
   if (addresses.loopback === 'one') runtime.addresses.confine()
   if (kernel !== undefined) runtime.useKernel(kernel)

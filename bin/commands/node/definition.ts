@@ -2,8 +2,10 @@
 
 import { type Command, InvalidArgumentError } from 'commander'
 import type { NodeChanged, NodeOptions, Routes } from '../../../lib/cluster/index.js'
+import { isOwnNodeName } from '../../../lib/kubernetes/names/index.js'
 import { dataDir, duration, length, output, timerMsMax } from '../../arguments.js'
 import type { CommandOptions } from '../call.js'
+import type { DrainOptions } from './drain.js'
 
 type Labels = NonNullable<NodeOptions['labels']>
 type Taints = NonNullable<NodeOptions['taints']>
@@ -11,6 +13,7 @@ type Taints = NonNullable<NodeOptions['taints']>
 const timeoutMs = 120_000
 const ttlMsDefault = 24 * 3_600_000 // As kubeadm's.
 const ttlMsMin = 1_000
+const drainMsDefault = 5 * 60_000
 
 export function define(node: Command): void {
   node
@@ -40,11 +43,13 @@ export function define(node: Command): void {
     )
   node
     .command('remove')
-    .description('end a node for good, and delete its pods at once; `kubectl drain` before lets them end in order')
+    .description('end one of kabuki’s nodes for good, and delete its pods at once; or drain a real node, and delete its Node')
     .argument('<name>', 'a node: worker-2')
+    .addOption(length('--timeout <duration>', 'of a real node: for how long it is drained', drainMsDefault))
+    .option('--force', 'of a real node: evict pods without a controller too, and delete what is left after --timeout')
     .addOption(dataDir())
     .addOption(output())
-    .action((name, options) => change('removeNode', { name }, options))
+    .action(remove)
   node
     .command('routes')
     .description('print the routes that each machine needs, so that the pods of all of them reach each other')
@@ -58,6 +63,14 @@ async function printRoutes(machine: string | undefined, options: CommandOptions)
   const { call, print } = await import('../call.js')
   const { machines, lines } = await call<Routes>(options, 'routes', { machine })
   print(options, { machines }, lines.length === 0 ? '# no routes are needed yet' : lines.join('\n'))
+}
+
+async function remove(name: string, options: DrainOptions, command: Command): Promise<void> {
+  if (!isOwnNodeName(name)) return (await import('./drain.js')).drain(name, options)
+  const unused = ['timeout', 'force'].find(option => command.getOptionValueSource(option) === 'cli')
+  if (unused !== undefined)
+    throw new Error(`--${unused} is for real nodes: one of kabuki’s is removed at once, unless \`kubectl drain\` comes first`)
+  return change('removeNode', { name }, options)
 }
 
 async function change(method: string, params: object, options: CommandOptions): Promise<void> {

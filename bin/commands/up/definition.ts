@@ -83,9 +83,9 @@ function containers(up: Command): void {
 function components(up: Command): void {
   up.optionsGroup('Components:')
     .option('--apiservers <n>', 'how many apiservers', count(1, 3), 1)
-    .option('--controller-managers <n>', 'how many controller-managers, one of which leads', count(1, 3), 1)
+    .option('--controller-managers <n>', 'how many controller-managers, one of which leads; 0: you run one', count(0, 3), 1)
     .option('--controllers <names>', 'which controllers run, with commas between; * is all, -name leaves one out; default: *')
-    .option('--schedulers <n>', 'how many schedulers, one of which leads', count(1, 3), 1)
+    .option('--schedulers <n>', 'how many schedulers, one of which leads; 0: you run one', count(0, 3), 1)
     .option('--scheduler-config <file>', 'a KubeSchedulerConfiguration: profiles, plugins, their weights and arguments', filePath)
     .option('--scheduler-plugin <module>', 'a JS module that has a say in where pods go: trusted code; may be given several times', several)
     .option('--node-grace <duration>', 'how long a node may be silent before it is NotReady; default: 50s', duration(timerMsMax, 1_000))

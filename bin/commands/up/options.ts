@@ -61,10 +61,22 @@ export async function clusterOptionsOf(options: UpOptions): Promise<ClusterOptio
     throw new Error(
       `--nodes ${options.nodes}: there are addresses for ${standInNodesMax} nodes with containers; --runtime simulated runs more, whose containers are nothing but their status`
     )
+  refuseIdleOptions(options)
   const images = await moduleImages(options.image ?? [])
   const listedTokens = await tokensOf(options.tokenAuthFile)
   const settings = await settingsOf(flagsOf(options))
   return { ...shapeOf(options), ...apiOf(options), images, listedTokens, settings, ...(await schedulerOf(options)) }
+}
+
+/** Options for a component that does not run. */
+function refuseIdleOptions({ schedulers, schedulerConfig, schedulerPlugin, controllerManagers, controllers, zones }: UpOptions): void {
+  const idle = [
+    [schedulers === 0 && schedulerConfig, '--scheduler-config', '--schedulers'],
+    [schedulers === 0 && schedulerPlugin, '--scheduler-plugin', '--schedulers'],
+    [controllerManagers === 0 && controllers !== undefined, '--controllers', '--controller-managers'],
+    [controllerManagers === 0 && zones, '--zones', '--controller-managers']
+  ].find(([isGiven]) => isGiven)
+  if (idle !== undefined) throw new Error(`${idle[1]} needs kabuki’s own component, and ${idle[2]} 0 starts none: leave one of them out`)
 }
 
 /** As commander names them: `auditLogPath`. */

@@ -48,7 +48,10 @@ export async function readStartOptions({ flags = [], images = [], ...options }: 
   const { podDelayMs = 0 } = options
   if (!(Number.isFinite(podDelayMs) && podDelayMs >= 0)) throw new Error(`podDelayMs is a number of milliseconds, not ${podDelayMs}`)
   if (options.schedulerConfiguration !== undefined) await judgeScheduler(options)
-  return { ...(await clusterOptionsOf(parse(words))), ...passedOn }
+  const read = await clusterOptionsOf(parse(words))
+  if (read.schedulers === 0 && (options.schedulerConfiguration !== undefined || (options.schedulerPlugins ?? []).length > 0))
+    throw new Error('schedulerConfiguration and schedulerPlugins are for kabuki’s scheduler, and schedulers: 0 starts none')
+  return { ...read, ...passedOn }
 }
 
 async function judgeScheduler({ schedulerConfiguration, schedulerPlugins = [] }: StartOptions): Promise<void> {

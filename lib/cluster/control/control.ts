@@ -9,6 +9,7 @@ import type { Cluster } from '../cluster.js'
 import { clusterPid } from '../namespaces/index.js'
 import type { ClientName } from '../pki/pki.js'
 import type { NewController } from './controllers.js'
+import type { DrainParams } from './drain.js'
 import type { HistoryOptions, Whose } from './history.js'
 import type { NamedProgram } from './images.js'
 import type { JoinParams } from './join.js'
@@ -124,6 +125,8 @@ function answerAboutMachines(cluster: Cluster, method: string, params: unknown):
       return cluster.inTurn(async () => (await import('./nodes.js')).addNode(cluster, params as NodeOptions))
     case 'removeNode':
       return cluster.inTurn(async () => (await import('./nodes.js')).removeNode(cluster, params as { readonly name: string }))
+    case 'drainNode':
+      return cluster.inTurn(async () => (await import('./drain.js')).drainNode(cluster, params as DrainParams))
     case 'joinCommand':
       return cluster.inTurn(async () => (await import('./join.js')).joinCommand(cluster, params as JoinParams))
     case 'routes':

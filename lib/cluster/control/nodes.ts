@@ -71,8 +71,7 @@ export async function addNode(cluster: Cluster, options: NodeOptions): Promise<N
 
 export async function removeNode(cluster: Cluster, { name }: { readonly name: string }): Promise<NodeChanged> {
   const { shape, nodeChanges } = cluster
-  if (!runningNodes(cluster).includes(name))
-    throw new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
+  if (!runningNodes(cluster).includes(name)) throw noSuchNode(name)
   const path = `${nodesPath}/${name}`
   answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), `${name} was not removed`)
   await changeMachines(cluster, withoutNode(shape, nodeChanges, name))
@@ -83,6 +82,9 @@ export async function removeNode(cluster: Cluster, { name }: { readonly name: st
 
 const runningNodes = ({ shape, nodeChanges, member }: Cluster): string[] =>
   nodeIndexes(shape, nodeChanges).map(index => worker(index, member))
+
+export const noSuchNode = (name: string): Error =>
+  new Error(`this cluster runs no node ${JSON.stringify(name)}: \`kabuki status\` lists its machines`)
 
 /** A Node that is left from an earlier start keeps its name: a kubelet would take it over as it is. */
 async function nameFor(cluster: Cluster, asked: string | undefined): Promise<string> {

@@ -2,9 +2,11 @@
 
 import { createPrivateKey } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import type { Issued } from '../../io/crypto/node/x509/index.js'
-import { replace } from './pki.js'
+import type { ClusterShape } from '../../plan/index.js'
+import type { Credentials } from './credentials.js'
+import { certifyClient, replace } from './pki.js'
 
 export interface Identity {
   readonly cluster: string
@@ -13,6 +15,22 @@ export interface Identity {
   readonly caPem: string
   readonly client: Issued
   readonly namespace?: string
+}
+
+export const kubeconfigFile = 'kubeconfig'
+
+/** The administrator's; and for each component that its user is to run, what that needs, called as kubeadm calls it. */
+export function writeKubeconfigs(dataDir: string, server: string, credentials: Credentials, shape: ClusterShape): void {
+  const { pki, rootCaPem: caPem, signingKeyPem } = credentials
+  if (pki === undefined) return
+  const write = (file: string, user: string, client: Issued): void =>
+    writeKubeconfig(join(dataDir, file), { cluster: 'kabuki', user, server, caPem, client })
+  write(kubeconfigFile, 'kubernetes-admin', pki.admin)
+  for (const [component, count] of Object.entries({ scheduler: shape.schedulers, 'controller-manager': shape.controllerManagers })) {
+    const user = `system:kube-${component}`
+    if (count === 0) write(`${component}.conf`, user, certifyClient(pki, { user, groups: [] }, Date.now()))
+  }
+  if (shape.controllerManagers === 0) replace(join(dataDir, 'pki', 'sa.key'), signingKeyPem)
 }
 
 /** `EC PRIVATE KEY`: fabric8's Java client takes every `PRIVATE KEY` for one of RSA. */

@@ -1,0 +1,54 @@
+// kabuki node remove, of a real node: drains it step by step, until it is removed or the time is over.
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Drained } from '../../../lib/cluster/index.js'
+import { formatDuration } from '../../../lib/runtime/std/index.js'
+import { Progress } from '../../progress.js'
+import { type CommandOptions, call, print } from '../call.js'
+
+export interface DrainOptions extends CommandOptions {
+  readonly timeout: number
+  readonly force?: boolean
+}
+
+const stepTimeoutMs = 120_000
+const stepEveryMs = 500
+const namedMax = 10
+
+export async function drain(name: string, options: DrainOptions): Promise<void> {
+  const untilMs = performance.now() + options.timeout
+  const progress = new Progress()
+  let evicted = 0
+  try {
+    for (; ; await sleep(stepEveryMs)) {
+      const isLast = performance.now() >= untilMs
+      const step = await call<Drained>(options, 'drainNode', { name, force: options.force === true, isLast }, stepTimeoutMs)
+      evicted += step.evicted
+      const [first] = step.left
+      if (first === undefined) {
+        progress.end()
+        const done = `removed ${name}${evicted === 0 ? '' : `, and evicted ${podsText(evicted)}`}`
+        return print(options, { name, done }, [done, ...remains(step)].join('\n'))
+      }
+      if (isLast) throw new Error(stuck(name, step, options))
+      progress.tell(`draining ${name}: ${podsText(step.left.length)} left; ${first.pod}: ${first.why}`)
+    }
+  } finally {
+    progress.end()
+  }
+}
+
+const podsText = (count: number): string => `${count} pod${count === 1 ? '' : 's'}`
+
+const stuck = (name: string, { left }: Drained, { timeout }: DrainOptions): string =>
+  [
+    `${name} was not removed: it still has ${podsText(left.length)} after ${formatDuration(timeout)}`,
+    ...left.slice(0, namedMax).map(({ pod, why }) => `  ${pod}: ${why}`),
+    `It stays cordoned, which \`kubectl uncordon ${name}\` undoes. Try again, or add --force to delete what is left after --timeout.`
+  ].join('\n')
+
+const remains = ({ podCidr }: Drained): readonly string[] => [
+  'On that machine, run `kubeadm reset`: its kubelet keeps its certificate, and would join again at its next start.',
+  'That leaves its CNI configuration in /etc/cni/net.d, the rules of kube-proxy and its routes.',
+  ...(podCidr === undefined ? [] : [`On the other machines: ip route delete ${podCidr}`])
+]

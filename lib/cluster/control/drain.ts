@@ -1,0 +1,99 @@
+// Drain: one step of `kabuki node remove` for a real node. The command repeats it, so that it can show progress and be interrupted.
+//
+// Guarantee: unless forced, pods go only by eviction, and the Node is deleted only once its kubelet has said that they have ended.
+
+import { answered, askApi } from '../api.js'
+import type { Cluster } from '../cluster.js'
+import { deletePods, noSuchNode } from './nodes.js'
+
+export interface DrainParams {
+  readonly name: string
+  /** Pods without a controller may be lost, and a node that is not Ready is not waited for. */
+  readonly force: boolean
+  /** What is left is deleted, whatever a budget says. */
+  readonly isLast: boolean
+}
+
+export interface Drained {
+  /** Empty: the Node is deleted. */
+  readonly left: readonly { readonly pod: string; readonly why: string }[]
+  /** The pods that this step has evicted. */
+  readonly evicted: number
+  readonly podCidr?: string
+}
+
+interface Node {
+  readonly metadata: { readonly uid: string }
+  readonly spec: { readonly unschedulable?: boolean; readonly podCIDR?: string }
+  readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }
+}
+
+interface Pod {
+  readonly metadata: {
+    readonly name: string
+    readonly namespace: string
+    readonly uid: string
+    readonly deletionTimestamp?: string
+    readonly annotations?: Readonly<Record<string, string>>
+    readonly ownerReferences?: readonly { readonly kind: string; readonly controller?: boolean }[]
+  }
+  readonly status?: { readonly phase?: string }
+}
+
+interface Refused {
+  readonly details: { readonly causes?: readonly { readonly message: string }[] }
+}
+
+const namedMax = 5
+const nameForm = /^[a-z0-9][a-z0-9.-]*$/
+
+export async function drainNode(cluster: Cluster, { name, force, isLast }: DrainParams): Promise<Drained> {
+  const path = `/api/v1/nodes/${name}`
+  const failed = `${name} was not removed`
+  const node = nameForm.test(name) ? answered(await askApi<Node>(cluster, 'GET', path), failed) : {}
+  if (node.spec === undefined) throw noSuchNode(name)
+  const listPods = async (): Promise<Pod[]> => {
+    const listed = await askApi<{ items: Pod[] }>(cluster, 'GET', `/api/v1/pods?fieldSelector=spec.nodeName%3D${name}`)
+    return (answered(listed, failed).items ?? []).filter(hasToGo)
+  }
+  let pods = await listPods()
+  const lost = force ? [] : pods.filter(pod => controllerOf(pod) === undefined && !isEnding(pod)).map(keyOf)
+  if (lost.length > 0) throw new Error(`${failed}: no controller would replace ${some(lost)}. Delete or move such pods, or add --force`)
+  if (node.spec.unschedulable !== true) {
+    answered(await askApi(cluster, 'PATCH', path, { spec: { unschedulable: true } }), failed)
+    pods = await listPods() // One may have come meanwhile.
+  }
+  const isReady = node.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true
+  const ending = isReady ? 'it is ending' : 'the node is not Ready, and cannot say that it has ended'
+  const staying = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+  const refusals = new Map(await Promise.all(staying.map(async pod => [pod, await evict(cluster, pod)] as const)))
+  const evicted = [...refusals.values()].filter(why => why === undefined).length
+  const awaited = force && !isReady ? pods.filter(pod => refusals.get(pod) !== undefined) : pods
+  if (awaited.length > 0 && !(force && isLast))
+    return { left: awaited.map(pod => ({ pod: keyOf(pod), why: refusals.get(pod) ?? ending })), evicted }
+  answered(await askApi(cluster, 'DELETE', path, { preconditions: { uid: node.metadata?.uid } }), failed)
+  await deletePods(cluster, name)
+  return { left: [], evicted, ...(node.spec.podCIDR !== undefined && { podCidr: node.spec.podCIDR }) }
+}
+
+/** Answers why not. */
+async function evict(cluster: Cluster, { metadata: { namespace, name, uid } }: Pod): Promise<string | undefined> {
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name }, deleteOptions: { preconditions: { uid } } }
+  const { status, body } = await askApi<Refused>(cluster, 'POST', `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, eviction)
+  if (status === 404 || (status >= 200 && status < 300)) return undefined
+  return body.details?.causes?.[0]?.message ?? body.message ?? `the API answers ${status}`
+}
+
+const controllerOf = ({ metadata }: Pod) => metadata.ownerReferences?.find(({ controller }) => controller === true)
+
+/** As for `kubectl drain`: those of DaemonSets and static pods would come back at once. */
+const hasToGo = (pod: Pod): boolean =>
+  controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata.annotations?.['kubernetes.io/config.mirror'] === undefined
+
+const isEnding = ({ metadata, status }: Pod): boolean =>
+  metadata.deletionTimestamp !== undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed'
+
+const keyOf = ({ metadata }: Pod): string => `${metadata.namespace}/${metadata.name}`
+
+const some = (names: readonly string[]): string =>
+  `${names.slice(0, namedMax).join(', ')}${names.length > namedMax ? ` and ${names.length - namedMax} more` : ''}`

@@ -1,0 +1,67 @@
+// Upstream's kube-scheduler and kube-controller-manager in the place of kabuki's, on loopback, as docs/machines.md starts them.
+
+import { spawn, spawnSync } from 'node:child_process'
+import * as path from 'node:path'
+import t, { type Test } from 'tap'
+import { startCluster } from '../../lib/index.js'
+import { portStart, until } from './cluster.js'
+
+const missing = ['kube-scheduler', 'kube-controller-manager'].find(program => spawnSync(program, ['--version']).status !== 0)
+const skip = process.env.KABUKI_LONG !== '1' ? 'only with KABUKI_LONG=1' : missing !== undefined && `${missing} is not on the PATH`
+const limitMs = 120_000
+
+/** Answers what it has logged so far. Without a port of its own, it listens nowhere. */
+function run(t: Test, program: string, flags: readonly string[]): () => string {
+  const child = spawn(program, [...flags, '--secure-port=0'], { stdio: ['ignore', 'ignore', 'pipe'] })
+  t.teardown(() => void child.kill('SIGKILL'))
+  let log = ''
+  child.stderr.setEncoding('utf8').on('data', text => {
+    log += text
+  })
+  return () => log
+}
+
+t.test('they lead, under their own users, and roll a Deployment out', { skip, timeout: 3 * limitMs }, async t => {
+  const cluster = await startCluster({ schedulers: 0, controllerManagers: 0, port: portStart })
+  t.teardown(() => cluster.stop())
+  const { client } = cluster
+  const file = (name: string): string => path.join(cluster.dataDir, name)
+  const holders = async (): Promise<string[]> =>
+    (await client.list('coordination.k8s.io/v1', 'Lease'))
+      .filter(({ metadata }) => metadata.namespace === 'kube-system')
+      .map(({ metadata }) => metadata.name ?? '')
+  t.strictSame(await holders(), [], 'kabuki holds no Lease')
+  const logs = [
+    run(t, 'kube-scheduler', [`--kubeconfig=${file('scheduler.conf')}`]),
+    run(t, 'kube-controller-manager', [
+      `--kubeconfig=${file('controller-manager.conf')}`,
+      '--use-service-account-credentials',
+      '--controllers=*,bootstrapsigner,tokencleaner',
+      `--root-ca-file=${file('pki/ca.crt')}`,
+      `--cluster-signing-cert-file=${file('pki/ca.crt')}`,
+      `--cluster-signing-key-file=${file('pki/ca.key')}`,
+      `--service-account-private-key-file=${file('pki/sa.key')}`,
+      `--flex-volume-plugin-dir=${file('flex')}` // It would make a folder below /usr.
+    ])
+  ]
+  const labels = { app: 'web' }
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'nginx' }] } }
+  const web = {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { name: 'web' },
+    spec: { replicas: 2, selector: { matchLabels: labels }, template }
+  }
+  await client.create(web)
+  await until('two pods are ready', async () => ((await client.read(web)) as any).status.readyReplicas === 2, limitMs)
+  t.strictSame(await holders(), ['kube-controller-manager', 'kube-scheduler'])
+  await client.delete(web)
+  await until('its pods are collected', async () => (await client.list('v1', 'Pod')).length === 0, limitMs)
+  for (const log of logs) t.notMatch(log(), /forbidden|Unauthorized/i)
+})
+
+t.test('options for a component that does not run are refused', { skip }, async t => {
+  await t.rejects(startCluster({ controllerManagers: 0, zones: ['a'] }), /--zones needs .* --controller-managers 0/)
+  await t.rejects(startCluster({ controllerManagers: 0, controllers: [] }), /--controllers needs/)
+  await t.rejects(startCluster({ schedulers: 0, schedulerPlugins: [{ name: 'p', url: 'file:///p.js' } as any] }), /schedulers: 0/)
+})
