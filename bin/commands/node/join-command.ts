@@ -15,11 +15,14 @@ export async function joinCommand(params: JoinParams, options: CommandOptions): 
   for (const line of lines) writeError(`${asStarted(located(line, options.dataDir))}\n`)
 }
 
-const adviceOf = ({ expires, tainted, kubeProxyImage }: JoinCommand): readonly string[] => [
+const adviceOf = ({ expires, tainted, kubeProxyImage, routes }: JoinCommand): readonly string[] => [
   '',
   `Run that as root on a machine with kubeadm, a kubelet and a container runtime. The token runs out at ${expires}.`,
   ...(kubeProxyImage === undefined ? [] : [`The node will pull ${kubeProxyImage}.`]),
   'It is NotReady until it has a CNI configuration for its podCIDR: kubectl get node NAME -o jsonpath={.spec.podCIDR}',
+  ...commands('Routes on the node, as root:', routes.there),
+  ...commands('Routes on this machine, as root:', routes.here),
+  'Once it has joined, the other machines need a route to its pods: `kabuki node routes` prints them.',
   ...(tainted === 0
     ? []
     : [
@@ -27,3 +30,6 @@ const adviceOf = ({ expires, tainted, kubeProxyImage }: JoinCommand): readonly s
         `To open them to all pods again: kubectl taint nodes -l ${standInLabel} ${standInLabel}-`
       ])
 ]
+
+const commands = (title: string, lines: readonly string[]): readonly string[] =>
+  lines.length === 0 ? [] : [title, ...lines.map(line => `  ${line}`)]

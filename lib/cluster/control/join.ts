@@ -23,6 +23,7 @@ import {
   kubeProxyImage,
   tokenSecret
 } from './kubeadm-objects.js'
+import { joiningRoutes } from './routes.js'
 
 export interface JoinParams {
   readonly ttlMs: number
@@ -38,6 +39,8 @@ export interface JoinCommand {
   readonly kubeProxyImage?: string
   /** How many of kabuki's own nodes have the taint. */
   readonly tainted: number
+  /** Commands for this machine, and for the node. */
+  readonly routes: { readonly here: readonly string[]; readonly there: readonly string[] }
   readonly warnings: readonly string[]
 }
 
@@ -73,6 +76,7 @@ export async function joinCommand(cluster: Cluster, { ttlMs, imageRepository }: 
   const { server, hash } = await publish(cluster, cluster.advertisedUrl)
   const { image, warnings } = await prepare(cluster, server, imageRepository)
   const tainted = await taintStandIns(cluster)
+  const routes = await joiningRoutes(cluster)
   const [id, secret] = [randomText(6), randomText(16)]
   const expires = secondsText(Math.ceil((cluster.runtime.clock.nowMs() + ttlMs) / 1000) * 1000)
   const made = tokenSecret(id, secret, expires)
@@ -83,9 +87,11 @@ export async function joinCommand(cluster: Cluster, { ttlMs, imageRepository }: 
   )
   if (!isSigned)
     warnings.push('nobody has signed cluster-info with the token, and kubeadm waits for that: is the controller bootstrap-signer running?')
+  if (cluster.shape.settings.authentication?.anonymity?.isAllowed === false)
+    warnings.push('anonymous requests are off, so kubeadm cannot read cluster-info: give it a --discovery-file instead of the hash')
   const token = `${id}.${secret}`
   const command = `kubeadm join ${new URL(server).hostname}:${new URL(server).port || 443} --token ${token} --discovery-token-ca-cert-hash sha256:${hash}`
-  return { command, token, expires, ...(image !== undefined && { kubeProxyImage: image }), tainted, warnings }
+  return { command, token, expires, ...(image !== undefined && { kubeProxyImage: image }), tainted, routes, warnings }
 }
 
 /** Names this kabuki in `cluster-info`, unless an administrator has put a load balancer there. A node goes on to use what it says. */

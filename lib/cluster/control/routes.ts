@@ -15,14 +15,11 @@ export interface Routes {
 
 /** Each has a line for every other, so more are only listed one at a time. */
 const machinesShownMax = 32
+const newNode = { name: '', address: '', isKabuki: false }
 
 /** `machine`: a name or an address. Throws an Error that says what to do. */
 export async function routesOf(cluster: Cluster, { machine }: { readonly machine?: string | undefined } = {}): Promise<Routes> {
-  const network = networkOf(cluster, await cluster.membership?.list())
-  if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
-  const { status, body } = await askApi<{ items: Node[] }>(cluster, 'GET', '/api/v1/nodes')
-  if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
-  const all = routedMachines(network, body.items ?? [])
+  const { network, all } = await machinesOf(cluster)
   const asked = all.filter(({ name, address }) => machine === undefined || machine === name || machine === address)
   if (asked.length === 0) throw new Error(`no machine ${machine} has joined: \`kabuki node routes\` lists those that have`)
   const machines = asked.slice(0, machinesShownMax).map(one => {
@@ -36,11 +33,23 @@ export async function routesOf(cluster: Cluster, { machine }: { readonly machine
   const lines = [
     ...machines.flatMap(({ name, address, commands }) => block(`${name} (${address})`, commands)),
     ...(hidden > 0 ? [`# ${hidden} more machines: \`kabuki node routes NAME\``] : []),
-    ...(all.some(({ isKabuki }) => !isKabuki)
-      ? []
-      : block('a node that joins', routeCommands({ name: '', address: '', isKabuki: false }, all)))
+    ...(all.some(({ isKabuki }) => !isKabuki) ? [] : block('a node that joins', routeCommands(newNode, all)))
   ]
   return { machines, lines }
+}
+
+/** What can be set before a node has joined: on this machine, and on that node. */
+export async function joiningRoutes(cluster: Cluster): Promise<{ readonly here: readonly string[]; readonly there: readonly string[] }> {
+  const { lines: here } = await routesOf(cluster, { machine: cluster.shape.advertiseAddress })
+  return { here, there: routeCommands(newNode, (await machinesOf(cluster)).all) }
+}
+
+async function machinesOf(cluster: Cluster) {
+  const network = networkOf(cluster, await cluster.membership?.list())
+  if (network === undefined) throw new Error('this cluster is on one machine and needs no routes: start it with --advertise-address')
+  const { status, body } = await askApi<{ items: Node[] }>(cluster, 'GET', '/api/v1/nodes')
+  if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
+  return { network, all: routedMachines(network, body.items ?? []) }
 }
 
 /** Undefined: it has no advertised address. */

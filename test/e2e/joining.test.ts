@@ -1,0 +1,183 @@
+// kabuki's side of joining and removing a real node. The test plays the kubelet, in a network of its own; real-nodes.test.ts has upstream's.
+
+import { execFile, execFileSync } from 'node:child_process'
+import * as https from 'node:https'
+import * as path from 'node:path'
+import t from 'tap'
+import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
+import { Client, startCluster } from '../../lib/index.js'
+import { command, until } from './cluster.js'
+
+const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['openssl']) : 'only with KABUKI_LONG'
+if (obstacle !== undefined) {
+  t.plan(0, obstacle)
+  process.exit()
+}
+rerunInOwnNetwork()
+
+const limitMs = 60_000
+const address = '198.18.0.253'
+t.setTimeout(0)
+const lab = await Lab.start()
+lab.attachSelf()
+const cluster = await startCluster({ advertiseAddress: address, nodeGraceMs: 3_600_000 })
+t.teardown(async () => {
+  await cluster.stop()
+  await lab.stop()
+})
+const { client } = cluster
+const far = new Client(await cluster.kubeconfigFor({ user: 'system:node:far', groups: ['system:nodes'] }))
+t.teardown(() => far.close())
+
+const kabuki = (...args: string[]): Promise<{ code: number; stdout: string; stderr: string }> =>
+  new Promise(resolve =>
+    execFile(process.execPath, [command, 'node', ...args, '--data-dir', cluster.dataDir], (error, stdout, stderr) =>
+      resolve({ code: Number(error?.code ?? 0), stdout, stderr })
+    )
+  )
+const get = (path: string): Promise<any> => client.request('GET', path)
+const merge = (path: string, patch: object, by = client): Promise<any> => by.request('PATCH', path, patch, 'application/merge-patch+json')
+const taintsOf = async (name: string): Promise<string[]> =>
+  ((await get(`/api/v1/nodes/${name}`)).spec.taints ?? []).map(({ key }: any) => key)
+const maps = '/api/v1/namespaces/kube-system/configmaps'
+const pods = '/api/v1/namespaces/default/pods'
+const requests = '/apis/certificates.k8s.io/v1/certificatesigningrequests'
+const standIn = 'kabuki.dev/stand-in'
+
+const nodeOf = (name: string, kubeletVersion = 'v1.34.3', labels = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name, labels },
+  status: {
+    nodeInfo: { kubeletVersion },
+    addresses: [address, '198.18.0.2'].map(address => ({ type: 'InternalIP', address })),
+    allocatable: { cpu: '1', memory: '1Gi', pods: '10' },
+    conditions: [{ type: 'Ready', status: 'True' }]
+  }
+})
+
+function requestOf(node: string, signer: string, usage: string, hosts?: string): object {
+  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', path.join(cluster.dataDir, 'test.key')]
+  const names = ['-subj', `/O=system:nodes/CN=system:node:${node}`, ...(hosts ? ['-addext', `subjectAltName=${hosts}`] : [])]
+  const request = execFileSync('openssl', ['req', '-new', ...key, ...names], { stdio: 'pipe' }).toString('base64')
+  return { metadata: { generateName: 'csr-' }, spec: { signerName: `kubernetes.io/${signer}`, usages: [usage], request } }
+}
+
+t.test('a kubelet cannot pass for one of kabuki’s, and needs a version that fits', async t => {
+  await t.rejects(far.create(nodeOf('far', 'v1.30.1')), /kubelet v1\.30\.1 does not fit/)
+  await t.rejects(far.create(nodeOf('far', 'v1.34.3', { [standIn]: 'true' })), /is kabuki's to give/)
+  const impostor = new Client(await cluster.kubeconfigFor({ user: 'system:node:worker-7', groups: ['system:nodes'] }))
+  t.teardown(() => impostor.close())
+  await t.rejects(impostor.create(nodeOf('worker-7')), /those of kabuki's own nodes/)
+  t.strictSame(await taintsOf('worker-1'), [], 'none of that was a first real node')
+})
+
+t.test('the first real kubelet taints the stand-ins, once', async t => {
+  await far.create(nodeOf('far'))
+  await until('worker-1 is tainted', async () => (await taintsOf('worker-1')).includes(standIn), limitMs)
+  await t.rejects(merge('/api/v1/nodes/far/status', { status: { nodeInfo: { kubeletVersion: 'v1.35.0' } } }, far), /does not fit/)
+  t.strictSame(await taintsOf(await cluster.nodes.add()), [standIn], 'a later one has it from the start')
+  await merge('/api/v1/nodes/worker-2', { spec: { taints: null } })
+  t.match(await kabuki('join-command', '-o', 'json'), { stdout: /"tainted": 1,/ }, 'one that was opened stays open')
+  await cluster.nodes.remove('worker-2')
+  await merge(`${maps}/kabuki-stand-ins`, { data: { taint: 'false' } })
+  t.strictSame(await taintsOf(await cluster.nodes.add()), [])
+  await cluster.nodes.remove('worker-2')
+})
+
+t.test('a token asks for certificates, but for no name of kabuki’s and no version that does not fit', async t => {
+  const { stdout, stderr } = await kabuki('join-command', '--ttl', '10m')
+  t.match(stdout, /^kubeadm join 198\.18\.0\.253:\d+ --token \w{6}\.\w{16} --discovery-token-ca-cert-hash sha256:\w{64}\n$/)
+  t.match(stderr, /CNI.*ip route.*NoSchedule/s)
+  const { ca } = await cluster.certificate()
+  const ask = (node: string, version: string): Promise<string> =>
+    new Promise((resolve, reject) => {
+      const headers = {
+        authorization: `Bearer ${stdout.split(' ')[4]}`,
+        'user-agent': `kubelet/${version} (linux/amd64)`,
+        'content-type': 'application/json'
+      }
+      https
+        .request(`https://${stdout.split(' ')[2]}${requests}`, { method: 'POST', ca, headers }, async answer =>
+          resolve(`${answer.statusCode} ${(await answer.toArray()).join('')}`)
+        )
+        .on('error', reject)
+        .end(JSON.stringify(requestOf(node, 'kube-apiserver-client-kubelet', 'client auth')))
+    })
+  t.match(await ask('m1-worker-1', 'v1.34.3'), /^403 .*--node-name/)
+  t.match(await ask('near', 'v1.35.1'), /^403 .*does not fit/)
+  t.strictSame((await get(requests)).items, [])
+  t.match(await ask('near', 'v1.31.0'), /^201/)
+  await cluster.clock.advance(11 * 60_000)
+  t.match(await ask('near', 'v1.34.3'), /^401/, 'until it has run out')
+})
+
+t.test('serving certificates are signed, denied, or left to a person', async t => {
+  const outcome = async (hosts: string, of: (request: any) => unknown): Promise<unknown> => {
+    const { metadata } = await far.request('POST', requests, requestOf('far', 'kubelet-serving', 'server auth', hosts))
+    return until(`the request for ${hosts} is judged`, async () => of(await get(`${requests}/${metadata.name}`)), limitMs)
+  }
+  t.ok(await outcome('DNS:far,IP:198.18.0.2', ({ status }) => status.certificate))
+  t.match(await outcome(`DNS:far,IP:${address}`, ({ status }) => status.conditions), [{ type: 'Denied', message: /address of the API/ }])
+  t.match(await outcome('IP:198.18.0.9', ({ metadata }) => metadata.annotations?.['kabuki.dev/not-approved']), /not among/)
+})
+
+t.test('what an administrator has changed stays', async t => {
+  const proxy = '/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy'
+  const approval = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/kubeadm:node-autoapprove-bootstrap'
+  const info = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
+  await merge(`${maps}/kubelet-config`, { data: { kubelet: 'mine' } })
+  await client.request('DELETE', approval)
+  await merge(info, { data: { kubeconfig: (await get(info)).data.kubeconfig.replace(/server: .*/, 'server: https://balancer.test') } })
+  await kabuki('join-command', '--image-repository', 'mirror.test:5000/k8s')
+  t.match(await kabuki('join-command'), { stdout: /^kubeadm join balancer\.test:443 /, stderr: /mirror\.test:5000\/k8s\/kube-proxy/ })
+  t.equal((await get(`${maps}/kubelet-config`)).data.kubelet, 'mine')
+  await t.rejects(get(approval), /not found/)
+  await client.request('DELETE', proxy)
+  t.match(await kabuki('join-command'), { code: 0, stderr: /warning: the DaemonSet kube-proxy was deleted/ })
+})
+
+t.test('neither a DaemonSet that tolerates everything nor a volume comes from a stand-in', async t => {
+  await client.apply(`
+    apiVersion: apps/v1
+    kind: DaemonSet
+    metadata: { name: agent }
+    spec:
+      selector: { matchLabels: { app: agent } }
+      template:
+        metadata: { labels: { app: agent } }
+        spec: { tolerations: [{ operator: Exists }], containers: [{ name: c, image: nginx }] }`)
+  const agent = { apiVersion: 'apps/v1', kind: 'DaemonSet', metadata: { name: 'agent' } }
+  t.match(await client.until(agent, (set: any) => set.status.currentNumberScheduled > 0), { status: { desiredNumberScheduled: 1 } })
+  const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } }
+  const metadata = { name: 'data', annotations: { 'volume.kubernetes.io/selected-node': 'far' } }
+  await client.create({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec })
+  const events = async (): Promise<string> => JSON.stringify(await client.list('v1', 'Event'))
+  await until('the claim says why it waits', async () => (await events()).includes('far is a real one'), limitMs)
+  t.strictSame(await client.list('v1', 'PersistentVolume'), [])
+})
+
+t.test('node remove keeps budgets, is bounded, and can be forced', async t => {
+  t.match(await kabuki('remove', 'nobody'), { code: 1, stderr: /runs no node "nobody"/ })
+  t.match(await kabuki('remove', 'worker-1', '--force'), { code: 1, stderr: /--force is for real nodes/ })
+  const spec = { nodeName: 'far', containers: [{ name: 'c', image: 'nginx' }] }
+  await client.create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'bare', labels: { app: 'db' } }, spec })
+  t.match(await kabuki('remove', 'far'), { code: 1, stderr: /no controller would replace default\/bare/ })
+  t.notOk((await get('/api/v1/nodes/far')).spec.unschedulable, 'nothing has changed')
+
+  const owner = await client.create({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'owner' } } as any)
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'owner', uid: owner.metadata.uid, controller: true }]
+  await merge(`${pods}/bare`, { metadata: { ownerReferences } })
+  await merge(`${pods}/bare/status`, { status: { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] } })
+  const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { name: 'db' } }
+  await client.create({ ...budget, spec: { minAvailable: 1, selector: { matchLabels: { app: 'db' } } } })
+  await client.until(budget, (made: any) => made.status.currentHealthy === 1)
+  t.match(await kabuki('remove', 'far', '--timeout', '1s'), { code: 1, stderr: /default\/bare: The disruption budget db .*uncordon far/s })
+  t.equal((await get(`${pods}/bare`)).metadata.deletionTimestamp, undefined)
+
+  await client.delete(budget)
+  t.match(await kabuki('remove', 'far', '--timeout', '0s'), { code: 1, stderr: /default\/bare: it is ending/ }, 'no kubelet confirms it')
+  t.match(await kabuki('remove', 'far', '--timeout', '0s', '--force'), { code: 0, stdout: /^removed far\n.*kubeadm reset/s })
+  await t.rejects(get(`${pods}/bare`), /not found/)
+  await t.rejects(get('/api/v1/nodes/far'), /not found/)
+})
