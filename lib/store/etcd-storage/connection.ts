@@ -62,6 +62,7 @@ export class EtcdConnection {
   readonly #methods: Descriptor['methods']
   readonly #members: readonly EtcdMember[]
   #at = 0
+  #turns = 0 // Since the last answer.
   #clusterId: bigint | undefined
   #isUsed = false // Until then `start` says how it stands.
   #problem = '' // As shown: no member answered the last call that tried them all.
@@ -136,6 +137,7 @@ export class EtcdConnection {
   }
 
   #answered<T extends { readonly header?: EtcdHeader }>(answer: T): T {
+    this.#turns = 0
     if (this.#problem !== '') this.#show('')
     this.history.told(answer.header?.revision ?? 0)
     return answer
@@ -158,7 +160,9 @@ export class EtcdConnection {
     member.isVerified = false
     if (this.current !== member) return
     this.#at = (this.#at + 1) % this.#members.length
-    if (this.#members.length > 1) this.#ctx.log('turned to another member of etcd', { from: member.endpoint, to: this.current.endpoint })
+    // While no member answers, it goes round many times a second. One round says it all.
+    if (this.#members.length > 1 && ++this.#turns <= this.#members.length)
+      this.#ctx.log('turned to another member of etcd', { from: member.endpoint, to: this.current.endpoint })
     this.#show()
   }
 

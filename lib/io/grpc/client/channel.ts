@@ -15,11 +15,13 @@ interface Connection {
 }
 
 const retryMs = 50
-// Pings find a server that fell silent. etcd takes them for an attack if they come closer than 5 s, or while no call is under way.
-const pingEveryMs = 10_000
-const pingTimeoutMs = 5_000
-// The kernel tries to connect for minutes, at ever longer intervals: a server that is back would be found late.
-const connectTimeoutMs = 10_000
+const timingDefault = {
+  // Pings find a server that fell silent. etcd takes them for an attack if they come closer than 5 s, or while no call is under way.
+  pingEveryMs: 10_000,
+  pingTimeoutMs: 5_000,
+  // The kernel tries to connect for minutes, at ever longer intervals: a server that is back would be found late.
+  connectTimeoutMs: 10_000
+}
 const streamIdMax = 2 ** 30 // A connection that has used up its 31 bits carries no more calls.
 
 export class Channel {
@@ -29,13 +31,15 @@ export class Channel {
   readonly #origin: string
   readonly #dial: () => Socket | Promise<Socket>
   readonly #pings: boolean
+  readonly #timing: typeof timingDefault
   #connection: Connection | undefined
 
-  /** `origin`: `http://host:port`, as requests name the server. */
-  constructor(origin: string, dial: () => Socket | Promise<Socket>, { pings = false } = {}) {
+  /** `origin`: `http://host:port`, as requests name the server. With `pings`, a connection that stays silent is given up. */
+  constructor(origin: string, dial: () => Socket | Promise<Socket>, { pings = false, timing = timingDefault } = {}) {
     this.#origin = origin
     this.#dial = dial
     this.#pings = pings
+    this.#timing = timing
   }
 
   call(request: CallRequest, { message, ended }: Listener): Call {
@@ -102,6 +106,7 @@ export class Channel {
     }
     session.on('error', fail)
     socket.on('error', fail) // Where a server refuses our certificate, Node's session tells nothing, and leaves the socket open.
+    const { connectTimeoutMs } = this.#timing
     const late = this.#pings ? setTimeout(() => fail(new Error('the server does not answer')), connectTimeoutMs).unref() : undefined
     socket.once('close', () => clearTimeout(late))
     session.once('remoteSettings', () => {
@@ -127,6 +132,7 @@ export class Channel {
   }
 
   #keepAlive(connection: Connection, session: ClientHttp2Session, socket: Socket): void {
+    const { pingEveryMs, pingTimeoutMs } = this.#timing
     const ping = (): void => {
       connection.ping = this.calls === 0 ? ping : undefined
       if (this.calls === 0 || session.destroyed) return
