@@ -163,7 +163,9 @@ const etcdArgs = ({ etcdPort, etcdInsecure }: ClusterShape, { clusterId, tls }: 
 /** Other kabukis may be members of this cluster, now or later. They cannot share Services that are on this one's loopback addresses. */
 export const isShared = ({ etcd, advertiseAddress, serviceCidr }: ClusterShape): boolean =>
   etcd !== undefined && (advertiseAddress !== undefined || serviceCidr !== '')
-const startIdOf = (shape: ClusterShape, { startId }: ClusterGround) => (isShared(shape) && startId !== undefined ? { startId } : {})
+/** On other machines a process with this member's names may run unseen. */
+const startIdOf = ({ etcd }: ClusterShape, { isAdvertised, startId }: ClusterGround) =>
+  etcd !== undefined && isAdvertised === true && startId !== undefined ? { startId } : {}
 
 function controllerManagerArgs(shape: ClusterShape, ground: ClusterGround) {
   const hasFabric = shape.runtime !== 'simulated' && hasNodes(shape, ground)
