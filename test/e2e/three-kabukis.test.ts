@@ -104,6 +104,29 @@ t.test('they are one cluster, on three clocks', { timeout }, async t => {
   await until(t, 'a Deployment runs', isRolledOut)
 })
 
+t.test('a pod reaches the API through its Service, on whichever machine', { timeout }, async t => {
+  const tokens = '/var/run/secrets/kubernetes.io/serviceaccount'
+  const call = `curl -sS -m 10 --cacert ${tokens}/ca.crt https://kubernetes.default.svc/livez`
+  const containers = [{ name: 'c', image: 'curlimages/curl', command: ['sh', '-c', `for i in 1 2 3 4 5 6 7 8 9; do ${call}; done`] }]
+  await must(members[0], 'POST', `${own}/pods`, {
+    metadata: { name: 'caller' },
+    spec: { nodeName: 'm1-worker-1', restartPolicy: 'Never', containers }
+  })
+  await until(t, 'it ends', async () => /Succeeded|Failed/.test((await must(members[1], 'GET', `${own}/pods/caller`)).status.phase))
+  t.equal(await must(members[1], 'GET', `${own}/pods/caller/log`), 'ok'.repeat(9))
+})
+
+t.test('Actors are those of the member that is asked', { timeout }, async t => {
+  const actors = '/apis/kabuki.dev/v1/actors'
+  const { metadata, items } = await must(members[1], 'GET', actors)
+  t.same(new Set(items.map(({ status }: any) => status.machine)), new Set(['m1-control-0', 'm1-worker-1', 'root']))
+  const lines: string[] = []
+  const watching = clients
+    .get(members[2])
+    ?.watch(`${actors}?watch=1&resourceVersion=${metadata.resourceVersion}`, requestMs, line => !lines.push(line))
+  t.equal((await watching)?.code ?? JSON.parse(lines[0] ?? '{}').object?.code, 410, 'a watch that moves to another has to list anew')
+})
+
 t.test('nothing is given away twice, and a quota holds, when all are asked at once', { timeout }, async t => {
   const space = '/api/v1/namespaces/scarce'
   await must(members[0], 'POST', '/api/v1/namespaces', { metadata: { name: 'scarce' } })
@@ -155,27 +178,33 @@ const readyz = ({ machine, dataDir }: Member): Promise<string> =>
 
 interface Fault {
   readonly title: string
+  readonly turns: number
   begin(member: Member): unknown
   meanwhile?(t: Test, member: Member): Promise<void>
   end(member: Member): unknown
 }
 
+async function standsBack(t: Test, member: Member): Promise<void> {
+  t.match(await readyz(member), '[-]etcd failed', 'it says that it is not ready')
+  const { actors } = JSON.parse((await member.machine.attempt(plane.command(member, 'status', '-o', 'json'))).stdout)
+  t.notOk(
+    actors.some(({ leader }: any) => leader === true),
+    'nothing leads there'
+  )
+}
+
+const blackholes = (verb: 'add' | 'delete') => (member: Member) =>
+  member.machine.run(
+    without(member)
+      .map(({ machine }) => `ip route ${verb} blackhole ${machine.address}`)
+      .join('\n')
+  )
+
 const faults: readonly Fault[] = [
-  { title: 'killed', begin: ({ machine }) => machine.kill(), end: member => plane.boot(member) },
-  {
-    title: 'cut off',
-    begin: ({ machine }) => machine.cut(),
-    async meanwhile(t, member) {
-      t.match(await readyz(member), '[-]etcd failed', 'it says that it is not ready')
-      const { actors } = JSON.parse((await member.machine.attempt(plane.command(member, 'status', '-o', 'json'))).stdout)
-      t.same(
-        actors.filter(({ leader }: any) => leader === true),
-        [],
-        'nothing leads there'
-      )
-    },
-    end: ({ machine }) => machine.reconnect()
-  }
+  { title: 'killed', turns: 3, begin: ({ machine }) => machine.kill(), end: member => plane.boot(member) },
+  { title: 'cut off', turns: 3, begin: ({ machine }) => machine.cut(), meanwhile: standsBack, end: ({ machine }) => machine.reconnect() },
+  // Clients still reach it, and could be told what is no longer so.
+  { title: 'isolated', turns: 1, begin: blackholes('add'), meanwhile: standsBack, end: blackholes('delete') }
 ]
 
 async function play(t: Test, { begin, meanwhile, end }: Fault, victim: Member, stamp: string): Promise<void> {
@@ -202,8 +231,8 @@ t.test('clients begin', { timeout }, async () => {
 
 for (const fault of faults.filter(({ title }) => process.env.ONLY?.split(',').some(text => title.includes(text)) ?? true)) {
   const spared = new Set(members)
-  for (const turn of [1, 2, 3])
-    t.test(`a machine is ${fault.title}, ${turn} of 3`, { timeout }, async t => {
+  for (let turn = 1; turn <= fault.turns; turn++)
+    t.test(`a machine is ${fault.title}, ${turn} of ${fault.turns}`, { timeout }, async t => {
       // Where it can, the fault hits who leads.
       const victim = (await leaders(members[0])).findLast(one => one !== undefined && spared.has(one)) ?? ([...spared][0] as Member)
       spared.delete(victim)
@@ -215,7 +244,7 @@ for (const fault of faults.filter(({ title }) => process.env.ONLY?.split(',').so
 t.test('a kabuki that is stopped gives its leases back', { timeout }, async t => {
   const leader = (await leaders(members[0]))[1] as Member
   const others = without(leader)
-  await leader.kabuki?.stop('SIGINT')
+  t.equal(await leader.kabuki?.stop('SIGINT'), 0)
   t.notOk((await leaders(others[0] as Member)).includes(leader), 'it does not lead')
   await until(t, 'the Service kubernetes leads to the others', () => isServedBy(others))
   await plane.startKabuki(leader)
