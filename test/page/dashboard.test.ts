@@ -127,7 +127,9 @@ t.test('who may ask for what', async t => {
     [`${home}trace?for=x`, {}, 400, /for how long/],
     [`${home}deed`, { method: 'POST', fault: 'too large' }, 413, /too much/],
     [`${home}deed`, { method: 'POST', body: Buffer.from('{') }, 400, /in JSON/],
-    [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /no deed "fly"/]
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"deed":"fly"}') }, 400, /no deed "fly"/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"drop","targets":["a","b"]}') }, 400, /virtual time can do drop/],
+    [`${home}deed`, { method: 'POST', body: Buffer.from('{"action":"timeout","targets":["a"]}') }, 400, /virtual time can do timeout/]
   ]
   for (const [path, request, status, text] of rows) {
     const reply = await answer(path, request)
