@@ -177,7 +177,6 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
         if (message.type === 'snapshot') ctx.run(receiveSnapshot(ctx, replica, message))
         else stepWithin(replica, message)
       }
-      if (messages[0]?.type === 'heartbeat') showIndexes(ctx, replica) // Who hears its leader is seldom woken by its timer.
     },
     timeOut: (ctx, { replica }) => void (replica !== undefined && raftNow(ctx, replica).campaign()),
     ...roomHandlers,
@@ -207,7 +206,6 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
       askWhetherRemoved(ctx, replica)
       if (state.args.supervisor === undefined) remindRemoved(ctx, replica)
       tendLeases(ctx, replica)
-      showIndexes(ctx, replica)
       placeAgain(ctx, replica, state.placing, state.placer)
     },
     again: () => undefined, // Its turn is followed by `settled`.
@@ -252,6 +250,7 @@ export const store: Actor<StoreMemberProtocol, StoreArgs, StoreState, StoreTimer
     if (replica === undefined) return
     compactExcess(replica, state)
     if (process(ctx, replica)) ctx.timer('again', 'real', 0)
+    showIndexes(ctx, replica)
     if (isRoomDue(replica)) ctx.run(makeRoom(ctx, replica))
     if (snapshotDue(replica, snapshots)) ctx.run(takeSnapshot(ctx, replica))
     place(ctx, replica, state.placing, state.placer)

@@ -162,6 +162,5 @@ const indexesEveryMs = 1_000
 export function showIndexes(ctx: MemberContext, replica: Replica): void {
   const { shown, raft } = replica
   if (ctx.nowMs - shown.atMs < indexesEveryMs) return
-  const { lastIndex, commit } = raft.status()
-  if (lastIndex !== shown.logIndex || commit !== shown.commitIndex) showNow(ctx, replica, shown.alarms)
+  if (raft.lastIndex !== shown.logIndex || raft.commit !== shown.commitIndex) showNow(ctx, replica, shown.alarms)
 }

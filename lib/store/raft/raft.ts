@@ -339,6 +339,14 @@ export class Raft {
     return this.#core.term
   }
 
+  get lastIndex(): number {
+    return this.#core.log.lastIndex
+  }
+
+  get commit(): number {
+    return this.#core.log.commit
+  }
+
   /** The log from that index on, as far as it is in memory: at most `bytesMax` of it, but at least one entry. */
   entries(from: number, bytesMax: number): readonly Entry[] {
     const { log } = this.#core

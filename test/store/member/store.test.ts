@@ -46,6 +46,16 @@ t.test('a member alone answers after its save', async t => {
   t.strictSame(bench.words(from), ['save', `answer ${id}`])
 })
 
+t.test('a member alone shows how far its log goes, also if it is never idle', async t => {
+  const bench = alone()
+  for (let write = 0; write < 10; write++) {
+    bench.write('a')
+    bench.tick(10)
+  }
+  const shown = bench.effects.flatMap(effect => (effect.kind === 'show' ? [Number(effect.facts.logIndex)] : []))
+  t.ok((shown.at(-1) ?? 0) > 5, `${shown}`)
+})
+
 t.test('a transaction whose compares fail is answered with what there was as it was applied, whatever came behind it', async t => {
   const bench = alone()
   const value = new Uint8Array([1])
