@@ -70,8 +70,8 @@ export interface WorkloadHappening {
   readonly before: number
 }
 
-/** What is missed when it is down. Controllers and containers come and go with these. */
-const components = new Set(['store', 'apiserver', 'controller-manager', 'scheduler', 'kubelet', 'kube-proxy', 'etcd-storage'])
+/** What is missed when it is down. Our controllers and containers come and go with these. */
+const components = new Set(['store', 'apiserver', 'controller-manager', 'scheduler', 'kubelet', 'kube-proxy', 'etcd-storage', 'reconciler'])
 const workloads = new Set(['deployments', 'statefulsets', 'daemonsets', 'replicasets', 'pods', 'jobs'])
 const notes = new Set(['log damaged', 'rejoined', 'membership changed', 'cannot begin'])
 

@@ -60,6 +60,7 @@ const parts = [
   'apiserver',
   'controller-manager',
   'scheduler',
+  'reconciler',
   'kubelet',
   'containers',
   'runc',

@@ -77,6 +77,15 @@ const cases = {
     [...begun, "b's store misses its leader", "b's store leads, term 2 · 200 ms after its predecessor was missed"]
   ],
   'stores begin': [stores, begun],
+  'a user’s controller dies, comes back and is removed': [
+    [
+      actor(1, 'controller-x/reconciler'),
+      actor(second, 'controller-x/reconciler', { state: 'down', reason: 'killed' }),
+      actor(2 * second, 'controller-x/reconciler'),
+      actor(3 * second, 'controller-x/reconciler', { state: 'down', reason: 'it was removed from the cluster' })
+    ],
+    ["controller-x's reconciler dies: killed", "controller-x's reconciler is back · 1 s after it died"]
+  ],
   'the leader loses its power': [
     [
       ...stores,
