@@ -48,9 +48,14 @@ export function snapped(sentences: readonly Sentence[], us: number, withinUs: nu
   )
 }
 
-/** What happened next after that moment, or last before it. */
+/** A run that stops at a sentence is known up to the end of that turn, which is less than this later. */
+const turnUsMax = 200
+
+/** What happened next after that moment, or last before it. Who stands just behind a sentence is at it. */
 export function sentenceBeside(sentences: readonly Sentence[], us: number, direction: 1 | -1): Sentence | undefined {
-  return direction > 0 ? sentences.find(({ atUs }) => atUs > us) : sentences.findLast(({ atUs }) => atUs < us)
+  if (direction > 0) return sentences.find(({ atUs }) => atUs > us)
+  const fromUs = sentences.findLast(({ atUs }) => atUs <= us && us - atUs < turnUsMax)?.atUs ?? us
+  return sentences.findLast(({ atUs }) => atUs < fromUs)
 }
 
 /** The last of them that had happened by then; -1: none. */

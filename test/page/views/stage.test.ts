@@ -50,6 +50,11 @@ t.test('nodes whose kubelets run elsewhere are on the stage too', async t => {
   t.hasStrict(workers, [{ name: 'guest', isElsewhere: true, troubles: ['NotReady'], pods: [{ state: 'ready' }] }])
 })
 
+t.test('a user’s controller stays on its machine while it is down', async t => {
+  const chronicle = chronicleOf(actor(1, 'controller-x/reconciler', {}, { state: 'down', reason: 'killed' }))
+  t.hasStrict(stageAt(chronicle, 9).control, [{ name: 'controller-x', parts: [{ name: 'reconciler', state: 'down' }] }])
+})
+
 t.test('machines, who is on them, and what is wrong', async t => {
   const chronicle = chronicleOf(
     actor(1, 'root/cluster'),
@@ -159,6 +164,7 @@ t.test('from event to event, and their marks', async t => {
   const sentence = (atUs, tone) => ({ atUs, tone, text: '', after: '', sinceUs: undefined, subject: '' })
   const told = [sentence(10, 'plain'), sentence(20, 'harm'), sentence(20, 'lead'), sentence(40, 'harm')]
   t.strictSame([sentenceBeside(told, 20, 1)?.atUs, sentenceBeside(told, 20, -1)?.atUs, sentenceBeside(told, 40, 1)], [40, 10, undefined])
+  t.equal(sentenceBeside([sentence(10, 'harm'), sentence(5000, 'broken')], 5009, -1)?.atUs, 10, 'not to what has only just happened')
   t.strictSame([currentAt(told, 5), currentAt(told, 20), currentAt(told, 99)], [-1, 2, 3])
   t.strictSame([snapped(told, 22, 3), snapped(told, 24, 3), snapped(told, 11, 3)], [20, 24, 11], 'near a mark one means it')
   const marks = marksIn(told, { fromUs: 0, toUs: 40 })
