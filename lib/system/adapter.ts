@@ -75,7 +75,7 @@ class Life implements ContextHost {
     this.ours = ours
     this.#options = options
     this.occasion = { who: `${ours.self}, in init,`, from: ours.self }
-    this.instance = new Instance(system.compiled, text => void (this.#waiting === undefined && this.#ctx.log(text)))
+    this.instance = new Instance(system.compiled, text => void (this.#waiting === undefined && this.#ctx.log(text)), system.onCall)
     const { actor, args } = placedIn(this.instance.exported, ours.self)
     this.actor = actor
     this.saves = new Saves(ours)

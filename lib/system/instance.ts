@@ -22,18 +22,23 @@ interface Variables {
   readonly first: readonly unknown[]
 }
 
+/** Hears whose call is under way; undefined: nobody's. It is for a watchdog, since the probes do not see into the engine. */
+export type CallListener = (who: string | undefined) => void
+
 export class Instance {
   /** The file's default export. */
   readonly exported: unknown
   readonly #compiled: Compiled
+  readonly #onCall: CallListener | undefined
   #variables: readonly Variables[] = []
   #who: string | undefined // Of the call that is under way.
   #broken: Error | undefined
   #stepsLeft = 0
 
   /** Throws if the file breaks a rule as it is loaded. `log` gets what it writes to the console. */
-  constructor(compiled: Compiled, log: (text: string) => void) {
+  constructor(compiled: Compiled, log: (text: string) => void, onCall?: CallListener) {
     this.#compiled = compiled
+    this.#onCall = onCall
     const [{ name }] = compiled.files
     this.exported = this.guarded(`${name}, as it was loaded,`, () => this.#evaluate(log), 'Mend that line')
   }
@@ -43,6 +48,7 @@ export class Instance {
     const outer = this.#who
     if (outer === undefined) this.#stepsLeft = stepsMax
     this.#who = who
+    this.#onCall?.(who)
     let result: Result | undefined
     try {
       result = call()
@@ -55,6 +61,7 @@ export class Instance {
     }
     const broken = this.#broken
     this.#who = outer
+    this.#onCall?.(outer)
     if (outer === undefined) this.#broken = undefined
     if (broken !== undefined) throw broken
     return result as Result

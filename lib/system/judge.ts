@@ -62,7 +62,7 @@ export class Judge {
 
   constructor(system: LoadedSystem) {
     this.#system = system
-    this.#instance = new Instance(system.compiled, () => {})
+    this.#instance = new Instance(system.compiled, () => {}, system.onCall)
     const { always = {}, eventually = {} } = this.#instance.exported as System
     this.#always = always
     this.#eventually = eventually

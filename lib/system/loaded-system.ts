@@ -7,7 +7,7 @@ import type { RestartPolicy } from '../runtime/actor/index.js'
 import type { Compiled } from './compiled.js'
 import type { System } from './door/index.js'
 import { textOf } from './globals.js'
-import { Instance } from './instance.js'
+import { type CallListener, Instance } from './instance.js'
 import { plainCopy } from './plain.js'
 import { faultNames, faultRefusal, forMsMin } from './schedule.js'
 
@@ -36,6 +36,7 @@ export interface LoadedSystem {
   readonly forMs: number
   readonly settleMs: number
   readonly hasEventually: boolean
+  readonly onCall?: CallListener
 }
 
 /** It never gives up, and is soon done waiting: `eventually` is to judge the system, not its supervisor. */

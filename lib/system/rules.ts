@@ -15,3 +15,9 @@ export const rules = {
 
 /** What was done, in the past tense, and the rule against it. */
 export type Breach = (deed: string, rule: string) => never
+
+/** After so much real time a watchdog ends a turn. */
+export const hungAfterMs = 10_000
+
+export const hungText = (who: string): string =>
+  `${who} did not return within ${hungAfterMs / 1000} s. A turn has to return: look for a regular expression that backtracks.`

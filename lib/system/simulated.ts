@@ -5,9 +5,9 @@
 import type { SimulatedCast } from '../faults/sim/index.js'
 import { SimulatedCluster } from '../faults/sim/index.js'
 import type { AnyActor } from '../runtime/actor/index.js'
-import type { LogRecord, Onlooker } from '../runtime/sim/index.js'
+import type { LogRecord, Onlooker, World } from '../runtime/sim/index.js'
 import { actorOf } from './adapter.js'
-import { Judge, type Verdict } from './judge.js'
+import { Judge, rulesKept, type Verdict } from './judge.js'
 import { actorNameOf, type LoadedSystem, restartPolicy } from './loaded-system.js'
 import type { RunEvent } from './run.js'
 import { faultRefusal, type ScheduleOptions, type Strike, scheduleOf } from './schedule.js'
@@ -66,11 +66,13 @@ export interface SimulatedRun {
 export interface SimulateOptions extends ScheduleOptions {
   readonly onlooker?: Onlooker | undefined
   readonly logged?: ((record: LogRecord) => void) | undefined
+  /** Runs the world as `runUntil` does. If it had to end a turn, it answers the message about that. */
+  readonly watched?: (world: World, isOver: () => boolean, untilMs: number) => string | undefined
 }
 
 /** It ends at the first broken invariant or rule. */
 export function simulate(system: LoadedSystem, supervisorOf: SupervisorOf, seed: number, options: SimulateOptions = {}): SimulatedRun {
-  const { onlooker, logged } = options
+  const { onlooker, logged, watched = (world, isOver, untilMs) => void world.runUntil(isOver, untilMs) } = options
   const judge = new Judge(system)
   const cluster = new SimulatedCluster({
     cast: castOf(system, supervisorOf, event => judge.hear(event)),
@@ -79,7 +81,12 @@ export function simulate(system: LoadedSystem, supervisorOf: SupervisorOf, seed:
   })
   const { world } = cluster
   if (logged !== undefined) world.onLog(logged)
-  const failsBy = (untilUs: number): boolean => world.runUntil(() => judge.failure !== undefined, untilUs / 1000)
+  const hasFailed = (): boolean => judge.failure !== undefined
+  const failsBy = (untilUs: number): boolean => {
+    const excerpt = watched(world, hasFailed, untilUs / 1000)
+    if (excerpt !== undefined) judge.failure ??= { atUs: world.timeline.nowUs, guarantee: rulesKept, excerpt }
+    return hasFailed()
+  }
   const strikes: Strike[] = []
   for (const strike of scheduleOf(system, seed, options)) {
     if (failsBy(strike.atUs)) break

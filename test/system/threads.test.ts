@@ -83,6 +83,13 @@ t.test('each kind of fault has its effect, and none is taken for a broken rule',
   }
 })
 
+t.test('a regular expression that never ends is named by actor and message, on both hosts', onlyLong, async t => {
+  const file = systemFile('backtracks.js', "/(a+)+b/.test('a'.repeat(99))")
+  const stdout = /a\/counter, handling add from client\/client, did not return within 10 s\. .*regular expression/
+  for (const args of [['sim'], ['sim', '--trace', join(directory, 'hung.trace')], ['run', '--for', '1m']])
+    t.match(spawnSync(process.execPath, [command, ...args, file], { encoding: 'utf8', timeout }), { status: 1, stdout }, args.join(' '))
+})
+
 t.test('what is broken ends the run, and is named', { timeout }, async t => {
   const rows = [
     [systemFile('loop.js', 'for (;;);'), /a\/counter, handling add from client\/client, did not return .* at .*loop\.js:5/],

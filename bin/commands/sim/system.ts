@@ -16,8 +16,6 @@ import { commandsOf, type SystemFound, type SystemTold, systemSummary } from './
 
 const seedsDefault = 1_000
 const seedMax = 2 ** 32 - 1
-/** Beside the virtual length of the run. It ends what the probes do not see, such as a regular expression that never ends. */
-const runMsMax = 60_000
 
 /** Options of workloads, each with what a system has in its place. */
 const refused = {
@@ -35,11 +33,7 @@ export async function simSystem(file: string, options: SimOptions, isGiven: (opt
   const system = loadSystem(await importCompiled(text))
   const module = systemSeedsUrlOf(text)
   const threads = Math.min(options.jobs ?? availableParallelism(), lot.seeds.length)
-  const pool = new SeedPool({
-    threads,
-    worker: seedPoolUrl,
-    runMsMax: runMsMax + Math.ceil(lot.options.forMs ?? system.forMs) + system.settleMs
-  })
+  const pool = new SeedPool({ threads, worker: seedPoolUrl })
   const progress = new Progress()
   try {
     const found = await (options.trace === undefined ? searched(pool, module, lot, progress) : traced(options.trace, module, lot))
@@ -126,7 +120,9 @@ async function toldOf(
     watchers: 0,
     operations: 0
   })
-  const shrunk = await shrunkAny(pool, module, { case: original, result }, runsMax, tell, { forMs, forMsMin, sizeOf })
+  const shrunk = result.isHung
+    ? { case: original, trial: { fails: true, ...sizeOf(result) }, answer: result, runs: 0, isDone: false }
+    : await shrunkAny(pool, module, { case: original, result }, runsMax, tell, { forMs, forMsMin, sizeOf })
   const { failure, strikes } = shrunk.answer
   return { original, shrunk, files: [], failure, strikes, ...commandsOf(shrunk.case, shrunk.answer) }
 }

@@ -12,8 +12,6 @@ export interface SeedPoolOptions {
   readonly threads?: number
   /** URL of this module as a worker loads it; to be given where it was bundled. */
   readonly worker?: string
-  /** A run that takes longer is ended with its worker, and `runAll` begins no more. Default: none. */
-  readonly runMsMax?: number
 }
 
 export interface SeedTask {
@@ -36,12 +34,9 @@ const youngHeapMbMax = 192
 export class SeedPool {
   readonly threads: number
   readonly #pool: Piscina
-  readonly #runMsMax: number | undefined
-  #isStuck = false
 
   constructor(options: SeedPoolOptions = {}) {
     this.threads = Math.max(1, options.threads ?? availableParallelism())
-    this.#runMsMax = options.runMsMax
     this.#pool = new Piscina({
       filename: options.worker ?? import.meta.url,
       minThreads: this.threads,
@@ -53,14 +48,7 @@ export class SeedPool {
 
   /** Rejects if the run throws or its worker dies. */
   async run<R>(task: SeedTask): Promise<R> {
-    const signal = this.#runMsMax === undefined ? undefined : AbortSignal.timeout(this.#runMsMax)
-    try {
-      return (await this.#pool.run(task, signal && { signal })) as R
-    } catch (error) {
-      if (signal?.aborted !== true) throw error
-      this.#isStuck = true
-      throw new Error(`the run did not end within ${Math.round((this.#runMsMax ?? 0) / 1000)} s of real time`)
-    }
+    return (await this.#pool.run(task)) as R
   }
 
   /** Calls `onResult` as runs end, in whatever order, and gives those that threw or whose worker died. */
@@ -69,7 +57,7 @@ export class SeedPool {
     const left = tasks[Symbol.iterator]()
     // As many lanes as threads: what is queued is bounded, however many seeds there are.
     const lane = async (): Promise<void> => {
-      for (let next = left.next(); next.done !== true && !this.#isStuck; next = left.next()) {
+      for (let next = left.next(); next.done !== true; next = left.next()) {
         try {
           onResult(await this.run<R>(next.value), next.value)
         } catch (error) {

@@ -6,10 +6,11 @@ import type { AnyActor } from '../../runtime/actor/index.js'
 import { immediate, runWorker, type Witness } from '../../runtime/threads/index.js'
 import { actorNameOf, actorOf, loadSystem, type Report } from '../index.js'
 import { importCompiled } from '../node/index.js'
+import { callWriter } from './calls.js'
 import { Sightings } from './sightings.js'
 import { type WorkerOrder, workerOrderName } from './worker-order.js'
 
-const { compiled, place } = getEnvironmentData(workerOrderName) as WorkerOrder
+const { compiled, place, calls } = getEnvironmentData(workerOrderName) as WorkerOrder
 const sightings = new Sightings(place)
 const system = loadSystem(await importCompiled(compiled))
 
@@ -28,7 +29,8 @@ const witness: Witness = {
 
 async function load(name: string): Promise<AnyActor> {
   const address = system.addresses.find(one => actorNameOf(one) === name) as string
-  return actorOf(system, address, { report: (ctx, report) => ctx.log(forJudge, report) })
+  const onCall = callWriter(calls, system.addresses.indexOf(address))
+  return actorOf({ ...system, onCall }, address, { report: (ctx, report) => ctx.log(forJudge, report) })
 }
 
 runWorker({ load }, () => ({ disk: immediate(async () => disk) }), witness)

@@ -9,9 +9,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { setEnvironmentData } from 'node:worker_threads'
 import { type Fault, FaultError, formatFault, Injector, kindOf, sentenceOf } from '../../faults/index.js'
 import { runSteps, ThreadsHost } from '../../faults/threads/index.js'
+import { machineOf } from '../../runtime/actor/index.js'
 import { Recall, Runtime } from '../../runtime/threads/index.js'
 import type { TraceRecord } from '../../runtime/trace/index.js'
-import { Judge, type LoadedSystem, restartPolicy, type Verdict } from '../index.js'
+import { hungAfterMs, hungText, Judge, type LoadedSystem, restartPolicy, type Verdict } from '../index.js'
+import { callOf, callsMemoryFor } from './calls.js'
 import { type Sighting, Sightings } from './sightings.js'
 import { type WorkerOrder, workerOrderName } from './worker-order.js'
 
@@ -47,13 +49,7 @@ const startMsMax = 60_000
 const sightingBytesMax = 256 << 20 // The judge keeps all operations.
 const recordsMax = 10_000 // At a time.
 const lastRecordsMs = 50 // The trace tells nothing of its last moments.
-const hungAfterMs = 10_000
-
-/** The runtime ends a whole thread for these, and no fault did. */
-const threadFailures: Readonly<Record<string, string>> = {
-  hung: `a handler on its machine has not returned for ${hungAfterMs / 1000} s; look for a regular expression that backtracks`,
-  memory: 'its machine has run out of memory; look for a state that only grows'
-}
+const outOfMemory = 'its machine has run out of memory; look for a state that only grows'
 
 export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsRun> {
   const dataDir = mkdtempSync(join(tmpdir(), 'kabuki-run-'))
@@ -67,6 +63,13 @@ export async function runOnThreads(options: ThreadsRunOptions): Promise<ThreadsR
     remove()
     process.off('exit', remove)
   }
+}
+
+/** The runtime ends the whole thread of that address. One of the actors there is to blame. */
+function hungReasonOf({ addresses }: LoadedSystem, calls: SharedArrayBuffer, address: string): string {
+  const machine = machineOf(address)
+  const who = addresses.map((one, at) => (machineOf(one) === machine ? callOf(calls, at) : '')).find(Boolean)
+  return `failed: ${hungText(who ?? `an actor on ${machine}`)}`
 }
 
 class Run {
@@ -85,7 +88,8 @@ class Run {
     const ports = { portsOf: () => ({}), memoryBytes: 0, workerUrl: new URL('./system-worker.js', import.meta.url) }
     const runtime = new Runtime({ dataDir, rosterUrl, seed, hungAfterMs, isTraced: record !== undefined }, ports)
     const place = { file: join(dataDir, 'sightings.jsonl'), beganMs: runtime.beganMs }
-    setEnvironmentData(workerOrderName, { compiled, place } satisfies WorkerOrder)
+    const calls = callsMemoryFor(system.addresses.length)
+    setEnvironmentData(workerOrderName, { compiled, place, calls } satisfies WorkerOrder)
     this.#options = options
     this.#runtime = runtime
     this.#sightings = new Sightings(place)
@@ -102,7 +106,8 @@ class Run {
     this.#injector.listen(({ type, record: { text } }) => type === 'ended' && this.#sightings.note({ what: 'fault', stage: 'over', text }))
     // A thread tells of its own deaths, but not if it has no power, or is ended in the midst of a turn.
     runtime.facts.listenToEnds((address, reason) => {
-      if (system.actors.has(address)) this.#sightings.note({ what: 'down', address, reason })
+      if (!system.actors.has(address)) return
+      this.#sightings.note({ what: 'down', address, reason: reason === 'hung' ? hungReasonOf(system, calls, address) : reason })
     })
   }
 
@@ -152,8 +157,7 @@ class Run {
     const sightings = this.#sightings.read()
     for (const one of sightings ?? []) {
       if (this.#judge.failure !== undefined) break
-      const failure = one.what === 'down' ? threadFailures[one.reason] : undefined
-      const sighting = one.what === 'down' && failure !== undefined ? { ...one, reason: `failed: ${one.address}: ${failure}` } : one
+      const sighting = one.what === 'down' && one.reason === 'memory' ? { ...one, reason: `failed: ${one.address}: ${outOfMemory}` } : one
       this.#options.see(sighting)
       if (sighting.what === 'started') this.#unstarted.delete(sighting.address)
       else if (sighting.what !== 'logged' && sighting.what !== 'fault') this.#judge.hear(sighting)

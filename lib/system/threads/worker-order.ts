@@ -8,4 +8,5 @@ export interface WorkerOrder {
   /** The text of the user's file, compiled. */
   readonly compiled: string
   readonly place: SightingsPlace
+  readonly calls: SharedArrayBuffer
 }

@@ -1,0 +1,38 @@
+// Turn watchdog: ends a turn of a user's actor that is stuck where no probe counts, such as in a regular expression, and says whose it was.
+//
+// V8 ends a script after its timeout, whatever that has called. The world is of no use afterwards.
+
+import { createContext, Script } from 'node:vm'
+import type { World } from '../../runtime/sim/index.js'
+import { hungAfterMs, hungText } from '../../system/index.js'
+
+/** The timeout starts anew so often, so that a long run is not taken for a long turn. */
+const sliceMs = 1_000
+
+export class TurnWatchdog {
+  /** Whether it ended the last that it watched. */
+  hasEnded = false
+  readonly #script = new Script('slice()')
+  readonly #context = createContext()
+  #who: string | undefined
+
+  readonly onCall = (who: string | undefined): void => {
+    this.#who = who
+  }
+
+  readonly watched = (world: World, isOver: () => boolean, untilMs: number): string | undefined => {
+    this.hasEnded = false
+    this.#context.slice = (): boolean => {
+      const endMs = performance.now() + sliceMs
+      return world.runUntil(() => isOver() || performance.now() > endMs, untilMs) && !isOver()
+    }
+    try {
+      while (this.#script.runInContext(this.#context, { timeout: sliceMs + hungAfterMs }));
+      return undefined
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT' || this.#who === undefined) throw error
+      this.hasEnded = true
+      return hungText(this.#who)
+    }
+  }
+}
