@@ -8,7 +8,7 @@ import { textOf } from './globals.js'
 import { Instance } from './instance.js'
 import type { LoadedSystem } from './loaded-system.js'
 import { Operations } from './operations.js'
-import type { Run, RunEvent } from './run.js'
+import type { RunEvent } from './run.js'
 
 export interface Failure {
   readonly atUs: number
@@ -32,12 +32,6 @@ const brokenPrefix = 'failed: ' // Of the reason for which the dispatcher ends a
 const none: ActorFacts = Object.freeze({})
 const nothingChecked =
   'nothing was checked: give the system `always` or `eventually` over what its actors show, or have clients `record` requests that succeed'
-
-export function judge(system: LoadedSystem, { events, endUs }: Run): Verdict {
-  const one = new Judge(system)
-  for (const event of events.toSorted((a, b) => a.atUs - b.atUs)) one.hear(event)
-  return one.verdict(endUs)
-}
 
 /** After the healing. */
 interface Settling {

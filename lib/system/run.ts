@@ -15,8 +15,3 @@ export type RunEvent = { readonly atUs: number } & (
   | { readonly what: 'struck' } // A fault began.
   | { readonly what: 'healed' } // `heal --all`.
 )
-
-export interface Run {
-  readonly events: readonly RunEvent[]
-  readonly endUs: number
-}

@@ -1,7 +1,7 @@
 // The verdict on a run, from its events alone.
 
 import t from 'tap'
-import { judge, type RunEvent } from '../../lib/system/index.js'
+import { Judge, type RunEvent } from '../../lib/system/index.js'
 import { door, loaded } from './systems.js'
 
 const systemOf = (fields: string) =>
@@ -32,7 +32,9 @@ const table = (name: string, fields: string, rows: readonly Row[]) =>
   t.test(name, async t => {
     const system = await systemOf(fields)
     for (const [name, events, expected] of rows) {
-      const { failure, unknown } = judge(system, { events, endUs: 2000 })
+      const judge = new Judge(system)
+      for (const event of events.toSorted((a, b) => a.atUs - b.atUs)) judge.hear(event)
+      const { failure, unknown } = judge.verdict(2000)
       t.equal(failure?.atUs ?? (unknown === undefined ? 'passes' : 'unknown'), expected, name)
     }
   })
