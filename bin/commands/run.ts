@@ -1,7 +1,7 @@
 // kabuki run: a user's system on real threads. It prints what the actors log and show as it happens, and then the verdict.
 
 import { rosterUrl, shellWord } from '../../lib/cluster/index.js'
-import { formatDuration } from '../../lib/runtime/std/index.js'
+import { counted, formatDuration } from '../../lib/runtime/std/index.js'
 import { faultsOf, type LoadedSystem, loadSystem, scheduleOf } from '../../lib/system/index.js'
 import { compile, importCompiled } from '../../lib/system/node/index.js'
 import { runOnThreads, type ThreadsRun } from '../../lib/system/threads/index.js'
@@ -47,8 +47,6 @@ export async function run(file: string, options: RunOptions): Promise<void> {
   // A run that was interrupted has not passed: it keeps the code of its signal.
   if (verdict.failure !== undefined || (verdict.unknown !== undefined && !signal.aborted)) process.exitCode = 1
 }
-
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 const castOf = ({ name, addresses, machines }: LoadedSystem): string =>
   `${name}, ${counted(addresses.length, 'actor')} on ${counted(machines.length, 'thread')}`

@@ -4,7 +4,7 @@ import { shellWord } from '../../../lib/cluster/index.js'
 import { linkText } from '../../../lib/page/playground/index.js'
 import { type Case, flagsOf, isFailing } from '../../../lib/proof/chaos/index.js'
 import { type Found, isSound, type LotFound } from '../../../lib/proof/search/index.js'
-import { formatDuration } from '../../../lib/runtime/std/index.js'
+import { counted, formatDuration } from '../../../lib/runtime/std/index.js'
 import type { SystemAnswer } from '../../../lib/simulation/node/index.js'
 import { rulesKept } from '../../../lib/system/index.js'
 import { failureLines, type Logged, storyLines } from '../../format/system-failure.js'
@@ -99,5 +99,4 @@ function verdictOf(found: SystemFound, { lot, results, crashed }: LotFound<strin
   return `Failed: ${results.filter(isFailing).length + crashed.length} of ${seedsText(count)} did not pass.${stopped}`
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 const started = (command: string): string => asStarted(` ${command}`).trim()

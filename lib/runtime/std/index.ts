@@ -29,7 +29,7 @@ export {
   scopeOf,
   splitHostPort
 } from './ip.js'
-export { fitted, folded, listed } from './lines.js'
+export { counted, fitted, folded, listed } from './lines.js'
 export { addTo, firstPlace } from './lists.js'
 export { isPacked, packed, packedFromBytes, unpacked, unpackedBytes, unpackedHead } from './packed.js'
 export { printable, printableLine } from './printable.js'

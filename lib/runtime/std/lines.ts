@@ -29,3 +29,6 @@ export function listed(heading: string, words: readonly string[], width: number)
   }
   return [...lines, line].join('\n').trimEnd()
 }
+
+/** `1 fault`, `2 faults` */
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
