@@ -4,6 +4,9 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import * as path from 'node:path'
 import t from 'tap'
 import { Client } from '../../lib/index.js'
+import { Chronicle } from '../../lib/page/chronicle/index.js'
+import { stageAt } from '../../lib/page/views/index.js'
+import { TraceReader } from '../../lib/runtime/trace/index.js'
 import { TestCluster, until } from './cluster.js'
 
 const skip = process.env.KABUKI_LONG !== '1' && 'only with KABUKI_LONG=1'
@@ -162,6 +165,12 @@ t.test('a custom kind; a broken rule ends one call, with its reason; to add it a
 t.test('it outlasts a restart; one that is removed is gone with its rights', { skip }, async t => {
   t.match(await cluster.kabukiOk('controller', 'remove', 'widgets'), /^removed widgets/)
   t.equal(await reconciler('widgets'), undefined)
+  const trace = `${cluster.dataDir}/removed.trace`
+  await cluster.kabukiOk('trace', 'save', trace)
+  const chronicle = new Chronicle()
+  chronicle.add(new TraceReader().take(readFileSync(trace, 'utf8')))
+  const onStage = stageAt(chronicle, chronicle.untilUs).control.map(({ name }) => name)
+  t.strictSame([onStage.includes('controller-budgets'), onStage.includes('controller-widgets')], [true, false], 'the page does not miss it')
   t.notMatch(await cluster.kubectlOk('get', 'clusterroles,clusterrolebindings', '-o', 'name'), /controller-widgets/)
   client.close()
   await cluster.end()

@@ -74,7 +74,9 @@ export async function removeController(cluster: Cluster, { name }: { readonly na
   const names = namesIn(cluster)
   if (!names.includes(name))
     throw new Error(`no controller ${JSON.stringify(name)} was added${names.length === 0 ? '' : `, only ${names.join(', ')}`}`)
-  await endMachine(cluster, controllerMachine(name), 'it was removed from the cluster')
+  const [machine, reason] = [controllerMachine(name), 'it was removed from the cluster']
+  // It dies before its supervisor ends, and so with this reason: by that the page knows not to miss it.
+  await Promise.all([endMachine(cluster, machine, reason), cluster.runtime.killThread(`${machine}/reconciler`, reason)])
   removeAddedController(cluster.dataDir, name)
   cluster.plan = cluster.replan(cluster.nodeChanges)
   const left = `${name} was removed, but its rights are left for \`kubectl delete clusterrolebinding,clusterrole ${userOf(name)}\``
