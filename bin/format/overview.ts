@@ -3,7 +3,7 @@
 import { dataDirDefault, kabukiCommand } from '../../lib/cluster/index.js'
 import type { ActorLine, ClusterStatus, JudgedStatus, Problem } from '../../lib/kubernetes/health/index.js'
 import { machineOf } from '../../lib/runtime/actor/index.js'
-import { fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
+import { counted, fitted, folded, formatDuration, listed, printableLine } from '../../lib/runtime/std/index.js'
 import { renderForeignNodes } from './foreign-nodes.js'
 
 const labelWidth = 13
@@ -153,5 +153,4 @@ function runsOn(actors: readonly ActorLine[]): Runs {
   }
 }
 
-const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
 const times = (count: number): string => (count === 1 ? 'once' : `${count} times`)
