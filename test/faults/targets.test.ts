@@ -1,7 +1,7 @@
 // Targets: what each way of naming them comes to, and what is said of those that are not there.
 
 import t from 'tap'
-import type { Takes } from '../../lib/faults/index.js'
+import { catalogue, kindNamed, type Takes } from '../../lib/faults/index.js'
 import { aim } from '../../lib/faults/targets/aim.js'
 import { namesHit } from '../../lib/faults/words.js'
 import { matchesGlob } from '../../lib/runtime/std/index.js'
@@ -37,6 +37,35 @@ t.test('what a target stands for', async t => {
   for (const [takes, target, names] of table) t.equal(named(takes, target), names, target)
   t.strictSame(hitOf('pod', ['pod/app=web']).selections, [{ namespace: 'default', selector: 'app=web' }], 'a label hits later pods too')
   t.equal(hitOf('pod', ['pod/app=web'], { pick: 1 }).selections[0].selector, undefined, 'what was picked does not')
+})
+
+t.test('a foreign node is hit only by its name, and only on its link to the API', async t => {
+  const far = { ...topology.pods[0], name: 'web-far', node: 'far-1', isForeign: true }
+  const foreign = [
+    { name: 'far-1', isOfKabuki: false },
+    { name: 'm1-worker-1', isOfKabuki: true }
+  ]
+  const seen = { ...topology, foreign, pods: [...topology.pods, far] }
+  const hit = (action: string, ...targets: string[]) => aim(kindNamed(action), { action, targets }, seen)
+  const servers = topology.parts.filter(({ role }) => role === 'apiserver').map(({ address }) => address.split('/')[0])
+  t.strictSame(
+    hit('cut', 'far-1').ways,
+    servers.flatMap(server => [`far-1>${server}`, `${server}>far-1`])
+  )
+  t.strictSame(hit('api', 'far-1').parts, [{ kind: 'machine', name: 'far-1' }])
+  for (const [action, target] of [
+    ['cut', 'control-0'],
+    ['cut', 'worker-*'],
+    ['api', '*'],
+    ['kill', 'pod/app=web']
+  ])
+    t.notMatch(JSON.stringify(hit(action, target)), /far/, `${action} ${target} passes over it`)
+  for (const { name, takes } of catalogue.filter(({ name }) => !['cut', 'api', 'heal', 'release'].includes(name))) {
+    if (takes.endsWith('pod')) t.throws(() => hit(name, 'pod/web-far'), /web-far is on far-1, whose kubelet runs outside/, name)
+    t.throws(() => hit(name, 'far-1'), new RegExp(`^${name} cannot hit far-1`), name)
+  }
+  t.throws(() => hit('cut', 'worker-1', 'far-1'), /only that to the API/)
+  t.throws(() => hit('cut', 'm1-worker-1'), /node of another kabuki/)
 })
 
 t.test('links: one way, to all others, between groups', async t => {

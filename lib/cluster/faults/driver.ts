@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import {
   type Aimed,
   electionMsMax,
+  type Fault,
   type FaultList,
   type Injected,
   Injector,
@@ -25,18 +26,18 @@ const lookMs = 20
 /** The kernel's rules can only drop a packet. */
 const sparingActions = ['slow', 'duplicate', 'reorder']
 const spared = "real containers feel this only through a Service's address, not where they dial a pod's: `lose` and `cut` hit both"
-const thisKabukiOnly = 'this holds in this kabuki only: tell each other kabuki of the cluster, too'
+const thisKabukiOnly = 'it holds only at the API of this kabuki: tell the other members too, or clients get past it there'
 
 export class FaultDriver {
   readonly injector: Injector
   readonly host: ClusterHost
   readonly #latest = new Map<string, Promise<unknown>>() // By action.
   readonly #hasRealPods: boolean
-  readonly #isOnEtcd: boolean
+  readonly #membership: Cluster['membership']
 
   constructor(cluster: Cluster) {
     this.#hasRealPods = cluster.runtime.kernel !== undefined
-    this.#isOnEtcd = cluster.shape.etcd !== undefined
+    this.#membership = cluster.membership
     this.host = new ClusterHost(cluster, () => this.injector.review())
     this.injector = new Injector(this.host)
     this.injector.listen(({ type, record }) => {
@@ -49,7 +50,7 @@ export class FaultDriver {
     const fault = readFault(value)
     const inject = async (): Promise<Injected> => {
       const injected = await onceLed(() => this.injector.inject(fault))
-      return { ...injected, done: [injected.done, ...this.caveatsOf(fault)].join('\n') }
+      return { ...injected, done: [injected.done, ...this.caveatsOf(fault), ...(await this.#spareOf(fault))].join('\n') }
     }
     if (kindOf(fault).isExclusive !== true) return inject()
     // Two at a time would both be judged by a cluster that neither has broken yet.
@@ -60,14 +61,20 @@ export class FaultDriver {
 
   /** What that fault does not hit in this cluster, though its user would think so. */
   caveatsOf({ action, targets = [] }: { readonly action: string; readonly targets?: readonly string[] }): readonly string[] {
-    const foreign = ['cut', 'api'].includes(action) ? namesIn({ targets }).filter(name => this.host.isForeign(name)) : []
-    return [
-      ...(this.#hasRealPods && sparingActions.includes(action) ? [spared] : []),
-      ...(foreign.length > 0 && action === 'cut'
-        ? [`of ${namesOf(foreign)} only the link to the API is cut: pods go on, and reach each other`]
-        : []),
-      ...(foreign.length > 0 && this.#isOnEtcd ? [thisKabukiOnly] : [])
-    ]
+    const foreign = action === 'cut' ? this.#foreignIn(targets) : []
+    if (foreign.length > 0) return [`only the link to the API is cut: the pods of ${namesOf(foreign)} go on, and other machines reach them`]
+    return this.#hasRealPods && sparingActions.includes(action) ? [spared] : []
+  }
+
+  /** A fault of clients over HTTPS spares the API servers of other kabukis. */
+  async #spareOf({ action, targets }: Fault): Promise<readonly string[]> {
+    const hitsClients =
+      (action === 'api' && targets.length === 0) || (['api', 'cut'].includes(action) && this.#foreignIn(targets).length > 0)
+    return hitsClients && ((await this.#membership?.list())?.length ?? 0) > 1 ? [thisKabukiOnly] : []
+  }
+
+  #foreignIn(targets: readonly string[]): string[] {
+    return namesIn({ targets }).filter(name => this.host.isForeign(name))
   }
 
   /** Refuses a fault as `inject` would, and does nothing. */

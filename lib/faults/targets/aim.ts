@@ -5,7 +5,7 @@ import { integerBelow, seededRandom } from '../../runtime/std/index.js'
 import { type FaultBase, FaultError } from '../fault.js'
 import { type FaultKind, type Hit, noHit } from '../kind.js'
 import { namesOf } from '../words.js'
-import { linkTest, namesIn, withForeign } from './foreign.js'
+import { linksOf, namesIn, withForeign } from './foreign.js'
 import { partsNamed } from './parts.js'
 import { podsNamed, selectionOf } from './pods.js'
 import { isGlob, type PodTerm, parseTarget } from './syntax.js'
@@ -88,11 +88,11 @@ function linkBetween({ oneWay }: Aiming, ones: readonly string[], others: readon
   const count = ones.length * ends.length * (oneWay === true ? 1 : 2)
   if (count > waysMax)
     throw new FaultError(`that is ${count} ways between machines, and one fault takes ${waysMax}: name fewer`, ['targets'])
-  const isLinked = linkTest(topology, ones, others)
+  const links = linksOf(topology, ones, others)
   const ways = ones.flatMap(a =>
-    ends.flatMap(b => (a === b || !isLinked(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]))
+    ends.flatMap(b => (a === b || !links.has(a, b) ? [] : oneWay === true ? [`${a}>${b}`] : [`${a}>${b}`, `${b}>${a}`]))
   )
-  if (ways.length > 0) return { ...noHit, ways: [...new Set(ways)], sides: [ones, others] }
+  if (ways.length > 0) return { ...noHit, ways: [...new Set(ways)], sides: [ones, links.others] }
   const why =
     others.length > 0
       ? 'itself'

@@ -39,22 +39,23 @@ const refusalOf = ({ name, isOfKabuki }: ForeignNode, { action }: FaultBase): st
 export const podRefusal = ({ namespace, name, node }: PodInfo): FaultError =>
   new FaultError(`pod/${namespace}/${name} is on ${node}, whose kubelet runs outside this kabuki: no fault reaches its containers`)
 
-/** Says whether two machines have a link that can fail. Throws a FaultError if a foreign node is named against a machine without the API. */
-export function linkTest(
-  { foreign = [], parts }: Topology,
-  ones: readonly string[],
-  others: readonly string[]
-): (a: string, b: string) => boolean {
+/** The links between the ends of a fault. */
+interface Links {
+  /** The second end, as it is told. Empty: all others. */
+  readonly others: readonly string[]
+  has(a: string, b: string): boolean
+}
+
+/** Throws a FaultError if a foreign node is named against a machine without the API. */
+export function linksOf({ foreign = [], parts }: Topology, ones: readonly string[], others: readonly string[]): Links {
   const outside = new Set(foreign.map(({ name }) => name))
   const servers = parts.filter(({ role }) => role === 'apiserver').map(({ address }) => machineOf(address))
-  const isLinked = (a: string, b: string): boolean => (!outside.has(a) || servers.includes(b)) && (!outside.has(b) || servers.includes(a))
+  const has = (a: string, b: string): boolean => (!outside.has(a) || servers.includes(b)) && (!outside.has(b) || servers.includes(a))
   for (const a of outside.size === 0 ? [] : ones) {
-    const b = others.find(other => !isLinked(a, other))
+    const b = others.find(other => !has(a, other))
     if (b === undefined) continue
-    const node = outside.has(a) ? a : b
-    throw new FaultError(`kabuki cannot cut ${a} off from ${b}: it holds only the link of ${node} to the API, on ${namesOf(servers)}`, [
-      'targets'
-    ])
+    const why = `of the links of ${outside.has(a) ? a : b}, only that to the API on ${namesOf(servers)} passes through kabuki`
+    throw new FaultError(`${a} cannot be cut off from ${b}: ${why}`, ['targets'])
   }
-  return isLinked
+  return { others: others.length === 0 && ones.every(name => outside.has(name)) ? servers : others, has }
 }

@@ -48,6 +48,8 @@ t.test('nodes whose kubelets run elsewhere are on the stage too', async t => {
   const { control, workers } = stageAt(chronicleOf(store(1, 'control-0', 'leader', 1), node, pod('a', 'guest')), 9)
   t.equal(control.length, 1)
   t.hasStrict(workers, [{ name: 'guest', isElsewhere: true, troubles: ['NotReady'], pods: [{ state: 'ready' }] }])
+  const cut = stageAt(chronicleOf(store(1, 'control-0', 'leader', 1), node, network(['guest>control-0', 'control-0>guest'])), 9)
+  t.strictSame([cut.control[0].troubles, cut.workers[0].troubles], [[], ['cut off from the API', 'NotReady']])
 })
 
 t.test('a user’s controller stays on its machine while it is down', async t => {

@@ -1,0 +1,202 @@
+// A node whose kubelet is no actor of the cluster: a server of this test, which like upstream's kubelet speaks commands only up to version 4.
+
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { connect } from 'node:http2'
+import { createServer, get } from 'node:https'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import type { Duplex } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { TLSSocket } from 'node:tls'
+import t from 'tap'
+import { WebSocket } from 'ws'
+import { makeAuthority, makeLeaf } from '../../lib/io/crypto/node/x509/index.js'
+import { conclusionOf } from '../../lib/io/http/index.js'
+import { SpdyConversation } from '../../lib/io/http/node/streams/spdy-conversation.js'
+import { startCluster } from '../../lib/testing/index.js'
+import { until } from './cluster.js'
+
+t.setTimeout(240_000)
+const cluster = await startCluster({ nodes: 0 })
+t.teardown(() => cluster.stop())
+const { client, chaos } = cluster
+const kubeconfig = readFileSync(cluster.kubeconfig, 'utf8')
+const api = /https:\/\/[\d.:]+/.exec(kubeconfig)[0]
+const pki = (name: string) => ({
+  certPem: readFileSync(join(cluster.dataDir, 'pki', `${name}.crt`), 'utf8'),
+  keyPem: readFileSync(join(cluster.dataDir, 'pki', `${name}.key`), 'utf8')
+})
+const authority = pki('ca')
+const period = { notBefore: new Date(Date.now() - 60_000), notAfter: new Date(Date.now() + 3_600_000) }
+const tlsOf = ({ certPem, keyPem }: typeof authority) => ({ cert: certPem, key: keyPem, ca: authority.certPem })
+const certified = (node: string, hosts: string[], by = authority) =>
+  tlsOf(makeLeaf(by, { commonName: `system:node:${node}`, organizations: ['system:nodes'], hosts }, period))
+const admin = tlsOf(pki('admin'))
+const far = certified('far-1', [])
+const pods = '/api/v1/namespaces/default/pods'
+
+const open = async (path: string, tls = admin): Promise<IncomingMessage> =>
+  (await once(get(api + path, { ...tls, agent: false }), 'response'))[0]
+async function read(path: string, tls = admin): Promise<string> {
+  const response = await open(path, tls)
+  return `${response.statusCode} ${await text(response)}`
+}
+
+// The kubelet ------------------------------------------------------------------------------------------
+
+const asked: string[] = []
+let follower: { write(line: string): void } | undefined
+let summary = {}
+const kubelet = createServer({ ...certified('far-1', ['127.0.0.1']), requestCert: true }, (request, response) => {
+  asked.push(`${(request.socket as TLSSocket).getPeerCertificate().subject.CN} ${request.url}`)
+  if (request.url.startsWith('/stats/summary')) response.end(JSON.stringify(summary))
+  else if (request.url.includes('previous')) response.writeHead(400).end('there is no earlier run\n')
+  else if (request.url.includes('timestamps')) response.writeHead(302, { location: '/elsewhere' }).end()
+  else if (request.url.includes('follow')) follower = response.on('close', () => (follower = undefined))
+  else response.writeHead(200, { 'content-type': 'text/html' }).end('a line\n')
+  follower?.write('')
+})
+kubelet.on('upgrade', async ({ url, headers }: IncomingMessage, socket: Duplex) => {
+  const protocol = String(headers['x-stream-protocol-version'])
+  if (!['v4.channel.k8s.io', 'portforward.k8s.io'].includes(protocol)) return void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n')
+  if (url.includes('moved')) return void socket.end('HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\nContent-Length: 0\r\n\r\n')
+  socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\n\r\n')
+  if (url.startsWith('/portForward')) return void socket.on('error', () => undefined).pipe(socket)
+  const command = new SpdyConversation(socket, protocol, { id: 0, stdin: true, stdout: true, stderr: false, tty: true })
+  await command.opened
+  if (url.includes('vanish')) return void socket.destroy()
+  for (let heard = await command.inbox.take(); heard.kind === 'bytes' || heard.kind === 'resize'; heard = await command.inbox.take())
+    await command.say('stdout', heard.kind === 'bytes' ? heard.bytes : Buffer.from(`[${heard.columns}]`))
+  command.conclude(conclusionOf(3).status, '')
+})
+await once(kubelet.listen(0, '127.0.0.1'), 'listening')
+t.teardown(() => void kubelet.close().closeAllConnections())
+
+/** A node that claims that address, with a pod of its name. */
+async function addNode(name: string, address: string, Port = (kubelet.address() as AddressInfo).port) {
+  const status = { addresses: [{ type: 'InternalIP', address }], daemonEndpoints: { kubeletEndpoint: { Port } } }
+  await client.create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, status })
+  return client.create({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name },
+    spec: { nodeName: name, containers: [{ name: 'main', image: 'app' }] }
+  })
+}
+const pod = await addNode('far-1', '127.0.0.1')
+const webSocket = (path: string, protocol: string) =>
+  new WebSocket(`${api.replace('https', 'wss')}${pods}/far-1/${path}`, [protocol], admin)
+
+// Tests ------------------------------------------------------------------------------------------------
+
+t.test('logs', async t => {
+  const response = await open(`${pods}/far-1/log?tailLines=2&sinceTime=2020-01-01T00:00:00%2B01:00`)
+  t.strictSame([response.headers['content-type'], await text(response)], ['text/plain', 'a line\n'])
+  const path = '/containerLogs/default/far-1/main?tailLines=2&sinceTime=2020-01-01T00%3A00%3A00%2B01%3A00'
+  t.strictSame(asked, [`kube-apiserver-kubelet-client ${path}`])
+  t.match(await read(`${pods}/far-1/log?previous=true`), /^400 .*"there is no earlier run".*BadRequest/)
+  t.match(await read(`${pods}/far-1/log?timestamps=true`), /^500 .*answered 302/, 'a redirect is not passed on')
+  t.equal(String((await once(webSocket('log', 'binary.k8s.io'), 'message'))[0]), 'a line\n')
+})
+
+t.test('no request goes to who cannot prove to be the node', async t => {
+  const before = asked.length
+  await addNode('twin', '127.0.0.1')
+  await addNode('mirror', '127.0.0.1', Number(new URL(api).port))
+  await addNode('named', 'localhost')
+  t.match(await read('/api/v1/nodes/twin/proxy/healthz'), /^500 .*system:node:far-1.*not of system:node:twin/)
+  t.match(await read('/api/v1/nodes/mirror/proxy/api/v1/secrets'), /^500 .*kube-apiserver.*not of system:node:mirror/)
+  t.match(await read('/api/v1/nodes/named/proxy/healthz'), /^503 .*has no IP address/)
+  for (const wrong of [certified('far-1', ['127.0.0.2']), certified('far-1', ['127.0.0.1'], makeAuthority(period))]) {
+    kubelet.setSecureContext(wrong)
+    t.match(await read(`${pods}/far-1/log?insecureSkipTLSVerifyBackend=true`), /^500 .*failed to verify.*insecureSkipTLSVerifyBackend/)
+  }
+  kubelet.setSecureContext(certified('far-1', ['127.0.0.1']))
+  t.equal(asked.length, before)
+})
+
+t.test('version 5 of commands, and the tunnel of ports, are translated', async t => {
+  async function exec(command: string, ...messages: Buffer[]): Promise<string[]> {
+    const socket = webSocket(`exec?command=${command}&stdin=true&stdout=true&tty=true`, 'v5.channel.k8s.io')
+    const channels = ['', '', '', '']
+    socket.on('message', (data: Buffer) => (channels[data[0]] += data.subarray(1)))
+    await once(socket, 'open')
+    for (const message of messages) {
+      socket.send(message)
+      if (message[0] === 4) await until('the size has come', async () => channels[1] !== '')
+    }
+    await once(socket, 'close')
+    return channels
+  }
+  const input = 'x'.repeat(1 << 20)
+  const [, stdout, , status] = await exec('cat', Buffer.from('\x04{"Width":91}'), Buffer.from(`\0${input}`), Buffer.from([255, 0]))
+  t.ok(stdout === `[91]${input}`, 'the size, and all input')
+  t.strictSame(JSON.parse(status), conclusionOf(3).status)
+  t.match((await exec('vanish'))[3], /"Failure".*ended before the command did/)
+  await t.rejects(exec('moved'), /500/)
+  // `ws` sends no protocol with a slash in its name, and takes none that it has not asked for.
+  const headers = {
+    connection: 'Upgrade',
+    upgrade: 'websocket',
+    'sec-websocket-version': '13',
+    'sec-websocket-key': 'dGhlIHNhbXBsZSBub25jZQ=='
+  }
+  const tunnel = get(`${api}${pods}/far-1/portforward`, {
+    ...admin,
+    headers: { ...headers, 'sec-websocket-protocol': 'SPDY/3.1+portforward.k8s.io' }
+  })
+  const [, socket] = await once(tunnel, 'upgrade')
+  socket.write(Buffer.from([0x82, 0x81, 0, 0, 0, 0, 7]))
+  let echoed = Buffer.alloc(0)
+  for await (const chunk of socket) {
+    echoed = Buffer.concat([echoed, chunk])
+    if (echoed.length >= 3) break
+  }
+  t.strictSame([...echoed], [0x82, 1, 7])
+})
+
+t.test('usage, without the nodes that do not answer', async t => {
+  const stats = { cpu: { time: '2030-01-01T00:00:00Z', usageNanoCores: 5_000_000 }, memory: { workingSetBytes: 2048 } }
+  summary = { node: stats, pods: [{ podRef: { uid: pod.metadata.uid }, containers: [{ name: 'main', ...stats }] }] }
+  const items = async (plural: string) => JSON.parse((await read(`/apis/metrics.k8s.io/v1beta1/${plural}`)).slice(4)).items
+  const usage = { cpu: '5000000n', memory: '2Ki' }
+  const nodes = await until('it is measured', async () => (await items('nodes')).find(() => true))
+  t.hasStrict(nodes, { metadata: { name: 'far-1' }, usage })
+  t.strictSame(
+    (await items('pods')).map(({ containers }) => containers),
+    [[{ name: 'main', usage }]]
+  )
+})
+
+t.test('a cut holds what is open and what is new, both ways, until it is healed', async t => {
+  const path = '/api/v1/nodes?fieldSelector=metadata.name%3Dfar-1&watch=true'
+  const session = connect(api, far)
+  t.teardown(() => session.destroy())
+  const log = await open(`${pods}/far-1/log?follow=true`)
+  const watches = [await open(path, far), session.request({ ':path': path })]
+  await Promise.all(watches.map(watch => once(watch, 'data')))
+  const heard = new Set<unknown>()
+  for (const stream of [log, ...watches]) stream.on('data', () => heard.add(stream)).on('error', () => undefined)
+  await chaos.cut('far-1')
+  follower.write('later\n')
+  await client.patch({ apiVersion: 'v1', kind: 'Node', metadata: { name: 'far-1', labels: { changed: 'yes' } } })
+  void read('/api/v1/nodes/far-1', far).then(answer => heard.add(answer))
+  t.match(await read(`${pods}/far-1/log`), /^500 .*no route to host/)
+  t.match(await read('/api/v1/nodes/twin', certified('twin', [])), /^200/, 'others on its address go on')
+  await sleep(300)
+  t.equal(heard.size, 0)
+  await chaos.heal('far-1')
+  await until('all has arrived', async () => heard.size === 4)
+  for (const stream of [log, ...watches]) stream.destroy()
+  await until('the kubelet hears that the log is closed', async () => follower === undefined)
+})
+
+t.test('rules hit its requests, and other faults are refused', async t => {
+  await chaos.inject({ action: 'api', targets: ['far-1'], fail: 503 })
+  t.match([await read('/api/v1/nodes/far-1', far), await read('/api/v1/nodes/far-1')], [/^503/, /^200/])
+  await t.rejects(chaos.kill('far-1'), /kill cannot hit far-1/)
+  await t.rejects(chaos.crash('pod/far-1'), /whose kubelet runs outside/)
+})
