@@ -150,8 +150,9 @@ export class SpdySession {
     this.#wire.uncork()
   }
 
+  /** A client resets no stream: a kubelet that is sent anything while it hangs up drops what it has yet to say. */
   gone(stream: SpdyStream, isBroken: boolean): void {
-    if (this.#streams.delete(stream.id) && isBroken && this.#wire.writable)
+    if (this.#streams.delete(stream.id) && isBroken && !this.#own.has(stream.id) && this.#wire.writable)
       this.#answer(control(frameTypes.reset, 0, uint32(stream.id), uint32(cancelled)))
   }
 
