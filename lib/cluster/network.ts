@@ -28,6 +28,10 @@ export function withServiceRange(stored: StoredCluster, shape: ClusterShape): St
   )
 }
 
+const isOpenToAll = ({ allowsAll, settings }: ClusterShape): boolean =>
+  (allowsAll || settings.authorizers?.some(({ type }) => type === 'AlwaysAllow') === true) &&
+  settings.authentication?.anonymity?.isAllowed !== false
+
 /** Throws an Error that says what to do, if the API cannot be served to other machines as asked. */
 export async function checkAdvertised(shape: ClusterShape, port: number): Promise<void> {
   const { advertiseAddress: address, serviceCidr } = shape
@@ -37,7 +41,8 @@ export async function checkAdvertised(shape: ClusterShape, port: number): Promis
   if (fault !== undefined) throw refused(fault)
   if (hasRealPods(shape))
     throw refused('--runtime runc keeps the cluster in a network namespace of its own: leave it out, and join real nodes instead')
-  if (shape.allowsAll) throw refused('allowsAll would give every client on the network all rights: leave one of them out')
+  if (isOpenToAll(shape))
+    throw refused('AlwaysAllow would give everybody on the network all rights: leave it out, or add --anonymous-auth=false')
   if (!(await canListen(address, 0))) throw refused('this machine does not have that address: `ip -brief address` lists those that it has')
   if (!(await canListen(address, port))) throw refused(`its port ${port} is taken: free it, or choose another with --port`)
 }

@@ -1,5 +1,7 @@
 // Advertised: two kabukis on machines of a lab, before and after their routes, and what the network gets from them. This process is on the LAN too.
 
+import { createSocket } from 'node:dgram'
+import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import * as fs from 'node:fs'
 import * as http2 from 'node:http2'
@@ -11,7 +13,7 @@ import { strangerLimits } from '../../lib/io/http/node/strangers.js'
 import { command, run, until } from './cluster.js'
 import { isReady, pod, service } from './real-nodes/site.js'
 
-const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['etcd', 'kubectl', 'curl', 'ss']) : 'only with KABUKI_LONG'
+const obstacle = process.env.KABUKI_LONG === '1' ? Lab.obstacle(['etcd', 'kubectl', 'curl', 'setpriv', 'ss']) : 'only with KABUKI_LONG'
 if (obstacle !== undefined) {
   t.plan(0, obstacle)
   process.exit()
@@ -54,6 +56,7 @@ t.test('an address that will not do is refused', { timeout }, async t => {
     [/unspecified/, '0.0.0.0'],
     [/loopback/, '127.0.0.1'],
     [/no IP address/, 'a.example'],
+    [/all rights/, a.address, '--authorization-mode', 'AlwaysAllow'],
     [/cannot reach Services/, a.address, '--service-cluster-ip-range', '127.30.0.0/16']
   ] as const)
     t.match(await a.attempt(words(a, 'up', '--ephemeral', '--advertise-address', ...args)), { status: 1, stderr: why })
@@ -70,8 +73,11 @@ t.test('two start without a route, and each works by itself', { timeout }, async
   fs.writeFileSync(tokens, `${token},tester,1,system:masters\n`)
   const up = (machine: Machine, ...more: string[]) => {
     const flags = ['--etcd-servers', etcd, '--advertise-address', machine.address, '--nodes', '1', '--token-auth-file', tokens]
-    return machine.start(words(machine, 'up', ...flags, '--node-grace', '10s', ...more)).printed(/kabuki is up/)
+    // As an ordinary user, who has no ports below 1024.
+    const plain = machine === a ? ['setpriv', '--bounding-set=-net_bind_service'] : []
+    return machine.start([...plain, ...words(machine, 'up', ...flags, '--node-grace', '10s', ...more)]).printed(/kabuki is up/)
   }
+  await a.run(`echo nameserver ${self} >/etc/resolv.conf`)
   await up(a)
   await kabuki(a, 'member', 'keys', keys)
   await up(b, '--member-keys', keys, '--apiservers', '2')
@@ -97,6 +103,8 @@ t.test('two start without a route, and each works by itself', { timeout }, async
 })
 
 t.test('with the printed routes their pods reach each other, without a restart', { timeout }, async t => {
+  await a.run((await kabuki(a, 'node', 'routes', a.address)).replace(/^sysctl.*/m, ''))
+  await soon('status asks for low ports', async () => /^missing +the right to ports below 1024/m.test(await kabuki(a, 'status')))
   for (const machine of [a, b]) await machine.run(await kabuki(a, 'node', 'routes', machine.address))
   for (const [from, to] of [
     [a, b],
@@ -104,13 +112,27 @@ t.test('with the printed routes their pods reach each other, without a restart',
   ] as const) {
     for (const host of [await addressOf(`who-${to.name}`), `who-${to.name}`])
       t.equal(seenAs(await soon(`${host} answers`, () => fetchFrom(from, host))), await addressOf(`shell-${from.name}`), host)
-    t.notMatch(await kabuki(from, 'status'), /^missing/m)
+    t.ok(await soon('nothing is missing', async () => !/^missing/m.test(await kabuki(from, 'status'))))
   }
   t.match(await kubectl('get', '--raw', '/api/v1/namespaces/default/services/who-b:80/proxy/'), `RemoteAddr: ${a.address}`)
 
   await run('ip', ['route', 'add', '10.208.0.0/16', 'via', a.address], {})
   const { nodePort } = (await get('service', 'who-a')).spec.ports[0]
   for (const host of [await addressOf('who-a'), `10.208.1.1:${nodePort}`]) t.equal(seenAs(await curl(`http://${host}/`)), self, host)
+})
+
+t.test('other machines get names of the cluster, and those of the world from the host’s server', { timeout }, async t => {
+  // It knows no name, and so answers unlike the cluster.
+  const world = createSocket('udp4').on('message', (query, { address, port }) => {
+    query.writeUInt16BE(0x8185, 2) // REFUSED
+    world.send(query, port, address)
+  })
+  await once(world.bind(53, self), 'listening')
+  t.teardown(() => void world.close())
+  const resolver = new Resolver()
+  resolver.setServers(['10.208.1.1'])
+  t.strictSame(await resolver.resolve4('kubernetes.default.svc.cluster.local'), ['10.96.0.1'])
+  await t.rejects(resolver.resolve4('shop.example'), { code: 'EREFUSED' })
 })
 
 t.test('a network policy holds for clients of other machines', { timeout }, async t => {

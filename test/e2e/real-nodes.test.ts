@@ -5,6 +5,7 @@
 import t, { type Test } from 'tap'
 import { Lab, rerunInOwnNetwork } from '../../build/lab/index.js'
 import { refusals } from './real-nodes/refusals.js'
+import { calledServers } from './real-nodes/servers.js'
 import { isReady, pod, port, Site } from './real-nodes/site.js'
 import { bothWays, often, servedBy, services } from './real-nodes/traffic.js'
 import { exec, logs, portForward, top } from './real-nodes/way-in.js'
@@ -55,6 +56,7 @@ part('exec', exec)
 part('port-forward', portForward)
 part('top', top)
 part('traffic goes both ways', bothWays)
+part('a webhook and an aggregated API run in a real pod', calledServers)
 
 part('on the machine’s address only the API listens', async t => {
   const listeners = (await plane.run('ss -Hlntu')).split('\n').map(line => line.split(/\s+/)[4] ?? '')

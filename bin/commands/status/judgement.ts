@@ -10,6 +10,7 @@ export function judged(status: ClusterStatus, objects: Seen['objects']): JudgedS
   if (typeof objects === 'string') return { ...status, problems }
   const foreignNodes = foreignNodesOf(status, objects)
   const nodes = objects.flatMap(({ object }) => (object?.kind === 'Node' ? [object as RoutedNode] : []))
-  const missing = status.network && networkGaps(status.network, nodes)
+  const hasDnsPods = objects.some(({ key }) => key.startsWith('pods/kube-system/coredns-'))
+  const missing = status.network && networkGaps(status.network, nodes, hasDnsPods)
   return { ...status, problems, ...(missing && { missing }), ...(foreignNodes.length > 0 && { foreignNodes }) }
 }

@@ -3,9 +3,17 @@
 import * as fs from 'node:fs'
 import type { ClusterStatus } from '../../kubernetes/health/index.js'
 import type { Node } from '../../kubernetes/kinds/index.js'
-import { lowPortsCommand, type NetworkStatus, routeCommands, routedMachines } from '../../kubernetes/network/index.js'
+import {
+  hasNoNameServer,
+  lowPortsCommand,
+  type NetworkStatus,
+  routeCommands,
+  routedMachines,
+  routedRanges
+} from '../../kubernetes/network/index.js'
 import { askApi } from '../api.js'
 import type { Cluster } from '../cluster.js'
+import { shellWord } from '../command-line.js'
 
 export interface Routes {
   readonly machines: readonly { readonly name: string; readonly address: string; readonly commands: readonly string[] }[]
@@ -33,7 +41,8 @@ export async function routesOf(cluster: Cluster, { machine }: { readonly machine
   const lines = [
     ...machines.flatMap(({ name, address, commands }) => block(`${name} (${address})`, commands)),
     ...(hidden > 0 ? [`# ${hidden} more machines: \`kabuki node routes NAME\``] : []),
-    ...(all.some(({ isKabuki }) => !isKabuki) ? [] : block('a node that joins', routeCommands(newNode, all)))
+    ...(all.some(({ isKabuki }) => !isKabuki) ? [] : block('a node that joins', routeCommands(newNode, all))),
+    ...(hasNoNameServer(all) ? await dnsAdvice(cluster) : [])
   ]
   return { machines, lines }
 }
@@ -50,6 +59,15 @@ async function machinesOf(cluster: Cluster) {
   const { status, body } = await askApi<{ items: Node[] }>(cluster, 'GET', '/api/v1/nodes')
   if (status !== 200) throw new Error(`the nodes cannot be read: ${body.message}`)
   return { network, all: routedMachines(network, body.items ?? []) }
+}
+
+/** None if there is a DNS already. Without a version kubeadm would look one up. */
+async function dnsAdvice(cluster: Cluster): Promise<string[]> {
+  if ((await askApi(cluster, 'GET', '/apis/apps/v1/namespaces/kube-system/deployments/coredns')).status === 200) return []
+  const { gitVersion = '' } = (await askApi<{ gitVersion: string }>(cluster, 'GET', '/version')).body
+  const services = cluster.shape.serviceCidr || routedRanges.services
+  const flags = `--kubeconfig ${shellWord(cluster.kubeconfig)} --service-cidr ${services} --kubernetes-version ${gitVersion.split(/[+-]/)[0]}`
+  return ['# on this machine, since no node with stand-ins serves DNS:', `kubeadm init phase addon coredns ${flags}`]
 }
 
 /** Undefined: it has no advertised address. */

@@ -118,7 +118,8 @@ async function withRemoved({ runtime }: Cluster, actors: readonly ActorLine[]): 
 
 function leadersOf(actors: readonly ActorLine[]): Record<string, string> {
   const leaders: Record<string, string> = {}
-  for (const { actor, address, holder } of actors) if (isOfOtherMember(holder, address)) leaders[actor] = String(holder).split('_')[0] as string
+  for (const { actor, address, holder } of actors)
+    if (isOfOtherMember(holder, address)) leaders[actor] = String(holder).split('_')[0] as string
   for (const actor of actors) if (actor.role === 'leader' || actor.leader === true) leaders[actor.actor] = actor.address
   return leaders
 }

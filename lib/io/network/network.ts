@@ -66,6 +66,8 @@ export class Network {
     const { allowsHost = false } = asked
     const to = allowsHost ? asked : this.#meant(transport, asked, from)
     if (to === undefined) return 'unknown'
+    // A real node writes the status of its pods, and could name the page as one of them.
+    if (!allowsHost && to.address === loopback && from !== undefined && this.addresses.isGuest(from)) return 'refused'
     const route = this.routeTo(to, from, machine)
     if (isCut(route)) return 'cut'
     // A handshake needs both directions, and nobody tells the dialler that one of them is gone.

@@ -32,4 +32,12 @@ export {
   type RouteOptions
 } from './ingress-router/route-options.js'
 export { addressIn, hostPortAddresses, nodeAddressIn, nodeAddressOf, placeOf, prefixOf } from './node-address.js'
-export { lowPortsCommand, type NetworkStatus, networkGaps, type RoutedNode, routeCommands, routedMachines } from './routes.js'
+export {
+  hasNoNameServer,
+  lowPortsCommand,
+  type NetworkStatus,
+  networkGaps,
+  type RoutedNode,
+  routeCommands,
+  routedMachines
+} from './routes.js'

@@ -76,8 +76,12 @@ export function routeCommands(on: RoutedMachine, machines: readonly RoutedMachin
   })
 }
 
-/** What keeps pods of different machines apart, as far as this one can tell: sentences. */
-export function networkGaps(network: NetworkStatus, nodes: readonly RoutedNode[]): string[] {
+/** Real nodes have joined, and no kabuki has a node that answers names. */
+export const hasNoNameServer = (machines: readonly RoutedMachine[]): boolean =>
+  machines.some(({ isKabuki }) => !isKabuki) && !machines.some(({ isKabuki, range }) => isKabuki && range !== undefined)
+
+/** What keeps pods of different machines apart, as far as this one can tell. `hasDnsPods`: CoreDNS is installed. */
+export function networkGaps(network: NetworkStatus, nodes: readonly RoutedNode[], hasDnsPods: boolean): string[] {
   const machines = routedMachines(network, nodes)
   const own = machines.find(({ address }) => address === network.address)
   const others = machines.filter(({ address }) => address !== network.address)
@@ -86,10 +90,12 @@ export function networkGaps(network: NetworkStatus, nodes: readonly RoutedNode[]
   const [first] = unrouted
   const more = unrouted.length > 1 ? ` and ${unrouted.length - 1} more` : ''
   const isCutOff = own?.range !== undefined && !network.isRouted
+  const lacksDns = !hasDnsPods && hasNoNameServer(machines)
   return [
     ...(isCutOff ? [`the local route ${own.range}: other machines cannot reach the pods, kubelets and DNS of this one`] : []),
     ...(first === undefined ? [] : [`a route to the pods of ${first.name}${more}, unless the default route leads there`]),
-    ...portGaps(network.failing)
+    ...portGaps(network.failing),
+    ...(lacksDns ? ['DNS for real pods: only nodes with stand-ins serve it, and CoreDNS is not installed'] : [])
   ]
 }
 
