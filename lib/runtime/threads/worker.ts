@@ -1,5 +1,6 @@
 // Worker: makes this worker thread a Thread, at the main thread's command.
 
+import { writeFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads'
 import type { AnyActor } from '../actor/index.js'
@@ -38,6 +39,7 @@ export interface Roster {
 export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (roster: R) => PortTable, witness?: Witness): void {
   const { directory, clock, logFile, ...setup } = workerData as WorkerSetup
   const log = new LogFile(logFile)
+  nameThread(setup.name)
 
   // At once, so that no further turn runs; the main thread reads the reason when it sees the thread end.
   const exit = (ending: Ending): void => {
@@ -56,4 +58,11 @@ export function runWorker<R extends Roster>(roster: R | Promise<R>, portsOf: (ro
     exit
   }
   expose(witness === undefined ? new Thread(options) : new WitnessedThread(options, witness), parentPort as MessagePort)
+}
+
+/** For `top -H` and benchmarks, on Linux. It keeps 15 characters, so the machine is left out: `apiserver`, `controller-mana`. */
+function nameThread(name: string): void {
+  try {
+    if (process.platform === 'linux') writeFileSync('/proc/thread-self/comm', name.slice(name.indexOf('/') + 1))
+  } catch {} // Without a /proc that can be written it keeps the name of its process.
 }
